@@ -4,6 +4,7 @@
 mod check;
 mod lessons;
 mod load;
+mod offered_load;
 mod presets;
 mod resolve;
 mod schema;

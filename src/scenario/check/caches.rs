@@ -1,17 +1,15 @@
 //! Checks the cache tiers of a namespace.
 
-use std::ops::RangeInclusive;
-
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::CacheSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
 use edgelag_core::base::Spanned;
 use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
 
-/// Allowed number of sub-caches of a tier at one location.
-const SUB_CACHES: RangeInclusive<u16> = 1..=1_000;
+/// Maximum number of sub-caches of a tier at one location.
+const MAX_SUB_CACHES: u16 = 1_000;
 
-/// Checks each tier, and that the edge tier exists if another one needs it.
+/// Checks each tier of caches. Local caches and an upper tier also require an edge tier.
 pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
     if cache.edge.is_none() {
         check_tiers_without_edge(cache, errors);
@@ -52,8 +50,8 @@ fn check_local(local: &Spanned<LocalSpec>, errors: &mut Vec<Diagnostic>) {
         entries,
         ..
     } = *local.get_ref();
-    if !SUB_CACHES.contains(&sub_caches) {
-        let error = invalid_sub_caches(sub_caches, local.span());
+    if !(1..=MAX_SUB_CACHES).contains(&sub_caches) {
+        let error = sub_caches_error(sub_caches, local.span());
         errors.push(error.with_help("it is the number of processes at each location"));
     }
     if entries == Some(0) {
@@ -68,8 +66,8 @@ fn check_local(local: &Spanned<LocalSpec>, errors: &mut Vec<Diagnostic>) {
 /// Checks the keys that the edge tier and the upper tier have in common.
 fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let rules = tier.get_ref();
-    if !SUB_CACHES.contains(&rules.sub_caches) {
-        errors.push(invalid_sub_caches(rules.sub_caches, tier.span()));
+    if !(1..=MAX_SUB_CACHES).contains(&rules.sub_caches) {
+        errors.push(sub_caches_error(rules.sub_caches, tier.span()));
     }
 
     let Some(purge) = &rules.purge else { return };
@@ -83,8 +81,8 @@ fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-fn invalid_sub_caches(count: u16, place: SourceRange) -> Diagnostic {
-    let message = format!("`sub_caches` is {count}; it must be from 1 to 1000");
+fn sub_caches_error(count: u16, place: SourceRange) -> Diagnostic {
+    let message = format!("`sub_caches` is {count}; it must be from 1 to {MAX_SUB_CACHES}");
     Diagnostic::unlabelled(message, place)
 }
 
@@ -118,14 +116,15 @@ pub(crate) fn check_refresh_ahead(
                 && tier.get_ref().refresh_ahead > tier.get_ref().ttl.mean
             {
                 let path = format!("namespace.{}.cache.{tier_name}", quoted(name.get_ref()));
-                errors.push(refresh_ahead_too_long(tier, &path, document));
+                errors.push(refresh_ahead_error(tier, &path, document));
             }
         }
     }
 }
 
-/// The error for the tier at the dotted key `path`.
-fn refresh_ahead_too_long(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
+/// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of
+/// the tier.
+fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
     let place_of = |key: &str| match document.get(&format!("{path}.{key}")) {
         Some(node) => node.span.clone(),
         None => tier.span(),

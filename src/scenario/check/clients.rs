@@ -1,7 +1,5 @@
 //! Checks the options of clients, among themselves and against the namespace that they use.
 
-use std::ops::RangeInclusive;
-
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
 use crate::spec::namespaces::NamespaceSpec;
@@ -16,14 +14,14 @@ use edgelag_core::stats::HedgeAfter;
 /// Maximum number of retries of an operation.
 const MAX_RETRIES: u8 = 100;
 
-/// Allowed number of hedged requests for a read.
-const HEDGES: RangeInclusive<u8> = 1..=10;
+/// Maximum number of hedged requests for a read.
+const MAX_HEDGES: u8 = 10;
 
-/// Allowed number of keys with the same prefix; the maximum is that of a list in Workers KV.
-const KEYS_PER_LIST: RangeInclusive<u16> = 1..=1_000;
+/// Maximum number of keys that a list returns. Workers KV has the same limit.
+const MAX_KEYS_PER_LIST: u16 = 1_000;
 
-/// A `[client.NAME]` table in both forms: `spec` has the places for errors, and `population` knows
-/// the operations even if they come from a trace.
+/// A `[client.NAME]` table as written and as resolved. Checks need both: `spec` has the places that
+/// errors point at, and `population` has the mix of operations even if a trace determines it.
 #[derive(Clone, Copy)]
 pub(crate) struct ResolvedClients<'a> {
     pub(crate) spec: &'a ClientSpec,
@@ -73,8 +71,8 @@ fn check_retry_budget(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) 
 
 fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let Hedge { most, after, .. } = *hedge.get_ref();
-    if !HEDGES.contains(&most) {
-        let message = format!("`most` is {most}; it must be from 1 to 10");
+    if !(1..=MAX_HEDGES).contains(&most) {
+        let message = format!("`most` is {most}; it must be from 1 to {MAX_HEDGES}");
         errors.push(Diagnostic::unlabelled(message, hedge.span()));
     }
     if let Some(problem) = after.problem() {
@@ -128,7 +126,8 @@ pub(super) fn check_clients_of_namespace(
     check_think(clients, namespace, errors);
 }
 
-/// Checks values that expire, by `expires` or by a column of a trace.
+/// Checks clients that write expiring values. The expiry comes from the option `expires`, or from
+/// the column `expires` of a trace.
 fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
     let ResolvedClients { spec, population } = clients;
     let rows_expire = population
@@ -173,9 +172,9 @@ fn check_keys_per_list(clients: ResolvedClients, errors: &mut Vec<Diagnostic>) {
     };
 
     let count = *keys.get_ref();
-    if !KEYS_PER_LIST.contains(&count) {
+    if !(1..=MAX_KEYS_PER_LIST).contains(&count) {
         errors.push(Diagnostic::new_with_help(
-            format!("`keys_per_list` is {count}; it must be from 1 to 1000"),
+            format!("`keys_per_list` is {count}; it must be from 1 to {MAX_KEYS_PER_LIST}"),
             keys.span(),
             "Workers KV returns up to 1,000 keys at once",
         ));
@@ -264,7 +263,8 @@ fn check_token(
     }
 }
 
-/// Checks that clients with a think time have updates in which they can think.
+/// Reports a think time without effect. Clients think between the get and the put of an update, so
+/// they need updates that have both steps.
 fn check_think(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
     let Some(think) = &clients.spec.think else {
         return;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use crate::spec::NO_PLACE;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 use edgelag_core::base::{LocationIx, NamespaceIx, Time};
@@ -10,7 +11,7 @@ use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
 use edgelag_core::model::replication::ExchangeKind;
 
-/// A trial identifies a fault by 16 bits.
+/// Maximum number of faults and outages of a case. A trial stores the index of a fault in a `u16`.
 const MAX_FAULTS: usize = u16::MAX as usize;
 
 /// Checks the faults and outages of a case.
@@ -24,7 +25,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
     let count = case.faults.len();
     if count > MAX_FAULTS {
         let message = format!("{count} faults and outages exceed the limit of {MAX_FAULTS}");
-        errors.push(Diagnostic::unlabelled(message, 0..0));
+        errors.push(Diagnostic::unlabelled(message, NO_PLACE));
         return;
     }
 
@@ -41,7 +42,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
         let earlier_faults = &case.faults[..position];
         if let Some(earlier) = earlier_faults
             .iter()
-            .find(|earlier| overlap(earlier, fault))
+            .find(|earlier| faults_overlap(earlier, fault))
         {
             let message = format!(
                 "this fault overlaps with the fault `{}` at the same locations",
@@ -159,8 +160,9 @@ fn sends_purges(case: &Case, to: Option<&[LocationIx]>) -> bool {
     false
 }
 
-/// Whether messages can pass between two ends: one has a location that serves a namespace, and the
-/// other has another such location, or clients of the namespace.
+/// Whether any message of the case travels between the two `ends`. Messages travel between two
+/// locations that serve the same namespace, and between such a location and the clients of that
+/// namespace.
 fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
     for namespace in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         let clients: BTreeSet<LocationIx> = case
@@ -224,8 +226,9 @@ fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
     hedges || fails_over
 }
 
-/// Whether two faults stop the same site or store at the same time. Random times do not count.
-fn overlap(first: &Fault, second: &Fault) -> bool {
+/// Whether two faults stop the same site or store at the same time. Faults at random times never
+/// count as overlapping.
+fn faults_overlap(first: &Fault, second: &Fault) -> bool {
     let (Some(first_period), Some(second_period)) = (fixed_period(first), fixed_period(second))
     else {
         return false;

@@ -1,4 +1,5 @@
-//! Finds gates that cannot have a result, because the case lacks what they are about.
+//! Finds gates that cannot have a result, because the case lacks the feature that their metric
+//! measures. An example is a gate on `hit_ratio` in a case without caches.
 
 use indexmap::IndexMap;
 
@@ -9,7 +10,8 @@ use edgelag_core::model::workload::{Mix, OpKind};
 /// The metrics of servers and links, which cover all namespaces together.
 const SITE_METRICS: [&str; 4] = ["utilisation", "queue_wait", "queue_length", "egress"];
 
-/// The metrics of edge caches of limited capacity. Those of the upper tier start with `upper_`.
+/// The metrics of edge caches with a limited capacity. The upper tier has the same metrics with the
+/// prefix `upper_`.
 const CAPACITY_METRICS: [&str; 4] = [
     "byte_hit_ratio",
     "evictions",
@@ -78,7 +80,7 @@ pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
             continue;
         }
         let index = NamespaceIx::from_position(position);
-        // One namespace with rows is enough.
+        // If this namespace has rows, there is no reason, and `?` returns `None`.
         let reason =
             why_no_feature(case, rows, index).or_else(|| why_no_clients(case, rows, index))?;
         first_reason.get_or_insert(reason);
@@ -86,7 +88,7 @@ pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     first_reason
 }
 
-/// The namespace that the rows name; `None` if they are of all namespaces.
+/// The namespace that `rows` selects; `None` if it selects all namespaces.
 fn single_namespace(rows: &RowSelection) -> Option<&str> {
     rows.namespace.as_deref().filter(|name| *name != "*")
 }
@@ -96,7 +98,8 @@ fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> b
         .is_none_or(|selected| selected == case.locations[location].name)
 }
 
-/// For metrics of servers and links: checks that a selected location has them.
+/// The reason why a metric of servers or links has no rows; `None` if a selected location has the
+/// servers or the link that the metric measures.
 fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.name;
     if let Some(name) = single_namespace(rows) {
@@ -131,7 +134,8 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     })
 }
 
-/// Checks that the namespace has the feature that the metric measures.
+/// The reason why a namespace has no rows for the metric; `None` if the namespace has the feature
+/// that the metric measures.
 fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;
@@ -139,7 +143,7 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         return Some(format!("`{name}` has {missing}"));
     }
 
-    // The "operations" of the cost are the items of the bill.
+    // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
     if rows.metric.name == "cost"
         && let Some(item) = rows.op
         && item != "*"
@@ -151,7 +155,8 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
     None
 }
 
-/// What keeps a namespace from having a metric, as the end of the sentence "`NAME` has …".
+/// Describes why a namespace has no such metric, for example "no edge caches". The text completes
+/// the sentence "`NAME` has …". Returns `None` if nothing is missing.
 fn missing_feature(case: &Case, index: NamespaceIx, metric: &str) -> Option<&'static str> {
     let namespace = &case.namespaces[index];
     let edge = namespace.edge.as_ref();
@@ -216,7 +221,8 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: &str) -> Option<&'st
     if is_present { None } else { Some(missing) }
 }
 
-/// For metrics of operations: checks that clients perform them at the selected location.
+/// The reason why a metric of client operations has no rows; `None` if clients perform these
+/// operations at a selected location, or if the metric is of another kind.
 fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
     if !counts_client_operations(rows.metric) {
         return None;
@@ -285,7 +291,7 @@ fn selected_streams<'c>(
 fn counts_client_operations(metric: &Metric) -> bool {
     !metric.at_locations.is_empty()
         && metric.ops[0] != "*"
-        // Read-backs can enter where no client is at home.
+        // A read-back can start at a location that has no clients.
         && metric.name != "stale_read_backs"
         && !metric.name.ends_with("byte_hit_ratio")
 }

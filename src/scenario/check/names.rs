@@ -1,5 +1,6 @@
 //! Checks the names of a scenario's tables, and the references to them.
 
+use crate::spec::NO_PLACE;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, suggestion};
 use edgelag_core::base::{NamespaceIx, Spanned};
@@ -7,20 +8,20 @@ use edgelag_core::base::{NamespaceIx, Spanned};
 /// Checks that there are namespaces and clients, and that their names are valid.
 pub(crate) fn check_required_tables(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     if file.namespace.is_empty() {
-        errors.push(missing_table("namespace"));
+        errors.push(missing_table_error("namespace"));
     }
     check_table_names(file.namespace.keys(), errors);
 
     if file.client.is_empty() {
-        errors.push(missing_table("client"));
+        errors.push(missing_table_error("client"));
     }
     check_table_names(file.client.keys(), errors);
 }
 
-fn missing_table(kind: &str) -> Diagnostic {
+fn missing_table_error(kind: &str) -> Diagnostic {
     Diagnostic::new_with_help(
         format!("the scenario has no {kind}"),
-        0..0,
+        NO_PLACE,
         format!("add one: [{kind}.some-name]"),
     )
 }
@@ -53,12 +54,16 @@ pub(crate) fn find_namespace(
     let found = file.namespace_named(name.get_ref());
     if found.is_none() {
         let known: Vec<&str> = file.namespace_names().collect();
-        errors.push(unknown_namespace(name.get_ref(), name.span(), &known));
+        errors.push(unknown_namespace_error(name.get_ref(), name.span(), &known));
     }
     found
 }
 
-pub(crate) fn unknown_namespace(name: &str, place: SourceRange, known: &[&str]) -> Diagnostic {
+pub(crate) fn unknown_namespace_error(
+    name: &str,
+    place: SourceRange,
+    known: &[&str],
+) -> Diagnostic {
     let help = suggestion(name, known, "namespaces");
     Diagnostic::new_with_help(format!("unknown namespace `{name}`"), place, help)
 }

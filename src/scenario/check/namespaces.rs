@@ -66,8 +66,9 @@ fn check_catch_up(catch_up: &Spanned<CatchUp>, policy: &Policy, errors: &mut Vec
     }
 }
 
-/// The name of a mode of updates, if it needs a single order of all writes of a key.
-fn ordered_mode(updates: &UpdatesSpec) -> Option<&'static str> {
+/// The name of the mode of updates if that mode needs a single order of all writes of a key, and
+/// `None` otherwise.
+fn mode_that_needs_order(updates: &UpdatesSpec) -> Option<&'static str> {
     match updates {
         UpdatesSpec::ReadThenWrite => None,
         UpdatesSpec::CompareAndSet(_) => Some("compare-and-set"),
@@ -94,7 +95,7 @@ fn check_updates(
         check_retry_count(retries, updates.span(), errors);
     }
 
-    let Some(mode) = ordered_mode(updates.get_ref()) else {
+    let Some(mode) = mode_that_needs_order(updates.get_ref()) else {
         return;
     };
     if !policy.capabilities().orders_writes && placement.count() > 1 {
@@ -114,8 +115,8 @@ fn check_updates(
     }
 }
 
-/// A rule that merges writes, as messages quote it.
-fn merging_rule(conflicts: &ConflictsSpec) -> &'static str {
+/// The setting of `conflicts` as messages quote it. `conflicts` must be a rule that merges writes.
+fn quote_merging_rule(conflicts: &ConflictsSpec) -> &'static str {
     match conflicts {
         ConflictsSpec::Counter => "`conflicts = \"counter\"`",
         ConflictsSpec::Set => "`conflicts = \"set\"`",
@@ -130,7 +131,7 @@ fn check_merging_replicas(
     policy: &Policy,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let rule = merging_rule(conflicts.get_ref());
+    let rule = quote_merging_rule(conflicts.get_ref());
 
     if !policy.capabilities().merges {
         let message = format!(
@@ -143,7 +144,7 @@ fn check_merging_replicas(
     }
 
     if let Some(updates) = &spec.updates
-        && let Some(mode) = ordered_mode(updates.get_ref())
+        && let Some(mode) = mode_that_needs_order(updates.get_ref())
     {
         let message = format!(
             "`{mode}` needs a single order of all writes, but with {rule} replicas merge them"
@@ -180,7 +181,7 @@ fn check_clients_of_merging_replicas(
     clients: &[ResolvedClients],
     errors: &mut Vec<Diagnostic>,
 ) {
-    let rule = merging_rule(conflicts.get_ref());
+    let rule = quote_merging_rule(conflicts.get_ref());
     let is_counter = matches!(conflicts.get_ref(), ConflictsSpec::Counter);
 
     for ResolvedClients { spec, population } in clients {

@@ -7,7 +7,7 @@ use edgelag_core::base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_OF_A_CASE};
 /// Rejects lists and tables that are too long.
 ///
 /// # Errors
-/// Each of them, with its limit.
+/// One error for each list or table that is too long.
 pub(crate) fn check_counts(document: &Document) -> Result<(), Diagnostics> {
     let mut errors = Vec::new();
     check_node(document.root(), &mut Vec::new(), &mut errors);
@@ -39,7 +39,7 @@ fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diag
     }
 }
 
-/// The message if the list or table at `path` may not have this number of entries.
+/// The error message if the list or table at `path` has too many `entries`, and `None` otherwise.
 fn too_many_entries(entries: usize, path: &[&str]) -> Option<String> {
     // `limits.cases` limits the size of sweeps and the number of variants.
     if matches!(path, ["sweep" | "variant", ..]) {
@@ -74,7 +74,7 @@ fn matches_pattern(path: &[&str], pattern: &str) -> bool {
 /// the scenario. `max_cases` is the limit on cases that the scenario sets.
 ///
 /// # Errors
-/// States both numbers and the limit.
+/// The number of cases times the number of values exceeds the limit.
 pub(crate) fn check_total_size(
     document: &Document,
     cases: usize,
@@ -95,12 +95,15 @@ pub(crate) fn check_total_size(
     Err(Diagnostic::new_with_help(message, place.clone(), help))
 }
 
-/// Rejects scenarios with too many pairs of a location and a replica or upper cache; a case stores
-/// the order of distances of all pairs. `serving` is the number of replicas and upper caches.
+/// Rejects scenarios with too many pairs of a location and a replica or upper cache. For each
+/// location, a case stores all replicas and upper caches in order of distance, so its memory grows
+/// with the number of pairs.
+///
+/// `serving` is the number of replicas and upper caches of all namespaces.
 ///
 /// # Errors
-/// States the limit.
-pub(crate) fn check_pairs(
+/// The number of pairs exceeds [`PAIRS`].
+pub(crate) fn check_location_pairs(
     serving: usize,
     locations: usize,
     file: &ScenarioFile,

@@ -92,8 +92,8 @@ pub(crate) fn beyond_limits(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// A size with at most three digits, in binary units if it is a whole number of them: `64 kB`,
-/// `25 MiB`.
+/// Formats a size with about three digits, such as `64 kB` or `25 MiB`. Multiples of 1,024 bytes
+/// get binary units.
 fn format_bytes(bytes: Bytes) -> String {
     let bytes = bytes.as_u64();
     let (factor, larger_units) = if bytes > 0 && bytes.is_multiple_of(1024) {

@@ -26,8 +26,8 @@ use edgelag_core::case::{Case, SweepAxis};
 use edgelag_core::model::replication::CustomPolicies;
 
 use crate::check::size_limits::{check_counts, check_total_size};
-use crate::check::warnings::overload::set_mean_busy;
 use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::offered_load::set_mean_busy;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};

@@ -14,7 +14,7 @@ use super::CaseCount;
 use super::base::CHOICES;
 use super::quantity::{BaseQuantity, WrittenQuantity};
 use crate::check::size_limits::check_total_size;
-use crate::check::warnings::overload::set_mean_busy;
+use crate::offered_load::set_mean_busy;
 use crate::resolve::{CommonInputs, resolve};
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, quoted};
 

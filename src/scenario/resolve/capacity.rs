@@ -112,13 +112,14 @@ pub(super) fn check_capacity(
     for namespaces in &caches {
         if let Err(problem) = check_sub_caches(spec.get_ref(), namespaces) {
             errors.push(Diagnostic::from_problem(problem, spec.span()));
-            // The other locations would mostly repeat it.
+            // Report the problem once. The other locations usually have the same problem.
             return;
         }
     }
 }
 
-/// Checks the number of sub-caches of the `namespaces` that share one cache.
+/// Checks the `namespaces` that share one cache. They must have the same number of sub-caches, and
+/// each sub-cache must get a capacity above 0.
 fn check_sub_caches(
     spec: &CapacitySpec,
     namespaces: &[(&Namespace, &TierSpec)],

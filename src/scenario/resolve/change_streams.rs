@@ -9,7 +9,8 @@ use crate::text::Diagnostic;
 use edgelag_core::base::{NamespaceIx, Probability};
 use edgelag_core::case::{Case, ChangeStream, Namespace, Population};
 
-/// The stream that brings the writes of a namespace; `None` if it has no source, or after an error.
+/// Resolves the stream of changes that the namespace `receiver` gets from its `source`. Returns
+/// `None` if the namespace has no source, or if the source is unknown or part of a cycle.
 pub(super) fn resolve_change_stream(
     file: &ScenarioFile,
     receiver: NamespaceIx,
@@ -50,8 +51,11 @@ pub(super) fn resolve_change_stream(
     })
 }
 
-/// The namespace in which the writes of `namespace` are committed first: the end of its chain of
-/// sources, which may be itself. `None` if the chain leads into a cycle.
+/// Follows `source` from namespace to namespace, and returns the last namespace of that chain.
+/// Clients write to this namespace.
+///
+/// For example, if C receives the changes of B, and B receives the changes of A, the result is A
+/// for all three. Returns `None` if the chain leads into a cycle.
 pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Option<NamespaceIx> {
     let mut current = namespace;
     // Without a cycle, the chain visits each namespace at most once.
@@ -65,11 +69,15 @@ pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Op
     None
 }
 
-/// Appends a population for the changes that each namespace with a source receives from each
-/// population of writers, in place of those from an earlier call.
+/// Rebuilds the populations that represent streams of changes. They follow the populations of the
+/// `[client.NAME]` tables in `populations`.
 ///
-/// Their rates are for predictions; the changes themselves follow the commits.
-pub(super) fn set_change_populations(file: &ScenarioFile, populations: &mut Vec<Population>) {
+/// A namespace with a source gets one such population for each population that writes to its
+/// original source.
+///
+/// These populations only supply rates for estimates, such as the load of servers. In the
+/// simulation, each change is caused by a commit in the source.
+pub(super) fn rebuild_change_populations(file: &ScenarioFile, populations: &mut Vec<Population>) {
     populations.truncate(file.client.len());
 
     let mut changes = Vec::new();
@@ -107,13 +115,13 @@ fn check_same_keys(
     errors: &mut Vec<Diagnostic>,
 ) {
     let count = receiver.catalogue.count();
-    let needed = source.catalogue.count();
-    if count != needed {
+    let source_count = source.catalogue.count();
+    if count != source_count {
         let message = format!(
-            "`{}` has {count} keys, but its source `{}` has {needed}",
+            "`{}` has {count} keys, but its source `{}` has {source_count}",
             receiver.name, source.name
         );
-        let help = format!("set keys.count = {needed}");
+        let help = format!("set keys.count = {source_count}");
         errors.push(Diagnostic::new_with_help(
             message,
             receiver_spec.keys.span(),
@@ -121,7 +129,8 @@ fn check_same_keys(
         ));
     }
 
-    // With any other share, each namespace would draw its own existing keys.
+    // If only some keys exist at the start, each namespace draws them at random. The two namespaces
+    // would then start with different keys.
     let existing = source.catalogue.existing();
     let is_all_or_none = existing == Probability::ZERO || existing == Probability::ONE;
     if receiver.catalogue.existing() != existing || !is_all_or_none {

@@ -1,4 +1,5 @@
-//! Reads and checks a trace file. What successive cases read in the same way is read once.
+//! Reads and checks a trace file. A cache avoids reading the file again if the next case replays it
+//! with the same settings.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -17,7 +18,8 @@ const MAX_LISTED_PROBLEMS: usize = 10;
 /// The resolutions of timestamps that logs commonly have, in seconds, the coarsest first.
 const COMMON_RESOLUTIONS: [u64; 2] = [60, 1];
 
-/// Numbers of rows by their `OpKind`. A trace has no lists.
+/// The number of rows of each kind of operation, indexed by `OpKind`. There is no entry for lists,
+/// because a trace cannot contain them.
 type OperationCounts = [u64; 4];
 
 /// A trace that can be replayed, with its operation counts.
@@ -26,8 +28,8 @@ pub(super) struct CheckedTrace {
     pub(super) trace: Trace,
     /// Whether its rows name locations.
     pub(super) names_locations: bool,
-    /// By location of the case, up to the last one with rows. Rows without a location count for the
-    /// first one.
+    /// The counts for each location, indexed by [`LocationIx`]. The list ends with the last
+    /// location that has rows. Rows that name no location are counted at index 0.
     operations: Vec<OperationCounts>,
 }
 
@@ -55,7 +57,8 @@ impl CheckedTrace {
     }
 }
 
-/// Everything that decides what reading a trace gives.
+/// The settings with which a trace is read. Equal requests give equal results, so a request is the
+/// key of the [`TraceCache`].
 #[derive(Clone, PartialEq)]
 pub(super) struct TraceRequest {
     pub(super) reader: TraceReader,
@@ -87,10 +90,10 @@ impl From<Problem> for TraceError {
     }
 }
 
-/// The traces that the last case of a scenario has read, for the next one.
+/// Keeps the traces that the previous case has read, so that the next case can reuse them.
 ///
-/// It keeps only traces that are alone in their namespace: the numbers of a trace's keys depend on
-/// the traces before it.
+/// The cache keeps a trace only if it is the only trace of its namespace. All traces of a namespace
+/// share one numbering of keys, so the result of reading one trace depends on the other traces.
 #[derive(Default)]
 pub(super) struct TraceCache {
     entries: Vec<CachedTrace>,
@@ -113,12 +116,14 @@ impl TraceCache {
         }
     }
 
-    /// Reads and checks a whole trace, unless the last case has read it in the same way. Adds its
-    /// keys to `keys`, those of earlier traces of the namespace.
+    /// Returns the cached trace for `request`, or else reads and checks the whole trace.
+    ///
+    /// `keys` holds the keys that earlier traces of the namespace have named. The keys of this
+    /// trace are added to it.
     ///
     /// # Errors
     /// The trace cannot be read, is not sorted, has bad rows, or has no rows to replay.
-    pub(super) fn read(
+    pub(super) fn get_or_read(
         &mut self,
         request: TraceRequest,
         files: &Files,
@@ -126,7 +131,8 @@ impl TraceCache {
     ) -> Result<CheckedTrace, TraceError> {
         let is_first_of_namespace = keys.count() == 0;
         if !is_first_of_namespace {
-            // If the cache still held the keys of the first trace, `make_mut` would copy them.
+            // Drop the first trace of the namespace from the cache. Otherwise the cache would still
+            // share `keys`, and `make_mut` would have to copy them.
             self.entries.retain(|entry| !Arc::ptr_eq(&entry.keys, keys));
             return read_trace(&request, files, Arc::make_mut(keys));
         }
@@ -162,28 +168,29 @@ fn read_trace(
         reader, horizon, ..
     } = request;
     let file = reader.file();
-    let source = files(file).map_err(|reason| unreadable(file, reason))?;
+    let source = files(file).map_err(|reason| cannot_read(file, reason))?;
     let mut rows = TraceRows::open(&source, reader).map_err(|problem| Problem {
         message: format!("`{file}`: {}", problem.message),
         help: problem.help,
     })?;
 
     let mut tally = RowTally::default();
-    while let Some(row) = rows.read().map_err(|error| unreadable(file, error))? {
+    while let Some(row) = rows.read().map_err(|error| cannot_read(file, error))? {
         match row {
-            Ok(row) => tally.add(&row, *horizon, keys),
-            Err(bad_row) => tally.add_bad(bad_row),
+            Ok(row) => tally.add_row(&row, *horizon, keys),
+            Err(bad_row) => tally.add_bad_row(bad_row),
         }
     }
-    tally.flush(keys);
+    tally.flush_pending(keys);
     source.record_read(rows.sha256());
 
     check_rows(&rows, &tally, request)?;
 
-    let kept_rows = keep_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
+    let kept_rows = finish_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
     let trace = Trace {
         file: file.to_owned(),
-        // These two are set when the other traces and the weights of the clients are known.
+        // `CaseTraces::finish` sets `keys` once all traces are read.
+        // `TrafficContext::resolve_trace` sets `location_shares` from the weights.
         keys: Arc::default(),
         location_shares: Vec::new(),
         counts: tally.counts,
@@ -205,11 +212,11 @@ fn read_trace(
     })
 }
 
-fn unreadable(file: &str, reason: impl Display) -> Problem {
+fn cannot_read(file: &str, reason: impl Display) -> Problem {
     Problem::new(format!("cannot read `{file}`: {reason}"))
 }
 
-/// What is known of a trace while it is read.
+/// The counts and rows that are collected while a trace is read.
 #[derive(Default)]
 struct RowTally {
     counts: TraceCounts,
@@ -218,12 +225,13 @@ struct RowTally {
     replayed: CompactRows,
     /// Replayed rows that are not counted yet. Their keys are looked up together, which is faster.
     pending: RowBlock,
-    /// At most [`MAX_LISTED_PROBLEMS`] groups.
+    /// The bad rows, grouped by their problem. Only the first [`MAX_LISTED_PROBLEMS`] problems get
+    /// a group.
     bad_rows: Vec<BadRowGroup>,
 }
 
 impl RowTally {
-    fn add(&mut self, row: &TraceRow, horizon: Time, keys: &mut TraceKeys) {
+    fn add_row(&mut self, row: &TraceRow, horizon: Time, keys: &mut TraceKeys) {
         match row.at {
             None => self.counts.before += 1,
             Some(at) if at >= horizon => {
@@ -233,14 +241,14 @@ impl RowTally {
             Some(_) => {
                 let is_full = self.pending.push(row);
                 if is_full {
-                    self.flush(keys);
+                    self.flush_pending(keys);
                 }
             }
         }
     }
 
     /// Numbers the keys of the pending rows, and counts these rows.
-    fn flush(&mut self, keys: &mut TraceKeys) {
+    fn flush_pending(&mut self, keys: &mut TraceKeys) {
         self.pending.number(keys, |row, key| {
             let TraceRow {
                 at,
@@ -271,7 +279,7 @@ impl RowTally {
         });
     }
 
-    fn add_bad(&mut self, row: BadRow) {
+    fn add_bad_row(&mut self, row: BadRow) {
         self.counts.bad += 1;
 
         let same_problem = self
@@ -370,9 +378,12 @@ fn list_bad_rows(tally: &RowTally, file: &str) -> Vec<String> {
     lines
 }
 
-/// The `count` replayed rows of the file with the hash `sha256`, spread over the `resolution` that
-/// the trace sets. `None` if they are too many to keep in memory: trials then read the file again.
-fn keep_rows(
+/// Completes the `count` rows that trials replay. If the trace sets a `resolution`, the rows are
+/// first spread over it. `sha256` is the hash of the file.
+///
+/// Returns `None` if there are too many rows to keep in memory. Each trial then reads the file
+/// again.
+fn finish_rows(
     mut replayed: CompactRows,
     count: u64,
     sha256: [u8; 32],
@@ -392,7 +403,8 @@ fn keep_rows(
     Ok(Some(rows))
 }
 
-/// The `resolution` in seconds that the trace should have set, because its times are that coarse.
+/// Detects a trace that sets no `resolution` although all of its times are whole minutes or whole
+/// seconds. Returns that resolution, in seconds.
 fn undeclared_resolution(rows: &CompactRows, reader: &TraceReader) -> Option<u64> {
     if reader.resolution().is_some() {
         return None;

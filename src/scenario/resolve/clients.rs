@@ -1,6 +1,5 @@
 //! Resolves a `[client.NAME]` table into a population: its traffic, sessions and keys.
 
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use crate::check::clients::check_client_timeouts;
@@ -19,14 +18,16 @@ use edgelag_core::model::workload::{HomeKeys, Mix, OpKind, Popularity, Popularit
 /// Default number of keys that a list returns.
 const DEFAULT_KEYS_PER_LIST: u16 = 10;
 
-/// Allowed number of keys that a read requests at once; the maximum is that of Workers KV.
-const KEYS_PER_READ: RangeInclusive<u16> = 1..=100;
+/// Maximum number of keys that a read requests at once. Workers KV has the same limit.
+const MAX_KEYS_PER_READ: u16 = 100;
 
-/// Allowed number of users of a population at one location.
-const USERS: RangeInclusive<u32> = 1..=10_000_000;
+/// Maximum number of users of a population at one location.
+const MAX_USERS: u32 = 10_000_000;
 
-/// The population of a table; `None` if its namespace is unknown. It has no keys of its own until
-/// [`set_client_keys`] is called.
+/// Resolves a `[client.NAME]` table. Returns `None` if its namespace is unknown.
+///
+/// `read_keys` and `write_keys` stay `None` here, because they depend on the resolved namespace.
+/// [`set_client_keys`] fills them in later.
 pub(super) fn resolve_population(
     name: &str,
     spec: &ClientSpec,
@@ -93,8 +94,9 @@ fn resolve_keys_per_read(spec: &ClientSpec, mix: &Mix, errors: &mut Vec<Diagnost
     };
 
     let count = *keys.get_ref();
-    if !KEYS_PER_READ.contains(&count) {
-        let message = format!("`keys_per_read` is {count}; it must be from 1 to 100");
+    if !(1..=MAX_KEYS_PER_READ).contains(&count) {
+        let message =
+            format!("`keys_per_read` is {count}; it must be from 1 to {MAX_KEYS_PER_READ}");
         errors.push(Diagnostic::new_with_help(
             message,
             keys.span(),
@@ -129,7 +131,7 @@ fn resolve_keys_per_read(spec: &ClientSpec, mix: &Mix, errors: &mut Vec<Diagnost
     count
 }
 
-/// The sessions of clients with the locations `at` and this `mix`.
+/// Resolves the sessions of the clients whose locations are `at` and whose operations are `mix`.
 fn resolve_sessions(
     spec: &SessionsSpec,
     at: &[LocationIx],
@@ -138,8 +140,9 @@ fn resolve_sessions(
     errors: &mut Vec<Diagnostic>,
 ) -> UserSessions {
     let users = *spec.users.get_ref();
-    if !USERS.contains(&users) {
-        let message = format!("`users` is {users}; it must be from 1 to 10000000 at each location");
+    if !(1..=MAX_USERS).contains(&users) {
+        let message =
+            format!("`users` is {users}; it must be from 1 to {MAX_USERS} at each location");
         errors.push(Diagnostic::unlabelled(message, spec.users.span()));
     }
 
@@ -191,8 +194,10 @@ fn resolve_read_back(
     }
 }
 
-/// Resolves `keys` and `write_keys` of all clients, which need the number of keys of their
-/// namespace. Skips clients whose namespace is missing from `namespaces` because of an error.
+/// Resolves `keys` and `write_keys` of all clients. This is a separate step, because it needs the
+/// number of keys of each namespace.
+///
+/// A namespace with an error is missing from `namespaces`. Its clients are skipped.
 pub(super) fn set_client_keys(
     file: &ScenarioFile,
     namespaces: &[Namespace],
@@ -234,12 +239,13 @@ pub(super) fn set_client_keys(
     }
 }
 
-/// The keys that `keys` describes, with the popularity `default` unless it sets another.
-/// `stream_name` selects the random stream that shuffles them.
+/// Resolves the value of `keys` or `write_keys`. `inherited` gives the number of keys, and also the
+/// popularity unless `keys` sets one. `stream_name` selects the random stream that shuffles the
+/// keys.
 fn resolve_keys(
     keys: ClientKeysSpec,
     stream_name: &'static str,
-    default: &Popularity,
+    inherited: &Popularity,
     spec: &ClientSpec,
     clients: &Population,
 ) -> Result<PopulationKeys, Problem> {
@@ -248,7 +254,7 @@ fn resolve_keys(
         return Err(Problem::new(message).help("remove the keys"));
     }
 
-    let popularity = keys.popularity.unwrap_or_else(|| default.spec());
+    let popularity = keys.popularity.unwrap_or_else(|| inherited.spec());
     if keys.shuffled && matches!(popularity, PopularitySpec::Uniform) {
         let message = "`shuffled` has no effect: all keys are equally popular";
         return Err(Problem::new(message).help("set a popularity, such as popularity.zipf = 0.99"));
@@ -260,13 +266,18 @@ fn resolve_keys(
 
     let mut home = None;
     if let Some(at_home) = keys.at_home {
-        let home_keys = HomeKeys::new(at_home, popularity, default.count(), regular_rates(clients))
-            .map_err(|problem| problem.help("use more keys or fewer locations"))?;
+        let home_keys = HomeKeys::new(
+            at_home,
+            popularity,
+            inherited.count(),
+            regular_rates(clients),
+        )
+        .map_err(|problem| problem.help("use more keys or fewer locations"))?;
         home = Some(home_keys);
     }
 
     Ok(PopulationKeys {
-        popularity: popularity.over(default.count())?,
+        popularity: popularity.over(inherited.count())?,
         order: keys.shuffled.then_some(stream_name),
         home,
     })

@@ -14,19 +14,29 @@ use edgelag_core::model::faults::{
     ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule,
 };
 
-/// Default delay until others notice a fault.
+/// How long other locations take to notice a fault, unless the scenario sets `noticed_after`.
 const DEFAULT_DETECTION_DELAY: Span = Span::from_nanos(1_000_000_000);
+
+/// Maximum factor by which a slow link or site multiplies its delays.
+const MAX_SLOWDOWN_FACTOR: f64 = 1e6;
+
+/// Maximum drift of a clock in either direction, in parts per million. A clock with the most
+/// negative drift stands still.
+const MAX_DRIFT_PPM: f64 = 1e6;
 
 /// The faults of a case, with their names resolved.
 ///
-/// They are not expanded yet: a fault with `each` becomes one for each location, and a link has a
-/// flag for each location of the case. That is worth doing only if the case has no errors.
+/// [`into_faults`](Self::into_faults) expands the drafts: it turns a fault with `each` into one
+/// fault for each location, and each end of a link into one flag for each location. The expanded
+/// faults can be large, so they are built only if the case has no errors.
 pub(super) struct FaultDrafts {
     drafts: Vec<FaultDraft>,
 }
 
+/// One `[fault.NAME]` table, with its names resolved.
 struct FaultDraft {
     name: String,
+    /// The key that selects the kind of fault, such as `site-down`.
     kind: &'static str,
     effect: DraftEffect,
     schedule: Schedule,
@@ -35,23 +45,32 @@ struct FaultDraft {
     detection_delay: Span,
 }
 
+/// What a fault does, before the ends of links are expanded.
 #[derive(Clone)]
 enum DraftEffect {
     Link {
-        /// An end that is `None` stands for all locations.
-        from: Option<Vec<LocationIx>>,
-        to: Option<Vec<LocationIx>>,
+        from: DraftLinkEnd,
+        to: DraftLinkEnd,
         one_way: bool,
         harm: LinkImpairment,
     },
     /// The links between these locations and all others are down.
     CutOff(Vec<LocationIx>),
-    /// An effect that does not depend on the number of locations.
-    Complete(FaultEffect),
+    /// An effect that needs no expansion, because it does not depend on the number of locations.
+    Resolved(FaultEffect),
+}
+
+/// One end of a link that a fault affects.
+#[derive(Clone)]
+enum DraftLinkEnd {
+    /// The scenario omits this end, so it includes all locations.
+    Anywhere,
+    At(Vec<LocationIx>),
 }
 
 impl FaultDrafts {
-    /// Call this after everything else that names locations, because a fault does not add any.
+    /// Resolves all `[fault.NAME]` tables. A fault can only affect locations that are already in
+    /// `locations`, so the table must contain all locations of the case.
     pub(super) fn resolve(
         file: &ScenarioFile,
         locations: &mut LocationTable,
@@ -66,13 +85,13 @@ impl FaultDrafts {
             if let Err(problem) = check_parameters(what) {
                 errors.push(Diagnostic::from_problem(problem, spec.what.span()));
             }
-            let effect = EffectResolver {
+            let mut resolver = EffectResolver {
                 file,
                 locations,
                 used_count,
                 errors,
-            }
-            .effect(what);
+            };
+            let effect = resolver.resolve_effect(what);
             let schedule = resolve_schedule(name, spec, file.horizon_time(), errors);
             check_unused_options(spec, errors);
             check_failover_time(spec, errors);
@@ -100,21 +119,21 @@ impl FaultDrafts {
         self.drafts.iter().any(|draft| match &draft.effect {
             DraftEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
             DraftEffect::CutOff(_) => true,
-            DraftEffect::Complete(effect) => effect.can_fail_operations(),
+            DraftEffect::Resolved(effect) => effect.can_fail_operations(),
         })
     }
 
-    /// The faults of a case with this number of locations.
-    pub(super) fn finish(self, location_count: usize) -> Vec<Fault> {
+    /// Expands the drafts into the faults of a case that has `location_count` locations.
+    pub(super) fn into_faults(self, location_count: usize) -> Vec<Fault> {
         let mut faults = Vec::new();
         for draft in &self.drafts {
             if draft.each {
-                for &location in draft.effect.locations() {
-                    let effect = draft.effect.only_at(location).finish(location_count);
+                for &location in draft.effect.independent_locations() {
+                    let effect = draft.effect.only_at(location).expand(location_count);
                     faults.push(draft.to_fault(effect, Some(location)));
                 }
             } else {
-                let effect = draft.effect.clone().finish(location_count);
+                let effect = draft.effect.clone().expand(location_count);
                 faults.push(draft.to_fault(effect, None));
             }
         }
@@ -136,11 +155,12 @@ impl FaultDraft {
 }
 
 impl DraftEffect {
-    /// The locations that can fail independently; none for kinds that do not support `each`.
-    fn locations(&self) -> &[LocationIx] {
+    /// The locations that fail independently if the fault has `each`. The list is empty for kinds
+    /// of faults that do not support `each`.
+    fn independent_locations(&self) -> &[LocationIx] {
         match self {
             DraftEffect::CutOff(at)
-            | DraftEffect::Complete(
+            | DraftEffect::Resolved(
                 FaultEffect::Site { at, .. }
                 | FaultEffect::Slow { at, .. }
                 | FaultEffect::Clock { at, .. },
@@ -149,11 +169,11 @@ impl DraftEffect {
         }
     }
 
-    /// The same effect at only one of its [`locations`](Self::locations).
+    /// The same effect, restricted to one of its independent locations.
     fn only_at(&self, location: LocationIx) -> DraftEffect {
         let mut effect = self.clone();
         if let DraftEffect::CutOff(at)
-        | DraftEffect::Complete(
+        | DraftEffect::Resolved(
             FaultEffect::Site { at, .. }
             | FaultEffect::Slow { at, .. }
             | FaultEffect::Clock { at, .. },
@@ -164,7 +184,7 @@ impl DraftEffect {
         effect
     }
 
-    fn finish(self, location_count: usize) -> FaultEffect {
+    fn expand(self, location_count: usize) -> FaultEffect {
         match self {
             DraftEffect::Link {
                 from,
@@ -172,15 +192,15 @@ impl DraftEffect {
                 one_way,
                 harm,
             } => {
-                let from = link_end(from.as_deref(), location_count);
-                let to = link_end(to.as_deref(), location_count);
+                let from = from.membership_flags(location_count);
+                let to = to.membership_flags(location_count);
                 FaultEffect::Link {
                     ends: LinkEnds { from, to, one_way },
                     harm,
                 }
             }
             DraftEffect::CutOff(at) => {
-                let inside = link_end(Some(&at), location_count);
+                let inside = DraftLinkEnd::At(at).membership_flags(location_count);
                 let outside = inside.iter().map(|is_inside| !is_inside).collect();
                 FaultEffect::Link {
                     ends: LinkEnds {
@@ -191,22 +211,24 @@ impl DraftEffect {
                     harm: LinkImpairment::Down,
                 }
             }
-            DraftEffect::Complete(effect) => effect,
+            DraftEffect::Resolved(effect) => effect,
         }
     }
 }
 
-/// For each location, whether it is one of `members`. `None` stands for all.
-fn link_end(members: Option<&[LocationIx]>, location_count: usize) -> Vec<bool> {
-    let Some(members) = members else {
-        return vec![true; location_count];
-    };
+impl DraftLinkEnd {
+    /// For each location of the case, whether it belongs to this end.
+    fn membership_flags(&self, location_count: usize) -> Vec<bool> {
+        let DraftLinkEnd::At(members) = self else {
+            return vec![true; location_count];
+        };
 
-    let mut is_member = vec![false; location_count];
-    for &location in members {
-        is_member[location] = true;
+        let mut is_member = vec![false; location_count];
+        for &location in members {
+            is_member[location] = true;
+        }
+        is_member
     }
-    is_member
 }
 
 /// Resolves the names in the effect of a fault.
@@ -219,17 +241,17 @@ struct EffectResolver<'a, 'spec> {
 }
 
 impl EffectResolver<'_, '_> {
-    fn effect(&mut self, what: &FaultKindSpec) -> DraftEffect {
+    fn resolve_effect(&mut self, what: &FaultKindSpec) -> DraftEffect {
         match what {
             FaultKindSpec::LinkDown(link) => DraftEffect::Link {
-                from: self.optional_locations(link.from.as_ref()),
-                to: self.optional_locations(link.to.as_ref()),
+                from: self.resolve_link_end(link.from.as_ref()),
+                to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
                 harm: LinkImpairment::Down,
             },
             FaultKindSpec::LinkSlow(link) => DraftEffect::Link {
-                from: self.optional_locations(link.from.as_ref()),
-                to: self.optional_locations(link.to.as_ref()),
+                from: self.resolve_link_end(link.from.as_ref()),
+                to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
                 harm: LinkImpairment::Slow {
                     added: link.added.unwrap_or(Span::ZERO),
@@ -237,73 +259,77 @@ impl EffectResolver<'_, '_> {
                 },
             },
             FaultKindSpec::LinkLossy(link) => DraftEffect::Link {
-                from: self.optional_locations(link.from.as_ref()),
-                to: self.optional_locations(link.to.as_ref()),
+                from: self.resolve_link_end(link.from.as_ref()),
+                to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
                 harm: LinkImpairment::Lossy(link.share),
             },
-            FaultKindSpec::CutOff(cut) => DraftEffect::CutOff(self.locations(&cut.at)),
-            FaultKindSpec::SiteDown(site) => DraftEffect::Complete(FaultEffect::Site {
-                at: self.locations(&site.at),
+            FaultKindSpec::CutOff(cut) => DraftEffect::CutOff(self.resolve_locations(&cut.at)),
+            FaultKindSpec::SiteDown(site) => DraftEffect::Resolved(FaultEffect::Site {
+                at: self.resolve_locations(&site.at),
                 disk: site.disk,
                 clients: site.clients,
                 caches_only: site.caches_only,
             }),
-            FaultKindSpec::SiteSlow(site) => DraftEffect::Complete(FaultEffect::Slow {
-                at: self.locations(&site.at),
+            FaultKindSpec::SiteSlow(site) => DraftEffect::Resolved(FaultEffect::Slow {
+                at: self.resolve_locations(&site.at),
                 added: site.added.unwrap_or(Span::ZERO),
                 factor: site.factor.unwrap_or(1.0),
             }),
-            FaultKindSpec::Clock(clock) => DraftEffect::Complete(FaultEffect::Clock {
-                at: self.locations(&clock.at),
+            FaultKindSpec::Clock(clock) => DraftEffect::Resolved(FaultEffect::Clock {
+                at: self.resolve_locations(&clock.at),
                 ahead: nanos_or_zero(clock.ahead) - nanos_or_zero(clock.behind),
                 gained: clock.drift_ppm.unwrap_or(0.0) * 1e-6,
             }),
-            FaultKindSpec::PurgeLoss(loss) => DraftEffect::Complete(FaultEffect::Purges {
-                to: self.optional_locations(loss.to.as_ref()),
+            FaultKindSpec::PurgeLoss(loss) => DraftEffect::Resolved(FaultEffect::Purges {
+                to: loss.to.as_ref().map(|names| self.resolve_locations(names)),
                 share: loss.share,
             }),
-            FaultKindSpec::StoreDown(store) => {
-                DraftEffect::Complete(FaultEffect::Store(self.namespaces(&store.namespaces)))
-            }
+            FaultKindSpec::StoreDown(store) => DraftEffect::Resolved(FaultEffect::Store(
+                self.resolve_namespaces(&store.namespaces),
+            )),
             FaultKindSpec::ChangesPaused(paused) => {
-                DraftEffect::Complete(FaultEffect::ChangeStreams {
-                    namespaces: self.namespaces(&paused.namespaces),
+                DraftEffect::Resolved(FaultEffect::ChangeStreams {
+                    namespaces: self.resolve_namespaces(&paused.namespaces),
                 })
             }
         }
     }
 
-    /// Those of the named locations that the case uses. One is enough: the systems that a scenario
-    /// compares may use different ones.
-    fn locations(&mut self, names: &Spanned<LocationNames>) -> Vec<LocationIx> {
+    /// Resolves `names`, and returns only the locations that the case uses.
+    ///
+    /// It is an error only if none of them is used. A scenario can compare systems that run in
+    /// different locations, and one fault may name the locations of all these systems.
+    fn resolve_locations(&mut self, names: &Spanned<LocationNames>) -> Vec<LocationIx> {
         let named = self.locations.resolve(names, self.errors);
         let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = named
             .into_iter()
             .partition(|location| location.index() < self.used_count);
 
-        if used.is_empty() {
-            for location in unused {
-                let name = self.locations.name(location);
-                let message =
-                    format!("`{name}` has no clients, caches or replicas that could fail");
-                self.errors
-                    .push(Diagnostic::unlabelled(message, names.span()));
-            }
-        } else {
+        if !used.is_empty() {
+            // Resolving has added the unused locations to the table.
             self.locations.truncate(self.used_count);
+            return used;
         }
-        used
+
+        // The errors discard the case, so the unused locations can stay in the table.
+        for location in unused {
+            let name = self.locations.name(location);
+            let message = format!("`{name}` has no clients, caches or replicas that could fail");
+            self.errors
+                .push(Diagnostic::unlabelled(message, names.span()));
+        }
+        Vec::new()
     }
 
-    fn optional_locations(
-        &mut self,
-        names: Option<&Spanned<LocationNames>>,
-    ) -> Option<Vec<LocationIx>> {
-        names.map(|names| self.locations(names))
+    fn resolve_link_end(&mut self, names: Option<&Spanned<LocationNames>>) -> DraftLinkEnd {
+        match names {
+            Some(names) => DraftLinkEnd::At(self.resolve_locations(names)),
+            None => DraftLinkEnd::Anywhere,
+        }
     }
 
-    fn namespaces(&mut self, names: &[Spanned<String>]) -> Vec<NamespaceIx> {
+    fn resolve_namespaces(&mut self, names: &[Spanned<String>]) -> Vec<NamespaceIx> {
         let mut namespaces = Vec::new();
         for name in names {
             namespaces.extend(find_namespace(name, self.file, self.errors));
@@ -336,17 +362,19 @@ fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
     }
 }
 
-/// Checks a slow link or site, which messages call `target`. Values without effect are allowed as
-/// the baseline of a sweep.
+/// Checks the parameters of a slow link or a slow site. `target` is the word for it in messages.
+///
+/// `factor = 1` and `added = "0s"` have no effect, but are allowed: a sweep needs them as its
+/// baseline.
 fn check_slowdown(target: &str, added: Option<Span>, factor: Option<f64>) -> Result<(), Problem> {
     if added.is_none() && factor.is_none() {
         let message = format!("a slow {target} needs `added` or `factor`");
         return Err(Problem::new(message).help("set added = \"100ms\", or factor = 2"));
     }
     if let Some(factor) = factor
-        && !(1.0..=1_000_000.0).contains(&factor)
+        && !(1.0..=MAX_SLOWDOWN_FACTOR).contains(&factor)
     {
-        let message = format!("`factor` is {factor}; it must be from 1 to 1000000");
+        let message = format!("`factor` is {factor}; it must be from 1 to {MAX_SLOWDOWN_FACTOR}");
         return Err(Problem::new(message));
     }
     Ok(())
@@ -358,15 +386,17 @@ fn check_clock(clock: &ClockFaultSpec) -> Result<(), Problem> {
         return Err(Problem::new(message).help("set ahead = \"100ms\", for example"));
     }
     if let Some(ppm) = clock.drift_ppm
-        && !(-1e6..=1e6).contains(&ppm)
+        && !(-MAX_DRIFT_PPM..=MAX_DRIFT_PPM).contains(&ppm)
     {
-        let message = format!("`drift_ppm` is {ppm}; it must be from -1000000 to 1000000");
+        let message =
+            format!("`drift_ppm` is {ppm}; it must be from -{MAX_DRIFT_PPM} to {MAX_DRIFT_PPM}");
         return Err(Problem::new(message));
     }
     Ok(())
 }
 
-/// When the fault with this name occurs; `None` after an error.
+/// Resolves when a fault occurs: at a fixed time, or at random times. Returns `None` if an error
+/// leaves the schedule undefined.
 fn resolve_schedule(
     name: &Spanned<String>,
     spec: &FaultSpec,
@@ -378,24 +408,30 @@ fn resolve_schedule(
         errors.push(Diagnostic::unlabelled(message, spec.lasting.span()));
     }
 
-    let message = match (&spec.at, &spec.rate) {
-        (Some(at), None) => return fixed_schedule(at, spec, horizon, errors),
+    let help = "set `at` for a fixed time in all trials, or `rate` for random times";
+    match (&spec.at, &spec.rate) {
+        (Some(at), None) => resolve_fixed_schedule(at, spec, horizon, errors),
         (None, Some(rate)) => {
             check_rate(rate, horizon, errors);
-            return Some(Schedule::Drawn {
+            Some(Schedule::Drawn {
                 rate: *rate.get_ref(),
                 lasting: spec.lasting.get_ref().clone(),
-            });
+            })
         }
-        (Some(_), Some(_)) => "`at` and `rate` cannot be combined",
-        (None, None) => "the fault has neither `at` nor `rate`",
-    };
-    let help = "set `at` for a fixed time in all trials, or `rate` for random times";
-    errors.push(Diagnostic::new_with_help(message, name.span(), help));
-    None
+        (Some(_), Some(_)) => {
+            let message = "`at` and `rate` cannot be combined";
+            errors.push(Diagnostic::new_with_help(message, name.span(), help));
+            None
+        }
+        (None, None) => {
+            let message = "the fault has neither `at` nor `rate`";
+            errors.push(Diagnostic::new_with_help(message, name.span(), help));
+            None
+        }
+    }
 }
 
-fn fixed_schedule(
+fn resolve_fixed_schedule(
     at: &Spanned<Span>,
     spec: &FaultSpec,
     horizon: Time,
@@ -427,7 +463,7 @@ fn fixed_schedule(
 
 fn check_rate(rate: &Spanned<Rate>, horizon: Time, errors: &mut Vec<Diagnostic>) {
     let per_second = rate.get_ref().as_per_second();
-    let expected = per_second * horizon.as_nanos() as f64 / 1e9;
+    let expected_count = per_second * horizon.as_nanos() as f64 / 1e9;
     let limit = Fault::MAX_OCCURRENCES;
 
     if per_second == 0.0 {
@@ -435,13 +471,15 @@ fn check_rate(rate: &Spanned<Rate>, horizon: Time, errors: &mut Vec<Diagnostic>)
             "`rate` must be greater than 0",
             rate.span(),
         ));
-    } else if expected > limit {
-        let message =
-            format!("the fault is expected {expected:.0} times in a trial; the limit is {limit}");
+    } else if expected_count > limit {
+        let message = format!(
+            "the fault is expected {expected_count:.0} times in a trial; the limit is {limit}"
+        );
         errors.push(Diagnostic::unlabelled(message, rate.span()));
     }
 }
 
+/// How long other locations take to notice the fault. Scenarios call this `noticed_after`.
 fn detection_delay(spec: &FaultSpec) -> Span {
     spec.noticed_after
         .value()
@@ -484,7 +522,8 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports clients that would switch to another location only after the fault.
+/// Reports `clients = "next-nearest"` if the fault ends before the clients notice it, because they
+/// then never switch to another location.
 fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     let FaultKindSpec::SiteDown(SiteDownSpec {
         clients: ClientsOfSite::NextNearest,
@@ -498,7 +537,7 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
         return;
     };
     let delay = detection_delay(spec);
-    // A duration of zero has an error of its own.
+    // `resolve_schedule` already reports a duration of zero.
     if lasting == Span::ZERO || lasting > delay {
         return;
     }

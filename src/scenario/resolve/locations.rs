@@ -12,11 +12,12 @@ use edgelag_core::base::{LocationIx, Problem, Spanned};
 use edgelag_core::model::network::PathEnd;
 use edgelag_core::model::topology::{self, BuiltInLocation, Location};
 
-/// The groups that can be used like a name, in addition to regions.
+/// The names of the groups of locations, apart from regions such as `"europe"`.
 const GROUP_NAMES: [&str; 2] = ["edges", "replicas"];
 
-/// Only this many unknown names are compared with all known ones, which takes long. Far fewer
-/// errors are shown.
+/// Only the first unknown names, up to this number, get a "did you mean" suggestion. A suggestion
+/// compares the name with all known names, which is slow, and the user sees far fewer errors
+/// anyway.
 const MAX_COMPARED_NAMES: usize = 100;
 
 /// Messages show at most this many characters of an unknown name.
@@ -30,21 +31,24 @@ enum LocationGroup {
     Region(Area),
 }
 
-/// The locations from which a region, such as `"europe"`, selects.
+/// The set of locations from which a region selects. For example, `"europe"` means the European
+/// locations in this set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RegionScope {
-    /// All built-in edge cities, in the definition of the group `edges`.
+    /// All built-in edge cities. This scope applies inside the definition of the group `edges`.
     BuiltIn,
-    /// The group `edges`, for clients, replicas and caches.
+    /// The group `edges`. This scope applies to the locations of clients, replicas and caches.
     Edges,
-    /// All locations of the case, for everything that does not add any, such as faults.
+    /// All locations that the case uses so far. This scope applies to sites, links, faults and
+    /// outages.
     Used,
 }
 
 /// The locations that a case uses. Resolving a name for the first time adds its location.
 ///
-/// Parts of a scenario that must not add locations, such as faults, note the [`count`] before they
-/// resolve their names, and [`truncate`] the table afterwards.
+/// Sites, faults and outages must not add locations. Their resolvers therefore note the [`count`]
+/// first, and [`truncate`] the table to that count once they have resolved their names without an
+/// error.
 ///
 /// [`count`]: LocationTable::count
 /// [`truncate`]: LocationTable::truncate
@@ -52,17 +56,18 @@ pub(super) struct LocationTable<'a> {
     spec: &'a LocationsSpec,
     /// The locations under `[locations.own]`, used or not.
     own: IndexMap<String, Location>,
-    /// In the order in which they are first named.
+    /// The locations of the case, in the order in which the scenario first names them.
     used: Vec<Location>,
     /// The names of `used`, in the same order.
     used_names: IndexSet<String>,
     /// The group `replicas`: the locations of the replicas of all namespaces.
     replicas: IndexSet<LocationIx>,
-    /// The group `edges` if the scenario does not define it: the names that clients use, each with
-    /// the place where it first stands.
+    /// The names of the locations that clients list, each with the place of its first use. They
+    /// form the group `edges` if the scenario does not define that group.
     default_edges: IndexMap<String, SourceRange>,
     region_scope: RegionScope,
-    unknown_names: usize,
+    /// How many unknown names have been reported so far.
+    unknown_name_count: usize,
 }
 
 impl<'a> LocationTable<'a> {
@@ -72,7 +77,7 @@ impl<'a> LocationTable<'a> {
         let mut earlier_names = SimilarNames::default();
         for (name, definition) in &spec.own {
             let similar_name = earlier_names.add(name.get_ref());
-            match own_location(name.get_ref(), *definition, similar_name) {
+            match resolve_own_location(name.get_ref(), *definition, similar_name) {
                 Ok(location) => {
                     own.insert(name.get_ref().clone(), location);
                 }
@@ -88,11 +93,11 @@ impl<'a> LocationTable<'a> {
             replicas: IndexSet::new(),
             default_edges: IndexMap::new(),
             region_scope: RegionScope::Edges,
-            unknown_names: 0,
+            unknown_name_count: 0,
         }
     }
 
-    /// The locations so far, by their index.
+    /// The locations that have been resolved so far, indexed by [`LocationIx`].
     pub(super) fn used(&self) -> &[Location] {
         &self.used
     }
@@ -133,19 +138,20 @@ impl<'a> LocationTable<'a> {
     }
 
     pub(super) fn is_group(&self, name: &str) -> bool {
-        self.group(name).is_some()
+        self.group_named(name).is_some()
     }
 
-    /// The name of a location in results: for a city or a metropolitan area the code of its
-    /// location.
-    pub(super) fn code<'n>(&self, name: &'n str) -> &'n str {
+    /// The name under which results show a location, such as `FRA` for `Frankfurt`. A name that is
+    /// not the name of exactly one built-in city is returned unchanged.
+    pub(super) fn canonical_name<'n>(&self, name: &'n str) -> &'n str {
         match topology::locations_named(name)[..] {
             [city] if !self.own.contains_key(name) => city.name,
             _ => name,
         }
     }
 
-    /// The location with this name, which must not be that of a group.
+    /// Resolves the name of a single location, and adds the location to the table if it is new. The
+    /// name of a group counts as unknown.
     ///
     /// # Errors
     /// The name is unknown or ambiguous, or there are too many locations.
@@ -163,11 +169,11 @@ impl<'a> LocationTable<'a> {
         } else if let Some(built_in) = topology::find(name) {
             Location::from(built_in)
         } else {
-            // It is no code, but it may be the name of a city.
+            // The name is not a code such as `FRA`, but it may be a city such as `Frankfurt`.
             return match topology::locations_named(name)[..] {
-                [] => Err(self.unknown_location(name, place)),
+                [] => Err(self.unknown_location_error(name, place)),
                 [city] => self.resolve_single(city.name, place),
-                ref cities => Err(ambiguous_city(name, cities, place)),
+                ref cities => Err(ambiguous_city_error(name, cities, place)),
             };
         };
 
@@ -181,23 +187,26 @@ impl<'a> LocationTable<'a> {
         Ok(index)
     }
 
-    /// The locations that a name stands for: one, or those of a group.
-    pub(super) fn resolve_name(
+    /// Resolves a name that stands for either a single location or a group of locations.
+    pub(super) fn resolve_name_or_group(
         &mut self,
         name: &Spanned<String>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let place = name.span();
-        match self.group(name.get_ref()) {
+        match self.group_named(name.get_ref()) {
             None => self.resolve_each([name.get_ref()], &place, errors),
-            Some(LocationGroup::Edges) => self.edges(&place, errors),
+            Some(LocationGroup::Edges) => self.resolve_edges(&place, errors),
             Some(LocationGroup::Replicas) => self.replicas.iter().copied().collect(),
-            Some(LocationGroup::Region(area)) => self.region(area, &place, errors),
+            Some(LocationGroup::Region(area)) => self.resolve_region(area, &place, errors),
         }
     }
 
-    /// The locations of a list of names and groups, in its order. A location that is also in a
-    /// group appears once; one that is named twice is an error.
+    /// Resolves a list of locations and groups. The result has each location once, in the order of
+    /// the list.
+    ///
+    /// `["FRA", "europe"]` is valid although the group contains `FRA`, but `["FRA", "FRA"]` is an
+    /// error.
     pub(super) fn resolve_list(
         &mut self,
         names: &Spanned<Vec<Spanned<String>>>,
@@ -211,7 +220,7 @@ impl<'a> LocationTable<'a> {
         let mut locations = IndexSet::new();
         let mut named_singly = BTreeSet::new();
         for name in names.get_ref() {
-            let members = self.resolve_name(name, errors);
+            let members = self.resolve_name_or_group(name, errors);
             if !self.is_group(name.get_ref())
                 && let [location] = members[..]
             {
@@ -226,7 +235,7 @@ impl<'a> LocationTable<'a> {
         locations.into_iter().collect()
     }
 
-    /// The locations of a value that can be a name, a group, or a list of both.
+    /// Resolves a value that is a single location, a group, or a list of locations and groups.
     pub(super) fn resolve(
         &mut self,
         names: &Spanned<LocationNames>,
@@ -237,7 +246,7 @@ impl<'a> LocationTable<'a> {
     }
 
     /// The group with this name, if any. Own locations take precedence over regions.
-    fn group(&self, name: &str) -> Option<LocationGroup> {
+    fn group_named(&self, name: &str) -> Option<LocationGroup> {
         match name {
             "edges" => Some(LocationGroup::Edges),
             "replicas" => Some(LocationGroup::Replicas),
@@ -246,7 +255,7 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// Resolves names of single locations whose errors all point at `place`.
+    /// Resolves each name as a single location. All errors point at `place`.
     fn resolve_each(
         &mut self,
         names: impl IntoIterator<Item = impl AsRef<str>>,
@@ -263,11 +272,17 @@ impl<'a> LocationTable<'a> {
         locations
     }
 
-    /// The group `edges`, which the scenario names at `place`.
-    fn edges(&mut self, place: &SourceRange, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
+    /// Resolves the members of the group `edges`. `place` is where the scenario refers to the
+    /// group.
+    fn resolve_edges(
+        &mut self,
+        place: &SourceRange,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
         let Some(edges) = &self.spec.edges else {
-            return self.edges_by_default(place, errors);
+            return self.resolve_default_edges(place, errors);
         };
+        // This scope is set only while the definition of `edges` is being resolved.
         if self.region_scope == RegionScope::BuiltIn {
             let message = "the group `edges` cannot contain itself";
             errors.push(Diagnostic::unlabelled(message, place.clone()));
@@ -285,11 +300,13 @@ impl<'a> LocationTable<'a> {
                 self.region_scope = outer_scope;
                 locations
             }
-            EdgesSpec::Largest(LargestSpec { top }) => self.largest(*top, &edges.span(), errors),
+            EdgesSpec::Largest(LargestSpec { top }) => {
+                self.resolve_largest_cities(*top, &edges.span(), errors)
+            }
         }
     }
 
-    fn edges_by_default(
+    fn resolve_default_edges(
         &mut self,
         place: &SourceRange,
         errors: &mut Vec<Diagnostic>,
@@ -312,8 +329,8 @@ impl<'a> LocationTable<'a> {
         locations
     }
 
-    /// The main locations of the `count` largest metropolitan areas.
-    fn largest(
+    /// Resolves the main location of each of the `count` largest metropolitan areas.
+    fn resolve_largest_cities(
         &mut self,
         count: usize,
         place: &SourceRange,
@@ -330,7 +347,8 @@ impl<'a> LocationTable<'a> {
         self.resolve_each(codes, place, errors)
     }
 
-    fn region(
+    /// Resolves the locations of the current [`RegionScope`] that lie in `area`.
+    fn resolve_region(
         &mut self,
         area: Area,
         place: &SourceRange,
@@ -344,9 +362,11 @@ impl<'a> LocationTable<'a> {
                 .collect(),
             RegionScope::Edges => {
                 let count_before = self.count();
-                let edges = self.edges(place, errors);
+                let edges = self.resolve_edges(place, errors);
                 let names = names_in_region(edges.iter().map(|&edge| &self.used[edge]), area);
-                // Edges outside the region may have no other use.
+                // Resolving the group has added all edges to the table, but the case may not use
+                // the edges outside the region. The last line of this function adds the edges
+                // inside the region again.
                 self.truncate(count_before);
                 names
             }
@@ -363,12 +383,12 @@ impl<'a> LocationTable<'a> {
         self.resolve_each(names, place, errors)
     }
 
-    fn unknown_location(&mut self, name: &str, place: SourceRange) -> Diagnostic {
-        self.unknown_names += 1;
+    fn unknown_location_error(&mut self, name: &str, place: SourceRange) -> Diagnostic {
+        self.unknown_name_count += 1;
 
         let help = if self.is_group(name) {
             "name a single location; this is a group".to_owned()
-        } else if self.unknown_names <= MAX_COMPARED_NAMES
+        } else if self.unknown_name_count <= MAX_COMPARED_NAMES
             && let Some(similar) = nearest(name, &self.known_names())
         {
             format!("did you mean `{similar}`?")
@@ -378,11 +398,12 @@ impl<'a> LocationTable<'a> {
                 .to_owned()
         };
 
-        let message = format!("unknown location `{}`", shortened(name));
+        let message = format!("unknown location `{}`", shorten_name(name));
         Diagnostic::new(message, place, "not a location").with_help(help)
     }
 
-    /// The candidates for a misspelt name. Of equally similar ones, the first is suggested.
+    /// The names that can be suggested for a misspelt name. If several are equally similar, the
+    /// earliest in this list is suggested.
     fn known_names(&self) -> Vec<&str> {
         let mut names: Vec<&str> = topology::names().collect();
         names.extend(GROUP_NAMES);
@@ -392,13 +413,13 @@ impl<'a> LocationTable<'a> {
     }
 }
 
-/// The beginning of a name that may be of any length, for a message.
-pub(super) fn shortened(name: &str) -> String {
+/// Cuts a name from the scenario to a length that fits into a message.
+pub(super) fn shorten_name(name: &str) -> String {
     name.chars().take(MAX_SHOWN_LENGTH).collect()
 }
 
-/// The names of those locations that have no coordinates, for a message: `` `A`, `B` ``. `None` if
-/// all have coordinates.
+/// Lists the locations that have no coordinates, for a message: `` `A`, `B` ``. Returns `None` if
+/// all locations have coordinates.
 pub(super) fn names_without_coordinates<'l>(
     locations: impl Iterator<Item = &'l Location>,
 ) -> Option<String> {
@@ -420,7 +441,8 @@ fn names_in_region<'l>(locations: impl Iterator<Item = &'l Location>, area: Area
         .collect()
 }
 
-/// The region of a built-in location, or else the one at the coordinates of an own location.
+/// The region of a location. A built-in location has a fixed region; for an own location, the
+/// coordinates determine it.
 fn region_of(location: &Location) -> Option<Area> {
     match location.region {
         Some(region) => Some(region),
@@ -429,7 +451,7 @@ fn region_of(location: &Location) -> Option<Area> {
 }
 
 /// An error for the name of a city that several built-in locations share.
-fn ambiguous_city(name: &str, cities: &[&BuiltInLocation], place: SourceRange) -> Diagnostic {
+fn ambiguous_city_error(name: &str, cities: &[&BuiltInLocation], place: SourceRange) -> Diagnostic {
     let choices: Vec<String> = cities
         .iter()
         .map(|city| format!("`{}` ({})", city.name, city.country))
@@ -441,9 +463,9 @@ fn ambiguous_city(name: &str, cities: &[&BuiltInLocation], place: SourceRange) -
     )
 }
 
-/// Checks an entry of `[locations.own]`. `similar_name` is that of an earlier entry, if it differs
-/// only in upper and lower case.
-fn own_location(
+/// Checks an entry of `[locations.own]` and converts it into a location. `similar_name` is the name
+/// of an earlier entry that differs from `name` only in upper and lower case, if there is one.
+fn resolve_own_location(
     name: &str,
     definition: OwnLocation,
     similar_name: Option<&str>,

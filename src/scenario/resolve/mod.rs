@@ -1,7 +1,7 @@
 //! Resolves all names of a scenario file and checks its values.
 //!
-//! This happens in stages. Each stage collects all errors that it can find, and the next one begins
-//! only if there were none, so it can rely on the results:
+//! Resolving has four stages. Each stage collects all errors that it can find. A stage begins only
+//! if the earlier stages found no error, so it can rely on their results:
 //!
 //! 1. Everything that names locations, because that determines which locations the case has.
 //! 2. The namespaces, whose policies and caches need the network between these locations.
@@ -31,9 +31,9 @@ use std::sync::Arc;
 use crate::check::caches::check_refresh_ahead;
 use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
-use crate::check::size_limits::check_pairs;
+use crate::check::size_limits::check_location_pairs;
 use crate::resolve::capacity::check_capacity;
-use crate::resolve::change_streams::{check_change_streams, set_change_populations};
+use crate::resolve::change_streams::{check_change_streams, rebuild_change_populations};
 use crate::resolve::checked_traces::TraceCache;
 use crate::resolve::clients::{resolve_population, set_client_keys};
 use crate::resolve::faults::FaultDrafts;
@@ -54,7 +54,8 @@ use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::workload::TraceKeys;
 
-/// Files and parts that several cases of a scenario need. They are read and built once.
+/// The inputs that all cases of a scenario share. The caches avoid building the same network and
+/// reading the same trace again for each case of a sweep.
 pub(crate) struct CommonInputs<'a> {
     pub(crate) files: &'a Files<'a>,
     policies: &'a CustomPolicies,
@@ -83,7 +84,7 @@ pub(crate) fn resolve(
     label: &str,
     common: &mut CommonInputs,
 ) -> Result<Case, Diagnostics> {
-    let draft = CaseDraft::new(file, document, common)?;
+    let draft = CaseDraft::resolve(file, document, common)?;
     let site_locations = draft.sites.locations_by_table.clone();
 
     let mut case = draft.into_case(label, common.policies)?;
@@ -110,9 +111,9 @@ struct CaseDraft<'f> {
     file: &'f ScenarioFile,
     document: &'f Document,
     locations: LocationTable<'f>,
-    /// By namespace.
+    /// The locations that each namespace names, indexed by namespace.
     namespace_locations: Vec<NamespaceLocations>,
-    /// By namespace, the keys that its traces name.
+    /// The keys that the traces of each namespace name, indexed by namespace.
     trace_keys: Vec<Arc<TraceKeys>>,
     populations: Vec<Population>,
     sites: Sites,
@@ -121,8 +122,11 @@ struct CaseDraft<'f> {
 }
 
 impl<'f> CaseDraft<'f> {
-    /// Locations are numbered as they are first named, so the order of the steps shows in results.
-    fn new(
+    /// Runs the first stage: resolves everything that names locations.
+    ///
+    /// A location gets its index when it is first named. Reordering the steps would therefore
+    /// renumber the locations and change the results.
+    fn resolve(
         file: &'f ScenarioFile,
         document: &'f Document,
         common: &mut CommonInputs,
@@ -155,7 +159,7 @@ impl<'f> CaseDraft<'f> {
             populations.extend(population);
         }
         let trace_keys = traces.finish(&mut populations, &mut errors);
-        set_change_populations(file, &mut populations);
+        rebuild_change_populations(file, &mut populations);
 
         locations.select_regions_from_used();
         let sites = Sites::resolve(&file.site, &mut locations, &mut errors);
@@ -166,11 +170,11 @@ impl<'f> CaseDraft<'f> {
         let faults = FaultDrafts::resolve(file, &mut locations, &mut errors);
 
         Diagnostics::check(errors)?;
-        let serving = namespace_locations
+        let serving_count = namespace_locations
             .iter()
             .map(NamespaceLocations::serving_count)
             .sum();
-        check_pairs(serving, locations.count(), file)?;
+        check_location_pairs(serving_count, locations.count(), file)?;
 
         Ok(CaseDraft {
             file,
@@ -185,16 +189,17 @@ impl<'f> CaseDraft<'f> {
         })
     }
 
-    /// Resolves the namespaces, and what depends on them. The case has no gates yet.
+    /// Runs the second stage: resolves the namespaces, their outages and the keys of clients. The
+    /// returned case has no gates yet.
     fn into_case(mut self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
         let file = self.file;
         let mut errors = Vec::new();
 
         let mut namespaces = Vec::new();
         let mut outages = Vec::new();
-        for (position, named) in self.namespace_locations.into_iter().enumerate() {
+        for (position, namespace_locations) in self.namespace_locations.into_iter().enumerate() {
             let index = NamespaceIx::from_position(position);
-            let replicas = &named.replicas;
+            let replicas = &namespace_locations.replicas;
             outages.extend(resolve_outages(
                 file,
                 index,
@@ -215,15 +220,16 @@ impl<'f> CaseDraft<'f> {
                 faults: &self.faults,
                 policies,
             };
-            namespaces.extend(context.resolve(named, &mut errors));
+            namespaces.extend(context.resolve(namespace_locations, &mut errors));
         }
 
         set_client_keys(file, &namespaces, &mut self.populations, &mut errors);
-        // Again, because only now are the keys known that clients write.
-        set_change_populations(file, &mut self.populations);
+        // The populations of changes copy the written keys of the clients. These keys were unknown
+        // in the first stage, so the populations are built again.
+        rebuild_change_populations(file, &mut self.populations);
         Diagnostics::check(errors)?;
 
-        let mut faults = self.faults.finish(self.locations.count());
+        let mut faults = self.faults.into_faults(self.locations.count());
         faults.extend(outages);
 
         Ok(Case {

@@ -30,9 +30,9 @@ const DEFAULT_TIMEOUT: Span = Span::from_nanos(5_000_000_000);
 /// The locations that a namespace names, before the network between them is built.
 pub(super) struct NamespaceLocations {
     pub(super) replicas: Vec<LocationIx>,
-    /// Of the upper caches; empty without them.
+    /// The locations of the upper caches. The list is empty if the namespace has no upper tier.
     upper: Vec<LocationIx>,
-    /// Where probes read, if the scenario sets it.
+    /// The locations that send probes; `None` if the scenario leaves the choice to the default.
     probes: Option<Vec<LocationIx>>,
 }
 
@@ -46,7 +46,8 @@ impl NamespaceLocations {
         let replicas = locations.resolve_list(&spec.replicas, errors);
         locations.add_replicas(&replicas);
 
-        // The policy looks its location up later, when the network must already reach it.
+        // A policy can name a location, such as a fixed coordinator. The policy is resolved only
+        // after the network is built, so that location must be added to the table now.
         if let Some(name) = spec.replication.get_ref().named_location()
             && let Err(error) = locations.resolve_single(name, spec.replication.span())
         {
@@ -78,7 +79,8 @@ impl NamespaceLocations {
         }
     }
 
-    /// Number of locations that answer requests. They are sorted by distance for each location.
+    /// The number of replicas and upper caches. For each location, the case stores them in order of
+    /// distance, so this number determines how much memory the case needs.
     pub(super) fn serving_count(&self) -> usize {
         self.replicas.len() + self.upper.len()
     }
@@ -91,8 +93,8 @@ pub(super) struct NamespaceContext<'a> {
     pub(super) index: NamespaceIx,
     pub(super) locations: &'a [Location],
     pub(super) network: &'a Network,
-    /// Of all namespaces: one for each `[client.NAME]` table, and then those that stand for the
-    /// writes of change streams.
+    /// The populations of all namespaces. First comes one population for each `[client.NAME]`
+    /// table. The populations that represent streams of changes follow.
     pub(super) populations: &'a [Population],
     /// The keys that the traces of this namespace name.
     pub(super) trace_keys: &'a TraceKeys,
@@ -102,15 +104,15 @@ pub(super) struct NamespaceContext<'a> {
 }
 
 impl<'a> NamespaceContext<'a> {
-    /// The namespace; `None` if its replication policy has an error.
+    /// Resolves and checks the namespace. Returns `None` if its replication policy has an error.
     pub(super) fn resolve(
         &self,
         locations: NamespaceLocations,
         errors: &mut Vec<Diagnostic>,
     ) -> Option<Namespace> {
         let spec = self.spec();
-        let placement = self.placement(locations.replicas);
-        let policy = match self.policy(&placement) {
+        let placement = self.build_placement(locations.replicas);
+        let policy = match self.resolve_policy(&placement) {
             Ok(policy) => policy,
             Err(error) => {
                 errors.push(error);
@@ -122,12 +124,12 @@ impl<'a> NamespaceContext<'a> {
 
         let local = spec.cache.local.value().copied();
         let edge = spec.cache.edge.value();
-        let upper = self.upper_tier(locations.upper);
+        let upper = self.build_upper_tier(locations.upper);
         let edge_ttl = edge.map_or(Span::ZERO, |edge| edge.ttl.mean);
 
         let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
-            populations: self.own_populations().collect(),
+            populations: self.namespace_populations().collect(),
             local_ttl: local.map_or(Span::ZERO, |local| local.ttl),
             edge,
             upper: upper.as_ref(),
@@ -142,13 +144,13 @@ impl<'a> NamespaceContext<'a> {
             .price
             .as_ref()
             .and_then(|price| resolve_price(price, &clients, errors));
-        let catalogue = self.keys(errors);
+        let catalogue = self.resolve_keys(errors);
         let change_stream = resolve_change_stream(self.file, self.index, errors);
         let timeout = self.timeout(&placement, &policy);
 
         Some(Namespace {
             name: self.name().to_owned(),
-            // `set_start` moves it, once the case is complete.
+            // `set_start` sets the final value once the case is complete.
             begins: Time::ZERO,
             catalogue,
             placement,
@@ -191,8 +193,9 @@ impl<'a> NamespaceContext<'a> {
             .collect()
     }
 
-    /// Its clients, and the populations that stand for the changes that it receives.
-    fn own_populations(&self) -> impl Iterator<Item = &'a Population> {
+    /// The populations of this namespace: its clients, and the populations that represent the
+    /// changes that it receives.
+    fn namespace_populations(&self) -> impl Iterator<Item = &'a Population> {
         self.populations
             .iter()
             .filter(|population| population.namespace == self.index)
@@ -202,8 +205,9 @@ impl<'a> NamespaceContext<'a> {
         (0..self.locations.len()).map(LocationIx::from_position)
     }
 
-    /// The positions in `candidates`, sorted by distance from `from`.
-    fn nearest_first(&self, from: LocationIx, candidates: &[LocationIx]) -> Vec<usize> {
+    /// The positions of all entries of `candidates`, starting with the location that is nearest to
+    /// `from`.
+    fn positions_by_distance(&self, from: LocationIx, candidates: &[LocationIx]) -> Vec<usize> {
         self.network
             .nearest_first(from, candidates)
             .into_iter()
@@ -215,10 +219,10 @@ impl<'a> NamespaceContext<'a> {
             .collect()
     }
 
-    fn placement(&self, replicas: Vec<LocationIx>) -> Placement {
+    fn build_placement(&self, replicas: Vec<LocationIx>) -> Placement {
         let mut nearest = Vec::new();
         for from in self.all_locations() {
-            let positions = self.nearest_first(from, &replicas);
+            let positions = self.positions_by_distance(from, &replicas);
             nearest.push(
                 positions
                     .into_iter()
@@ -229,17 +233,18 @@ impl<'a> NamespaceContext<'a> {
         Placement::new(replicas, nearest)
     }
 
-    /// The upper tier with caches at these locations. Each location uses the nearest one.
-    fn upper_tier(&self, at: Vec<LocationIx>) -> Option<UpperTier> {
+    /// Builds the upper tier, whose caches are at the locations `at`. Each location uses the
+    /// nearest upper cache. Returns `None` if the namespace has no upper tier.
+    fn build_upper_tier(&self, at: Vec<LocationIx>) -> Option<UpperTier> {
         let rules = self.spec().cache.upper.value()?.clone();
         let serving = self
             .all_locations()
-            .map(|from| self.nearest_first(from, &at)[0] as u16)
+            .map(|from| self.positions_by_distance(from, &at)[0] as u16)
             .collect();
         Some(UpperTier { rules, at, serving })
     }
 
-    fn policy(&self, placement: &Placement) -> Result<Policy, Diagnostic> {
+    fn resolve_policy(&self, placement: &Placement) -> Result<Policy, Diagnostic> {
         let replication = &self.spec().replication;
         let names = PolicyNames {
             location: &|name| self.find_location(name),
@@ -280,8 +285,9 @@ impl<'a> NamespaceContext<'a> {
         Some(value.span.clone())
     }
 
-    /// The keys. If the scenario sets no count, the traces determine it.
-    fn keys(&self, errors: &mut Vec<Diagnostic>) -> Keys {
+    /// Resolves the keys of the namespace. If the scenario sets no count, the count is the number
+    /// of keys that the traces name.
+    fn resolve_keys(&self, errors: &mut Vec<Diagnostic>) -> Keys {
         let written = &self.spec().keys;
         let mut keys = written.get_ref().clone();
         if !keys.is_counted() {
@@ -299,9 +305,10 @@ impl<'a> NamespaceContext<'a> {
 
     /// Whether a request to the replicas can stay unanswered, even without `[fault.NAME]` tables.
     fn replicas_may_not_answer(&self, placement: &Placement, policy: &Policy) -> bool {
-        // A token can require a delete that no replica has any longer.
+        // A session token can make a read wait until a replica has a certain delete. If all
+        // replicas have already forgotten that delete, the read waits forever.
         let has_tokens = self
-            .own_populations()
+            .namespace_populations()
             .any(|clients| clients.token.is_some());
         let may_wait_for_delete = has_tokens && policy.forgets_deletes();
 
@@ -310,7 +317,8 @@ impl<'a> NamespaceContext<'a> {
             || may_wait_for_delete
     }
 
-    /// By default, there is a timeout only if something would otherwise wait forever.
+    /// The timeout of requests to the replicas. If the scenario sets none, the namespace gets the
+    /// default timeout only if a request could otherwise wait forever.
     fn timeout(&self, placement: &Placement, policy: &Policy) -> Option<Span> {
         if let Some(&timeout) = self.spec().timeout.value() {
             return Some(timeout);
@@ -325,7 +333,7 @@ impl<'a> NamespaceContext<'a> {
         let spec = self.spec();
         let upper_may_reject = upper.is_some_and(|upper| self.sites.any_bounded_queue(&upper.at));
         let may_fail_at_clients = self
-            .own_populations()
+            .namespace_populations()
             .any(|clients| clients.can_time_out() || self.sites.any_bounded_queue(&clients.at));
 
         spec.timeout.is_some()

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
-use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::spec::network::{NetworkSpec, RttSpec};
+use crate::spec::{NO_PLACE, OptionalValue};
 use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
-use edgelag_core::base::limits::LINKED_PAIRS;
+use edgelag_core::base::limits::{LINKED_PAIRS, LINKS};
 use edgelag_core::base::{LocationIx, Problem, Span, Spanned};
 use edgelag_core::dist::{Dist, DistSpec};
 use edgelag_core::model::network::{
-    GeoSpec, HubDistances, HubGraph, Network, PathEnd, Profile, RoundTrips, Route,
+    GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
 };
 use edgelag_core::model::topology::Location;
 
@@ -27,9 +27,13 @@ const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
     detour: true,
 };
 
-/// Maximum number of pairs with a distribution of their own, in both directions: 16 bits identify
-/// one of six legs.
+/// Maximum number of ordered pairs of locations whose round-trip time is a distribution. A to B and
+/// B to A count as two pairs.
 const MAX_VARYING_PAIRS: usize = 9_000;
+
+// Each of these pairs becomes a route, as do each `network.link` and `network.legs`. A route has a
+// delay for each leg, and the network identifies each of these delays by a `u16`.
+const _: () = assert!((MAX_VARYING_PAIRS + LINKS + 1) * Leg::ALL.len() <= u16::MAX as usize);
 
 /// Keeps the last network, because in most sweeps the next case has the same one, and a network
 /// holds a delay for each pair of locations.
@@ -47,7 +51,11 @@ struct CachedNetwork {
 }
 
 impl NetworkCache {
-    /// The network between all `locations`, to which its links can add more; `None` after an error.
+    /// Builds the network between all `locations`, or reuses the network of the previous case.
+    /// Returns `None` after an error.
+    ///
+    /// A `network.link` may name a location that nothing else uses. That location is added to
+    /// `locations`.
     pub(super) fn resolve(
         &mut self,
         file: &ScenarioFile,
@@ -90,11 +98,13 @@ impl NetworkCache {
     }
 }
 
+/// Where the scenario sets `network.rtt`.
 fn place_of_rtt(spec: &NetworkSpec) -> SourceRange {
-    spec.rtt.as_ref().map_or(0..0, Spanned::span)
+    spec.rtt.as_ref().map_or(NO_PLACE, Spanned::span)
 }
 
-/// The delays that the scenario sets by leg. If several routes match, the last one applies.
+/// Converts `network.legs` and each `network.link` into a route, in this order. If several routes
+/// match a pair of locations, the last route applies.
 fn resolve_routes(
     spec: &NetworkSpec,
     locations: &mut LocationTable,
@@ -102,6 +112,7 @@ fn resolve_routes(
 ) -> Vec<Route> {
     let mut routes = Vec::new();
     if let Some(legs) = &spec.legs {
+        // A route without ends matches all pairs of locations.
         routes.push(Route {
             from: None,
             to: None,
@@ -109,15 +120,17 @@ fn resolve_routes(
         });
     }
     for link in &spec.link {
+        let from = link
+            .from
+            .as_ref()
+            .map(|names| locations.resolve(names, errors));
+        let to = link
+            .to
+            .as_ref()
+            .map(|names| locations.resolve(names, errors));
         routes.push(Route {
-            from: link
-                .from
-                .as_ref()
-                .map(|names| locations.resolve(names, errors)),
-            to: link
-                .to
-                .as_ref()
-                .map(|names| locations.resolve(names, errors)),
+            from,
+            to,
             legs: link.legs.get_ref().clone().into_legs(),
         });
     }
@@ -146,7 +159,8 @@ fn resolve_routes(
     routes
 }
 
-/// What each kind of network is built from. All of its problems are problems of `network.rtt`.
+/// Builds the kind of network that `network.rtt` selects. The caller reports each problem at that
+/// key.
 struct NetworkBuilder<'a> {
     spec: &'a NetworkSpec,
     locations: &'a [Location],
@@ -156,29 +170,31 @@ struct NetworkBuilder<'a> {
 impl NetworkBuilder<'_> {
     fn build(self, files: &Files) -> Result<Network, Problem> {
         match self.spec.rtt.value() {
-            None if self.spec.legs.is_some() => Ok(self.constant(Span::ZERO)),
-            None => self.geographic(DEFAULT_GEOGRAPHY),
-            Some(RttSpec::Constant(rtt)) => Ok(self.constant(*rtt)),
-            Some(RttSpec::Geo(geography)) => self.geographic(*geography),
-            Some(RttSpec::Matrix(path)) => self.measured(&read_matrix(path, files)?, path),
+            // `network.legs` sets the delays itself, so nothing is added for the distance.
+            None if self.spec.legs.is_some() => Ok(self.build_constant(Span::ZERO)),
+            None => self.build_geographic(DEFAULT_GEOGRAPHY),
+            Some(RttSpec::Constant(rtt)) => Ok(self.build_constant(*rtt)),
+            Some(RttSpec::Geo(geography)) => self.build_geographic(*geography),
+            Some(RttSpec::Matrix(path)) => self.build_from_table(&read_matrix(path, files)?, path),
             Some(RttSpec::Between(pairs)) => {
-                self.measured(&table_of_pairs(pairs), "network.rtt.between")
+                self.build_from_table(&table_of_pairs(pairs), "network.rtt.between")
             }
         }
     }
 
-    fn constant(self, rtt: Span) -> Network {
+    fn build_constant(self, rtt: Span) -> Network {
         let between = |a, b| if a == b { Span::ZERO } else { rtt };
+        let detours = None;
         Network::new(
-            self.names(),
+            self.location_names(),
             between,
             self.spec.jitter.clone(),
-            None,
+            detours,
             self.routes,
         )
     }
 
-    fn geographic(self, geography: GeoSpec) -> Result<Network, Problem> {
+    fn build_geographic(self, geography: GeoSpec) -> Result<Network, Problem> {
         if let Some(names) = names_without_coordinates(self.locations.iter()) {
             let message = format!("a geographic network needs the coordinates of {names}");
             let help = "set { latitude = …, longitude = … } under [locations.own], or set the \
@@ -204,7 +220,7 @@ impl NetworkBuilder<'_> {
         let jitter = self.spec.jitter.clone().unwrap_or_else(default_jitter);
         let detours = geography.detour.then_some(geography.profile);
         Ok(Network::new(
-            self.names(),
+            self.location_names(),
             between,
             Some(jitter),
             detours,
@@ -212,26 +228,29 @@ impl NetworkBuilder<'_> {
         ))
     }
 
-    /// Builds a network from a table of round trips. Messages call the table `source`.
-    fn measured(self, table: &RoundTrips, source: &str) -> Result<Network, Problem> {
+    /// Builds a network from a table of round-trip times. `source` is the name of the table in
+    /// messages.
+    fn build_from_table(self, table: &RoundTrips, source: &str) -> Result<Network, Problem> {
         self.check_all_pairs(table, source)?;
 
         // The scenario's own routes come last, so they override the table.
-        let mut routes = self.varying_routes(table, source)?;
-        let names = self.names();
+        let mut routes = self.build_varying_routes(table, source)?;
+        let names = self.location_names();
         routes.extend(self.routes);
 
-        let between = |a: LocationIx, b: LocationIx| match table
-            .between(&self.locations[a].name, &self.locations[b].name)
-        {
-            Some(rtt) => rtt.as_constant().unwrap_or_else(|| rtt.median()),
-            None => RTT_WITHIN_A_LOCATION,
+        let between = |a: LocationIx, b: LocationIx| {
+            let Some(rtt) = table.between(&self.locations[a].name, &self.locations[b].name) else {
+                // The table has all pairs of different locations, so `a` and `b` are the same.
+                return RTT_WITHIN_A_LOCATION;
+            };
+            rtt.as_constant().unwrap_or_else(|| rtt.median())
         };
+        let detours = None;
         Ok(Network::new(
             names,
             between,
             self.spec.jitter.clone(),
-            None,
+            detours,
             routes,
         ))
     }
@@ -255,8 +274,13 @@ impl NetworkBuilder<'_> {
         Err(Problem::new(message).help(help))
     }
 
-    /// A route for each pair whose round trip is a distribution. Each leg takes half of it.
-    fn varying_routes(&self, table: &RoundTrips, source: &str) -> Result<Vec<Route>, Problem> {
+    /// Builds a route for each pair of locations whose round-trip time is a distribution. The delay
+    /// of each leg is that distribution, halved.
+    fn build_varying_routes(
+        &self,
+        table: &RoundTrips,
+        source: &str,
+    ) -> Result<Vec<Route>, Problem> {
         let mut routes = Vec::new();
         for (from, origin) in self.locations.iter().enumerate() {
             for (to, destination) in self.locations.iter().enumerate() {
@@ -285,7 +309,7 @@ impl NetworkBuilder<'_> {
         Ok(routes)
     }
 
-    fn names(&self) -> Vec<String> {
+    fn location_names(&self) -> Vec<String> {
         self.locations
             .iter()
             .map(|location| location.name.clone())
@@ -293,14 +317,16 @@ impl NetworkBuilder<'_> {
     }
 }
 
-/// Shifted log-normal jitter with median 0.2 ms and sigma 0.9 on the round trip, from public
-/// measurements of 2026. Half of it for each direction is an assumption.
+/// The jitter of one message: half of the jitter of a round trip.
+///
+/// Public measurements of 2026 show a log-normal jitter with a median of 0.2 ms and sigma 0.9 on
+/// the round trip. That each direction contributes half is an assumption.
 fn default_jitter() -> Dist<Span> {
     let median = Span::from_nanos(100_000);
     Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
 }
 
-/// `None` if the location has no coordinates.
+/// The location as the end of a path through the graph of hubs; `None` if it has no coordinates.
 fn path_end(location: &Location) -> Option<PathEnd> {
     let coordinates = location.coordinates?;
     Some(match location.region {

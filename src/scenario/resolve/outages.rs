@@ -16,11 +16,13 @@ struct Outage<'s> {
     spec: &'s OutageSpec,
     from: Time,
     until: Time,
-    /// The replicas that are down, each with the first name in the entry that stands for it.
+    /// The replicas that are down. Each maps to the first name in the entry that selects it, so
+    /// that an error can point at that name.
     replicas: IndexMap<ReplicaIx, &'s Spanned<String>>,
 }
 
-/// The outages of a namespace, by start time. `replicas` are the locations of its replicas.
+/// Converts the outages of a namespace into faults, sorted by start time. `replicas` lists the
+/// location of each replica.
 pub(super) fn resolve_outages(
     file: &ScenarioFile,
     namespace: NamespaceIx,
@@ -46,8 +48,8 @@ pub(super) fn resolve_outages(
 
         let mut down = IndexMap::new();
         for name in spec.replicas.get_ref() {
-            for replica in replicas_at(name, replicas, locations, errors) {
-                // A replica can be named once itself and once by a group.
+            for replica in resolve_replicas(name, replicas, locations, errors) {
+                // An entry may name a replica both directly and through a group.
                 down.entry(replica).or_insert(name);
             }
         }
@@ -59,7 +61,8 @@ pub(super) fn resolve_outages(
         });
     }
 
-    // If one outage follows another without a pause, the first ends before the second starts.
+    // The order matters if one outage starts exactly when another ends: the trial must end the
+    // earlier outage before it starts the later outage.
     outages.sort_by_key(|outage| outage.from);
     check_overlaps(&outages, errors);
 
@@ -70,7 +73,7 @@ pub(super) fn resolve_outages(
 }
 
 /// The replicas at the location or in the group with this name.
-fn replicas_at(
+fn resolve_replicas(
     name: &Spanned<String>,
     replicas: &[LocationIx],
     locations: &mut LocationTable,
@@ -78,8 +81,8 @@ fn replicas_at(
 ) -> Vec<ReplicaIx> {
     let errors_before = errors.len();
     let count_before = locations.count();
-    let named = locations.resolve_name(name, errors);
-    // Locations that nothing else uses have no replica.
+    let named = locations.resolve_name_or_group(name, errors);
+    // An outage must not add locations to the case. A newly added location has no replica anyway.
     locations.truncate(count_before);
 
     let found: Vec<ReplicaIx> = (0..replicas.len())
@@ -93,7 +96,7 @@ fn replicas_at(
     found
 }
 
-/// How long a replica is down by the outages so far.
+/// When a replica is up again, according to the outages that have been checked so far.
 struct Downtime<'s> {
     until: Time,
     /// The name of the replica in the last of these outages.
@@ -117,7 +120,8 @@ fn check_overlaps(outages: &[Outage], errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// The error points at the name that stands later in the scenario.
+/// The error for two overlapping outages. It points at whichever name comes later in the text of
+/// the scenario.
 fn overlap_error(first: &Spanned<String>, second: &Spanned<String>) -> Diagnostic {
     let name = if second.span().start < first.span().start {
         first

@@ -11,19 +11,16 @@ pub(super) fn resolve_price(
     clients: &[ResolvedClients],
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Price> {
-    let list = match spec
-        .get_ref()
-        .list
-        .as_ref()
-        .map(find_price_list)
-        .transpose()
-    {
-        Ok(list) => list,
-        Err(error) => {
-            errors.push(error);
-            return None;
+    let mut list = None;
+    if let Some(name) = &spec.get_ref().list {
+        match find_price_list(name) {
+            Ok(found) => list = Some(found),
+            Err(error) => {
+                errors.push(error);
+                return None;
+            }
         }
-    };
+    }
 
     let mut price = spec.get_ref().over(list);
     if price.parts.is_empty() {
@@ -37,11 +34,12 @@ pub(super) fn resolve_price(
     }
     check_unused_keys(&price, spec, errors);
 
-    // Few scenarios list keys, so the others get no row for the cost of lists.
-    if !clients
+    // Most scenarios have no list operations. Their results should not have an empty row for the
+    // cost of lists.
+    let has_lists = clients
         .iter()
-        .any(|clients| clients.population.lists_keys())
-    {
+        .any(|clients| clients.population.lists_keys());
+    if !has_lists {
         price.parts.retain(|(item, _)| *item != CostItem::Lists);
     }
     if price.parts.is_empty() {

@@ -19,17 +19,19 @@ const MAX_SERVERS: u32 = 1_000_000;
 
 /// What the `[site.NAME]` tables of a scenario say about each location.
 pub(super) struct Sites {
-    /// Servers and links; empty if no location has any.
+    /// The servers and the link of each location. The list is empty if no location has either.
     pub(super) by_location: Vec<Option<Site>>,
-    /// The capacity of the caches by location; empty if none is limited.
+    /// The capacity of the caches at each location. The list is empty if no capacity is limited.
     pub(super) capacities: Vec<Option<Capacity>>,
-    /// For each table, those of its locations that the case uses.
+    /// For each table, the locations that the table names and the case uses.
     pub(super) locations_by_table: Vec<Vec<LocationIx>>,
+    /// The tables that a later table replaces at a location, probably by mistake. They cause
+    /// warnings.
     pub(super) replaced_tables: Vec<ReplacedTable>,
 }
 
 impl Sites {
-    /// Applies the tables in order: the last one that names a location replaces all earlier ones
+    /// Applies the tables in order. If several tables name a location, only the last table applies
     /// there. A table adds no locations to the case.
     pub(super) fn resolve(
         specs: &IndexMap<Spanned<String>, SiteSpec>,
@@ -39,29 +41,31 @@ impl Sites {
         check_table_names(specs.keys(), errors);
 
         let mut by_location: Vec<Option<Site>> = vec![None; locations.count()];
-        let mut last_table_names = vec![""; locations.count()];
+        let mut last_table_names: Vec<Option<&str>> = vec![None; locations.count()];
         let mut locations_by_table = Vec::new();
         let mut replaced_tables = Vec::new();
 
         for (name, spec) in specs {
             let site = resolve_site(name, spec, errors);
-            let table_locations = used_locations(spec, locations, errors);
+            let table_locations = resolve_used_locations(spec, locations, errors);
             let names_group = names_group(spec, locations);
 
             for &at in &table_locations {
-                // A table that names a location itself and sets all keys again is meant to replace
-                // the earlier one, and needs no warning.
+                // No warning is needed if this table names the location directly and sets all keys
+                // of the earlier table again. The author then clearly means to replace the earlier
+                // table.
                 if let Some(earlier) = &by_location[at]
+                    && let Some(earlier_name) = last_table_names[at]
                     && (names_group || site.lacks_keys_of(earlier))
                 {
                     replaced_tables.push(ReplacedTable {
                         at,
-                        name: last_table_names[at].to_owned(),
+                        name: earlier_name.to_owned(),
                         by: name.get_ref().clone(),
                     });
                 }
                 by_location[at] = Some(site.clone());
-                last_table_names[at] = name.get_ref();
+                last_table_names[at] = Some(name.get_ref().as_str());
             }
             locations_by_table.push(table_locations);
         }
@@ -95,7 +99,8 @@ fn take_capacities(sites: &mut [Option<Site>]) -> Vec<Option<Capacity>> {
     capacities
 }
 
-/// A case marks a feature that no location has by an empty list.
+/// Returns an empty list if no location has a value. A [`Case`] uses an empty list to mean that no
+/// location has the feature.
 fn empty_if_all_none<T>(by_location: Vec<Option<T>>) -> Vec<Option<T>> {
     if by_location.iter().all(Option::is_none) {
         Vec::new()
@@ -109,8 +114,12 @@ fn names_group(spec: &SiteSpec, locations: &LocationTable) -> bool {
     names.iter().any(|name| locations.is_group(name.get_ref()))
 }
 
-/// Those locations of a table that the rest of the scenario uses. Only a group may contain others.
-fn used_locations(
+/// Resolves the locations of a table, and returns only the locations that the rest of the case
+/// uses.
+///
+/// An unused location is an error, unless the table names a group and has at least one used
+/// location.
+fn resolve_used_locations(
     spec: &SiteSpec,
     locations: &mut LocationTable,
     errors: &mut Vec<Diagnostic>,
@@ -140,9 +149,9 @@ fn used_locations(
 fn resolve_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -> Site {
     check_ranges(spec, errors);
 
-    let station = station(spec);
+    let station = resolve_servers(spec);
     if station.is_none() {
-        check_no_station_keys(spec, errors);
+        check_no_server_keys(spec, errors);
     }
 
     let is_empty = spec.servers.is_none()
@@ -168,8 +177,9 @@ fn resolve_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagno
     }
 }
 
-/// The servers of a site; `None` if no kind of request takes time.
-fn station(spec: &SiteSpec) -> Option<StationSpec> {
+/// Resolves the servers of a site and their queue, which queueing theory calls a station. Returns
+/// `None` if no kind of request takes time.
+fn resolve_servers(spec: &SiteSpec) -> Option<StationSpec> {
     let service = spec.service.value()?;
     let mean_service = ServiceKind::ALL.map(|kind| {
         let mean_nanos = service.of(kind)?.clamped_mean(Span::MAX);
@@ -182,7 +192,7 @@ fn station(spec: &SiteSpec) -> Option<StationSpec> {
     Some(StationSpec {
         servers: spec.servers.value().copied().unwrap_or(1),
         service: service.clone(),
-        // `set_mean_busy` estimates it, once the case is complete.
+        // The load is unknown until the case is complete. `set_mean_busy` then estimates it.
         mean_busy: 0.0,
         mean_service,
         queue: spec.queue.value().copied(),
@@ -214,8 +224,9 @@ fn check_ranges(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports the keys that describe servers, in a table without any service time.
-fn check_no_station_keys(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
+/// Reports each key that describes servers. The table has no service time, so these keys have no
+/// effect.
+fn check_no_server_keys(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
     let places = [
         ("servers", spec.servers.as_ref().map(Spanned::span)),
         ("queue", spec.queue.as_ref().map(Spanned::span)),
@@ -241,7 +252,8 @@ pub(super) fn check_services(
     errors: &mut Vec<Diagnostic>,
 ) {
     let Some(service) = &spec.service else { return };
-    // A preset on which the scenario builds was written for other locations.
+    // A preset was written for its own locations. The user of the preset is not at fault if one of
+    // its service times is unused here.
     if document.is_from_preset(&service.span()) {
         return;
     }

@@ -16,18 +16,19 @@ use edgelag_core::case::{Case, Population};
 use edgelag_core::model::topology::names_of;
 use edgelag_core::model::workload::{TraceKeys, TraceReader, TraceSpec};
 
-/// Reads the traces of one case. All traces of a namespace number their keys together.
+/// Reads the traces of one case. All traces of a namespace share one numbering of keys, so the same
+/// key has the same number in each of them.
 pub(super) struct CaseTraces<'a> {
     file: &'a ScenarioFile,
     files: &'a Files<'a>,
     cache: &'a mut TraceCache,
-    /// By namespace, the keys that its traces have named so far. Only the entries of
-    /// [`key_owner`](Self::key_owner)s are used.
+    /// The keys that the traces have named so far, indexed by namespace. A namespace with a source
+    /// uses the entry of its [`key_owner`](Self::key_owner), and its own entry stays empty.
     keys: Vec<Arc<TraceKeys>>,
 }
 
 impl<'a> CaseTraces<'a> {
-    /// Begins a case. `cache` has the traces of the previous one.
+    /// Starts reading the traces of a case. `cache` holds the traces of the previous case.
     pub(super) fn new(
         file: &'a ScenarioFile,
         files: &'a Files<'a>,
@@ -50,8 +51,9 @@ impl<'a> CaseTraces<'a> {
         }
     }
 
-    /// Reads and checks a whole trace of clients at these `locations`, given by name and index.
-    pub(super) fn read<'n>(
+    /// Reads and checks a whole trace. `locations` gives the name and the index of each location of
+    /// the clients that replay it.
+    pub(super) fn read_and_check<'n>(
         &mut self,
         spec: &Spanned<TraceSpec>,
         namespace: NamespaceIx,
@@ -68,12 +70,14 @@ impl<'a> CaseTraces<'a> {
 
         let owner = self.key_owner(namespace);
         self.cache
-            .read(request, self.files, &mut self.keys[owner])
+            .get_or_read(request, self.files, &mut self.keys[owner])
             .map_err(|error| error.into_diagnostic(spec.span()))
     }
 
-    /// Gives each trace the keys of all traces of its namespace, and returns them by namespace.
-    /// Checks that each namespace has a number of keys that suffices for them.
+    /// Completes the traces once all of them are read. Checks that `keys.count` of each namespace
+    /// covers the keys that its traces name, and stores these keys in each trace.
+    ///
+    /// Returns the keys, indexed by namespace.
     pub(super) fn finish(
         self,
         populations: &mut [Population],
@@ -97,7 +101,8 @@ impl<'a> CaseTraces<'a> {
         keys_by_namespace
     }
 
-    /// A namespace that receives changes has the keys of their original source.
+    /// The namespace that numbers the keys of `namespace`: its original source if it receives a
+    /// stream of changes, and otherwise the namespace itself.
     fn key_owner(&self, namespace: NamespaceIx) -> NamespaceIx {
         original_source(self.file, namespace).unwrap_or(namespace)
     }
@@ -155,7 +160,8 @@ pub(crate) fn share_content(cases: &mut [Case]) {
     }
 }
 
-/// Replaces a value by an equal one in `distinct`, or else adds it there.
+/// Makes `value` point to an equal value in `distinct`. If there is no equal value, adds `value` to
+/// `distinct`.
 fn intern<T: Eq>(value: &mut Arc<T>, distinct: &mut Vec<Arc<T>>) {
     match distinct.iter().find(|known| *known == value) {
         Some(known) => *value = Arc::clone(known),

@@ -1,12 +1,10 @@
 //! Resolves the traffic of a population into streams of arrivals: one for each location, and one
 //! more for each location and flash crowd.
 
-use std::ops::RangeInclusive;
-
 use crate::resolve::checked_traces::CheckedTrace;
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::resolve::traces::CaseTraces;
-use crate::resolve::weights::rate_factors;
+use crate::resolve::weights::resolve_rate_factors;
 use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientSpec, FlashSpec};
 use crate::text::{Diagnostic, SourceRange, check_name};
@@ -18,14 +16,18 @@ use edgelag_core::model::workload::{
     Pulses, TraceSpec,
 };
 
-/// Allowed number of closed-loop clients at one location.
-const CLOSED_LOOP_CLIENTS: RangeInclusive<u32> = 1..=100_000;
+/// Maximum number of closed-loop clients at one location.
+const MAX_CLOSED_LOOP_CLIENTS: u32 = 100_000;
 
-/// The resolved traffic of a population. The default has no arrivals, and stands in after an error.
+/// Maximum factor by which a flash crowd multiplies the rate of reads.
+const MAX_FLASH_FACTOR: f64 = 1e9;
+
+/// The resolved traffic of a population. The default value has no arrivals. It replaces traffic
+/// that has an error, so that the remaining checks can run.
 #[derive(Default)]
 pub(super) struct ClientTraffic {
     pub(super) streams: Vec<Stream>,
-    /// Over all locations, without flash crowds.
+    /// The mix of operations over all locations, excluding flash crowds.
     pub(super) mix: Mix,
     pub(super) trace: Option<Trace>,
 }
@@ -48,43 +50,49 @@ impl TrafficContext<'_> {
         traces: &mut CaseTraces,
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
-        let mut traffic = self.regular_traffic(traces, errors);
+        let mut traffic = self.resolve_regular_traffic(traces, errors);
         self.check_popularity(&traffic.mix, errors);
 
         let mut crowds = Vec::new();
         for (name, flash) in &self.spec.flash {
-            crowds.extend(self.flash_crowd(name, flash, &traffic, errors));
+            crowds.extend(self.resolve_flash_crowd(name, flash, &traffic, errors));
         }
         traffic.streams.extend(crowds);
         traffic
     }
 
     /// The traffic without flash crowds.
-    fn regular_traffic(
+    fn resolve_regular_traffic(
         &self,
         traces: &mut CaseTraces,
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
-        let factors = rate_factors(self.spec, self.at, self.locations, errors);
+        let factors = resolve_rate_factors(self.spec, self.at, self.locations, errors);
 
-        let (message, place) = match (&self.spec.arrivals, &self.spec.trace) {
-            (Some(arrivals), None) => return self.arrival_traffic(arrivals, &factors, errors),
-            (None, Some(trace)) => return self.trace_traffic(trace, &factors, traces, errors),
-            (Some(arrivals), Some(_)) => (
-                "`arrivals` and `trace` cannot be combined: a trace sets the times of operations",
-                arrivals.span(),
-            ),
-            (None, None) => (
-                "these clients have neither `arrivals` nor a `trace`",
-                self.spec.at.span(),
-            ),
-        };
         let help = "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
-        errors.push(Diagnostic::new_with_help(message, place, help));
-        ClientTraffic::default()
+        match (&self.spec.arrivals, &self.spec.trace) {
+            (Some(arrivals), None) => self.resolve_arrivals(arrivals, &factors, errors),
+            (None, Some(trace)) => self.resolve_trace(trace, &factors, traces, errors),
+            (Some(arrivals), Some(_)) => {
+                let message = "`arrivals` and `trace` cannot be combined: a trace sets the times \
+                               of operations";
+                errors.push(Diagnostic::new_with_help(message, arrivals.span(), help));
+                ClientTraffic::default()
+            }
+            (None, None) => {
+                let message = "these clients have neither `arrivals` nor a `trace`";
+                errors.push(Diagnostic::new_with_help(
+                    message,
+                    self.spec.at.span(),
+                    help,
+                ));
+                ClientTraffic::default()
+            }
+        }
     }
 
-    /// Checks that a mix that reads the newest keys has a popularity that moves on to new keys.
+    /// YCSB workload D reads the newest keys. Reports this mix unless the popularity is `latest`,
+    /// the only popularity under which new keys become popular.
     fn check_popularity(&self, mix: &Mix, errors: &mut Vec<Diagnostic>) {
         let own_popularity = self.spec.keys.value().and_then(|keys| keys.popularity);
         let popularity = own_popularity.unwrap_or_else(|| self.keys.popularity().spec());
@@ -99,8 +107,9 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Traffic from an arrival process, whose rate is multiplied by a factor for each location.
-    fn arrival_traffic(
+    /// Builds one stream for each location. The rate of a stream is the rate in `arrivals` times
+    /// the entry of `factors` for its location.
+    fn resolve_arrivals(
         &self,
         arrivals: &Spanned<ArrivalsSpec>,
         factors: &[f64],
@@ -109,9 +118,9 @@ impl TrafficContext<'_> {
         if let Err(problem) = self.check_arrivals(arrivals.get_ref()) {
             errors.push(Diagnostic::from_problem(problem, arrivals.span()));
         }
-        let days = self.daily_variations(arrivals.get_ref(), errors);
+        let days = self.resolve_daily_variations(arrivals.get_ref(), errors);
         let bursts = match arrivals.get_ref() {
-            ArrivalsSpec::Bursts(bursts) => self.bursts(bursts, arrivals.span(), errors),
+            ArrivalsSpec::Bursts(bursts) => self.resolve_bursts(bursts, arrivals.span(), errors),
             _ => None,
         };
 
@@ -136,30 +145,32 @@ impl TrafficContext<'_> {
                 Err(Problem::new("closed-loop clients cannot have `sessions`").help(help))
             }
             ArrivalsSpec::Closed { clients, think }
-                if !CLOSED_LOOP_CLIENTS.contains(&clients) || think == Span::ZERO =>
+                if !(1..=MAX_CLOSED_LOOP_CLIENTS).contains(&clients) || think == Span::ZERO =>
             {
                 Err(Problem::new(format!(
-                    "closed loop with {clients} clients and think time {think}: use 1 to 100000 \
-                     clients at each location and a think time longer than 0s"
+                    "closed loop with {clients} clients and think time {think}: use 1 to \
+                     {MAX_CLOSED_LOOP_CLIENTS} clients at each location and a think time longer \
+                     than 0s"
                 )))
             }
             _ => Ok(()),
         }
     }
 
-    /// For each location, how its rate follows the local time of day; `None` if it does not.
-    fn daily_variations(
+    /// For each location, how its rate follows the local time of day. An entry is `None` if the
+    /// rate is constant.
+    fn resolve_daily_variations(
         &self,
         arrivals: &ArrivalsSpec,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<Option<DailyVariation>> {
-        let constant = vec![None; self.at.len()];
+        let no_variations = vec![None; self.at.len()];
         let Some(day) = &self.spec.day else {
-            return constant;
+            return no_variations;
         };
 
-        let checked = day.get_ref().check();
-        if let Err(problem) = &checked {
+        let day_check = day.get_ref().check();
+        if let Err(problem) = &day_check {
             errors.push(Diagnostic::from_problem(problem.clone(), day.span()));
         }
         if !matches!(arrivals, ArrivalsSpec::Poisson(_)) {
@@ -169,8 +180,8 @@ impl TrafficContext<'_> {
                 "use arrivals.poisson, or remove `day`",
             ));
         }
-        if checked.is_err() {
-            return constant;
+        if day_check.is_err() {
+            return no_variations;
         }
 
         let locations = self.at.iter().map(|&at| &self.locations.used()[at]);
@@ -181,6 +192,7 @@ impl TrafficContext<'_> {
                 "set { latitude = …, longitude = … } under [locations.own], or remove `day`",
             ));
         }
+        // A missing longitude was reported above, so its replacement is never simulated.
         locations
             .map(|location| location.coordinates.map_or(0.0, Coordinates::longitude_deg))
             .map(|longitude| day.get_ref().at(longitude))
@@ -188,7 +200,7 @@ impl TrafficContext<'_> {
     }
 
     /// The times of bursts; `None` after an error.
-    fn bursts(
+    fn resolve_bursts(
         &self,
         spec: &BurstsSpec,
         place: SourceRange,
@@ -214,24 +226,24 @@ impl TrafficContext<'_> {
     }
 
     /// Traffic from a trace. Rows that name no location are distributed by the `weights`.
-    fn trace_traffic(
+    fn resolve_trace(
         &self,
         spec: &Spanned<TraceSpec>,
         weights: &[f64],
         traces: &mut CaseTraces,
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
-        self.check_keys_beside_trace(errors);
+        self.check_conflicts_with_trace(errors);
 
         let names = self.at.iter().map(|&at| (self.locations.name(at), at));
-        let mut checked = match traces.read(spec, self.namespace, names) {
+        let mut checked = match traces.read_and_check(spec, self.namespace, names) {
             Ok(checked) => checked,
             Err(error) => {
                 errors.push(error);
                 return ClientTraffic::default();
             }
         };
-        self.check_keys_beside_columns(&checked, errors);
+        self.check_conflicts_with_columns(&checked, errors);
 
         let seconds = self.horizon.since(Time::ZERO).as_secs_f64();
         let all_rows = checked.trace.counts.rows as f64;
@@ -262,8 +274,8 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Reports the keys that no trace can be combined with.
-    fn check_keys_beside_trace(&self, errors: &mut Vec<Diagnostic>) {
+    /// Reports the options of the clients that cannot be combined with any trace.
+    fn check_conflicts_with_trace(&self, errors: &mut Vec<Diagnostic>) {
         if let Some(mix) = &self.spec.mix {
             errors.push(Diagnostic::new_with_help(
                 "`mix` and `trace` cannot be combined: a trace sets the kinds of operations",
@@ -280,8 +292,8 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Reports the keys that the columns of this trace rule out.
-    fn check_keys_beside_columns(&self, checked: &CheckedTrace, errors: &mut Vec<Diagnostic>) {
+    /// Reports the options of the clients that cannot be combined with a column of this trace.
+    fn check_conflicts_with_columns(&self, checked: &CheckedTrace, errors: &mut Vec<Diagnostic>) {
         if let Some(weights) = &self.spec.weights
             && checked.names_locations
         {
@@ -302,8 +314,9 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// The streams of a flash crowd, one beside each stream of the `regular` traffic.
-    fn flash_crowd(
+    /// Builds the streams of a flash crowd: one additional stream for each stream of the `regular`
+    /// traffic.
+    fn resolve_flash_crowd(
         &self,
         name: &Spanned<String>,
         flash: &Spanned<FlashSpec>,
@@ -391,8 +404,8 @@ impl TrafficContext<'_> {
                 "a flash crowd needs either `factor` or `extra`",
                 "set factor = 20, or extra = \"500/s\"",
             ),
-            (Some(factor), None) if !(1.0..=1e9).contains(&factor) => report(
-                &format!("`factor` is {factor}; it must be from 1 to 1e9"),
+            (Some(factor), None) if !(1.0..=MAX_FLASH_FACTOR).contains(&factor) => report(
+                &format!("`factor` is {factor}; it must be from 1 to {MAX_FLASH_FACTOR:e}"),
                 "1 means no additional reads",
             ),
             (Some(_), None) if self.spec.is_closed_loop() => report(
@@ -404,7 +417,7 @@ impl TrafficContext<'_> {
     }
 }
 
-/// The arrival process at a location whose rate is the written one times `factor`.
+/// The arrival process at one location. Its rate is the rate in `arrivals` times `factor`.
 fn arrival_process(
     arrivals: &ArrivalsSpec,
     factor: f64,

@@ -1,8 +1,10 @@
-//! Finds unknown names in a scenario that cannot be deserialised, so that the user sees these
-//! errors together with the others. It therefore works on the document, and skips whatever has an
-//! unexpected type.
+//! Finds unknown names in a scenario that cannot be deserialised.
+//!
+//! Names are normally checked after deserialisation, so the user would see these errors only in a
+//! second attempt. This module therefore works on the untyped document, and skips each value that
+//! has an unexpected type.
 
-use crate::check::names::unknown_namespace;
+use crate::check::names::unknown_namespace_error;
 use crate::resolve::gates::{GateNames, parse_gates};
 use crate::resolve::locations::LocationTable;
 use crate::spec::locations::LocationsSpec;
@@ -35,10 +37,12 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     let spec = match document.get("locations").map(Node::deserialize) {
         None => LocationsSpec::default(),
         Some(Ok(spec)) => spec,
-        // Any name could be that of an own location.
+        // `[locations]` is invalid, so any name could be the name of an own location.
         Some(Err(_)) => return,
     };
-    let mut locations = LocationTable::new(&spec, &mut Vec::new());
+    // Only unknown names are reported here, not errors in the definitions of own locations.
+    let mut ignored_errors = Vec::new();
+    let mut locations = LocationTable::new(&spec, &mut ignored_errors);
 
     let mut values = values_of(document, "client", "at");
     values.extend(values_of(document, "namespace", "replicas"));
@@ -56,7 +60,8 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
 }
 
 fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagnostic>) {
-    // Then the missing table is the error, not each reference to it.
+    // A scenario without namespaces gets one error for the missing table, rather than one error for
+    // each reference.
     if known.is_empty() {
         return;
     }
@@ -65,7 +70,7 @@ fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagno
         if let Some(name) = value.as_str()
             && !known.contains(&name)
         {
-            errors.push(unknown_namespace(name, value.span.clone(), known));
+            errors.push(unknown_namespace_error(name, value.span.clone(), known));
         }
     }
 }

@@ -14,10 +14,11 @@ use edgelag_core::model::workload::OpKind;
 /// followed write at one location.
 const OBSERVATIONS_PER_OPERATION: f64 = 0.2;
 
-/// In short trials, the cost of observations hardly matters.
+/// Lower limit of the default number of observations in a trial. Short trials can afford more
+/// observations for each operation.
 const MIN_OBSERVATIONS: f64 = 4_000.0;
 
-/// In long trials, more observations would add no precision.
+/// Upper limit of the default number of observations in a trial. More would add little precision.
 const MAX_OBSERVATIONS: f64 = 20_000.0;
 
 /// Default maximum number of locations that probe.
@@ -26,8 +27,10 @@ const MAX_PROBING_LOCATIONS: usize = 12;
 /// Maximum number of isolated writes in a trial.
 const MAX_ISOLATED_WRITES: u64 = 10_000_000_000;
 
-/// The default delays of probes start at 1 ms, and reach at least 10 s.
+/// The shortest default delay of a probe, apart from 0: 1 ms.
 const FIRST_DELAY_NANOS: u64 = 1_000_000;
+
+/// The default delays of probes reach at least 10 s.
 const MIN_LAST_DELAY_NANOS: u64 = 10_000_000_000;
 
 /// What the visibility of a namespace's writes depends on.
@@ -45,7 +48,8 @@ pub(super) struct VisibilityContext<'a> {
 }
 
 impl VisibilityContext<'_> {
-    /// Fills in the defaults of `spec`, whose `from` is resolved to `probe_locations`.
+    /// Builds the plan from `spec` and the defaults. `probe_locations` is the resolved `spec.from`;
+    /// if it is `None`, some of the locations that read send the probes.
     pub(super) fn resolve(
         &self,
         spec: &VisibilitySpec,
@@ -93,7 +97,8 @@ impl VisibilityContext<'_> {
         }
     }
 
-    /// The locations of the clients that read, in ascending order; of all clients if none reads.
+    /// The locations of the clients that read, in ascending order. If no client reads, the
+    /// locations of all clients are used instead.
     fn reading_locations(&self) -> Vec<LocationIx> {
         let mut locations = BTreeSet::new();
         for clients in &self.populations {
@@ -119,8 +124,12 @@ impl VisibilityContext<'_> {
         self.local_ttl + edge + upper
     }
 
-    /// Writes that are not sent to all replicas never spread. And if replicas answer reads with
-    /// other versions than they hold, their state does not show what a location would serve.
+    /// Whether the time at which a write becomes visible can be derived from the state of the
+    /// replicas.
+    ///
+    /// This fails in two cases. If the policy does not send each write to all replicas, the write
+    /// never reaches some of them. If replicas answer reads with another version than they hold,
+    /// their state does not show what a read would return.
     fn can_follow_writes(&self) -> bool {
         let capabilities = self.policy.capabilities();
         capabilities.reaches_all && capabilities.reads != ReadPath::OtherVersion
@@ -138,8 +147,9 @@ impl VisibilityContext<'_> {
             .clamp(MIN_OBSERVATIONS, MAX_OBSERVATIONS);
 
         let writes = (self.writes_per_second() * seconds).max(1.0);
-        let for_all_writes = writes * observations_per_write.max(1) as f64;
-        Probability::new((budget / for_all_writes).min(1.0)).unwrap_or(Probability::ONE)
+        let observations_for_all_writes = writes * observations_per_write.max(1) as f64;
+        Probability::new((budget / observations_for_all_writes).min(1.0))
+            .unwrap_or(Probability::ONE)
     }
 
     fn writes_per_second(&self) -> f64 {
@@ -149,7 +159,7 @@ impl VisibilityContext<'_> {
             .sum()
     }
 
-    /// Isolated writes need reads directly from replicas, and writes that reach all replicas.
+    /// Reports each reason why this namespace cannot simulate isolated writes.
     fn check_isolated_writes(&self, count: &Spanned<u64>, errors: &mut Vec<Diagnostic>) {
         let mut report = |message: &str, help: &str| {
             errors.push(Diagnostic::new_with_help(message, count.span(), help));
@@ -219,11 +229,12 @@ fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
         .collect()
 }
 
-/// The delays of probes if caches serve old values for `lifetime`; unsorted, and with repetitions.
+/// The default delays of probes, for caches that serve overwritten values for `lifetime`. The list
+/// is unsorted and can contain duplicates.
 fn default_delays(lifetime: Span) -> Vec<Span> {
     let mut delays = vec![Span::ZERO];
 
-    // 1, 2 and 5 of each decade, until one reaches twice the lifetime.
+    // 1 ms, 2 ms, 5 ms, 10 ms, 20 ms and so on, until a delay reaches `last`.
     let last = Span::from_nanos((2 * lifetime.as_nanos()).max(MIN_LAST_DELAY_NANOS));
     'decades: for decade in 0..15 {
         for step in [1, 2, 5] {
@@ -235,7 +246,8 @@ fn default_delays(lifetime: Span) -> Vec<Span> {
         }
     }
 
-    // Most changes occur within the lifetime.
+    // Visibility changes most within the lifetime, so add steps of a tenth of the lifetime, up to
+    // just after its end.
     for tenths in 1..=11 {
         delays.push(Span::from_nanos(lifetime.as_nanos() / 10 * tenths));
     }

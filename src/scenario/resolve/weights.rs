@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use crate::resolve::locations::{LocationTable, shortened};
+use crate::resolve::locations::{LocationTable, shorten_name};
 use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientSpec, WeightsSpec};
 use crate::text::{Diagnostic, SourceRange, nearest};
@@ -10,9 +10,15 @@ use edgelag_core::base::{LocationIx, Problem, Spanned};
 use edgelag_core::model::topology::metropolitan_area;
 use edgelag_core::model::workload::ArrivalsSpec;
 
-/// For each of the locations `at`, the factor for the written rates: its share by the `weights` of
-/// the clients. Without weights, the rates apply to each location, so all factors are 1.
-pub(super) fn rate_factors(
+/// Maximum weight of a location.
+const MAX_WEIGHT: f64 = 1e12;
+
+/// Returns, for each location in `at`, the factor by which the rates in the scenario are multiplied
+/// there.
+///
+/// With `weights`, a rate is the total over all locations, and each factor is the share of one
+/// location. Without `weights`, a rate applies to each location, so all factors are 1.
+pub(super) fn resolve_rate_factors(
     spec: &ClientSpec,
     at: &[LocationIx],
     locations: &LocationTable,
@@ -22,7 +28,7 @@ pub(super) fn rate_factors(
     let Some(weights) = &spec.weights else {
         return unweighted;
     };
-    // Without locations there is already an error.
+    // An empty list of locations has already been reported.
     if at.is_empty() {
         return unweighted;
     }
@@ -39,7 +45,7 @@ pub(super) fn rate_factors(
         .iter()
         .map(|&location| locations.name(location))
         .collect();
-    match location_shares(weights, &names, locations) {
+    match resolve_shares(weights, &names, locations) {
         Ok(shares) => shares,
         Err(error) => {
             errors.push(error);
@@ -48,31 +54,32 @@ pub(super) fn rate_factors(
     }
 }
 
-/// The weight of a location, and the place that an error in it points at.
-struct WrittenWeight<'a> {
+/// The weight of a location, before it is checked. An error in the weight points at `place`.
+struct LocationWeight<'a> {
     location: &'a str,
     weight: f64,
     place: SourceRange,
 }
 
-/// The shares of the locations with these `names`, which add up to 1.
-fn location_shares(
+/// Checks the weights and scales them so that they add up to 1. The result has the order of
+/// `names`.
+fn resolve_shares(
     spec: &Spanned<WeightsSpec>,
     names: &[&str],
     locations: &LocationTable,
 ) -> Result<Vec<f64>, Diagnostic> {
     let mut weights: IndexMap<&str, f64> = IndexMap::new();
-    for WrittenWeight {
+    for LocationWeight {
         location,
         weight,
         place,
-    } in written_weights(spec, names)?
+    } in collect_weights(spec, names)?
     {
-        let name = locations.code(location);
+        let name = locations.canonical_name(location);
         if let Err(problem) = check_weight(name, weight, names) {
             return Err(Diagnostic::from_problem(problem, place));
         }
-        // A location can be named by its code and by its city.
+        // TOML rejects duplicate keys, but `FRA` and `Frankfurt` name the same location.
         if weights.insert(name, weight).is_some() {
             return Err(Diagnostic::unlabelled(
                 format!("`{name}` has two weights"),
@@ -97,15 +104,15 @@ fn location_shares(
     Ok(names.iter().map(|name| weights[name] / total).collect())
 }
 
-fn written_weights<'a>(
+fn collect_weights<'a>(
     spec: &'a Spanned<WeightsSpec>,
     names: &[&'a str],
-) -> Result<Vec<WrittenWeight<'a>>, Diagnostic> {
+) -> Result<Vec<LocationWeight<'a>>, Diagnostic> {
     let mut weights = Vec::new();
     match spec.get_ref() {
         WeightsSpec::Each(each) => {
             for (name, &weight) in each {
-                weights.push(WrittenWeight {
+                weights.push(LocationWeight {
                     location: name.get_ref(),
                     weight,
                     place: name.span(),
@@ -116,7 +123,7 @@ fn written_weights<'a>(
             for &location in names {
                 let weight = inhabitants_served(location, names)
                     .map_err(|problem| Diagnostic::from_problem(problem, spec.span()))?;
-                weights.push(WrittenWeight {
+                weights.push(LocationWeight {
                     location,
                     weight,
                     place: spec.span(),
@@ -148,7 +155,7 @@ fn check_weight(name: &str, weight: f64, names: &[&str]) -> Result<(), Problem> 
     if !names.contains(&name) {
         let message = format!(
             "weight for `{}`, where this population has no clients",
-            shortened(name)
+            shorten_name(name)
         );
         let help = match nearest(name, names) {
             Some(similar) => format!("did you mean `{similar}`?"),
@@ -157,8 +164,9 @@ fn check_weight(name: &str, weight: f64, names: &[&str]) -> Result<(), Problem> 
         return Err(Problem::new(message).help(help));
     }
 
-    if !(0.0..=1e12).contains(&weight) {
-        let message = format!("the weight of `{name}` is {weight}; it must be from 0 to 1e12");
+    if !(0.0..=MAX_WEIGHT).contains(&weight) {
+        let message =
+            format!("the weight of `{name}` is {weight}; it must be from 0 to {MAX_WEIGHT:e}");
         return Err(Problem::new(message));
     }
     Ok(())

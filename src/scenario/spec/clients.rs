@@ -4,8 +4,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::OptionalValue;
 use crate::spec::locations::LocationNames;
+use crate::spec::{NO_PLACE, OptionalValue};
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::case::Token;
 use edgelag_core::dist::Dist;
@@ -23,8 +23,9 @@ pub(crate) struct ClientSpec {
     pub(crate) namespace: Spanned<String>,
     /// When operations start, at each location.
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
-    /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. It also replaces those
-    /// of an extended scenario.
+    /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. If this scenario extends
+    /// another scenario, the trace also replaces the `arrivals`, `mix` and `day` that are set
+    /// there.
     pub(crate) trace: Option<Spanned<TraceSpec>>,
     /// Share of the traffic at each location. If set, rates are totals over all locations; by
     /// default they apply to each location.
@@ -36,10 +37,10 @@ pub(crate) struct ClientSpec {
     pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
     /// Mix of operations, by weight; only reads by default.
     pub(crate) mix: Option<Spanned<Mix>>,
-    /// The keys that these clients use; by default those that are popular in the namespace.
+    /// How these clients choose keys. By default they use the popularity that the namespace sets.
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
-    /// The keys that these clients write, update and delete; by default as `keys`. With
-    /// `shuffled = true`, the written keys are not the ones that are read most.
+    /// How these clients choose the keys that they write, update and delete; by default the same as
+    /// `keys`. With `shuffled = true`, the most written keys differ from the most read keys.
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
     /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives
     /// with the last value.
@@ -48,7 +49,7 @@ pub(crate) struct ClientSpec {
     /// all of them.
     pub(crate) keys_per_list: Option<Spanned<u16>>,
     /// Time between the get and the put of an update, such as the time in which a user edits a
-    /// form; 0 by default. It is no part of the latency. `timeout` then applies to the get and to
+    /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
     /// the put separately.
     pub(crate) think: Option<Spanned<Dist<Span>>>,
     /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV.
@@ -100,20 +101,22 @@ pub(crate) struct FlashSpec {
     pub(crate) extra: Option<Rate>,
 }
 
-/// Keys that clients use in their own way. Number and sizes of the keys are those of the namespace.
+/// How one population chooses its keys. The namespace still sets the number of keys and their
+/// sizes.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientKeysSpec {
     /// How these operations are distributed over the keys; as in the namespace by default.
     pub(crate) popularity: Option<PopularitySpec>,
-    /// Whether the keys are popular in a random order of their own, which each trial draws anew. If
-    /// false, the first keys are the most popular ones, as in the namespace. False by default.
+    /// Whether to shuffle which keys are popular. Each trial draws a new order. If false, the first
+    /// keys are the most popular, as in the namespace. False by default.
     #[serde(default)]
     pub(crate) shuffled: bool,
-    /// For keys that belong to users, such as preferences: the share of the operations at each
-    /// location on keys of users who live there. The other operations use any key. Each location
-    /// has keys in proportion to its operations, and `popularity` applies among the keys of a
-    /// location. By default, all locations use the same keys.
+    /// For keys that belong to users, such as preferences. Each key gets a home location, and this
+    /// is the share of the operations at each location that use a key whose home is there. The
+    /// other operations use any key. Each location is the home of keys in proportion to its
+    /// operations, and `popularity` applies among the keys of a location. By default, all locations
+    /// use the same keys.
     pub(crate) at_home: Option<Probability>,
 }
 
@@ -138,7 +141,7 @@ pub(crate) struct SessionsSpec {
 }
 
 fn no_route_changes() -> Spanned<Probability> {
-    Spanned::new(0..0, Probability::ZERO)
+    Spanned::new(NO_PLACE, Probability::ZERO)
 }
 
 /// A read of the same key after each write of a user, for example in another application in another

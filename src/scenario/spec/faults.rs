@@ -19,7 +19,8 @@ pub(crate) struct FaultSpec {
     /// Rate of random occurrences while the fault is not active, such as `"2/h"`. The times between
     /// them are exponential and drawn anew in each trial. Set either `at` or `rate`.
     pub(crate) rate: Option<Spanned<Rate>>,
-    /// Duration; with `rate` also a distribution. Faults end at the horizon at the latest.
+    /// Duration of the fault. With `rate`, it can be a distribution. Faults end at the horizon at
+    /// the latest.
     #[serde(rename = "for")]
     pub(crate) lasting: Spanned<Dist<Span>>,
     /// Each location fails independently instead of all together; only with `rate`. False by
@@ -27,8 +28,8 @@ pub(crate) struct FaultSpec {
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
-    /// Delay until others notice the fault and use another location, if the policy allows that; 1s
-    /// by default.
+    /// Delay until other locations notice the fault and switch to another location, if the policy
+    /// allows that; 1s by default.
     pub(crate) noticed_after: Option<Spanned<Span>>,
 }
 
@@ -78,7 +79,8 @@ impl FaultKindSpec {
         }
     }
 
-    /// Whether others can switch to another location once they notice it (`noticed_after`).
+    /// Whether requests can switch to another location once this kind of fault is noticed
+    /// (`noticed_after`).
     pub(crate) fn causes_failover(&self) -> bool {
         matches!(
             self,
@@ -188,7 +190,7 @@ pub(crate) struct SlowSiteSpec {
     pub(crate) factor: Option<f64>,
 }
 
-/// Clock errors, in addition to those that `conflicts` sets for all clocks.
+/// Clock errors. They add to the errors that `conflicts` sets for all clocks.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClockFaultSpec {
@@ -199,7 +201,8 @@ pub(crate) struct ClockFaultSpec {
     pub(crate) ahead: Option<Span>,
     /// Step back: the clocks are immediately behind by this time.
     pub(crate) behind: Option<Span>,
-    /// Drift in parts per million, −1,000,000 to 1,000,000; negative clocks are slow.
+    /// Drift in parts per million, −1,000,000 to 1,000,000. With a negative drift, the clocks run
+    /// slow.
     pub(crate) drift_ppm: Option<f64>,
 }
 
@@ -219,14 +222,14 @@ pub(crate) struct PurgeLossSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PausedChangesSpec {
-    /// The namespaces that receive them.
+    /// The namespaces that receive the paused streams.
     pub(crate) namespaces: Vec<Spanned<String>>,
 }
 
-/// The affected namespaces.
+/// A store whose replicas are all down.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StoreSpec {
-    /// Their namespaces.
+    /// The namespaces whose replicas are down.
     pub(crate) namespaces: Vec<Spanned<String>>,
 }

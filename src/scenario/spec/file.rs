@@ -4,6 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::spec::NO_PLACE;
 use crate::spec::clients::ClientSpec;
 use crate::spec::faults::FaultSpec;
 use crate::spec::locations::LocationsSpec;
@@ -65,7 +66,7 @@ pub(crate) struct ScenarioFile {
 }
 
 fn default_trials() -> Spanned<u32> {
-    Spanned::new(0..0, 10)
+    Spanned::new(NO_PLACE, 10)
 }
 
 impl ScenarioFile {
@@ -79,7 +80,8 @@ impl ScenarioFile {
         Time::ZERO + *self.horizon.get_ref()
     }
 
-    /// The namespaces are numbered in the order of the file.
+    /// The indices of all namespaces. Namespaces are numbered in the order in which the file
+    /// defines them.
     pub(crate) fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> {
         (0..self.namespace.len()).map(NamespaceIx::from_position)
     }

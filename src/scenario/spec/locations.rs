@@ -19,9 +19,9 @@ use edgelag_core::base::Spanned;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LocationsSpec {
-    /// Locations of the group `edges`, used as `at = "edges"`; `"all"` selects all built-in edge
-    /// cities, a region such as `"europe"` those in it, and `{ top = 40 }` the 40 largest. By
-    /// default the locations that clients name.
+    /// Locations of the group `edges`, used as `at = "edges"`. `"all"` selects all built-in edge
+    /// cities, a region such as `"europe"` selects the built-in edge cities in that region, and `{
+    /// top = 40 }` selects the 40 largest cities. By default the locations that clients name.
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
     /// Your own locations, by name.
     #[serde(default)]
@@ -51,7 +51,8 @@ pub(crate) enum EdgesSpec {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LargestSpec {
-    /// Number of cities: those with the largest metropolitan population, one location for each.
+    /// Number of cities. The cities with the largest metropolitan population are selected, with one
+    /// location for each city.
     pub(crate) top: usize,
 }
 
@@ -105,7 +106,8 @@ pub(crate) enum LocationNames {
 }
 
 impl LocationNames {
-    /// The names. A single one has the place of the whole value.
+    /// The names as a list. `place` is the place of the whole value, and becomes the place of a
+    /// single name.
     pub(crate) fn list(&self, place: SourceRange) -> Vec<Spanned<String>> {
         match self {
             LocationNames::One(name) => vec![Spanned::new(place, name.clone())],

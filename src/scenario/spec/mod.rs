@@ -12,7 +12,12 @@ pub(crate) mod namespaces;
 pub(crate) mod network;
 pub(crate) mod sites;
 
+use crate::text::SourceRange;
 use edgelag_core::base::Spanned;
+
+/// The place of something that the scenario does not contain, such as a default value or a missing
+/// table.
+pub(crate) const NO_PLACE: SourceRange = 0..0;
 
 /// An optional key of a table.
 pub(crate) trait OptionalValue<T> {

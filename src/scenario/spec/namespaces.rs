@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::OptionalValue;
 use crate::spec::locations::LocationNames;
+use crate::spec::{NO_PLACE, OptionalValue};
 use edgelag_core::base::{Probability, Span, Spanned, defaults};
 use edgelag_core::case::SystemLimits;
 use edgelag_core::dist::Dist;
@@ -29,8 +29,8 @@ pub(crate) struct NamespaceSpec {
     pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
     /// Replication policy: how writes reach the replicas, and how replicas answer reads.
     pub(crate) replication: Spanned<ReplicationSpec>,
-    /// The namespace whose writes arrive here, over a stream of its changes. Clients then only read
-    /// here.
+    /// Another namespace whose writes are copied to this namespace by a stream of changes. Clients
+    /// can then only read from this namespace.
     pub(crate) source: Option<Spanned<SourceSpec>>,
     /// Caches in front of the replicas; none by default.
     #[serde(default)]
@@ -61,7 +61,7 @@ pub(crate) struct NamespaceSpec {
 
 /// Keys without a count, which the traces of the namespace then determine.
 fn keys_of_traces() -> Spanned<Keys> {
-    Spanned::new(0..0, Keys::default())
+    Spanned::new(NO_PLACE, Keys::default())
 }
 
 impl NamespaceSpec {
@@ -76,20 +76,22 @@ impl NamespaceSpec {
     }
 }
 
-/// A stream of changes from another namespace. Each write that commits there is then written here,
-/// changes of a key in their order. Reads here are judged by the commits there.
+/// A stream of changes from a source namespace. Each write that commits in the source is then
+/// written to this namespace. The changes of a key keep their order by default. A read from this
+/// namespace is stale if it misses a write that has committed in the source.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceSpec {
-    /// The name of the other namespace. It has as many keys as this one.
+    /// The name of the source namespace. It must have as many keys as this namespace.
     pub(crate) namespace: Spanned<String>,
-    /// Delay from a commit there until the change is sent here; 0s by default.
+    /// Delay from a commit in the source until the change is sent to this namespace; 0s by default.
     pub(crate) lag: Option<Dist<Span>>,
     /// Changes are collected for this time and then sent together; by default, each is sent at
     /// once.
     #[serde(default)]
     pub(crate) batch: Span,
-    /// Changes of a key can overtake one another. By default, each waits for earlier ones.
+    /// Changes of a key can overtake one another. By default, each change waits for the earlier
+    /// changes of its key.
     #[serde(default)]
     pub(crate) unordered: bool,
     /// A change that arrives late replaces a newer value. By default, the receiving store compares
@@ -98,7 +100,8 @@ pub(crate) struct SourceSpec {
     pub(crate) overwrites: bool,
 }
 
-/// Tiers of caches; none by default. A read passes them in the order of the keys.
+/// Tiers of caches; none by default. A read tries the local cache, then the edge cache, then the
+/// upper tier.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CacheSpec {
@@ -130,13 +133,14 @@ pub(crate) struct VisibilitySpec {
     /// Share of the writes that are probed and followed. By default chosen so that the cost stays
     /// low.
     pub(crate) writes: Option<Probability>,
-    /// Number of isolated writes per trial, each with one read from a probing location, drawn from
-    /// the delays without other traffic. If set, `t_visibility` is estimated from them alone. 0 by
-    /// default.
+    /// Number of isolated writes per trial; 0 by default. An isolated write is simulated without
+    /// other traffic, with one read from a probing location. If set, `t_visibility` is estimated
+    /// from the isolated writes alone.
     pub(crate) isolated_writes: Option<Spanned<u64>>,
 }
 
-/// An outage of replicas. They do not store, answer or coordinate.
+/// An outage of replicas. While they are down, they do not store writes, answer reads or coordinate
+/// requests.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OutageSpec {
@@ -147,8 +151,8 @@ pub(crate) struct OutageSpec {
     /// Duration.
     #[serde(rename = "for")]
     pub(crate) lasting: Span,
-    /// Delay until others notice the outage and use another replica, if the policy allows that; 1s
-    /// by default.
+    /// Delay until other locations notice the outage and use another replica, if the policy allows
+    /// that; 1s by default.
     #[serde(default = "defaults::seconds::<1>")]
     pub(crate) noticed_after: Span,
     /// What happens to their data; kept by default.

@@ -35,10 +35,10 @@ pub(crate) enum RttSpec {
     /// From a CSV file with the columns `from`, `to` and `rtt_ms` or percentiles such as `p50_ms`,
     /// or with the locations in its first row and column. Its path is relative to the scenario.
     Matrix(String),
-    /// For each pair of locations, in either order: `between.FRA.SIN = "160ms"`. Each message takes
-    /// half of it.
+    /// One round-trip time for each pair of locations, in either order: `between.FRA.SIN =
+    /// "160ms"`. Each message takes half of the round-trip time.
     Between(IndexMap<String, IndexMap<String, Dist<Span>>>),
-    /// The same between any two different locations; 0 within one location.
+    /// The same round-trip time between any two different locations, and 0 within one location.
     Constant(Span),
 }
 

@@ -22,8 +22,8 @@ pub(crate) struct SiteSpec {
     /// Service time of each kind of request. Kinds without a service time take no time and do not
     /// wait.
     pub(crate) service: Option<Spanned<ServiceTimes>>,
-    /// Maximum number of waiting requests, without those in service. Further requests are rejected.
-    /// Unlimited by default.
+    /// Maximum number of waiting requests, excluding the requests that are being served. Further
+    /// requests are rejected. Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Bandwidth of the link for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,

@@ -15,7 +15,16 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
     (
         "scenario",
         &[
-            "text", "spec", "check", "start", "resolve", "presets", "lessons", "load", "schema",
+            "text",
+            "spec",
+            "offered_load",
+            "check",
+            "start",
+            "resolve",
+            "presets",
+            "lessons",
+            "load",
+            "schema",
         ],
     ),
     (

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::check::warnings::Warning;
-use crate::check::warnings::overload::{FULL_LOAD, mean_service_seconds, replicas_asked};
+use crate::offered_load::{FULL_LOAD, mean_service_seconds, replicas_for_reads};
 use crate::text::quoted;
 use edgelag_core::base::{KeyId, LocationIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace, Population, UpperTier};
@@ -49,7 +49,8 @@ enum FetchingTier<'c> {
     Upper(&'c UpperTier),
 }
 
-/// The reads of one population on their way through the caches of its namespace.
+/// The reads of one population, with everything that is needed to estimate the fetches that they
+/// cause.
 struct CachedReads<'c> {
     case: &'c Case,
     delays: &'c MeanDelays<'c>,
@@ -58,7 +59,7 @@ struct CachedReads<'c> {
     edge: &'c TierSpec,
 }
 
-/// The fetches of one key by one sub-cache.
+/// The queue of reads that wait at one sub-cache to fetch the same key.
 struct FetchQueue {
     at: LocationIx,
     reads_per_second: f64,
@@ -139,24 +140,26 @@ impl<'c> CachedReads<'c> {
         reads_by_cache
     }
 
-    /// How many of these reads per second of one key an edge cache passes on.
+    /// The misses per second of one key at an edge cache that receives `reads_per_second` for that
+    /// key.
     fn edge_misses(&self, reads_per_second: f64) -> f64 {
         if hottest_unstored_key(self.edge, self.namespace).is_some() {
             return reads_per_second;
         }
-        // An edge cache that stores the answer asks once in each TTL.
+        // After each miss, the cache answers all reads of the key for one TTL.
         let hits_per_miss = reads_per_second * self.edge.ttl.mean.as_secs_f64();
         reads_per_second / (1.0 + hits_per_miss)
     }
 
-    /// A lower bound of the mean duration of a fetch: that of the replica that answers first.
+    /// A lower bound of the mean duration of a fetch, in seconds. It assumes that the fetch waits
+    /// only for the fastest replica.
     fn fetch_seconds(&self, from: LocationIx) -> f64 {
         let Namespace {
             policy, placement, ..
         } = self.namespace;
         let coordinator = policy.coordinator(ExchangeKind::Read, from, placement);
 
-        let first_answer = replicas_asked(self.namespace, from)
+        let first_answer = replicas_for_reads(self.namespace, from)
             .iter()
             .map(|replica| {
                 let service = mean_service_seconds(self.case, replica.at, ServiceKind::ReplicaRead);
@@ -185,6 +188,7 @@ struct UnstoredKey {
 
 /// The most popular key whose answer a cache cannot store; `None` if it stores all answers.
 fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<UnstoredKey> {
+    // Only whether a version is a delete matters here, not its number.
     let value = Version::new(0, false);
     let not_found = Version::new(0, true);
     let absent_share = 1.0 - namespace.catalogue.existing().as_f64();
@@ -196,10 +200,10 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
         });
     }
     if absent_share > 0.0 && !shares_fetch(rules, not_found) {
-        // On average, one of this many keys is absent.
-        let keys = ((1.0 / absent_share) as u32).min(namespace.catalogue.count() as u32);
+        // If one key in n is absent, the most popular absent key is on average the n-th key.
+        let rank = ((1.0 / absent_share) as u32).min(namespace.catalogue.count() as u32);
         return Some(UnstoredKey {
-            key: KeyId(keys - 1),
+            key: KeyId(rank - 1),
             answer: "\"not found\"",
         });
     }
@@ -212,8 +216,8 @@ fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
     rules.shares(answer, Time::ZERO, rules.ttl.longest)
 }
 
-/// Warns if the cases differ in the TTL of edge caches, but an upper tier with a longer TTL, which
-/// is the same in all cases, limits the effect.
+/// Warns of a sweep that varies the edge TTL while the upper tier keeps a fixed, longer TTL. The
+/// edges then fetch old values from the upper tier, so a shorter edge TTL has little effect.
 pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> Vec<String> {
     let Some(first_case) = cases.first() else {
         return Vec::new();
@@ -234,19 +238,19 @@ pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> Vec<String> {
 }
 
 fn limiting_upper_ttl(cases: &[Case], name: &str) -> Option<Span> {
-    let mut all = Vec::new();
+    let mut ttls_by_case = Vec::new();
     for case in cases {
         let namespace = case
             .namespaces
             .iter()
             .find(|namespace| namespace.name == name)?;
-        all.push(TierTtls::of(namespace)?);
+        ttls_by_case.push(TierTtls::of(namespace)?);
     }
-    let first = all.first()?;
+    let first = ttls_by_case.first()?;
 
-    let edge_varies = all.iter().any(|ttls| ttls.edge != first.edge);
-    let upper_is_fixed = all.iter().all(|ttls| ttls.upper == first.upper);
-    let edge_is_shorter = all.iter().any(|ttls| ttls.edge < first.upper);
+    let edge_varies = ttls_by_case.iter().any(|ttls| ttls.edge != first.edge);
+    let upper_is_fixed = ttls_by_case.iter().all(|ttls| ttls.upper == first.upper);
+    let edge_is_shorter = ttls_by_case.iter().any(|ttls| ttls.edge < first.upper);
     (edge_varies && upper_is_fixed && edge_is_shorter).then_some(first.upper)
 }
 

@@ -10,11 +10,12 @@ use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
 use edgelag_core::model::topology::Location;
 
-/// If a fault is expected this often, one run in twenty has none: e⁻³ is 5 %.
+/// A fault counts as rare if it is expected fewer times than this in a whole run. With 3 expected
+/// occurrences, 5 % of the runs (e⁻³) still have none.
 const FEW_OCCURRENCES: f64 = 3.0;
 
-/// A cloud region within this distance of a failed site is probably in the same place.
-const SAME_PLACE_KM: f64 = 60.0;
+/// A cloud region within this distance of a failed site is probably in the same city.
+const SAME_CITY_KM: f64 = 60.0;
 
 /// Warns of faults that hardly show in the results. Gates on them would pass for the wrong reason.
 pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
@@ -24,7 +25,7 @@ pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Random faults that hardly occur in all trials together.
+/// Warns of random faults that are unlikely to occur in any of the trials.
 fn rare_faults(case: &Case) -> Vec<Warning> {
     let seconds = case.horizon.since(case.warmup).as_secs_f64() * f64::from(case.trials);
 
@@ -57,7 +58,7 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Faults that destroy disks only where there are no replicas.
+/// Warns of faults that destroy disks only at locations without replicas.
 fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
     let mut destroys_data: IndexMap<&str, bool> = IndexMap::new();
     for fault in &case.faults {
@@ -88,7 +89,8 @@ fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
         .collect()
 }
 
-/// Faults that stop a city, such as `FRA`, but not its cloud region, such as `aws:eu-central-1`.
+/// Warns of faults that stop a city, such as `FRA`, but not the cloud region in that city, such as
+/// `aws:eu-central-1`.
 fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
     let mut texts = IndexSet::new();
     for fault in &case.faults {
@@ -113,7 +115,7 @@ fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
 
         for down in failed {
             for up in &spared_regions {
-                if are_in_same_place(down, up) {
+                if are_in_same_city(down, up) {
                     texts.insert(format!(
                         "fault `{name}` leaves {up} up, in the same place as {down}; for both: \
                          at = [\"{down}\", \"{up}\"]",
@@ -140,9 +142,9 @@ fn is_cloud_region(location: &Location) -> bool {
     location.name.contains(':')
 }
 
-fn are_in_same_place(a: &Location, b: &Location) -> bool {
+fn are_in_same_city(a: &Location, b: &Location) -> bool {
     match (a.coordinates, b.coordinates) {
-        (Some(a), Some(b)) => great_circle_km(a, b) < SAME_PLACE_KM,
+        (Some(a), Some(b)) => great_circle_km(a, b) < SAME_CITY_KM,
         _ => false,
     }
 }

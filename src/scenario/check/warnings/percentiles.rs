@@ -4,7 +4,8 @@ use crate::text::{Node, Table};
 use edgelag_core::base::{Quantity, Span};
 use edgelag_core::dist::{PercentileKey, Percentiles};
 
-/// A percentile that is known within a smaller factor is accurate enough.
+/// No warning is given if the upper and lower bounds of the missing percentile differ by less than
+/// this factor.
 const ACCURATE_FACTOR: f64 = 2.0;
 
 /// The warnings about all tables of times, such as `{ p50 = "12ms", p99 = "80ms" }`, in `node`.
@@ -48,7 +49,8 @@ struct PercentileTable {
 }
 
 impl PercentileTable {
-    /// `None` if the table is something else.
+    /// Reads the percentiles of a table. Returns `None` if the table is not a valid distribution of
+    /// times.
     fn parse(table: &Table) -> Option<PercentileTable> {
         let mut points = Vec::new();
         let mut mean = None;
@@ -71,7 +73,8 @@ impl PercentileTable {
         })
     }
 
-    /// Names the percentile that would help most, unless the given ones nearly determine it.
+    /// A warning that names the most useful percentile to add. Returns `None` if the given
+    /// percentiles already determine it closely enough.
     fn warning(&self, path: &str) -> Option<String> {
         let missing = self.percentiles.most_useful();
         if missing.at_most < ACCURATE_FACTOR * missing.at_least {

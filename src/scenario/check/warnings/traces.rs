@@ -11,12 +11,12 @@ const MAX_LISTED_COLUMNS: usize = 20;
 /// A warning shows at most this many characters of the name of a column.
 const MAX_COLUMN_LENGTH: usize = 40;
 
-/// The warnings about the trace that the clients with the name `clients` replay.
+/// The warnings about a trace. `clients` is the name of the population that replays it.
 pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec<String> {
     let file = escape(&trace.file);
     let mut warnings = Vec::new();
 
-    warnings.extend(omitted_rows(clients, trace, &file));
+    warnings.extend(omitted_rows_warning(clients, trace, &file));
 
     let probable_unit = trace.reader.probable_unit(trace.start);
     if let Some(unit) = probable_unit {
@@ -34,20 +34,21 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec
         ));
     }
 
-    // Short traces are mostly written by hand, and what they do is meant.
+    // Short traces are mostly written by hand, so their TTLs and their early end are probably
+    // intended.
     if trace.counts.rows >= MANY_ROWS as u64 {
-        warnings.extend(own_ttls(&trace.counts, &file));
+        warnings.extend(row_ttls_warning(&trace.counts, &file));
         // A wrong unit would explain an early end.
         if probable_unit.is_none() {
-            warnings.extend(early_end(&trace.counts, horizon, &file));
+            warnings.extend(early_end_warning(&trace.counts, horizon, &file));
         }
     }
 
-    warnings.extend(ignored_columns(&trace.ignored_columns, &file));
+    warnings.extend(ignored_columns_warning(&trace.ignored_columns, &file));
     warnings
 }
 
-fn omitted_rows(clients: &str, trace: &Trace, file: &str) -> Option<String> {
+fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<String> {
     let TraceCounts {
         rows,
         beyond,
@@ -85,7 +86,8 @@ fn omitted_rows(clients: &str, trace: &Trace, file: &str) -> Option<String> {
     if let Some(first_bad) = &trace.first_bad {
         warning.push_str(&format!("; the first: {}", escape(first_bad)));
     }
-    // The horizon then probably comes from a preset, and was not chosen for this trace.
+    // If most rows are after the horizon, the horizon probably comes from a preset and was not
+    // chosen for this trace.
     if beyond > rows {
         let seconds = horizon_after(end);
         warning.push_str(&format!(
@@ -100,7 +102,7 @@ fn is_or_are(count: u64) -> &'static str {
 }
 
 /// Warns if more than 1 % of the rows bring their own TTL.
-fn own_ttls(counts: &TraceCounts, file: &str) -> Option<String> {
+fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
     let TraceCounts { rows, with_ttl, .. } = *counts;
     if with_ttl * 100 <= rows {
         return None;
@@ -112,7 +114,7 @@ fn own_ttls(counts: &TraceCounts, file: &str) -> Option<String> {
 }
 
 /// Warns if the trace covers less than half of a trial.
-fn early_end(counts: &TraceCounts, horizon: Time, file: &str) -> Option<String> {
+fn early_end_warning(counts: &TraceCounts, horizon: Time, file: &str) -> Option<String> {
     let end = horizon_after(counts.last);
     let horizon = whole_seconds(horizon);
     if end >= horizon / 2 {
@@ -124,7 +126,7 @@ fn early_end(counts: &TraceCounts, horizon: Time, file: &str) -> Option<String> 
     ))
 }
 
-/// The shortest horizon in whole seconds before which a row at this time begins.
+/// The shortest horizon, in whole seconds, that still includes a row at `time`.
 fn horizon_after(time: Time) -> u64 {
     whole_seconds(time) + 1
 }
@@ -133,7 +135,7 @@ fn whole_seconds(time: Time) -> u64 {
     time.as_nanos() / 1_000_000_000
 }
 
-fn ignored_columns(columns: &[String], file: &str) -> Option<String> {
+fn ignored_columns_warning(columns: &[String], file: &str) -> Option<String> {
     if columns.is_empty() {
         return None;
     }

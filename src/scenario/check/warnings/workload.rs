@@ -22,11 +22,11 @@ pub(crate) fn hot_writes(case: &Case) -> Vec<Warning> {
     case.populations
         .iter()
         .filter(|clients| clients.writes_per_second() > 0.0)
-        .filter_map(|clients| hot_writes_of(case, clients))
+        .filter_map(|clients| hot_writes_warning(case, clients))
         .collect()
 }
 
-fn hot_writes_of(case: &Case, clients: &Population) -> Option<Warning> {
+fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
     let popularity = shared_popularity(case, clients)?;
     let share = popularity.share_of_hottest(HOTTEST_SHARE)?;
     let keys = popularity.count();
@@ -48,8 +48,8 @@ fn hot_writes_of(case: &Case, clients: &Population) -> Option<Warning> {
     })
 }
 
-/// The popularity that the writes of `clients` have in common with reads, unless the scenario sets
-/// one for the writes.
+/// The popularity of the keys that `clients` write, if reads use the same popularity by default.
+/// Returns `None` if the scenario chooses the written keys, or if no reads share the popularity.
 fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c Popularity> {
     match (&clients.read_keys, &clients.write_keys) {
         (None, None) if clients.trace.is_none() => {
@@ -58,9 +58,9 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c 
                 .any(|readers| readers.read_keys.is_none() && readers.reads_per_second() > 0.0);
             is_read.then(|| case.namespaces[clients.namespace].catalogue.popularity())
         }
-        // Users read and write their own keys.
+        // With `at_home`, users are meant to read and write the same keys: their own.
         (Some(read), _) if read.home.is_some() => None,
-        // Without `write_keys`, both are the same allocation.
+        // If the scenario omits `write_keys`, both fields point to the same value.
         (Some(read), Some(written))
             if Arc::ptr_eq(read, written) && clients.reads_per_second() > 0.0 =>
         {

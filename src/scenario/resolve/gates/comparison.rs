@@ -12,10 +12,10 @@ pub(super) fn parse_comparison(
     scanner: &mut Scanner,
     rows: &RowSelection,
 ) -> Result<(GateOperator, f64), GateError> {
-    let symbol = scanner.operator();
+    let symbol = scanner.take_operator();
     let operator = parse_operator(&symbol, scanner)?;
 
-    let value = scanner.remainder();
+    let value = scanner.take_remainder();
     if value.text.is_empty() {
         return Err(GateError::new(
             value.range,
@@ -40,7 +40,7 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<GateOperator, Ga
         ">" => Ok(GateOperator::Greater),
         ">=" => Ok(GateOperator::GreaterOrEqual),
         "==" => Ok(GateOperator::Equal),
-        "" => Err(scanner.expected("a comparison").help(help)),
+        "" => Err(scanner.expected_error("a comparison").help(help)),
         unknown => {
             let message = format!("expected a comparison, found `{unknown}`");
             Err(GateError::new(symbol.range.clone(), message).help(help))
@@ -48,12 +48,13 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<GateOperator, Ga
     }
 }
 
-/// Whether the bound is 100 % of a share, which no result can exceed.
+/// Whether the metric is a share and the bound is 100 %, so that no result can exceed the bound.
 fn is_maximum(bound: f64, rows: &RowSelection) -> bool {
     bound == 1.0 && rows.metric.is_share(rows.stat)
 }
 
-/// Rejects equalities that no number of trials can decide.
+/// Rejects `==` with any bound other than 0 or 100 %. Results are random estimates, so no number of
+/// trials can show that they equal another value exactly.
 fn check_equality(bound: f64, rows: &RowSelection, range: Range<usize>) -> Result<(), GateError> {
     if bound == 0.0 || is_maximum(bound, rows) {
         return Ok(());
@@ -102,7 +103,8 @@ pub(super) fn parse_bound(
     parse_value(text, rows).map_err(|problem| {
         let error = GateError::new(range, problem.message);
         match problem.help {
-            // The help quotes its examples as TOML needs them, but a gate has no quotes there.
+            // The help puts its examples in quotes, as TOML requires. A value in a gate has no
+            // quotes.
             Some(help) => error.help(help.replace('"', "")),
             None => error,
         }

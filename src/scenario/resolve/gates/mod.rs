@@ -14,8 +14,8 @@ use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
 use comparison::{parse_bound, parse_comparison};
 use edgelag_core::base::Spanned;
 use edgelag_core::case::{Case, GateCondition, Objective, Precision, RowSelection};
-use selection::{parse_rows, parse_selection, table_name_error};
-use syntax::{GateError, Scanner, normalise_spaces};
+use selection::{display_name_error, parse_rows, parse_selection};
+use syntax::{GateError, Scanner, collapse_spaces, remove_spaces};
 
 pub(crate) use selection::GateNames;
 
@@ -33,7 +33,7 @@ pub(crate) fn parse_gates(
     let mut first_places: BTreeMap<String, SourceRange> = BTreeMap::new();
 
     for text in texts {
-        let without_spaces = normalise_spaces(text.get_ref(), "");
+        let without_spaces = remove_spaces(text.get_ref());
         if let Some(first_place) = first_places.get(&without_spaces) {
             errors.push(
                 Diagnostic::new(
@@ -50,7 +50,7 @@ pub(crate) fn parse_gates(
         match parse_gate(text.get_ref(), names) {
             Ok(gate) => gates.push(gate),
             Err(error) => {
-                let error = table_name_error(text.get_ref()).unwrap_or(error);
+                let error = display_name_error(text.get_ref()).unwrap_or(error);
                 errors.push(error.into_diagnostic(text, document));
             }
         }
@@ -66,7 +66,7 @@ fn parse_gate(text: &str, names: &GateNames) -> Result<GateCondition, GateError>
     let (operator, bound) = parse_comparison(&mut scanner, &rows)?;
 
     Ok(GateCondition {
-        text: normalise_spaces(text, " "),
+        text: collapse_spaces(text),
         rows,
         operator,
         bound,
@@ -87,7 +87,7 @@ pub(crate) fn parse_objective(
         .map_err(|error| error.into_diagnostic(text, document))?;
 
     Ok(Objective {
-        text: normalise_spaces(text.get_ref(), " "),
+        text: collapse_spaces(text.get_ref()),
         rows,
         minimise: matches!(spec, SolveSpec::Minimise(_)),
     })
@@ -140,33 +140,35 @@ fn parse_precision(text: &str, case: &Case) -> Result<Precision, GateError> {
         .strip_suffix('%')
         .and_then(|digits| digits.trim().parse::<f64>().ok());
 
-    // A percentage is relative to the estimate, but that of a share means percentage points.
+    let invalid_width = || {
+        let message = format!("`{width}` is not a precision above 0");
+        let help = "write e.g. 2% for the main figures, or 'stale_rate{op=\"read\"} ± 0.2%' for \
+                    one metric";
+        GateError::new(0..text.len(), message).help(help)
+    };
+
+    // A percentage is normally relative to the estimate. For a metric that is itself a share, such
+    // as `stale_rate`, it means percentage points.
     let precision = if let Some(selected) = &rows
         && (percent.is_none() || selected.metric.is_share(selected.stat))
     {
         let half_width = parse_bound(width, 0..width.len(), selected)?;
-        Some(Precision {
+        Precision {
             rows,
             half_width,
             is_relative: false,
-        })
+        }
     } else {
-        percent.map(|percent| Precision {
+        let percent = percent.ok_or_else(invalid_width)?;
+        Precision {
             rows,
             half_width: percent / 100.0,
             is_relative: true,
-        })
+        }
     };
 
-    match precision {
-        Some(precision) if precision.half_width > 0.0 && precision.half_width.is_finite() => {
-            Ok(precision)
-        }
-        _ => {
-            let message = format!("`{width}` is not a precision above 0");
-            let help = "write e.g. 2% for the main figures, or 'stale_rate{op=\"read\"} ± 0.2%' \
-                        for one metric";
-            Err(GateError::new(0..text.len(), message).help(help))
-        }
+    if !precision.half_width.is_finite() || precision.half_width <= 0.0 {
+        return Err(invalid_width());
     }
+    Ok(precision)
 }

@@ -10,7 +10,8 @@ use edgelag_core::model::topology::locations_named;
 /// Maximum number of names that a line of help lists.
 const MAX_LISTED_NAMES: usize = 12;
 
-/// Two names have shorter parts in common by chance.
+/// A metric is suggested for an unknown name only if both share at least this many consecutive
+/// letters. Shorter matches occur by chance.
 const MIN_COMMON_PART: usize = 4;
 
 /// Only this many letters of a misspelt metric are compared.
@@ -19,7 +20,8 @@ const MAX_COMPARED_LENGTH: usize = 40;
 /// The names that a gate may use.
 pub(crate) struct GateNames<'c> {
     namespaces: Vec<&'c str>,
-    /// `None` if they are not resolved yet: all names are accepted.
+    /// The locations of the case. `None` if an earlier error kept them from being resolved; every
+    /// name of a location is then accepted.
     locations: Option<Vec<&'c str>>,
 }
 
@@ -47,13 +49,13 @@ impl<'c> GateNames<'c> {
 /// Parses a text that selects rows and has no comparison.
 pub(super) fn parse_selection(text: &str, names: &GateNames) -> Result<RowSelection, GateError> {
     let mut scanner = Scanner::new(text);
-    let rows =
-        parse_rows(&mut scanner, names).map_err(|error| table_name_error(text).unwrap_or(error))?;
+    let rows = parse_rows(&mut scanner, names)
+        .map_err(|error| display_name_error(text).unwrap_or(error))?;
 
-    let rest = scanner.remainder();
+    let rest = scanner.take_remainder();
     if !rest.text.is_empty() {
         let error = GateError::new(rest.range, "unexpected text after the metric");
-        return Err(table_name_error(text).unwrap_or(error));
+        return Err(display_name_error(text).unwrap_or(error));
     }
     Ok(rows)
 }
@@ -63,13 +65,13 @@ pub(super) fn parse_rows(
     scanner: &mut Scanner,
     names: &GateNames,
 ) -> Result<RowSelection, GateError> {
-    let metric = find_metric(scanner.metric()?)?;
+    let metric = find_metric(scanner.take_metric()?)?;
 
     let mut namespace = None;
     let mut location = None;
     let mut op = None;
     let mut seen_keys = Vec::new();
-    for label in scanner.labels()? {
+    for label in scanner.take_labels()? {
         let key = label.key.text;
         if seen_keys.contains(&key) {
             return Err(GateError::new(
@@ -83,17 +85,18 @@ pub(super) fn parse_rows(
             "namespace" => namespace = Some(find_namespace(label, names)?),
             "location" => location = Some(find_location(label, metric, names)?),
             "op" => op = Some(find_op(label, metric)?),
-            _ => return Err(unknown_label(label.key)),
+            _ => return Err(unknown_label_error(label.key)),
         }
     }
 
-    // A metric that has a row for all operations together means that row by default.
+    // `op="*"` selects the row for all operations together. It is the default if the metric has
+    // such a row.
     if op.is_none() && metric.ops.first() == Some(&"*") {
         op = Some("*");
     }
 
     let available_stats = metric.stats_at(location.as_deref());
-    let stat = match scanner.stat() {
+    let stat = match scanner.take_stat() {
         Some(word) => find_stat(word, metric, available_stats)?,
         None => available_stats[0],
     };
@@ -107,7 +110,7 @@ pub(super) fn parse_rows(
     })
 }
 
-fn unknown_label(key: Lexeme) -> GateError {
+fn unknown_label_error(key: Lexeme) -> GateError {
     let help = match nearest(key.text, &["namespace", "location", "op"]) {
         Some(similar) => format!("did you mean `{similar}`?"),
         None => "labels are namespace, location and op".to_owned(),
@@ -164,7 +167,7 @@ fn find_namespace(label: LabelMatcher, names: &GateNames) -> Result<String, Gate
     if label.value == "*" || names.namespaces.contains(&label.value.as_str()) {
         Ok(label.value)
     } else {
-        Err(unknown_name(label, &names.namespaces))
+        Err(unknown_name_error(label, &names.namespaces))
     }
 }
 
@@ -183,7 +186,7 @@ fn find_location(
         Some(locations) if label.value != EACH_LOCATION => {
             match location_code(&label.value, locations) {
                 Some(code) => code.to_owned(),
-                None => return Err(unknown_name(label, locations)),
+                None => return Err(unknown_name_error(label, locations)),
             }
         }
         _ => label.value,
@@ -199,7 +202,8 @@ fn find_location(
     Ok(location)
 }
 
-/// The name in the results of one of the `locations`, such as `FRA` for `FRA` or `Frankfurt`.
+/// Finds `name` among the `locations`, and returns the code that results use for it. For example,
+/// both `FRA` and `Frankfurt` give `FRA`.
 fn location_code<'n>(name: &'n str, locations: &[&str]) -> Option<&'n str> {
     if locations.contains(&name) {
         return Some(name);
@@ -211,7 +215,7 @@ fn location_code<'n>(name: &'n str, locations: &[&str]) -> Option<&'n str> {
 }
 
 /// The error for a label whose value is none of the `known` namespaces or locations.
-fn unknown_name(label: LabelMatcher, known: &[&str]) -> GateError {
+fn unknown_name_error(label: LabelMatcher, known: &[&str]) -> GateError {
     let help = if let Some(similar) = nearest(&label.value, known) {
         format!("did you mean `{similar}`?")
     } else if known.len() > MAX_LISTED_NAMES {
@@ -263,15 +267,17 @@ fn find_stat(
     Err(GateError::new(name.range, message).help(help))
 }
 
-/// If an invalid text names its metric as tables do, such as `read p99`: an error that shows the
-/// syntax of gates, `latency{op=read}.p99`. It helps more than the error of the parser.
-pub(super) fn table_name_error(text: &str) -> Option<GateError> {
+/// A better error for an invalid gate that uses a display name from the tables of results. For
+/// `read p99`, the error suggests `latency{op=read}.p99`.
+///
+/// Returns `None` if the text does not start with a display name.
+pub(super) fn display_name_error(text: &str) -> Option<GateError> {
     let name = text.split(['<', '>', '=', '!']).next()?.trim_end();
     let words: Vec<&str> = name.split_whitespace().collect();
     if words.len() < 2 {
         return None;
     }
-    let [op, metric, stat] = row_with_table_name(&words.join(" ").to_lowercase())?;
+    let [op, metric, stat] = row_with_display_name(&words.join(" ").to_lowercase())?;
     let metric = Metric::named(metric)?;
 
     let mut selection = metric.name.to_owned();
@@ -287,7 +293,7 @@ pub(super) fn table_name_error(text: &str) -> Option<GateError> {
 }
 
 /// The operation, metric and statistic of the row that tables show under this name.
-fn row_with_table_name(name: &str) -> Option<[&'static str; 3]> {
+fn row_with_display_name(name: &str) -> Option<[&'static str; 3]> {
     if let Some(key_metric) = KEY_METRICS
         .iter()
         .find(|key_metric| key_metric.name == name)
@@ -299,8 +305,12 @@ fn row_with_table_name(name: &str) -> Option<[&'static str; 3]> {
         for &op in metric.ops {
             for &stat in metric.stats {
                 let row = [op, metric.name, stat];
-                // Tables leave out the statistic `rate`. A name without a statistic means the first
-                // one, and a name without a metric means the latency.
+                // Users also write two short forms. `read latency` omits the statistic and means
+                // the first statistic of the metric. `read p99` omits the metric and means the
+                // latency.
+                //
+                // Tables never show the statistic `rate`, so asking for it gives the name without a
+                // statistic.
                 let without_stat = name_in_tables(&[op, metric.name, "rate"]);
                 if name == name_in_tables(&row)
                     || name == without_stat

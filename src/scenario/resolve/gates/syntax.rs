@@ -9,7 +9,7 @@ const LABELS_HELP: &str = "write labels as {namespace=\"NAME\", location=\"NAME\
 
 /// An error in the text of a gate.
 pub(super) struct GateError {
-    /// In bytes of this text, not of the scenario.
+    /// Where the error is, in bytes from the start of the gate rather than of the scenario.
     range: Range<usize>,
     message: String,
     help: Vec<String>,
@@ -38,7 +38,8 @@ impl GateError {
         diagnostic
     }
 
-    /// The error in a text from the command line, laid out like a diagnostic without a place.
+    /// Formats the error for a text from the command line. The layout is the same as for a
+    /// diagnostic, but has no excerpt of the source.
     pub(super) fn into_terminal_text(self) -> String {
         let mut text = self.message;
         for help in self.help {
@@ -48,7 +49,7 @@ impl GateError {
     }
 }
 
-/// A part of the text, which may be empty.
+/// A piece of the text of a gate, with its position. It is empty if the scanner found nothing.
 pub(super) struct Lexeme<'t> {
     pub(super) text: &'t str,
     pub(super) range: Range<usize>,
@@ -75,17 +76,17 @@ impl<'t> Scanner<'t> {
     }
 
     /// Takes the name of a metric.
-    pub(super) fn metric(&mut self) -> Result<Lexeme<'t>, GateError> {
+    pub(super) fn take_metric(&mut self) -> Result<Lexeme<'t>, GateError> {
         let name = self.take_word("_");
         if name.text.is_empty() {
             let help = "write e.g. 'stale_rate < 0.1%' or 'latency{op=\"read\"}.p99 < 50ms'";
-            return Err(self.expected("a metric").help(help));
+            return Err(self.expected_error("a metric").help(help));
         }
         Ok(name)
     }
 
     /// Takes the labels in braces, if there are any. A comma may follow the last one.
-    pub(super) fn labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, GateError> {
+    pub(super) fn take_labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, GateError> {
         let mut labels = Vec::new();
         if !self.take_char('{') {
             return Ok(labels);
@@ -94,16 +95,16 @@ impl<'t> Scanner<'t> {
         let mut label_may_follow = true;
         while !self.take_char('}') {
             if !label_may_follow {
-                return Err(self.expected("`,` or `}`").help(LABELS_HELP));
+                return Err(self.expected_error("`,` or `}`").help(LABELS_HELP));
             }
-            labels.push(self.label()?);
+            labels.push(self.take_label()?);
             label_may_follow = self.take_char(',');
         }
         Ok(labels)
     }
 
     /// Takes the statistic after a dot, if there is one. It may contain dots itself: `p99.9`.
-    pub(super) fn stat(&mut self) -> Option<Lexeme<'t>> {
+    pub(super) fn take_stat(&mut self) -> Option<Lexeme<'t>> {
         if !self.take_char('.') {
             return None;
         }
@@ -111,18 +112,18 @@ impl<'t> Scanner<'t> {
     }
 
     /// Takes the characters of a comparison operator, whether they make a valid one or not.
-    pub(super) fn operator(&mut self) -> Lexeme<'t> {
+    pub(super) fn take_operator(&mut self) -> Lexeme<'t> {
         self.take_while(|c| "<>=!".contains(c))
     }
 
     /// Takes the rest of the text, without surrounding spaces.
-    pub(super) fn remainder(&mut self) -> Lexeme<'t> {
+    pub(super) fn take_remainder(&mut self) -> Lexeme<'t> {
         self.skip_spaces();
         self.take_bytes(self.rest().trim_end().len())
     }
 
-    /// An error at the next character, or at the end of the text.
-    pub(super) fn expected(&self, what: &str) -> GateError {
+    /// The error "expected `what`". It points at the next character, or at the end of the text.
+    pub(super) fn expected_error(&self, what: &str) -> GateError {
         let length = self.rest().chars().next().map_or(0, char::len_utf8);
         GateError::new(
             self.position..self.position + length,
@@ -130,25 +131,25 @@ impl<'t> Scanner<'t> {
         )
     }
 
-    fn label(&mut self) -> Result<LabelMatcher<'t>, GateError> {
+    fn take_label(&mut self) -> Result<LabelMatcher<'t>, GateError> {
         let key = self.take_word("_");
         if key.text.is_empty() {
-            return Err(self.expected("a label").help(LABELS_HELP));
+            return Err(self.expected_error("a label").help(LABELS_HELP));
         }
         if !self.take_char('=') {
-            return Err(self.expected("`=`").help(LABELS_HELP));
+            return Err(self.expected_error("`=`").help(LABELS_HELP));
         }
 
         self.skip_spaces();
         let start = self.position;
         let value = if self.take_char('"') {
-            self.quoted_value(start)?
+            self.take_quoted_value(start)?
         } else {
             self.take_word("_-.:*").text.to_owned()
         };
         let value_range = start..self.position;
         if value_range.is_empty() {
-            return Err(self.expected("a name").help(LABELS_HELP));
+            return Err(self.expected_error("a name").help(LABELS_HELP));
         }
 
         Ok(LabelMatcher {
@@ -160,7 +161,7 @@ impl<'t> Scanner<'t> {
 
     /// Takes the rest of the value that begins with the quote at `opening_quote`. `\"` and `\\`
     /// stand for a quote and a backslash.
-    fn quoted_value(&mut self, opening_quote: usize) -> Result<String, GateError> {
+    fn take_quoted_value(&mut self, opening_quote: usize) -> Result<String, GateError> {
         let mut value = String::new();
         let mut chars = self.rest().char_indices();
 
@@ -229,8 +230,18 @@ impl<'t> Scanner<'t> {
     }
 }
 
+/// Removes all white space outside quotes, so that two spellings of a gate can be compared.
+pub(super) fn remove_spaces(text: &str) -> String {
+    replace_spaces(text, "")
+}
+
+/// Trims the text, and replaces each run of white space outside quotes with a single space.
+pub(super) fn collapse_spaces(text: &str) -> String {
+    replace_spaces(text, " ")
+}
+
 /// Trims the text, and replaces each run of white space outside quotes with `separator`.
-pub(super) fn normalise_spaces(text: &str, separator: &str) -> String {
+fn replace_spaces(text: &str, separator: &str) -> String {
     let mut normalised = String::new();
     let mut in_quotes = false;
     let mut after_backslash = false;
@@ -266,7 +277,7 @@ mod tests {
     fn spaces_are_kept_only_in_quotes() {
         let text = " a{b =\n\"x  \\\" y\"}  <\t1 ms\n";
 
-        assert_eq!(normalise_spaces(text, " "), "a{b = \"x  \\\" y\"} < 1 ms");
-        assert_eq!(normalise_spaces(text, ""), "a{b=\"x  \\\" y\"}<1ms");
+        assert_eq!(collapse_spaces(text), "a{b = \"x  \\\" y\"} < 1 ms");
+        assert_eq!(remove_spaces(text), "a{b=\"x  \\\" y\"}<1ms");
     }
 }

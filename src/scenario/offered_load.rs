@@ -1,0 +1,216 @@
+//! Estimates the load that clients offer to servers and links, from mean rates and mean service
+//! times. Nothing is simulated.
+
+use std::cell::LazyCell;
+
+use edgelag_core::base::{KeyId, LocationIx, Probability, RngStream, Span, Time};
+use edgelag_core::case::{Case, Namespace, Population, Stream};
+use edgelag_core::model::replication::{Exchange, ExchangeKind};
+use edgelag_core::model::site::ServiceKind;
+use edgelag_core::model::workload::{ArrivalProcess, OpKind};
+
+/// A queue with this load or more grows without bound. The value is 1, less a margin for rounding
+/// errors.
+pub(crate) const FULL_LOAD: f64 = 1.0 - 1e-9;
+
+/// How many reads are sampled to estimate which replicas a policy asks.
+const REPLICA_DRAWS: u32 = 64;
+
+/// How many keys are sampled to estimate the share of reads that miss a cache.
+const KEY_DRAWS: u32 = 256;
+
+/// The load that clients put on a location, per second.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct OfferedLoad {
+    /// Seconds of work for writes, and for reads if there is no cache.
+    pub(crate) uncached_work: f64,
+    /// Seconds of work at the replicas for the misses of caches; a lower bound.
+    pub(crate) miss_work: f64,
+    /// Seconds of work for reads, if caches answer all of them.
+    pub(crate) hit_work: f64,
+    /// Bits sent to clients.
+    pub(crate) bits: f64,
+}
+
+/// Estimates the mean number of busy servers at each location, and stores it in the case.
+pub(crate) fn set_mean_busy(case: &mut Case) {
+    let loads = estimate_loads(case);
+    for (site, load) in case.sites.iter_mut().zip(loads) {
+        if let Some(site) = site
+            && let Some(station) = &mut site.station
+        {
+            station.mean_busy = load.uncached_work + load.miss_work + load.hit_work;
+        }
+    }
+}
+
+/// Estimates the load of each location. The list is empty if no location has servers or a link.
+pub(crate) fn estimate_loads(case: &Case) -> Vec<OfferedLoad> {
+    if case.sites.is_empty() {
+        return Vec::new();
+    }
+
+    let mut loads = vec![OfferedLoad::default(); case.sites.len()];
+    for clients in &case.populations {
+        for stream in &clients.streams {
+            // Closed-loop clients wait for each answer, so they cannot overload a server.
+            if matches!(stream.process, ArrivalProcess::Closed { .. }) {
+                continue;
+            }
+            add_read_load(case, clients, stream, &mut loads);
+            add_write_load(case, clients, stream, &mut loads);
+        }
+    }
+    loads
+}
+
+/// Adds the reads and lists of a stream to the loads of its own location and of the replicas.
+fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [OfferedLoad]) {
+    let namespace = &case.namespaces[clients.namespace];
+    let from = stream.location;
+    let reads = stream.per_second * stream.mix.share(OpKind::Read);
+    let lists = stream.per_second * stream.mix.share(OpKind::List);
+
+    let mut hits = 0.0;
+    let mut uncached_reads = 0.0;
+    if namespace.edge.is_some() {
+        hits += reads;
+    } else {
+        uncached_reads += reads;
+    }
+    // A location that caches the results of lists answers nearly all lists from that cache.
+    if namespace.list_ttl > Span::ZERO {
+        hits += lists;
+    } else {
+        uncached_reads += lists * f64::from(clients.keys_per_list);
+    }
+
+    if let Some(load) = loads.get_mut(from.index()) {
+        load.bits += 8.0 * reads * namespace.catalogue.mean_size();
+        if let Some(seconds) = mean_service_seconds(case, from, ServiceKind::Hit) {
+            load.hit_work += hits * seconds;
+        }
+    }
+
+    // Estimating the misses is slow, so it is done only if a replica has a service time.
+    let misses = LazyCell::new(|| reads * miss_share(case, clients, from));
+    for AskedReplica {
+        at,
+        requests_per_read,
+    } in replicas_for_reads(namespace, from)
+    {
+        if let Some(seconds) = mean_service_seconds(case, at, ServiceKind::ReplicaRead) {
+            loads[at].uncached_work += uncached_reads * requests_per_read * seconds;
+            loads[at].miss_work += *misses * requests_per_read * seconds;
+        }
+    }
+}
+
+/// Adds the writes of a stream to the loads of the replicas that store them.
+fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [OfferedLoad]) {
+    let Namespace {
+        policy,
+        placement,
+        capabilities,
+        ..
+    } = &case.namespaces[clients.namespace];
+    let mut add_writes = |at: LocationIx, per_second: f64| {
+        if let Some(seconds) = mean_service_seconds(case, at, ServiceKind::ReplicaWrite) {
+            loads[at].uncached_work += per_second * seconds;
+        }
+    };
+
+    let writes = stream.writes_per_second();
+    let copies = policy.copies(placement);
+    if capabilities.reaches_all || copies < placement.count() {
+        let writes_per_replica = writes * f64::from(copies) / f64::from(placement.count());
+        for &at in &placement.at {
+            add_writes(at, writes_per_replica);
+        }
+    } else if policy.coordinator_stores() {
+        let coordinator = policy.coordinator(ExchangeKind::Write, stream.location, placement);
+        add_writes(coordinator, writes);
+    }
+}
+
+/// The mean service time of a kind of request; `None` if it takes no time at this location.
+pub(crate) fn mean_service_seconds(case: &Case, at: LocationIx, kind: ServiceKind) -> Option<f64> {
+    case.station(at)?.mean_service[kind as usize]
+}
+
+/// A lower bound of the share of reads that miss the edge cache at a location. After each miss, the
+/// cache answers the reads of that key for one TTL. For a key with r reads per second, the share of
+/// misses is therefore 1 / (1 + r × TTL).
+///
+/// Returns 0 if there is no edge cache. Also returns 0 where the formula does not apply: with
+/// write-through, with further tiers of caches, and if the clients have their own keys or a trace.
+fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
+    let namespace = &case.namespaces[clients.namespace];
+    let Some(edge) = &namespace.edge else {
+        return 0.0;
+    };
+    let popularity_is_known = clients.read_keys.is_none() && clients.trace.is_none();
+    let has_other_tiers = namespace.upper.is_some() || namespace.local.is_some();
+    if !popularity_is_known || has_other_tiers || edge.write_through > Probability::ZERO {
+        return 0.0;
+    }
+
+    let reads: f64 = case
+        .clients(clients.namespace)
+        .flat_map(|clients| &clients.streams)
+        .filter(|stream| stream.location == at)
+        .map(Stream::reads_per_second)
+        .sum();
+
+    // Popular keys are drawn more often, so the mean over the draws weights each key by its reads.
+    let popularity = namespace.catalogue.popularity();
+    let mut rng = RngStream::of_trial(0, 0).rng();
+    let mut sum = 0.0;
+    for _ in 0..KEY_DRAWS {
+        let key = popularity.sample(Time::ZERO, &mut rng);
+        let reads_of_key = reads * popularity.share(key, Time::ZERO);
+        sum += 1.0 / (1.0 + reads_of_key * edge.ttl.mean.as_secs_f64());
+    }
+    sum / f64::from(KEY_DRAWS)
+}
+
+/// A replica that answers reads.
+pub(crate) struct AskedReplica {
+    pub(crate) at: LocationIx,
+    /// The mean number of requests that it receives for each read.
+    pub(crate) requests_per_read: f64,
+}
+
+/// The replicas that answer the reads from a location.
+pub(crate) fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<AskedReplica> {
+    let Namespace {
+        policy, placement, ..
+    } = namespace;
+    let coordinator = policy.coordinator(ExchangeKind::Read, from, placement);
+    if policy.coordinator_stores() {
+        return vec![AskedReplica {
+            at: coordinator,
+            requests_per_read: 1.0,
+        }];
+    }
+
+    // The policy may choose replicas by key or at random, so average over many reads.
+    let mut replicas: Vec<AskedReplica> = placement
+        .at
+        .iter()
+        .map(|&at| AskedReplica {
+            at,
+            requests_per_read: 0.0,
+        })
+        .collect();
+    for draw in 0..REPLICA_DRAWS {
+        let stream = RngStream::of_trial(0, draw);
+        let exchange = Exchange::new(KeyId(draw), ExchangeKind::Read, coordinator, stream);
+        policy.asked(&exchange, placement, |replica| {
+            replicas[replica].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
+        });
+    }
+
+    replicas.retain(|replica| replica.requests_per_read > 0.0);
+    replicas
+}
