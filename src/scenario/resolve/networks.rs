@@ -47,7 +47,25 @@ struct CachedNetwork {
     /// The table `[network]`.
     node: Option<Node>,
     locations: Vec<Location>,
+    /// The table alone does not determine these: a link can name a group such as `replicas`.
+    route_ends: Vec<RouteEnds>,
     network: Arc<Network>,
+}
+
+/// The locations between which a [`Route`] applies.
+#[derive(PartialEq)]
+struct RouteEnds {
+    from: Option<Vec<LocationIx>>,
+    to: Option<Vec<LocationIx>>,
+}
+
+impl RouteEnds {
+    fn of(route: &Route) -> RouteEnds {
+        RouteEnds {
+            from: route.from.clone(),
+            to: route.to.clone(),
+        }
+    }
 }
 
 impl NetworkCache {
@@ -69,9 +87,11 @@ impl NetworkCache {
         let locations = locations.used();
 
         let node = document.get("network");
+        let route_ends: Vec<RouteEnds> = routes.iter().map(RouteEnds::of).collect();
         if let Some(last) = &self.last
             && last.node.as_ref() == node
             && last.locations == locations
+            && last.route_ends == route_ends
         {
             return Some(Arc::clone(&last.network));
         }
@@ -92,6 +112,7 @@ impl NetworkCache {
         self.last = Some(CachedNetwork {
             node: node.cloned(),
             locations: locations.to_vec(),
+            route_ends,
             network: Arc::clone(&network),
         });
         Some(network)
@@ -353,4 +374,38 @@ fn table_of_pairs(between: &IndexMap<String, IndexMap<String, Dist<Span>>>) -> R
         }
     }
     RoundTrips::from_pairs(pairs.into_iter())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::load::load;
+
+    const SCENARIO: &str = r#"
+        horizon = "10s"
+        network.rtt.constant = "10ms"
+        network.link = [{ to = "replicas", legs.request = "1s" }]
+        client.app = { namespace = "kv", at = ["FRA", "IAD"], arrivals.poisson = "10/s" }
+        namespace.kv.keys.count = 10
+        namespace.kv.replication.multi-primary = {}
+    "#;
+
+    /// The network of each case of the scenario with one more line, as text.
+    fn networks(line: &str) -> Vec<String> {
+        let text = format!("{SCENARIO}{line}");
+        let no_files = |_: &str| Err("no such file".to_owned());
+        let scenario = load("case.toml", text.as_bytes(), &[], &no_files).unwrap();
+
+        let cases = scenario.cases.iter();
+        cases.map(|case| format!("{:?}", case.network)).collect()
+    }
+
+    #[test]
+    fn each_case_of_a_sweep_has_the_network_that_it_has_alone() {
+        let mut alone = networks("namespace.kv.replicas = ['FRA']");
+        alone.extend(networks("namespace.kv.replicas = ['FRA', 'IAD']"));
+        assert_ne!(alone[0], alone[1]);
+
+        let swept = networks("sweep.'namespace.kv.replicas' = [['FRA'], ['FRA', 'IAD']]");
+        assert_eq!(swept, alone);
+    }
 }
