@@ -1,6 +1,6 @@
 //! Layers a scenario over the presets and files that it extends.
 
-use std::path::Path;
+use std::path::{Component, Path, PathBuf};
 
 use edgelag_core::base::Problem;
 use edgelag_core::base::limits::EXTENDS_DEPTH;
@@ -66,14 +66,14 @@ pub(super) fn keys_not_merged() -> Vec<&'static str> {
 /// Parses a scenario, and layers it over those that it extends, directly or indirectly.
 pub(super) fn read_layered(name: &str, bytes: &[u8], files: &Files) -> Result<Document, Failure> {
     let document = Document::from_bytes(name, bytes)?;
-    layer_over_bases(document, files, vec![name.to_owned()])
+    layer_over_bases(document, files, Chain::starting_at_file(name))
 }
 
-/// `chain` has the names of the scenarios that extend one another, down to this document.
+/// `chain` ends with this document.
 fn layer_over_bases(
     mut document: Document,
     files: &Files,
-    chain: Vec<String>,
+    chain: Chain,
 ) -> Result<Document, Failure> {
     let Some(extends) = document.take("extends") else {
         return Ok(document);
@@ -111,17 +111,19 @@ pub(super) fn remove_replaced_traffic(base: &mut Document, clients: &Node) {
 }
 
 /// Reads the preset or file that the value `reference` of `document` names, layered over its own
-/// bases. `chain` has the names of the scenarios that lead to it, to detect cycles.
+/// bases. `chain` has the scenarios that lead to it.
 pub(super) fn read_base(
     reference: &Node,
     document: &Document,
     files: &Files,
-    mut chain: Vec<String>,
+    mut chain: Chain,
 ) -> Result<Document, Failure> {
     let fail =
         |problem| document.failure(Diagnostic::from_problem(problem, reference.span.clone()));
 
-    let name = base_name(reference, &chain).map_err(fail)?;
+    let name = base_name(reference).map_err(fail)?;
+    chain.push(name).map_err(fail)?;
+
     let base = if let Some(preset) = name.strip_prefix(PRESET_PREFIX) {
         let text = preset_text(preset).map_err(fail)?;
         Document::from_bytes(name, text.as_bytes())?
@@ -133,7 +135,6 @@ pub(super) fn read_base(
     // What the base extends is relative to the base's own folder.
     let folder = Path::new(name).parent().unwrap_or(Path::new(""));
     let files_beside_base = |path: &str| files(&folder.join(path).to_string_lossy());
-    chain.push(name.to_owned());
     let mut base = layer_over_bases(base, &files_beside_base, chain)?;
 
     // The sliders of a scenario belong to its own question.
@@ -141,22 +142,82 @@ pub(super) fn read_base(
     Ok(base)
 }
 
-/// The text of a reference to a base, unless it continues `chain` to a cycle.
-fn base_name<'a>(reference: &'a Node, chain: &[String]) -> Result<&'a str, Problem> {
-    let Some(name) = reference.as_str() else {
-        return Err(Problem::new(
-            "expected \"preset:NAME\" or the path of a scenario",
-        ));
-    };
+fn base_name(reference: &Node) -> Result<&str, Problem> {
+    reference
+        .as_str()
+        .ok_or_else(|| Problem::new("expected \"preset:NAME\" or the path of a scenario"))
+}
 
-    // One file can have many paths, so a chain that is too long also counts as a cycle.
-    if chain.iter().any(|earlier| earlier == name) || chain.len() == EXTENDS_DEPTH {
-        return Err(Problem::new(format!(
-            "scenarios extend each other in a cycle: {} -> {name}",
-            chain.join(" -> ")
-        )));
+/// Scenarios of which each extends the next.
+pub(super) struct Chain {
+    /// As they are written, for messages.
+    names: Vec<String>,
+    /// Relative to the folder of the first scenario, so that they can be compared. A preset has its
+    /// name here.
+    paths: Vec<PathBuf>,
+}
+
+impl Chain {
+    fn starting_at_file(name: &str) -> Chain {
+        let file_name = Path::new(name).file_name().unwrap_or_default();
+        Chain {
+            names: vec![name.to_owned()],
+            paths: vec![PathBuf::from(file_name)],
+        }
     }
-    Ok(name)
+
+    /// A chain that begins at a part of a scenario, such as `variant.NAME`.
+    pub(super) fn starting_at_key(key: String) -> Chain {
+        Chain {
+            names: vec![key],
+            paths: Vec::new(),
+        }
+    }
+
+    /// Adds the base that the last scenario calls `name`. Fails if that closes a cycle, or makes
+    /// the chain too long.
+    fn push(&mut self, name: &str) -> Result<(), Problem> {
+        let path = self.path_of(name);
+        self.names.push(name.to_owned());
+        let names = self.names.join(" -> ");
+
+        if self.paths.contains(&path) {
+            let message = format!("scenarios extend each other in a cycle: {names}");
+            return Err(Problem::new(message));
+        }
+        if self.names.len() > EXTENDS_DEPTH {
+            let message = format!("more than {EXTENDS_DEPTH} scenarios extend each other: {names}");
+            return Err(Problem::new(message).help("merge some of them"));
+        }
+
+        self.paths.push(path);
+        Ok(())
+    }
+
+    fn path_of(&self, name: &str) -> PathBuf {
+        if name.starts_with(PRESET_PREFIX) {
+            return PathBuf::from(name);
+        }
+
+        let folder = self.paths.last().and_then(|last| last.parent());
+        normalized(&folder.unwrap_or(Path::new("")).join(name))
+    }
+}
+
+/// The path without `.` and `folder/..`. [`Files`] hides the file system, so symbolic links are
+/// taken for folders.
+fn normalized(path: &Path) -> PathBuf {
+    let mut components = Vec::new();
+    for component in path.components() {
+        match (components.last(), component) {
+            (_, Component::CurDir) => {}
+            (Some(Component::Normal(_)), Component::ParentDir) => {
+                components.pop();
+            }
+            _ => components.push(component),
+        }
+    }
+    components.into_iter().collect()
 }
 
 fn preset_text(name: &str) -> Result<&'static str, Problem> {
@@ -189,10 +250,12 @@ pub fn is_scenario_file(path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::io::Cursor;
 
+    use edgelag_core::base::SourceFile;
     use serde_json::{Map, Value};
 
-    use super::CHOICES;
+    use super::*;
 
     /// Without its entry, layering keeps both alternatives of a key. The schema knows all such
     /// keys.
@@ -249,5 +312,50 @@ mod tests {
             .into_iter()
             .map(|subschema| count_alternatives(schema, subschema))
             .sum()
+    }
+
+    /// Reads `first.toml`, which extends `base`. `text_of` gives the text of a file by its path.
+    /// Returns the message of the error, if any.
+    fn error_of_extending(base: &str, text_of: fn(&str) -> String) -> Option<String> {
+        let files = |path: &str| {
+            let text = text_of(&path.replace('\\', "/"));
+            Ok(SourceFile::new(move || {
+                Ok(Box::new(Cursor::new(text.clone())))
+            }))
+        };
+
+        let text = format!("extends = '{base}'");
+        let failure = read_layered("first.toml", text.as_bytes(), &files).err()?;
+        Some(failure.diagnostics.into_iter().next()?.message)
+    }
+
+    #[test]
+    fn equal_references_to_different_files_are_no_cycle() {
+        let error = error_of_extending("../base.toml", |path| match path {
+            "../base.toml" => "extends = '../base.toml'".to_owned(),
+            "../../base.toml" => "seed = 1".to_owned(),
+            _ => panic!("{path}"),
+        });
+        assert_eq!(error, None);
+    }
+
+    #[test]
+    fn different_references_to_one_file_are_a_cycle() {
+        let error = error_of_extending("sub/a.toml", |_| "extends = '../first.toml'".to_owned());
+        assert_eq!(
+            error.unwrap(),
+            "scenarios extend each other in a cycle: first.toml -> sub/a.toml -> ../first.toml"
+        );
+    }
+
+    #[test]
+    fn a_chain_that_is_too_long_is_no_cycle() {
+        let error = error_of_extending("a.toml", |path| format!("extends = 'a{path}'"));
+
+        let mut expected = "more than 16 scenarios extend each other: first.toml".to_owned();
+        for length in 1..=16 {
+            expected = format!("{expected} -> {}.toml", "a".repeat(length));
+        }
+        assert_eq!(error, Some(expected));
     }
 }

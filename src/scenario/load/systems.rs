@@ -6,7 +6,7 @@ use edgelag_core::base::{Problem, Spanned};
 use edgelag_core::model::replication::CustomPolicies;
 use serde::Deserialize;
 
-use super::base::{PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
+use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};
 use super::settings::{Setting, apply_settings};
 use super::system_parts::{only_system, remove_system};
@@ -175,7 +175,7 @@ fn read_system(
         value: Value::String(format!("{prefix}{written}")),
     };
 
-    let chain = vec![format!("{COMPARE}.systems")];
+    let chain = Chain::starting_at_key(format!("{COMPARE}.systems"));
     read_base(&reference, workload, files, chain).map_err(|mut failure| {
         if is_bare_name {
             let help = "to use a scenario file, add its extension .toml";

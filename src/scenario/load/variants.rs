@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use edgelag_core::model::replication::CustomPolicies;
 
-use super::base::{CHOICES, keys_not_merged, layer_over, read_base, remove_replaced_traffic};
+use super::base::{
+    CHOICES, Chain, keys_not_merged, layer_over, read_base, remove_replaced_traffic,
+};
 use super::comparison::{VariantDraft, in_variant, resolve_variants};
 use super::misspelt_tables::TableNames;
 use super::settings::{Setting, apply_settings};
@@ -163,7 +165,7 @@ fn edited_scenario(
     let mut document = scenario.clone();
 
     if let Some(extends) = edits.take("extends") {
-        let chain = vec![format!("{VARIANTS}.{name}")];
+        let chain = Chain::starting_at_key(format!("{VARIANTS}.{name}"));
         let base = read_base(&extends, scenario, files, chain)?;
         let system = only_system(base, name, scenario, warnings)?;
         warnings.extend(overridden_system_warning(name, &extends, scenario, &system));
