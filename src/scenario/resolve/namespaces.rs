@@ -345,3 +345,56 @@ impl<'a> NamespaceContext<'a> {
             || may_fail_at_clients
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::load::load;
+
+    /// The messages of the errors in a namespace with this policy and number of replicas.
+    fn errors(replication: &str, replica_count: usize) -> Vec<String> {
+        let names: Vec<String> = (0..replica_count).map(|i| format!("site{i}")).collect();
+        let locations = names.join(" = {}, ") + " = {}";
+        let text = format!(
+            "horizon = '10s'
+            locations.own = {{ {locations} }}
+            network.rtt.constant = '10ms'
+            client.app = {{ namespace = 'kv', at = 'site0', arrivals.poisson = '10/s' }}
+            namespace.kv.keys.count = 10
+            namespace.kv.replicas = {names:?}
+            namespace.kv.replication.{replication}"
+        );
+
+        let no_files = |_: &str| Err("no such file".to_owned());
+        let Err(failure) = load("case.toml", text.as_bytes(), &[], &no_files) else {
+            return Vec::new();
+        };
+        let diagnostics = failure.diagnostics.into_iter();
+        diagnostics.map(|error| error.message).collect()
+    }
+
+    #[test]
+    fn no_n_is_advised_for_a_sloppy_quorum_with_a_scope() {
+        for n in ["", "n = 2,"] {
+            let quorum = format!("quorum = {{ {n} r = 1, w = 1, sloppy = true, scope = 'local' }}");
+            assert_eq!(
+                errors(&quorum, 3),
+                ["`sloppy` cannot be combined with `scope`; remove one of them"]
+            );
+        }
+    }
+
+    #[test]
+    fn no_empty_range_is_advised_for_a_single_replica() {
+        assert_eq!(
+            errors("quorum = { r = 1, w = 1, sloppy = true }", 1),
+            ["a sloppy quorum needs at least 2 replicas; add one, or remove `sloppy`"]
+        );
+        assert_eq!(
+            errors(
+                "primary-backup = { primary = 'site0', mode.dynamic = 1 }",
+                1
+            ),
+            ["`mode` requires backups, but there are none; add a replica, or remove `mode`"]
+        );
+    }
+}

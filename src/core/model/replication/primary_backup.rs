@@ -92,10 +92,15 @@ impl AwaitedBackups {
         if let BackupMode::SemiSynchronous(count) | BackupMode::Dynamic(count) = mode
             && !(1..=backups).contains(&count)
         {
-            let problem = format!(
-                "`mode` requires {count} backups; the number must be from 1 to {backups}, \
-                 the number of backups"
-            );
+            let problem = if backups == 0 {
+                "`mode` requires backups, but there are none; add a replica, or remove `mode`"
+                    .to_owned()
+            } else {
+                format!(
+                    "`mode` requires {count} backups; the number must be from 1 to {backups}, \
+                     the number of backups"
+                )
+            };
             return Err(ConfigError::new("mode", problem));
         }
 

@@ -92,6 +92,7 @@ impl Quorum {
         find_location: FindLocation,
     ) -> Result<Quorum, ConfigError> {
         let replica_count = placement.count();
+        spec.check_sloppy(replica_count)?;
         let n = spec.copies(replica_count)?;
         let regions = if spec.is_regional() {
             Some(Regions::new(spec, placement, find_location)?)

@@ -119,6 +119,26 @@ pub enum ReadRepair {
 }
 
 impl QuorumSpec {
+    /// Checks for what rules out a sloppy quorum whatever `n` is. This comes before any advice
+    /// about `n`, which could not be followed.
+    pub(super) fn check_sloppy(&self, replica_count: u16) -> Result<(), ConfigError> {
+        if !self.sloppy {
+            return Ok(());
+        }
+
+        if self.is_regional() {
+            let problem = "`sloppy` cannot be combined with `scope`; remove one of them";
+            return Err(ConfigError::new("sloppy", problem));
+        }
+
+        if replica_count == 1 {
+            let problem = "a sloppy quorum needs at least 2 replicas; add one, or remove `sloppy`";
+            return Err(ConfigError::new("sloppy", problem));
+        }
+
+        Ok(())
+    }
+
     /// N, the number of copies of each key, checked against the number of replicas.
     pub(super) fn copies(&self, replica_count: u16) -> Result<u16, ConfigError> {
         let n = self.n.unwrap_or(replica_count);
@@ -197,9 +217,8 @@ impl QuorumSpec {
             return Err(ConfigError::new("writes_to", problem));
         }
 
-        if self.is_regional() && (self.coordinator != Coordinator::Nearest || self.sloppy) {
-            let problem =
-                "`scope` needs `coordinator = \"nearest\"` and cannot be combined with `sloppy`";
+        if self.is_regional() && self.coordinator != Coordinator::Nearest {
+            let problem = "`scope` needs `coordinator = \"nearest\"`";
             return Err(ConfigError::new("scope", problem));
         }
 
