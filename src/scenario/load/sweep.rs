@@ -147,15 +147,57 @@ fn short_name<'a>(axis: &'a WrittenAxis, all: &[WrittenAxis]) -> &'a str {
 
 /// Reads all axes of a table. A range may have at most `max_steps` values.
 pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<WrittenAxis>, Diagnostics> {
+    let Some(entries) = table.as_table() else {
+        let message = "`sweep` must be a table of lists";
+        let help = "write [sweep] seed = [1, 2, 3]";
+        return Err(Diagnostic::new_with_help(message, table.span.clone(), help).into());
+    };
+
     let mut reader = AxisReader {
         max_steps,
         axes: Vec::new(),
         errors: Vec::new(),
     };
-    reader.read_table("", table);
+    for entry in entries {
+        reader.read_entry(entry.key.clone(), entry);
+    }
 
     Diagnostics::check(reader.errors)?;
     Ok(reader.axes)
+}
+
+/// The forms of an entry in the table `sweep`.
+enum EntryShape<'a> {
+    /// Only the values of the entry's own key: `seed = [1, 2]`.
+    Values,
+    /// `{ keys = […], values = … }` or `{ values = { NAME = … } }`.
+    AxisTable { table: &'a Table, values: &'a Node },
+    /// Further entries, whose paths continue that of this one.
+    Nested(&'a Table),
+}
+
+impl EntryShape<'_> {
+    fn of(node: &Node) -> EntryShape<'_> {
+        let Some(table) = node.as_table() else {
+            return EntryShape::Values;
+        };
+
+        if let Some(values) = table.get("values") {
+            let has_keys = table.get("keys").and_then(Node::as_array).is_some();
+            let has_names = values
+                .as_table()
+                .is_some_and(|table| !range::is_range(table));
+            if has_keys || has_names {
+                return EntryShape::AxisTable { table, values };
+            }
+        }
+
+        if table.is_empty() || range::is_range(table) {
+            EntryShape::Values
+        } else {
+            EntryShape::Nested(table)
+        }
+    }
 }
 
 /// Collects the axes of a table, and all errors in them.
@@ -166,75 +208,77 @@ struct AxisReader {
 }
 
 impl AxisReader {
-    /// Reads the axes below `path`, which is empty for the table `sweep` itself. A key may be
-    /// written as one quoted path or as nested tables.
-    fn read_table(&mut self, path: &str, node: &Node) {
-        let Some(table) = node.as_table() else {
-            self.errors.push(not_a_table(path, node));
-            return;
+    /// Reads the axes of an entry. Its `path` may be written as one quoted key or as nested tables.
+    fn read_entry(&mut self, path: String, entry: &Entry) {
+        let swept_key = SweptKey {
+            path: path.clone(),
+            place: entry.key_span.clone(),
         };
 
-        for entry in table {
-            let entry_path = if path.is_empty() {
-                entry.key.clone()
-            } else {
-                format!("{path}.{}", quoted(&entry.key))
-            };
-            self.read_entry(entry_path, entry);
+        match EntryShape::of(&entry.node) {
+            EntryShape::Values => self.read_axis(path, vec![swept_key], &entry.node),
+            EntryShape::AxisTable { table, values } => {
+                self.check_axis_table(&path, table);
+                let keys = match table.get("keys") {
+                    Some(list) => self.read_joint_keys(&path, &entry.key_span, list),
+                    None => vec![swept_key],
+                };
+                self.read_axis(path, keys, values);
+            }
+            EntryShape::Nested(table) => {
+                for inner in table {
+                    self.read_entry(format!("{path}.{}", quoted(&inner.key)), inner);
+                }
+            }
         }
     }
 
-    /// Reads an entry that is a list, a range, `{ keys = […], values = … }`,
-    /// `{ values = { NAME = … } }`, or a table of further entries.
-    fn read_entry(&mut self, path: String, entry: &Entry) {
-        let mut keys = vec![SweptKey {
-            path: path.clone(),
-            place: entry.key_span.clone(),
-        }];
-        let mut written = &entry.node;
-
-        if let Some(joint_keys) = entry.node.get("keys").and_then(Node::as_array)
-            && let Some(values) = entry.node.get("values")
-        {
-            keys = self.read_joint_keys(&path, &entry.key_span, joint_keys);
-            written = values;
-        }
-
-        if let Some(named) = named_values(&entry.node) {
-            self.axes.push(WrittenAxis {
-                path,
-                keys,
-                values: named.iter().map(|value| value.node.clone()).collect(),
-                value_names: named.iter().map(|value| value.key.clone()).collect(),
-            });
-            return;
-        }
-
+    /// Reads the values of an axis: a list, a range, or a table of values by their names.
+    fn read_axis(&mut self, path: String, keys: Vec<SweptKey>, written: &Node) {
+        let place = &written.span;
+        let mut given_names = None;
         let values = match &written.value {
-            Value::Array(list) => {
-                list_values(&path, list, &written.span).map_err(Diagnostics::from)
-            }
+            Value::Array(list) => list_values(&path, list, place).map_err(Diagnostics::from),
+            Value::Table(table) if table.is_empty() => Err(no_values(&path, place).into()),
             Value::Table(table) if range::is_range(table) => {
-                range::values(&path, table, &written.span, self.max_steps)
+                range::values(&path, table, place, self.max_steps)
             }
-            _ => return self.read_table(&path, written),
+            Value::Table(named) => {
+                given_names = Some(named.iter().map(|value| value.key.clone()).collect());
+                Ok(named.iter().map(|value| value.node.clone()).collect())
+            }
+            _ => Err(not_a_list(&path, place).into()),
         };
+
         match values {
             Ok(values) => self.axes.push(WrittenAxis {
                 path,
                 keys,
-                value_names: default_names(&values),
+                value_names: given_names.unwrap_or_else(|| default_names(&values)),
                 values,
             }),
             Err(errors) => self.errors.extend(errors),
         }
     }
 
+    /// Checks that the table of the axis `name` has nothing but `keys` and `values`.
+    fn check_axis_table(&mut self, name: &str, table: &Table) {
+        for entry in table {
+            if entry.key != "keys" && entry.key != "values" {
+                let message = format!("unknown key `{}` in the axis `{name}`", entry.key);
+                let help = "an axis has only `keys` and `values`";
+                let error = Diagnostic::new_with_help(message, entry.key_span.clone(), help);
+                self.errors.push(error);
+            }
+        }
+    }
+
     /// Reads the list of keys that the axis `name`, which is written at `place`, changes together.
-    fn read_joint_keys(&mut self, name: &str, place: &SourceRange, list: &[Node]) -> Vec<SweptKey> {
+    fn read_joint_keys(&mut self, name: &str, place: &SourceRange, list: &Node) -> Vec<SweptKey> {
         const EXAMPLE: &str = "write ttl = { keys = [\"namespace.kv.cache.edge.ttl\", \
                                \"namespace.kv.cache.upper.ttl\"], values = [\"30s\", \"60s\"] }";
 
+        let list = list.as_array().unwrap_or_default();
         let mut keys = Vec::new();
         for item in list {
             if let Some(path) = item.as_str() {
@@ -254,32 +298,21 @@ impl AxisReader {
     }
 }
 
-fn not_a_table(path: &str, node: &Node) -> Diagnostic {
-    let place = node.span.clone();
-    if path.is_empty() {
-        let help = "write [sweep] seed = [1, 2, 3]";
-        return Diagnostic::new_with_help("`sweep` must be a table of lists", place, help);
-    }
-
+fn not_a_list(path: &str, place: &SourceRange) -> Diagnostic {
+    let message = format!("`{path}` must be a list of values");
     let help = "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }";
-    Diagnostic::new_with_help(format!("`{path}` must be a list of values"), place, help)
+    Diagnostic::new_with_help(message, place.clone(), help)
 }
 
-/// The values of an entry that gives them names.
-fn named_values(node: &Node) -> Option<&Table> {
-    let values = node.get("values")?.as_table()?;
-    if values.is_empty() || range::is_range(values) {
-        return None;
-    }
-    Some(values)
+fn no_values(path: &str, place: &SourceRange) -> Diagnostic {
+    Diagnostic::unlabelled(format!("`{path}` has no values"), place.clone())
 }
 
 /// The values of the list at `place`. None may be repeated, because cases are identified by their
 /// values.
 fn list_values(path: &str, list: &[Node], place: &SourceRange) -> Result<Vec<Node>, Diagnostic> {
     if list.is_empty() {
-        let message = format!("`{path}` has no values");
-        return Err(Diagnostic::unlabelled(message, place.clone()));
+        return Err(no_values(path, place));
     }
 
     let mut seen = BTreeMap::new();
@@ -369,4 +402,47 @@ pub(super) fn ignored_settings(document: &Document, settings: &[Setting]) -> Vec
 fn unquoted_keys(path: &str) -> Option<Vec<String>> {
     let segments = parse_path(path, 0).ok()?;
     Some(segments.into_iter().map(|segment| segment.key).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The messages of the errors in a sweep with this entry.
+    fn errors(entry: &str) -> Vec<String> {
+        let text = format!("[sweep]\n{entry}");
+        let document = Document::from_bytes("case.toml", text.as_bytes()).unwrap();
+        match read_axes(document.get(SWEEP).unwrap(), 100) {
+            Ok(_) => Vec::new(),
+            Err(errors) => errors.into_iter().map(|error| error.message).collect(),
+        }
+    }
+
+    #[test]
+    fn an_axis_needs_values() {
+        for axis in [
+            "[]",
+            "{}",
+            "{ values = {} }",
+            "{ keys = ['seed'], values = {} }",
+        ] {
+            assert_eq!(errors(&format!("x = {axis}")), ["`x` has no values"]);
+        }
+        assert_eq!(errors("x.y = {}"), ["`x.y` has no values"]);
+    }
+
+    #[test]
+    fn no_key_beside_the_values_is_ignored() {
+        for axis in ["keys = ['seed'], values = [1]", "values.one = 1"] {
+            assert!(errors(&format!("x = {{ {axis} }}")).is_empty());
+            assert_eq!(
+                errors(&format!("x = {{ {axis}, scale = 'log' }}")),
+                ["unknown key `scale` in the axis `x`"]
+            );
+        }
+        assert_eq!(
+            errors("x = { keys = 'seed', values.one = 1 }"),
+            ["`x.keys` must be a list of dotted keys"]
+        );
+    }
 }
