@@ -161,6 +161,10 @@ impl Mix {
             let problem = Problem::new("the mix is empty");
             return Err(problem.help("write for example { read = 0.99, write = 0.01 }"));
         }
+        if total.is_infinite() {
+            let problem = Problem::new("the sum of the weights is too large");
+            return Err(problem.help("use smaller weights; only their ratios matter"));
+        }
 
         let mut cumulative = [0.0; KINDS];
         let mut sum = 0.0;
@@ -207,5 +211,16 @@ impl Mix {
     /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
     pub fn reads_latest(&self) -> bool {
         self.reads_latest
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weights_whose_sum_overflows_are_refused() {
+        let problem = Mix::from_weights([1e308, 1e308, 0.0, 0.0, 0.0]).unwrap_err();
+        assert_eq!(problem.message, "the sum of the weights is too large");
     }
 }
