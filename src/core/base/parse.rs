@@ -265,8 +265,8 @@ impl Parse for Bandwidth {
 /// Parses the part of a bandwidth before `bit`: a number with an optional decimal prefix.
 fn parse_bit_count(text: &str) -> Result<f64, Problem> {
     for (prefix, factor) in [('k', 1e3), ('M', 1e6), ('G', 1e9), ('T', 1e12)] {
-        if text.ends_with(prefix) {
-            return Ok(parse_number(text.trim_end_matches(prefix))? * factor);
+        if let Some(number) = text.strip_suffix(prefix) {
+            return Ok(parse_number(number)? * factor);
         }
     }
     parse_number(text)
@@ -400,5 +400,11 @@ mod tests {
         assert_rejected::<Bandwidth>(&["1Gbit", "1Gb/s", "-1bit/s", "10/s", "1000"]);
         assert_rejected::<Bandwidth>(&["bit/s", "1,5Mbit/s"]);
         assert_rejected::<Bytes>(&["64k", "12", "3Mb", "1e30GB"]);
+    }
+
+    #[test]
+    fn a_bandwidth_has_at_most_one_prefix() {
+        let problem = Bandwidth::parse("1kkbit/s").unwrap_err();
+        assert_eq!(problem.message, "`1k` is not a finite number");
     }
 }
