@@ -397,4 +397,29 @@ mod tests {
             ["`mode` requires backups, but there are none; add a replica, or remove `mode`"]
         );
     }
+
+    #[test]
+    fn promotion_and_regions_support_at_most_64_replicas() {
+        let promoting = "primary-backup = { primary = 'site0', promote_after = '1s' }";
+        assert!(errors(promoting, 64).is_empty());
+        assert_eq!(
+            errors(promoting, 65),
+            ["the namespace has 65 replicas; `promote_after` supports at most 64"]
+        );
+
+        let regional = "quorum = { r = 1, w = 1, scope = 'local' }";
+        let limit = "read repair, hints, hedged reads, regions and sloppy quorums support at most \
+                     64 replicas";
+        assert!(errors(regional, 64).is_empty());
+        assert_eq!(errors(regional, 65), [limit]);
+    }
+
+    #[test]
+    fn errors_of_bounds_advise_a_key_of_the_same_policy() {
+        let consensus = "consensus = { leader = 'site0', reads = 'local', bounds.versions = 0 }";
+        assert_eq!(
+            errors(consensus, 3),
+            ["`versions` must be 1 or more; for current reads, use `reads = \"lease\"` instead"]
+        );
+    }
 }

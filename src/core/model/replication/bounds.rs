@@ -39,13 +39,16 @@ pub enum WhoWaits {
 
 impl Bounds {
     /// Checks that the bounds limit something, and allow some staleness.
-    pub(super) fn check(self) -> Result<(), ConfigError> {
+    ///
+    /// `current_reads` is the setting with which the policy allows none; messages advise it.
+    pub(super) fn check(self, current_reads: &str) -> Result<(), ConfigError> {
+        let advice = format!("for current reads, use `{current_reads}` instead");
         let problem = if self.versions.is_none() && self.age.is_none() {
-            "the bounds have no limit: set `versions`, `age` or both"
+            "the bounds have no limit: set `versions`, `age` or both".to_owned()
         } else if self.versions == Some(0) {
-            "`versions` must be 1 or more; for current reads, use `read_from = \"primary\"` instead"
+            format!("`versions` must be 1 or more; {advice}")
         } else if self.age == Some(Span::ZERO) {
-            "`age` must be longer than 0s; for current reads, use `read_from = \"primary\"` instead"
+            format!("`age` must be longer than 0s; {advice}")
         } else {
             return Ok(());
         };

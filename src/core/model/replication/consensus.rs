@@ -115,7 +115,7 @@ impl ConsensusSpec {
             return Err(ConfigError::new("bounds", problem));
         }
 
-        bounds.check()
+        bounds.check("reads = \"lease\"")
     }
 }
 

@@ -141,8 +141,15 @@ impl PrimaryBackup {
         let awaited = AwaitedBackups::new(spec.mode, placement.count() - 1)?;
         let propagator = Propagator::new(spec.fan_out, spec.lag.clone())?;
 
+        let count = placement.count();
+        if spec.promote_after.is_some() && count > ReplicaSet::CAPACITY {
+            let problem =
+                format!("the namespace has {count} replicas; `promote_after` supports at most 64");
+            return Err(ConfigError::new("promote_after", problem));
+        }
+
         if let Some(bounds) = spec.bounds {
-            bounds.check()?;
+            bounds.check("read_from = \"primary\"")?;
             if spec.read_from == ReadFrom::Primary {
                 let problem =
                     "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";

@@ -94,6 +94,9 @@ impl Quorum {
         let replica_count = placement.count();
         spec.check_sloppy(replica_count)?;
         let n = spec.copies(replica_count)?;
+        // Regions are sets of replicas, so this limit is checked before they are built.
+        spec.check_replica_count(replica_count)?;
+
         let regions = if spec.is_regional() {
             Some(Regions::new(spec, placement, find_location)?)
         } else {
@@ -101,7 +104,6 @@ impl Quorum {
         };
 
         spec.check_sizes(n, "n, the number of replicas")?;
-        spec.check_replica_count(replica_count)?;
         spec.check_combinations()?;
         spec.check_hedge(regions.as_ref().map_or(n, Regions::smallest_size))?;
         spec.check_repair(n, replica_count)?;
