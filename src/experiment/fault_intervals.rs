@@ -112,7 +112,7 @@ pub(super) fn random_fault_durations(
     index: NamespaceIx,
 ) -> impl Iterator<Item = &Dist<Span>> {
     affecting_faults(case, index).filter_map(|(_, fault)| match &fault.schedule {
-        Schedule::Drawn { rate, lasting } if rate.as_per_second() > 0.0 => Some(lasting),
+        Schedule::Drawn { rate, duration } if rate.as_per_second() > 0.0 => Some(duration),
         _ => None,
     })
 }
@@ -139,7 +139,7 @@ fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     match &fault.effect {
         FaultEffect::Link {
             ends,
-            harm: LinkImpairment::Down,
+            impairment: LinkImpairment::Down,
         } if fault.kind == "cut-off" => link_end(&ends.from),
         FaultEffect::Link { ends, .. } => {
             let arrow = if ends.one_way { "→" } else { "–" };

@@ -112,7 +112,7 @@ fn settling_time(case: &Case, index: NamespaceIx) -> Span {
 fn longest_lifetime(namespace: &Namespace) -> Span {
     let mut lifetime = namespace.local_ttl();
     for tier in namespace.tiers() {
-        lifetime += tier.longest_use();
+        lifetime += tier.max_serving_time();
     }
     lifetime
 }
@@ -181,7 +181,7 @@ fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
     let wanted = entries.min(MAX_SHARE_OF_KEYS * key_count);
     let mut requests = wanted;
     loop {
-        if keys.distinct(requests, Span::ZERO) >= wanted {
+        if keys.expected_distinct(requests, Span::ZERO) >= wanted {
             return requests;
         }
         requests *= SEARCH_STEP;
@@ -337,7 +337,7 @@ fn has_settled_by_purges(case: &Case, index: NamespaceIx) -> bool {
 
 /// The probability that the next read, after this many, is the first of its key.
 fn probability_of_new_key(keys: &KeyMix, reads: f64) -> f64 {
-    keys.distinct(reads + 1.0, Span::ZERO) - keys.distinct(reads, Span::ZERO)
+    keys.expected_distinct(reads + 1.0, Span::ZERO) - keys.expected_distinct(reads, Span::ZERO)
 }
 
 /// Whether hardly any reads can be the first of their key at a location. Where purges renew
@@ -379,7 +379,7 @@ fn sub_caches(namespace: &Namespace) -> usize {
 fn is_purged(namespace: &Namespace) -> bool {
     let all_tiers_are_purged = namespace
         .tiers()
-        .all(|tier| tier.purge.as_ref().is_some_and(PurgeSpec::arrives));
+        .all(|tier| tier.purge.as_ref().is_some_and(PurgeSpec::may_arrive));
     namespace.edge.is_some() && namespace.local.is_none() && all_tiers_are_purged
 }
 

@@ -65,7 +65,7 @@ impl Values {
             .chain(namespace.upper.iter().map(|upper| &upper.rules));
         let local = namespace.local.map_or(Span::ZERO, |local| local.ttl);
         let cached = tiers.fold(IN_TRANSIT + local, |sum, tier| {
-            sum + tier.longest_use() + tier.stale_if_error
+            sum + tier.max_serving_time() + tier.stale_if_error
         });
         Values {
             max_keys: namespace.catalogue.count(),

@@ -174,7 +174,7 @@ impl LatencyControl {
     fn percentiles(&self, links: &TrialNetwork) -> Vec<f64> {
         let mut percentiles = vec![0.0; self.scope(ExchangeKind::Write, None) + SHARES.len()];
         let base = |&([out, back], [a, b]): &Way| {
-            links.delay_of(out, a, b).base() + links.delay_of(back, b, a).base()
+            links.link_delay(out, a, b).base() + links.link_delay(back, b, a).base()
         };
         let (bases, mut answers): (Vec<Span>, _) =
             (self.ways.iter().map(base).collect(), Vec::new());
@@ -209,7 +209,10 @@ impl RoundTrip {
         ways: &mut Vec<Way>,
     ) -> RoundTrip {
         let mut random = Span::ZERO;
-        for link in [links.delay_of(legs[0], a, b), links.delay_of(legs[1], b, a)] {
+        for link in [
+            links.link_delay(legs[0], a, b),
+            links.link_delay(legs[1], b, a),
+        ] {
             random += link.delay(rng) - link.base();
         }
         // The operations of a location are drawn one after another, so their ways are among the

@@ -281,7 +281,7 @@ impl NamespaceState<'_> {
         context
             .trial
             .links
-            .delay_of(Leg::WriteRequest, from, to)
+            .link_delay(Leg::WriteRequest, from, to)
             .base()
     }
 

@@ -34,9 +34,9 @@ fn three(clients: &str) -> String {
 fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> Vec<Time> {
     let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, horizon);
     let mut times = Vec::new();
-    while arrivals.next() < horizon {
+    while arrivals.next_time() < horizon {
         let mut next = Vec::new();
-        arrivals.take(100, horizon, &mut next);
+        arrivals.take_until(100, horizon, &mut next);
         times.append(&mut next);
     }
     times

@@ -222,7 +222,7 @@ fn cost_increases_with_usage() {
         let text = format!("reads = {{ each_million = {first}, included = {included} }}");
         let price = toml::from_str::<PriceSpec>(&text)
             .unwrap_or_else(|error| panic!("{text}: {error}"))
-            .over(None);
+            .with_defaults_from(None);
         let (item, ItemPrice { tariff, .. }) = &price.parts[0];
         assert_eq!(*item, CostItem::Reads);
         assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");

@@ -271,7 +271,7 @@ fn keys_follow_the_law_of_zipf() {
     const DRAWS: u32 = 10_000_000;
     let mut rng = RngStream::of_trial(5, 0).rng();
     for (count, exponent) in [(10u32, 1.0), (1_000, 0.8), (1_000_000, 0.99)] {
-        let popularity = PopularitySpec::Zipf(exponent).over(count).unwrap();
+        let popularity = PopularitySpec::Zipf(exponent).for_key_count(count).unwrap();
         let mut counts = vec![0u32; count as usize];
         (0..DRAWS).for_each(|_| counts[popularity.sample(Time::ZERO, &mut rng).index()] += 1);
         let weight = |rank: u32| f64::from(rank).powf(-exponent);

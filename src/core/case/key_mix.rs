@@ -62,15 +62,18 @@ impl<'a> KeyMix<'a> {
 
     /// The expected number of distinct keys among this many operations, if all begin within
     /// `within`. If the clients use different keys, it is an upper bound.
-    pub fn distinct(&self, operations: f64, within: Span) -> f64 {
+    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
         if let [only] = self.components[..] {
-            return only.popularity.distinct(operations, within);
+            return only.popularity.expected_distinct(operations, within);
         }
 
         let without_overlap: f64 = self
             .components
             .iter()
-            .map(|part| part.popularity.distinct(operations * part.weight, within))
+            .map(|part| {
+                part.popularity
+                    .expected_distinct(operations * part.weight, within)
+            })
             .sum();
         let all_keys = self.components[0].popularity.count();
         without_overlap.min(f64::from(all_keys))

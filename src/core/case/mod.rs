@@ -180,7 +180,7 @@ impl Case {
             return 0;
         }
 
-        self.namespaces[namespace].catalogue.hottest()
+        self.namespaces[namespace].catalogue.hottest_count()
     }
 
     /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.

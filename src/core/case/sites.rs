@@ -153,5 +153,5 @@ impl Case {
 }
 
 fn is_changed_by_writes(rules: &TierSpec) -> bool {
-    rules.write_through.as_f64() > 0.0 || rules.purge.as_ref().is_some_and(PurgeSpec::arrives)
+    rules.write_through.as_f64() > 0.0 || rules.purge.as_ref().is_some_and(PurgeSpec::may_arrive)
 }

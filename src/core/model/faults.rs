@@ -15,7 +15,8 @@ use crate::dist::Dist;
 pub struct Fault {
     /// Its name in the scenario.
     pub name: String,
-    /// The location of this instance, if each of several locations draws its faults independently.
+    /// A scenario can let a fault strike several locations independently. Each location then has
+    /// its own `Fault`, and this field names the location.
     pub location: Option<LocationIx>,
     /// The name of the fault type in tables: `link-down`, `site-down`, …
     pub kind: &'static str,
@@ -43,7 +44,7 @@ pub enum Schedule {
         /// Rate of the Poisson process.
         rate: Rate,
         /// How long each occurrence lasts.
-        lasting: Dist<Span>,
+        duration: Dist<Span>,
     },
 }
 
@@ -68,13 +69,16 @@ impl Fault {
     /// list of the case.
     pub fn occurrences(&self, index: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
         let periods = match &self.schedule {
-            // `check` tries a case with a shorter horizon. Such a fault would end before it begins.
+            // `edgelag check` runs a case with a shortened horizon, so a fault can start after the
+            // horizon. Cutting it at the horizon would make it end before it starts.
             Schedule::At { from, .. } if *from > horizon => Vec::new(),
             Schedule::At { from, until } => vec![Range {
                 start: *from,
                 end: *until,
             }],
-            Schedule::Drawn { rate, lasting } => draw_periods(*rate, lasting, rng_stream, horizon),
+            Schedule::Drawn { rate, duration } => {
+                draw_periods(*rate, duration, rng_stream, horizon)
+            }
         };
 
         periods
@@ -89,8 +93,8 @@ impl Fault {
     }
 }
 
-/// Draws the periods of a random fault that begin before the horizon. The time from the end of one
-/// to the start of the next is exponential.
+/// Draws the periods of a random fault that begin before the horizon. The gaps between periods are
+/// exponentially distributed.
 fn draw_periods(
     rate: Rate,
     duration: &Dist<Span>,
@@ -129,7 +133,7 @@ pub enum FaultEffect {
         /// The affected pairs of locations.
         ends: LinkEnds,
         /// What happens to their messages.
-        harm: LinkImpairment,
+        impairment: LinkImpairment,
     },
     /// Takes everything at these locations down.
     Site {
@@ -157,8 +161,9 @@ pub enum FaultEffect {
         at: Vec<LocationIx>,
         /// Immediate offset in nanoseconds; negative if the clocks fall behind.
         ahead: f64,
-        /// Additional drift, in nanoseconds per nanosecond.
-        gained: f64,
+        /// How fast the error grows, in nanoseconds per nanosecond; negative if the clocks run
+        /// slow.
+        drift: f64,
     },
     /// Drops purge messages.
     Purges {
@@ -196,8 +201,9 @@ impl FaultEffect {
         }
     }
 
-    /// What happens to the disk of a namespace's replica at `location`; `None` if the fault does
-    /// not take it down. `placement` has the locations of all replicas of the namespace.
+    /// Checks whether the fault takes down the namespace's replica at `location`. If so, returns
+    /// whether the replica keeps its data; otherwise returns `None`. `placement` lists the
+    /// locations of all replicas of the namespace.
     pub fn takes_down(
         &self,
         location: LocationIx,
@@ -236,7 +242,9 @@ impl FaultEffect {
     /// Whether the fault can leave operations without a response.
     pub fn can_fail_operations(&self) -> bool {
         match self {
-            FaultEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
+            FaultEffect::Link { impairment, .. } => {
+                !matches!(impairment, LinkImpairment::Slow { .. })
+            }
             FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
             FaultEffect::Slow { .. }
             | FaultEffect::Clock { .. }
@@ -267,7 +275,8 @@ impl FaultEffect {
     }
 }
 
-/// The features of a namespace that expose it to faults which others do not notice.
+/// The features that make a namespace sensitive to clock faults and to lost purges. These faults do
+/// not affect a namespace without the feature.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Exposure {
     /// Whether clocks order its writes.

@@ -1,7 +1,8 @@
 //! The parts of the simulated system.
 //!
-//! They do not depend on each other; `world` combines them. They cannot see `truth` either, so no
-//! cache or replication policy can act on knowledge that a real one would lack.
+//! The parts do not depend on each other; the package `world` combines them. They do not depend on
+//! the module `truth` either, which records what really happened. So no cache or replication policy
+//! can act on knowledge that a real system would lack.
 
 pub mod cache;
 pub mod conflicts;

@@ -6,8 +6,8 @@ use serde::Deserialize;
 
 use crate::base::{KeyId, Rate, Span, Time, defaults};
 
-/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
-/// Bursts may contain the requests of one second, and at least one.
+/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. A
+/// burst may contain as many requests as the limit allows in one second, and at least one request.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuotaSpec {
@@ -29,19 +29,20 @@ impl QuotaSpec {
     pub fn problem(&self) -> Option<&'static str> {
         let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
 
-        if rates
-            .iter()
-            .flatten()
-            .any(|rate| rate.as_per_second() <= 0.0)
-        {
-            Some("a quota must be greater than 0/s")
-        } else if self.partitions == 0 {
-            Some("`partitions` is 0; it must be 1 or more")
-        } else if rates.iter().all(Option::is_none) {
-            Some("the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`")
-        } else {
-            None
+        for rate in rates.iter().flatten() {
+            if rate.as_per_second() <= 0.0 {
+                return Some("a quota must be greater than 0/s");
+            }
         }
+        if self.partitions == 0 {
+            return Some("`partitions` is 0; it must be 1 or more");
+        }
+        if rates.iter().all(Option::is_none) {
+            return Some(
+                "the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`",
+            );
+        }
+        None
     }
 
     /// Whether reads count against a limit.
@@ -88,20 +89,21 @@ impl Quota {
         }
     }
 
-    /// Whether a request is accepted now. Rejected requests do not count against the quota.
-    pub fn accepts(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+    /// Counts a request against the quota and returns `true`, or returns `false` if the request
+    /// exceeds a limit. Rejected requests do not count against the quota.
+    pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
         let spec = self.spec;
         let partition = key.0 % spec.partitions;
 
         match request {
-            QuotaRequest::Read => self.charge_all(
+            QuotaRequest::Read => self.try_charge_all(
                 &[
                     (RateLimit::Requests { partition }, spec.requests),
                     (RateLimit::Reads { partition }, spec.reads),
                 ],
                 now,
             ),
-            QuotaRequest::Write => self.charge_all(
+            QuotaRequest::Write => self.try_charge_all(
                 &[
                     (RateLimit::Requests { partition }, spec.requests),
                     (RateLimit::Writes { partition }, spec.writes),
@@ -112,10 +114,11 @@ impl Quota {
         }
     }
 
-    /// Counts a request against all limits that have a rate. If it exceeds one, it counts against
-    /// none, and the result is false.
-    fn charge_all(&mut self, limits: &[(RateLimit, Option<Rate>)], now: Time) -> bool {
-        /// A burst may contain the requests of this time, and at least one request.
+    /// Counts a request against every limit that has a rate, and returns `true`. If the request
+    /// would exceed any of the limits, this changes nothing and returns `false`.
+    fn try_charge_all(&mut self, limits: &[(RateLimit, Option<Rate>)], now: Time) -> bool {
+        /// A burst may contain as many requests as the rate allows in this time, and at least one
+        /// request.
         const BURST: Span = Span::from_nanos(1_000_000_000);
 
         let service_times = limits
@@ -168,10 +171,10 @@ mod tests {
     fn the_write_rate_of_each_key_is_limited() {
         let mut quota = quota("writes_per_key = '1/s'");
 
-        assert!(quota.accepts(KeyId(0), Write, at(0)));
-        assert!(!quota.accepts(KeyId(0), Write, at(900)));
-        assert!(quota.accepts(KeyId(1), Write, at(900)));
-        assert!(quota.accepts(KeyId(0), Write, at(1_000)));
+        assert!(quota.try_charge(KeyId(0), Write, at(0)));
+        assert!(!quota.try_charge(KeyId(0), Write, at(900)));
+        assert!(quota.try_charge(KeyId(1), Write, at(900)));
+        assert!(quota.try_charge(KeyId(0), Write, at(1_000)));
     }
 
     /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
@@ -179,10 +182,10 @@ mod tests {
     fn quotas_may_be_below_one_request_per_second() {
         let mut quota = quota("requests = '30/min'");
 
-        assert!(quota.accepts(KeyId(0), Write, at(0)));
-        assert!(!quota.accepts(KeyId(0), Write, at(1_999)));
-        assert!(quota.accepts(KeyId(0), Write, at(2_000)));
-        assert!(!quota.accepts(KeyId(0), Write, at(3_999)));
-        assert!(quota.accepts(KeyId(0), Write, at(4_000)));
+        assert!(quota.try_charge(KeyId(0), Write, at(0)));
+        assert!(!quota.try_charge(KeyId(0), Write, at(1_999)));
+        assert!(quota.try_charge(KeyId(0), Write, at(2_000)));
+        assert!(!quota.try_charge(KeyId(0), Write, at(3_999)));
+        assert!(quota.try_charge(KeyId(0), Write, at(4_000)));
     }
 }

@@ -1,4 +1,5 @@
-//! The servers and the queue of a location, which serve requests in order of arrival.
+//! The servers and the queue of a location. Queueing theory calls the two together a *station*. A
+//! station serves requests in order of arrival.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -49,7 +50,7 @@ impl ServiceTimes {
     }
 }
 
-/// The servers and the queue of a location.
+/// The settings of a station: the servers and the queue of one location.
 #[derive(Clone, Debug)]
 pub struct StationSpec {
     /// Number of requests served in parallel, at least 1.
@@ -60,15 +61,20 @@ pub struct StationSpec {
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
     /// Maximum number of waiting requests; unlimited if `None`.
     pub queue: Option<u32>,
-    /// Mean number of busy servers, estimated from the rates of clients.
+    /// Mean number of busy servers, estimated from the request rates of the clients.
+    ///
+    /// The estimate needs the whole case. The field is therefore 0 while a case is being resolved,
+    /// and the loader of scenarios sets it afterwards.
     pub mean_busy: f64,
 }
 
 impl StationSpec {
-    /// The number of servers divided by the number with which requests practically never wait.
+    /// The number of servers, as a multiple of mean + 6σ + 6 busy servers. At 1 or more, requests
+    /// practically never wait.
     ///
-    /// With unlimited servers, the number of busy ones has a Poisson distribution. Enough are its
-    /// mean plus six standard deviations, and six more for small means.
+    /// With unlimited servers, the number of busy servers has a Poisson distribution, so its
+    /// standard deviation σ is the square root of its mean. The six spare servers cover small
+    /// means, for which the tail reaches further than 6σ.
     pub fn headroom(&self) -> f64 {
         const STANDARD_DEVIATIONS: f64 = 6.0;
         const SPARE_SERVERS: f64 = 6.0;

@@ -14,7 +14,7 @@ pub(super) fn poisson_clients(case: &Case, at: NamespaceIx) -> Option<Vec<&Popul
         && namespace.timeout.is_none()
         && !namespace.has_faults
         && !namespace.may_fail
-        && !namespace.catalogue.popularity().changes()
+        && !namespace.catalogue.popularity().changes_with_time()
         && matches!(namespace.conflicts, ConflictsSpec::Arrival);
     let clients: Vec<&Population> = case.clients(at).collect();
     (is_plain && !clients.is_empty() && clients.iter().all(|clients| is_poisson(clients)))

@@ -91,7 +91,7 @@ fn delays(case: &Case, clients: &[&Population], replicas: &[LocationIx]) -> Opti
     let mean = |leg| {
         let mean_to = |&replica| {
             case.network
-                .leg_delay(leg, location, replica)?
+                .route_delay(leg, location, replica)?
                 .exponential_mean()
         };
         let means: Vec<f64> = replicas.iter().map(mean_to).collect::<Option<_>>()?;

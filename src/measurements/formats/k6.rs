@@ -1,6 +1,6 @@
 //! Samples of k6, as CSV or JSON: <https://grafana.com/docs/k6/latest/results-output/real-time/>.
 
-use edgelag_core::model::workload::date_time;
+use edgelag_core::model::workload::parse_date_time;
 
 use crate::{Input, Kind, Measured, Request, Requests, table};
 
@@ -27,7 +27,7 @@ impl Samples {
             self.1 = self.1.min(nanos);
         }
         if metric == "http_req_duration" {
-            let date = || date_time(time.as_bytes()).map(|nanos| nanos as f64 / 1e9);
+            let date = || parse_date_time(time.as_bytes()).map(|nanos| nanos as f64 / 1e9);
             let at = time.parse().ok().or_else(date).unwrap_or_default();
             // Failed requests are answered fast. Old versions only write the status, which is 0
             // without an answer.

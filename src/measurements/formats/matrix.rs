@@ -1,6 +1,6 @@
 //! Matrices of round trips, as clouds publish them.
 
-use edgelag_core::model::network::{MeasuredPair, measured_pairs};
+use edgelag_core::model::network::{MeasuredPair, parse_measured_pairs};
 
 use crate::{Distribution, Input, Measured, table};
 
@@ -13,7 +13,7 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
     let words = "operation op method requests p50 p95 p99 median mean hit hits stale".split(' ');
     (is_pairs || columns.with_word(&words.collect::<Vec<_>>()).is_none()).then_some(())?;
     let mut measured = Measured::default();
-    let pairs = measured_pairs(input.text.as_bytes()).ok()?;
+    let pairs = parse_measured_pairs(input.text.as_bytes()).ok()?;
     // A matrix has the same names in its first row and column; a dashboard has times there.
     let is_matrix = |pair: &MeasuredPair| {
         columns.find(&pair.to).is_none() || columns.find(&pair.from).is_some()

@@ -194,7 +194,7 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: &str) -> Option<&'st
             "no writes that are followed",
         ),
         "hot_keys_stale_rate" | "other_keys_stale_rate" => (
-            namespace.catalogue.hottest() > 0,
+            namespace.catalogue.hottest_count() > 0,
             "no keys that are hotter than others",
         ),
 

@@ -198,7 +198,7 @@ fn read_trace(
             .as_deref()
             .and_then(|rows| undeclared_resolution(rows, reader)),
         rows: kept_rows,
-        ignored_columns: rows.unread().to_vec(),
+        ignored_columns: rows.unused_columns().to_vec(),
         source,
         reader: reader.clone(),
         start: rows.start().unwrap_or_default(),
@@ -249,7 +249,7 @@ impl RowTally {
 
     /// Numbers the keys of the pending rows, and counts these rows.
     fn flush_pending(&mut self, keys: &mut TraceKeys) {
-        self.pending.number(keys, |row, key| {
+        self.pending.assign_key_ids(keys, |row, key| {
             let TraceRow {
                 at,
                 location,
@@ -410,7 +410,7 @@ fn undeclared_resolution(rows: &CompactRows, reader: &TraceReader) -> Option<u64
         return None;
     }
     COMMON_RESOLUTIONS.into_iter().find(|seconds| {
-        let period = reader.simulated(Span::from_nanos(seconds * 1_000_000_000));
-        rows.coincide(period)
+        let period = reader.to_simulated_span(Span::from_nanos(seconds * 1_000_000_000));
+        rows.looks_rounded_to(period)
     })
 }

@@ -277,7 +277,7 @@ fn resolve_keys(
     }
 
     Ok(PopulationKeys {
-        popularity: popularity.over(inherited.count())?,
+        popularity: popularity.for_key_count(inherited.count())?,
         order: keys.shuffled.then_some(stream_name),
         home,
     })

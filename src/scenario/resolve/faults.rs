@@ -52,7 +52,7 @@ enum DraftEffect {
         from: DraftLinkEnd,
         to: DraftLinkEnd,
         one_way: bool,
-        harm: LinkImpairment,
+        impairment: LinkImpairment,
     },
     /// The links between these locations and all others are down.
     CutOff(Vec<LocationIx>),
@@ -117,7 +117,9 @@ impl FaultDrafts {
     /// Whether any of the faults can leave operations unanswered.
     pub(super) fn can_fail_operations(&self) -> bool {
         self.drafts.iter().any(|draft| match &draft.effect {
-            DraftEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
+            DraftEffect::Link { impairment, .. } => {
+                !matches!(impairment, LinkImpairment::Slow { .. })
+            }
             DraftEffect::CutOff(_) => true,
             DraftEffect::Resolved(effect) => effect.can_fail_operations(),
         })
@@ -190,13 +192,13 @@ impl DraftEffect {
                 from,
                 to,
                 one_way,
-                harm,
+                impairment,
             } => {
                 let from = from.membership_flags(location_count);
                 let to = to.membership_flags(location_count);
                 FaultEffect::Link {
                     ends: LinkEnds { from, to, one_way },
-                    harm,
+                    impairment,
                 }
             }
             DraftEffect::CutOff(at) => {
@@ -208,7 +210,7 @@ impl DraftEffect {
                         to: outside,
                         one_way: false,
                     },
-                    harm: LinkImpairment::Down,
+                    impairment: LinkImpairment::Down,
                 }
             }
             DraftEffect::Resolved(effect) => effect,
@@ -247,13 +249,13 @@ impl EffectResolver<'_, '_> {
                 from: self.resolve_link_end(link.from.as_ref()),
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
-                harm: LinkImpairment::Down,
+                impairment: LinkImpairment::Down,
             },
             FaultKindSpec::LinkSlow(link) => DraftEffect::Link {
                 from: self.resolve_link_end(link.from.as_ref()),
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
-                harm: LinkImpairment::Slow {
+                impairment: LinkImpairment::Slow {
                     added: link.added.unwrap_or(Span::ZERO),
                     factor: link.factor.unwrap_or(1.0),
                 },
@@ -262,7 +264,7 @@ impl EffectResolver<'_, '_> {
                 from: self.resolve_link_end(link.from.as_ref()),
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
-                harm: LinkImpairment::Lossy(link.share),
+                impairment: LinkImpairment::Lossy(link.share),
             },
             FaultKindSpec::CutOff(cut) => DraftEffect::CutOff(self.resolve_locations(&cut.at)),
             FaultKindSpec::SiteDown(site) => DraftEffect::Resolved(FaultEffect::Site {
@@ -279,7 +281,7 @@ impl EffectResolver<'_, '_> {
             FaultKindSpec::Clock(clock) => DraftEffect::Resolved(FaultEffect::Clock {
                 at: self.resolve_locations(&clock.at),
                 ahead: nanos_or_zero(clock.ahead) - nanos_or_zero(clock.behind),
-                gained: clock.drift_ppm.unwrap_or(0.0) * 1e-6,
+                drift: clock.drift_ppm.unwrap_or(0.0) * 1e-6,
             }),
             FaultKindSpec::PurgeLoss(loss) => DraftEffect::Resolved(FaultEffect::Purges {
                 to: loss.to.as_ref().map(|names| self.resolve_locations(names)),
@@ -415,7 +417,7 @@ fn resolve_schedule(
             check_rate(rate, horizon, errors);
             Some(Schedule::Drawn {
                 rate: *rate.get_ref(),
-                lasting: spec.lasting.get_ref().clone(),
+                duration: spec.lasting.get_ref().clone(),
             })
         }
         (Some(_), Some(_)) => {

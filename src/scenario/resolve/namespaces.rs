@@ -290,7 +290,7 @@ impl<'a> NamespaceContext<'a> {
     fn resolve_keys(&self, errors: &mut Vec<Diagnostic>) -> Keys {
         let written = &self.spec().keys;
         let mut keys = written.get_ref().clone();
-        if !keys.is_counted() {
+        if !keys.has_explicit_count() {
             match keys.clone().with_count(self.trace_keys.count()) {
                 Ok(counted) => keys = counted,
                 Err(problem) => errors.push(Diagnostic::from_problem(problem, written.span())),

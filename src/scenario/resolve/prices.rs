@@ -22,7 +22,7 @@ pub(super) fn resolve_price(
         }
     }
 
-    let mut price = spec.get_ref().over(list);
+    let mut price = spec.get_ref().with_defaults_from(list);
     if price.parts.is_empty() {
         errors.push(Diagnostic::new_with_help(
             "`price` sets no prices",

@@ -119,7 +119,7 @@ impl<'a> CaseTraces<'a> {
             clients.trace.is_some() && clients.namespace.get_ref() == name.get_ref()
         });
 
-        if !keys.is_counted() && !has_trace {
+        if !keys.has_explicit_count() && !has_trace {
             // The default of `keys` has no place in the text.
             let error = if spec.keys.span().is_empty() {
                 Diagnostic::unlabelled("missing key `keys`", name.span())

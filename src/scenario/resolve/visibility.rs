@@ -212,9 +212,9 @@ impl VisibilityContext<'_> {
 /// How long one tier usually serves an overwritten value. A purge removes it long before its TTL
 /// ends, mostly within twice its mean delay.
 fn stale_lifetime_in(tier: &TierSpec) -> Span {
-    let longest = tier.longest_use();
+    let longest = tier.max_serving_time();
     match &tier.purge {
-        Some(purge) if purge.arrives() => {
+        Some(purge) if purge.may_arrive() => {
             longest.min(Span::from_nanos_f64(2.0 * purge.mean_delay(longest)))
         }
         _ => longest,

@@ -19,10 +19,10 @@ impl<'a> World<'a> {
         let fault = &self.context.trial.case.faults[usize::from(window.fault)];
         faults.change(at, fault, phase);
         match &fault.effect {
-            FaultEffect::Link { ends, harm } => {
-                self.change_links(*harm, phase);
+            FaultEffect::Link { ends, impairment } => {
+                self.change_links(*impairment, phase);
                 if phase == FaultPhase::Ends {
-                    self.end_link_fault(ends, *harm, window);
+                    self.end_link_fault(ends, *impairment, window);
                 }
             }
             FaultEffect::Site {
@@ -57,13 +57,13 @@ impl<'a> World<'a> {
                     self.apply_membership_change(*namespace, phase.change_of(replica));
                 }
             }
-            FaultEffect::Clock { at, ahead, gained } => {
+            FaultEffect::Clock { at, ahead, drift } => {
                 for &location in at {
                     let fault = ClockFault {
                         location,
                         since: window.from,
                         ahead: *ahead,
-                        drift: *gained,
+                        drift: *drift,
                     };
                     self.namespaces
                         .iter_mut()

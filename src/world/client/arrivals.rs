@@ -250,7 +250,7 @@ impl ArrivalStream {
     fn continues_instant(&self) -> bool {
         self.block
             .last()
-            .is_some_and(|last| last.at == self.current.arrivals.next())
+            .is_some_and(|last| last.at == self.current.arrivals.next_time())
     }
 
     /// Draws the times and random streams of the operations in the next steps of the arrival
@@ -262,7 +262,7 @@ impl ArrivalStream {
             times, rng_streams, ..
         }: &mut Batch,
     ) -> bool {
-        while self.current.arrivals.next() >= self.current.until {
+        while self.current.arrivals.next_time() >= self.current.until {
             let Some(next) = self.after_zero.take() else {
                 return false;
             };
@@ -274,7 +274,7 @@ impl ArrivalStream {
             sequence,
             until,
         } = &mut self.current;
-        arrivals.take(steps, *until, times);
+        arrivals.take_until(steps, *until, times);
         let first = *sequence;
         *sequence += times.len() as u64;
         rng_streams.clear();

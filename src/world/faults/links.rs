@@ -58,7 +58,7 @@ impl Faults<'_> {
         let slowed = self.active.iter().map(|active| match &active.fault.effect {
             FaultEffect::Link {
                 ends,
-                harm: LinkImpairment::Slow { added, factor },
+                impairment: LinkImpairment::Slow { added, factor },
             } if ends.affects(sent.from, sent.to) => {
                 *added + Span::from_nanos_f64(sent.delay.as_nanos() as f64 * (factor - 1.0))
             }
@@ -75,12 +75,12 @@ impl Faults<'_> {
         sent: &Transmission,
         (losses, waited): (u32, Span),
     ) -> bool {
-        let FaultEffect::Link { ends, harm } = &active.fault.effect else {
+        let FaultEffect::Link { ends, impairment } = &active.fault.effect else {
             return false;
         };
         let window = active.window as usize;
         let has_ended = self.windows[window].until <= sent.at + waited;
-        match *harm {
+        match *impairment {
             _ if has_ended || !ends.affects(sent.from, sent.to) => false,
             LinkImpairment::Slow { .. } => false,
             LinkImpairment::Down => true,

@@ -242,7 +242,7 @@ impl<'a> Faults<'a> {
             matches!(
                 active.fault.effect,
                 FaultEffect::Link {
-                    harm: LinkImpairment::Down,
+                    impairment: LinkImpairment::Down,
                     ..
                 }
             )
@@ -272,7 +272,7 @@ impl ActiveFault<'_> {
         match &self.fault.effect {
             FaultEffect::Link {
                 ends,
-                harm: LinkImpairment::Down,
+                impairment: LinkImpairment::Down,
             } => ends.affects(from, to),
             _ => false,
         }
@@ -300,11 +300,11 @@ impl LocationHealth {
 /// placeholders.
 pub(crate) fn wrong_clocks(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
     case.faults.iter().filter_map(|fault| match fault.effect {
-        FaultEffect::Clock { ahead, gained, .. } => Some(ClockFault {
+        FaultEffect::Clock { ahead, drift, .. } => Some(ClockFault {
             location: LocationIx::from_position(0),
             since: Time::ZERO,
             ahead,
-            drift: gained,
+            drift,
         }),
         _ => None,
     })

@@ -75,11 +75,11 @@ impl<'a> NamespaceState<'a> {
 
     /// Empties all caches. From now on, each keeps only the entry stored last. This suffices if
     /// keys are simulated one after another.
-    pub(crate) fn keep_one(&mut self) {
+    pub(crate) fn keep_last_only(&mut self) {
         self.edge
             .iter_mut()
             .chain(&mut self.upper)
-            .for_each(Cache::keep_one);
+            .for_each(Cache::keep_last_only);
     }
 
     /// An edge cache of a location, and its rules; `None` without an edge tier.

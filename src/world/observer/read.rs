@@ -216,7 +216,7 @@ impl Observers {
         };
         match evaluate_lookup(
             cache.look_up(read.key, world.context.now(), rules),
-            || cache.fetch(read.key),
+            || cache.joinable_fetch(read.key),
             rules.coalesce,
         ) {
             LookupResult::Serve(snapshot, _) | LookupResult::ServeAndRefresh(snapshot, _) => {

@@ -29,10 +29,10 @@ impl<'a> DrawnRoundTrips<'a> {
         [from, to]: [LocationIx; 2],
         rng_stream: RngStream,
     ) -> Self {
-        let request = trial.links.delay_of(out, from, to);
+        let request = trial.links.link_delay(out, from, to);
         let is_half = trial.case.network.halves_round_trips(back, from, to)
             && trial.case.network.halves_round_trips(out, from, to);
-        let answer = (!is_half).then(|| trial.links.delay_of(back, to, from));
+        let answer = (!is_half).then(|| trial.links.link_delay(back, to, from));
         DrawnRoundTrips {
             request,
             answer,
@@ -60,9 +60,9 @@ impl<'a> DrawnRoundTrips<'a> {
 
     /// Draws the next block.
     fn draw(&mut self) {
-        self.request.delay_each(&mut self.rng, &mut self.out);
+        self.request.sample_each(&mut self.rng, &mut self.out);
         match self.answer {
-            Some(answer) => answer.delay_each(&mut self.rng, &mut self.back),
+            Some(answer) => answer.sample_each(&mut self.rng, &mut self.back),
             None => self.back = self.out,
         }
     }

@@ -23,7 +23,7 @@ impl NamespaceState<'_> {
             QuotaRequest::Read
         };
         if let Some(quota) = &mut self.quota
-            && !quota.accepts(key, request, now)
+            && !quota.try_charge(key, request, now)
         {
             return Some(Failure::Throttled);
         }

@@ -128,7 +128,7 @@ impl World<'_> {
                 operation.request(),
             );
         }
-        match evaluate_lookup(lookup, || cache.fetch(key), rules.coalesce) {
+        match evaluate_lookup(lookup, || cache.joinable_fetch(key), rules.coalesce) {
             LookupResult::Serve(snapshot, source) => self.serve_edge_hit(
                 Operation {
                     source,
@@ -281,7 +281,7 @@ impl World<'_> {
             }
             lookup => lookup,
         };
-        let found = evaluate_lookup(lookup, || cache.fetch(edge.key), rules.coalesce);
+        let found = evaluate_lookup(lookup, || cache.joinable_fetch(edge.key), rules.coalesce);
         let is_counted = edge.is_measured && !edge.renews;
         if is_counted {
             found.count(&mut state.tally.location(edge.location).upper);

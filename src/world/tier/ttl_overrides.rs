@@ -102,7 +102,7 @@ impl TtlOverrides {
     ) {
         let written = || self.written.get(&(key.0, key.1, snapshot.version)).copied();
         if let Some(ttl) = ttl.or_else(written) {
-            cache.set_ttl(key.1, snapshot, now, rules, ttl);
+            cache.store_with_ttl(key.1, snapshot, now, rules, ttl);
         }
     }
 }

@@ -215,7 +215,7 @@ impl Trial<'_> {
         if now >= Time::ZERO {
             return expires;
         }
-        let initial = self.initial_expiry(id, rules, key, rules.ttl_of(snapshot.version));
+        let initial = self.initial_expiry(id, rules, key, rules.mean_ttl_of(snapshot.version));
         if now < initial && initial < expires {
             initial
         } else {
@@ -241,9 +241,9 @@ impl Trial<'_> {
         let Some(entry) = cache.entry(key) else {
             return;
         };
-        let ends = self.initial_expiry(id, rules, key, rules.ttl_of(entry.snapshot.version));
+        let ends = self.initial_expiry(id, rules, key, rules.mean_ttl_of(entry.snapshot.version));
         if (now..entry.expires).contains(&ends) && now < ends.before(rules.refresh_ahead) {
-            cache.expire(key, ends);
+            cache.set_expiry(key, ends);
         }
     }
 

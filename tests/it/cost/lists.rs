@@ -8,7 +8,7 @@ use crate::snapshot::assert_text;
 
 /// The monthly cost of a usage by a price list.
 fn cost(list: &str, part: CostItem, quantity: f64) -> f64 {
-    let price = price_lists()[list].price.over(None);
+    let price = price_lists()[list].price.with_defaults_from(None);
     let (_, priced) = price
         .parts
         .iter()
@@ -98,7 +98,9 @@ fn prices_match_their_sources() {
 /// of two units at 0.625 USD in each region: 11,664 USD.
 #[test]
 fn a_catalogue_at_dynamodb() {
-    let price = price_lists()["dynamodb-global-tables"].price.over(None);
+    let price = price_lists()["dynamodb-global-tables"]
+        .price
+        .with_defaults_from(None);
     let bill = |item, requests: f64, regions: f64| {
         let units = 1.0 + price.further_units(item, 2_000) as f64;
         regions * cost("dynamodb-global-tables", item, requests * MILLION * units)

@@ -1,5 +1,5 @@
-//! The capacity of one cache, shared by all its namespaces: which objects it admits, and which it
-//! evicts for them.
+//! The capacity of one cache, which all its namespaces share. It decides which new objects are
+//! admitted, and which cached objects are evicted to make room.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -35,7 +35,8 @@ impl Limit {
         }
     }
 
-    /// The part of the limit that an object of this size uses.
+    /// The *weight* of an object is the part of the limit that it uses: its size if the limit
+    /// counts bytes, and 1 if the limit counts objects.
     const fn weight(self, size: Bytes) -> u64 {
         match self {
             Limit::Bytes(_) => size.as_u64(),
@@ -65,7 +66,8 @@ impl AdmissionSpec {
     }
 }
 
-/// The objects in one cache and its eviction state. It knows names and sizes, not values.
+/// Tracks which objects fit into one cache. It stores their identities and weights, but not their
+/// values: the caller holds the values, and drops a value when its object is evicted.
 #[derive(Debug)]
 pub struct BoundedCache {
     capacity: Capacity,
@@ -80,7 +82,7 @@ impl BoundedCache {
         BoundedCache {
             capacity,
             arena: Arena::new(limit),
-            policy: capacity.eviction.policy(limit),
+            policy: capacity.eviction.create_policy(limit),
         }
     }
 
@@ -112,16 +114,19 @@ impl BoundedCache {
         }
     }
 
-    /// Loads what a use of an object changes into the processor's cache. The result has no meaning;
-    /// pass it to [`std::hint::black_box`], so that the compiler keeps the load.
+    /// Loads the memory that [`BoundedCache::record_use`] will access into the processor's cache.
+    /// The result has no meaning; pass it to [`std::hint::black_box`], so that the compiler keeps
+    /// the load.
     #[inline]
     pub fn prefetch(&self, object: Object) -> u64 {
         self.arena.prefetch(object)
     }
 
-    /// Offers an object that is not cached. Returns whether it was stored, and adds the objects
-    /// that made room for it to `evicted`. Admission by probability uses `random_bits`, which must
-    /// be uniform.
+    /// Tries to store an object that is not cached yet. Returns `false` if the admission policy
+    /// refuses the object, or if the object is larger than the whole cache.
+    ///
+    /// Objects that are evicted to make room are appended to `evicted`. `random_bits` must be
+    /// uniformly distributed; only admission by probability uses them.
     pub fn store(
         &mut self,
         object: Object,
@@ -141,9 +146,9 @@ impl BoundedCache {
             return false;
         }
 
-        self.policy.prepare(&mut self.arena, object);
+        self.policy.prepare_insert(&mut self.arena, object);
         while !self.arena.fits(weight) {
-            let victim = self.policy.victim(&mut self.arena);
+            let victim = self.policy.select_victim(&mut self.arena);
             evicted.push(self.arena.object(victim));
             self.policy.evict(&mut self.arena, victim);
         }

@@ -13,8 +13,8 @@ const MIN_LINES: usize = 8;
 /// Cache entries by key.
 #[derive(Debug, Default)]
 pub(super) struct EntryTable {
-    /// The length is 0 at first, and then a power of two. A table with a single line does not grow:
-    /// see [`EntryTable::keep_last_only`].
+    /// The length is 0 at first, and then a power of two. A length of 1 marks the mode of
+    /// [`EntryTable::keep_last_only`], in which the table never grows.
     lines: Vec<SlotLine>,
     /// The number of slots that belong to a key, with or without an entry.
     used_slots: usize,
@@ -35,8 +35,11 @@ impl SlotLine {
     };
 }
 
-/// A key and its [`TierEntry`] in 32 bytes. There is no room for the tags of `Option`s, so two
-/// impossible values mark what is missing.
+/// A key and its [`TierEntry`], packed into 32 bytes.
+///
+/// A slot is *empty*, *reserved* for a key whose entry was removed, or filled with an entry. There
+/// is no room for an enum tag, so the sentinels [`NO_KEY`] and [`NO_ENTRY`] mark the first two
+/// states.
 #[derive(Clone, Copy, Debug)]
 struct EntrySlot {
     /// [`NO_KEY`] in an empty slot.
@@ -113,7 +116,7 @@ impl EntryTable {
             return None;
         }
 
-        let slot = self.slot(self.find(key));
+        let slot = self.slot(self.probe(key));
         if slot.key == key && slot.has_entry() {
             Some(slot.entry())
         } else {
@@ -130,12 +133,13 @@ impl EntryTable {
             self.grow();
         }
 
-        let index = self.find(key);
+        let index = self.probe(key);
         self.used_slots += usize::from(self.slot(index).is_empty());
         *self.slot_mut(index) = EntrySlot::new(key, entry);
     }
 
-    /// Removes an entry. Its slot remains reserved for the key, which will probably return.
+    /// Removes an entry. Its slot remains reserved for the key, because the key will probably be
+    /// stored again.
     pub(super) fn remove(&mut self, key: KeyId) {
         if let Some(index) = self.index_of(key) {
             *self.slot_mut(index) = EntrySlot::reserved(key);
@@ -157,8 +161,8 @@ impl EntryTable {
         }
     }
 
-    /// Removes an entry together with its slot; later entries of the probe sequence move up (Knuth,
-    /// TAOCP 3, section 6.4, algorithm R).
+    /// Removes an entry and frees its slot for other keys. Later entries of the probe sequence move
+    /// back to close the hole (Knuth, TAOCP 3, section 6.4, algorithm R).
     pub(super) fn remove_slot(&mut self, key: KeyId) {
         let Some(mut hole) = self.index_of(key) else {
             return;
@@ -167,7 +171,8 @@ impl EntryTable {
 
         let mut index = self.next_index(hole);
         while !self.slot(index).is_empty() {
-            // A search would stop at the hole if that lies between its start and its slot.
+            // A search stops at the first empty slot. If the hole lies between the start of the
+            // search for this key and its slot, the key must move into the hole to be found.
             let slot = *self.slot(index);
             let start = self.first_line(slot.key) * SLOTS_PER_LINE;
             if self.distance(start, index) >= self.distance(hole, index) {
@@ -243,15 +248,16 @@ impl EntryTable {
         // 2⁶⁴ divided by the golden ratio.
         const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
 
-        // The highest bits spread successive keys evenly. Lower ones would not.
+        // Use the highest bits of the product: only they spread consecutive keys evenly.
         let hash = u64::from(key.0).wrapping_mul(MULTIPLIER) >> 32;
         ((hash * self.lines.len() as u64) >> 32) as usize
     }
 
-    /// The slot of the key, or the slot where it would be inserted. The table must have lines.
+    /// The index of the key's slot, or of the slot where the key would be inserted. The table must
+    /// have at least one line.
     #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
     #[inline(always)]
-    fn find(&self, key: KeyId) -> usize {
+    fn probe(&self, key: KeyId) -> usize {
         if self.keeps_last_only() {
             return 0;
         }
@@ -268,7 +274,7 @@ impl EntryTable {
         if self.lines.is_empty() {
             return None;
         }
-        let index = self.find(key);
+        let index = self.probe(key);
         (self.slot(index).key == key).then_some(index)
     }
 
@@ -279,7 +285,7 @@ impl EntryTable {
 
         for slot in old_lines.into_iter().flat_map(|line| line.slots) {
             if !slot.is_empty() {
-                let index = self.find(slot.key);
+                let index = self.probe(slot.key);
                 *self.slot_mut(index) = slot;
             }
         }
@@ -332,7 +338,7 @@ mod tests {
         let mut lines_read = 0;
         for &key in keys {
             let start = table.first_line(key) * SLOTS_PER_LINE;
-            lines_read += table.distance(start, table.find(key)) / SLOTS_PER_LINE + 1;
+            lines_read += table.distance(start, table.probe(key)) / SLOTS_PER_LINE + 1;
         }
         lines_read as f64 / keys.len() as f64
     }

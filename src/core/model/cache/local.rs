@@ -78,8 +78,8 @@ impl<V: Copy> LocalCache<V> {
         self.entries.insert(key, LocalCacheEntry { value, expires });
         let lru = self.lru.as_mut()?;
 
-        // The limit counts entries and all are admitted, so neither a size nor random bits matter,
-        // and at most one entry has to go.
+        // The size and the random bits are unused, because the limit counts entries and there is no
+        // admission policy. For the same reason, at most one entry is evicted.
         let mut evicted = Vec::new();
         lru.remove(object_of(key));
         lru.store(object_of(key), Bytes::new(0), 0, &mut evicted);
@@ -98,7 +98,8 @@ impl<V: Copy> LocalCache<V> {
     }
 }
 
-/// A local cache has only one namespace, so any index serves.
+/// The key as an object of the [`BoundedCache`]. A local cache holds only one namespace, so the
+/// index of the namespace is arbitrary.
 fn object_of(key: KeyId) -> Object {
     Object::new(NamespaceIx(0), key)
 }

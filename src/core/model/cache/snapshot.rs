@@ -2,7 +2,7 @@
 
 use crate::base::{Failure, Time, Version};
 
-/// The result of a read, with the times of its path through the caches.
+/// The result of a read, and the times at which it left the replica and the upper cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Snapshot {
     /// The version of the key that the read found.
@@ -61,8 +61,8 @@ impl Lookup {
             .is_some_and(|snapshot| snapshot.version >= version)
     }
 
-    /// Whether the result was read from a replica after `time`. Also true for a miss, and if there
-    /// is no time to compare with.
+    /// Whether the entry that was found was read from a replica after `time`. Also true if the
+    /// lookup is a miss or `time` is `None`: there is then no old entry to refuse.
     pub fn is_newer_than(self, time: Option<Time>) -> bool {
         let (Some(snapshot), Some(time)) = (self.snapshot(), time) else {
             return true;

@@ -51,8 +51,9 @@ pub struct TierSpec {
     pub write_through: Probability,
     /// Invalidation: purge messages after writes that remove cached entries; default none.
     pub purge: Option<PurgeSpec>,
-    /// Upper caches only: whether the background refresh of an edge cache also refreshes an entry
-    /// of the upper tier that is not newer; false by default, so a fresh entry answers.
+    /// Upper caches only: whether a background refresh by an edge cache also refreshes the upper
+    /// entry, if that entry is no newer than the edge's entry. Default false: the upper cache
+    /// answers from its entry as long as the entry is fresh.
     #[serde(default)]
     pub refresh_with_edge: bool,
     /// Upper caches only: locations of this tier, or groups such as `"edges"`. Each edge cache uses
@@ -78,15 +79,16 @@ impl TierSpec {
         Some(start + ttl)
     }
 
-    /// Whether a value with this TTL that is stored at `now` can answer other requests at this
-    /// moment.
-    pub fn shares(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
+    /// Whether a value that is stored at `now` with this TTL can be served right away, fresh or
+    /// under stale-while-revalidate. Only then can requests that waited for its fetch share the
+    /// result.
+    pub fn is_servable_at_once(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
         self.expiry(snapshot, now, ttl)
             .is_some_and(|expires| now < expires + self.stale_while_revalidate)
     }
 
-    /// The mean TTL of entries with this version.
-    pub fn ttl_of(&self, version: Version) -> Span {
+    /// The mean TTL of entries with this version, which may be a "not found".
+    pub fn mean_ttl_of(&self, version: Version) -> Span {
         match self.negative_ttl {
             Some(negative_ttl) if version.is_absent() => negative_ttl,
             _ => self.ttl.mean,
@@ -94,12 +96,13 @@ impl TierSpec {
     }
 
     /// The longest time after expiry that an entry can be served, for any reason.
-    pub(super) fn longest_stale(&self) -> Span {
+    pub(super) fn max_stale_time(&self) -> Span {
         self.stale_while_revalidate.max(self.stale_if_error)
     }
 
-    /// The longest time after storing that an entry can be served, except after failed fetches.
-    pub fn longest_use(&self) -> Span {
+    /// The longest time for which an entry can be served after it was stored. This includes
+    /// `stale_while_revalidate`, but not `stale_if_error`.
+    pub fn max_serving_time(&self) -> Span {
         let negative_ttl = self.negative_ttl.unwrap_or(Span::ZERO);
         self.ttl.longest.max(negative_ttl) + self.stale_while_revalidate
     }
@@ -117,7 +120,7 @@ pub struct Ttl {
     random: Option<Dist<Span>>,
 }
 
-/// Number of draws whose maximum is taken for the longest TTL.
+/// The longest TTL of a distribution is estimated as the maximum of this many draws.
 const DRAWS_FOR_LONGEST: usize = 1_000;
 
 impl From<Dist<Span>> for Ttl {
@@ -179,8 +182,8 @@ pub enum TtlFrom {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PurgeSpec {
-    /// Which entries a message removes: those of the written key (default) or of all keys with the
-    /// same tag. It removes them whatever their version.
+    /// Which entries a message removes: the entry of the written key (default), or the entries of
+    /// all keys with the same tag. The version of an entry does not matter.
     #[serde(default)]
     pub by: PurgeBy,
     /// Soft purge: whether a message marks entries as expired instead of removing them; default
@@ -210,7 +213,7 @@ impl PurgeSpec {
     }
 
     /// Whether any message can reach a cache.
-    pub fn arrives(&self) -> bool {
+    pub fn may_arrive(&self) -> bool {
         self.loss != Probability::ONE
     }
 
@@ -226,17 +229,19 @@ impl PurgeSpec {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PurgeBy {
-    /// Those of the written key.
+    /// The entry of the written key.
     #[default]
     Key,
-    /// Those of all keys with the written key's tag; the value is the number of tags, 1 or more.
-    /// Keys are assigned to tags in turn, so the most popular keys have different tags.
+    /// The entries of all keys that have the same tag as the written key. The value is the number
+    /// of tags, 1 or more. Keys are assigned to tags in turn, so the most popular keys have
+    /// different tags.
     Tags(u32),
 }
 
 impl PurgeBy {
-    /// The number of tags among `key_count` keys. A purge by key is as if each key had its own.
-    pub(super) fn tags(self, key_count: usize) -> usize {
+    /// The number of tags among `key_count` keys. A purge by key behaves as if each key had its own
+    /// tag.
+    pub(super) fn tag_count(self, key_count: usize) -> usize {
         match self {
             PurgeBy::Key => key_count,
             PurgeBy::Tags(tags) => tags as usize,
@@ -244,12 +249,12 @@ impl PurgeBy {
     }
 
     /// The keys, out of `key_count`, that a purge after a write of `written` removes.
-    pub(super) fn keys(
+    pub(super) fn purged_keys(
         self,
         written: KeyId,
         key_count: usize,
     ) -> impl ExactSizeIterator<Item = KeyId> {
-        let tags = self.tags(key_count);
+        let tags = self.tag_count(key_count);
         let first_with_tag = written.index() % tags;
         (first_with_tag..key_count)
             .step_by(tags)

@@ -8,7 +8,8 @@ use super::snapshot::{Lookup, Snapshot, TierEntry};
 use super::spec::{PurgeSpec, TierSpec};
 use crate::base::{KeyId, RngStream, Span, Time};
 
-/// Number of cache lines that a sequential scan reads in the time of one lookup by key.
+/// A scan of the entry table reads about this many of its lines in the time that one lookup by key
+/// takes. This decides which of the two a purge uses.
 const LINES_PER_LOOKUP: usize = 16;
 
 /// The cache of one namespace at one location. `F` identifies a fetch in progress.
@@ -18,9 +19,12 @@ const LINES_PER_LOOKUP: usize = 16;
 pub struct Cache<F> {
     entries: EntryTable,
     fetches: Fetches<F>,
-    /// For keys with fetches in progress: a result that was read from its replica before this time
-    /// must not be stored. It is the time of the latest write that passed the cache since the first
-    /// of the fetches began, or [`Time::NEVER`] if a purge revoked their lease.
+    /// Prevents slow fetches from storing outdated values. A fetch must not store its result if it
+    /// read the replica before the time that is recorded for its key.
+    ///
+    /// A write-through during a fetch records the time of the write. A purge that revokes a lease
+    /// records [`Time::NEVER`], which is later than every read. The record is removed when the last
+    /// fetch of the key ends.
     outdated_before: FxHashMap<KeyId, Time>,
     /// The source of random times to live.
     pub rng_stream: RngStream,
@@ -76,22 +80,23 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.entries.prefetch(key).into()
     }
 
-    /// The time to live of an entry that is stored at `now`. Even a random one is the same in each
-    /// call.
+    /// The time to live of an entry that is stored at `now`. A random TTL depends only on the key
+    /// and the time, so repeated calls return the same value.
     #[inline]
     pub fn ttl(&self, key: KeyId, now: Time, rules: &TierSpec) -> Span {
         rules.ttl.draw(self.rng_stream, key, now)
     }
 
-    /// Stores the result of a fetch at `now`. No other fetch of the key may be in progress.
+    /// Stores the result of a fetch at `now`, as a shortcut for [`Cache::begin_fetch`] and
+    /// [`Cache::end_fetch`]. No other fetch of the key may be in progress.
     #[inline]
     pub fn fill(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec) {
         debug_assert!(!self.is_fetching(key));
         self.store(key, snapshot, now, rules);
     }
 
-    /// Stores the value of a write that passes the cache at `now`. Fetches in progress will not
-    /// replace it by an older one.
+    /// Stores the value of a write that passes through the cache at `now`. Fetches that are in
+    /// progress will not overwrite it with an older value.
     pub fn write_through(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec) {
         self.store(key, snapshot, now, rules);
 
@@ -104,13 +109,13 @@ impl<F: Copy + PartialEq> Cache<F> {
     #[inline]
     fn store(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec) {
         let ttl = self.ttl(key, now, rules);
-        self.set_ttl(key, snapshot, now, rules, ttl);
+        self.store_with_ttl(key, snapshot, now, rules, ttl);
     }
 
-    /// Stores a value with its own TTL, or replaces the TTL of a value just stored. A value that
-    /// could never be served only removes the previous entry.
+    /// Stores a value with this TTL instead of the TTL of the tier. If the rules never allow the
+    /// value to be served, nothing is stored, but the previous entry is still removed.
     #[inline]
-    pub fn set_ttl(
+    pub fn store_with_ttl(
         &mut self,
         key: KeyId,
         snapshot: Snapshot,
@@ -119,7 +124,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         ttl: Span,
     ) {
         if let Some(expires) = rules.expiry(snapshot, now, ttl)
-            && now < expires + rules.longest_stale()
+            && now < expires + rules.max_stale_time()
         {
             self.entries.insert(key, TierEntry { snapshot, expires });
         } else {
@@ -128,7 +133,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 
     /// Sets the expiry of an entry, if it exists.
-    pub fn expire(&mut self, key: KeyId, expires: Time) {
+    pub fn set_expiry(&mut self, key: KeyId, expires: Time) {
         if let Some(entry) = self.entries.get(key) {
             self.entries.insert(key, TierEntry { expires, ..entry });
         }
@@ -139,7 +144,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.entries.remove_slot(key);
     }
 
-    /// Removes everything but keeps the allocated memory. This ends [`Cache::keep_one`].
+    /// Removes everything but keeps the allocated memory. This ends [`Cache::keep_last_only`].
     pub fn clear(&mut self) {
         self.entries.clear();
         self.outdated_before.clear();
@@ -149,9 +154,10 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Removes everything. From now on, the cache keeps only the entry stored last. For callers
-    /// that process one key after another.
-    pub fn keep_one(&mut self) {
+    /// Removes everything. From now on, the cache keeps only the entry that was stored last, and
+    /// tracks the fetches of only one key. This is faster for callers that simulate all operations
+    /// of one key before they move to the next key.
+    pub fn keep_last_only(&mut self) {
         self.entries.keep_last_only();
         self.outdated_before.clear();
         self.fetches = Fetches::OneKey(None);
@@ -159,7 +165,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// The fetch in progress for a key that other requests can join.
     #[inline]
-    pub fn fetch(&self, key: KeyId) -> Option<F> {
+    pub fn joinable_fetch(&self, key: KeyId) -> Option<F> {
         self.fetches.get(key)?.joinable
     }
 
@@ -168,7 +174,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.fetches.get(key).is_some()
     }
 
-    /// Records the start of a fetch; `joinable` names it if other requests may join it.
+    /// Records the start of a fetch. `joinable` is the id of the fetch if other requests may wait
+    /// for its result, and `None` otherwise.
     pub fn begin_fetch(&mut self, key: KeyId, joinable: Option<F>) {
         let fetches = self.fetches.get_or_insert(key);
         fetches.count += 1;
@@ -177,9 +184,11 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Ends a fetch at `now`. A successful result replaces the entry, unless a write passed after
-    /// the fetch had read the replica: storing the result would undo that write. Returns whether
-    /// the result was stored.
+    /// Ends a fetch at `now`, and returns whether its result was stored.
+    ///
+    /// The result is not stored if the fetch failed, if a purge revoked its lease, or if a write
+    /// passed through the cache after the fetch had read the replica. In the last case, storing the
+    /// result would undo the write.
     #[inline]
     pub fn end_fetch(
         &mut self,
@@ -218,9 +227,12 @@ impl<F: Copy + PartialEq> Cache<F> {
         true
     }
 
-    /// Handles a purge at `now` after a write of `written`, one of `key_count` keys. Removes the
-    /// entries, or lets them expire if the purge is soft, and adds their keys to `purged`. With
-    /// leases, fetches in progress for these keys will not be stored.
+    /// Handles the purge message that arrives at `now` for a write of the key `written`. The
+    /// namespace has `key_count` keys.
+    ///
+    /// A hard purge removes the affected entries, and a soft purge marks them as expired. Their
+    /// keys are appended to `purged`. With leases, fetches of the affected keys that are in
+    /// progress will not store their results.
     pub fn purge(
         &mut self,
         rules: &PurgeSpec,
@@ -229,12 +241,12 @@ impl<F: Copy + PartialEq> Cache<F> {
         now: Time,
         purged: &mut Vec<KeyId>,
     ) {
-        let keys = rules.by.keys(written, key_count);
+        let keys = rules.by.purged_keys(written, key_count);
         let lookups_per_scan = self.entries.line_count() / LINES_PER_LOOKUP;
         let scan_is_faster = keys.len() != 1 && keys.len() >= lookups_per_scan;
 
         if scan_is_faster && !rules.soft {
-            let tags = rules.by.tags(key_count) as u32;
+            let tags = rules.by.tag_count(key_count) as u32;
             let has_same_tag = |key: KeyId| key.0 % tags == written.0 % tags;
             self.purge_by_scan(rules, has_same_tag, purged);
         } else {
@@ -253,7 +265,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             return;
         };
         if rules.soft {
-            self.expire(key, entry.expires.min(now));
+            self.set_expiry(key, entry.expires.min(now));
         } else {
             self.entries.remove(key);
         }
@@ -281,7 +293,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 #[derive(Debug)]
 enum Fetches<F> {
     ManyKeys(FxHashMap<KeyId, KeyFetches<F>>),
-    /// After [`Cache::keep_one`]: for at most one key at a time, without hashing.
+    /// After [`Cache::keep_last_only`]: for at most one key at a time, without hashing.
     OneKey(Option<(KeyId, KeyFetches<F>)>),
 }
 

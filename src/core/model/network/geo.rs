@@ -2,12 +2,17 @@
 //! they pass through the Red Sea. The path length is therefore the great circle within a region,
 //! and the shortest path over a graph of hubs between regions.
 //!
-//! Hubs, links and the constants of the backbone were fitted to round-trip times from public
-//! measurements of two clouds, 2026; see the guide, page Network. There, half of all pairs are
-//! within 7 % and nine tenths within 22 %; on clouds not used for the fit, 6 to 7 % and 12 to 21 %.
-//! Two providers between the same two cities differ by 5.5 to 7.7 % in the median. The largest
-//! errors occur where a cloud seems to route traffic around the other side of the world, between
-//! India and Europe or Africa and Asia: up to three times the estimate.
+//! The hubs, the links and the constants of the backbone profile were fitted to public round-trip
+//! measurements of two clouds (2026; see the page Network of the guide).
+//!
+//! On these two clouds, the estimate is within 7 % of the measurement for half of all pairs, and
+//! within 22 % for nine tenths. On clouds that were not used for the fit, these figures are 6 to 7
+//! % and 12 to 21 %. For comparison, two providers differ by 5.5 to 7.7 % in the median between the
+//! same two cities.
+//!
+//! The largest errors occur where a cloud seems to route traffic around the other side of the
+//! world, between India and Europe or between Africa and Asia. There, the measurement is up to
+//! three times the estimate.
 
 use std::sync::LazyLock;
 
@@ -33,8 +38,8 @@ impl PathEnd {
     }
 }
 
-/// An end with its distances to the hubs of its region. They are computed once, and serve all paths
-/// of that end.
+/// A [`PathEnd`] and its distances to the hubs of its region. Computing the distances once saves
+/// work for every path from or to this end.
 #[derive(Clone, Debug)]
 pub struct HubDistances {
     end: PathEnd,
@@ -119,7 +124,8 @@ impl HubGraph {
         let mut shortest = f64::INFINITY;
         for departure in &from.hubs {
             for arrival in &to.hubs {
-                // Adding the two ends first makes both directions round alike.
+                // Floating-point addition is not associative. Adding the two outer distances first
+                // gives exactly the same sum in both directions.
                 let to_hubs = departure.km + arrival.km;
                 let between_hubs = self.km[departure.hub][arrival.hub];
                 shortest = shortest.min(to_hubs + between_hubs);
@@ -191,7 +197,8 @@ fn parse_link(row: &str, hubs: &[Hub]) -> Option<[usize; 2]> {
     Some([from, to])
 }
 
-/// Replaces the lengths of direct links by those of the shortest paths (Floyd and Warshall).
+/// Turns a matrix of the lengths of direct links into a matrix of the lengths of shortest paths
+/// (Floyd-Warshall algorithm).
 fn find_shortest_paths(km: &mut [Vec<f64>]) {
     let hubs = km.len();
     for via in 0..hubs {

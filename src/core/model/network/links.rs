@@ -1,7 +1,9 @@
 //! Network delays between the locations of a case, and in one trial.
 //!
-//! An exchange has an *initiator* and a *responder*. They stay the same for all its legs, whichever
-//! way a message travels.
+//! An *exchange* is a request and its response; each of these messages is a *leg*. The *initiator*
+//! sends the request, and the *responder* answers it. These roles do not change with the leg: for a
+//! response, the sender is the responder. Parameters named `from` and `to` mean the sender and the
+//! receiver of one message, except in a [`Route`].
 
 use rand::RngExt;
 use rand::distr::Open01;
@@ -33,13 +35,14 @@ pub struct Network {
     /// The delay in one direction, by [`Network::pair_index`].
     base_delays: Vec<Span>,
     jitter: Option<Dist<Span>>,
-    /// The profile by which each trial draws detours, if it does.
+    /// The profile from which each trial draws its detours; `None` if there are no detours.
     detours: Option<Profile>,
     /// The delays that routes set.
     route_delays: Vec<Dist<Span>>,
     /// Indices into `route_delays`, by [`Network::leg_index`]. Empty if there are no routes.
     route_delay_indices: Vec<Option<u16>>,
-    /// Whether any of `route_delays` is half of a round trip. If not, no message needs to check.
+    /// Whether any of `route_delays` is half of a round trip. If false,
+    /// [`Network::halves_round_trips`] can skip its lookup for every message.
     has_halved_delays: bool,
 }
 
@@ -115,7 +118,12 @@ impl Network {
     }
 
     /// The base delay of a leg between the initiator and the responder.
-    pub(super) fn base_of(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
+    pub(super) fn base_delay_of_leg(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Span {
         if leg.is_back() {
             self.base(responder, initiator)
         } else {
@@ -133,7 +141,7 @@ impl Network {
 
     /// The delay that a route sets for a leg between the initiator and the responder, if any.
     #[inline]
-    pub fn leg_delay(
+    pub fn route_delay(
         &self,
         leg: Leg,
         initiator: LocationIx,
@@ -143,8 +151,10 @@ impl Network {
         Some(&self.route_delays[index])
     }
 
-    /// Whether the round trips of a pair have a distribution. Request and answer then take half of
-    /// one draw each: independent halves would make long round trips too rare.
+    /// Whether the delay of this leg is half of a draw from a distribution of whole round trips.
+    ///
+    /// The request and the response must then use the same draw. With two independent draws, a slow
+    /// half would usually meet a fast half, and long round trips would be too rare.
     #[inline]
     pub fn halves_round_trips(
         &self,
@@ -154,7 +164,7 @@ impl Network {
     ) -> bool {
         self.has_halved_delays
             && self
-                .leg_delay(leg, initiator, responder)
+                .route_delay(leg, initiator, responder)
                 .is_some_and(Dist::is_half)
     }
 
@@ -165,7 +175,7 @@ impl Network {
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Option<Span> {
-        if let Some(delay) = self.leg_delay(leg, initiator, responder) {
+        if let Some(delay) = self.route_delay(leg, initiator, responder) {
             return delay.as_constant();
         }
         if self.detours.is_some() {
@@ -176,7 +186,7 @@ impl Network {
             Some(jitter) => jitter.as_constant()?,
             None => Span::ZERO,
         };
-        Some(self.base_of(leg, initiator, responder) + jitter)
+        Some(self.base_delay_of_leg(leg, initiator, responder) + jitter)
     }
 
     /// The typical travel time of a request and its response over all trials, without jitter. A leg
@@ -193,9 +203,9 @@ impl Network {
     }
 
     fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
-        match self.leg_delay(leg, initiator, responder) {
+        match self.route_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
-            None => self.base_of(leg, initiator, responder),
+            None => self.base_delay_of_leg(leg, initiator, responder),
         }
     }
 
@@ -207,7 +217,7 @@ impl Network {
         &self.route_delays
     }
 
-    /// The position of [`Network::leg_delay`] in [`Network::route_delays`].
+    /// The position of [`Network::route_delay`] in [`Network::route_delays`].
     #[inline]
     pub(super) fn route_delay_index(
         &self,
@@ -243,7 +253,7 @@ fn locations(count: usize) -> impl Iterator<Item = LocationIx> {
 /// The network in one trial, with the detours drawn for it.
 pub struct TrialNetwork<'a> {
     network: &'a Network,
-    /// As in [`Network`], but with detours.
+    /// The base delays of the [`Network`], each multiplied by the detour factor of its pair.
     base_delays: Vec<Span>,
 }
 
@@ -255,13 +265,15 @@ impl<'a> TrialNetwork<'a> {
             let mut names = [&network.names[a], &network.names[b]];
             names.sort();
 
-            let of_pair = rng_stream.named(names[0]).named(names[1]);
-            Some(of_pair.rng().sample(Open01))
+            let pair_stream = rng_stream.named(names[0]).named(names[1]);
+            Some(pair_stream.rng().sample(Open01))
         })
     }
 
-    /// Determines the detour of each pair by a random number between 0 and 1, exclusive. `uniform`
-    /// receives the positions of both locations, and returns `None` for a pair without a detour.
+    /// Computes the detour of each pair from a random number that the caller supplies.
+    ///
+    /// `uniform` receives the indices of both locations. It returns a number between 0 and 1,
+    /// exclusive, or `None` to leave the pair without a detour.
     pub fn with_detours(
         network: &'a Network,
         uniform: impl Fn(usize, usize) -> Option<f64>,
@@ -280,7 +292,7 @@ impl<'a> TrialNetwork<'a> {
                     continue;
                 };
                 let typical_ms = network.base_round_trip(a, b).as_secs_f64() * 1e3;
-                let factor = profile.detour(typical_ms, uniform);
+                let factor = profile.detour_factor(typical_ms, uniform);
 
                 for direction in [network.pair_index(a, b), network.pair_index(b, a)] {
                     let delay = &mut base_delays[direction];
@@ -297,21 +309,22 @@ impl<'a> TrialNetwork<'a> {
     /// Draws the travel time of one message from its sender to its receiver.
     #[inline]
     pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
-        let link = self.delay_of(leg, from, to);
+        let link = self.link_delay(leg, from, to);
         match link.random {
             Some(random) => link.base + random.first_of(rng_stream),
             None => link.base,
         }
     }
 
-    /// The delay of one leg from its sender to its receiver, for repeated use.
+    /// The delay distribution of one leg from its sender to its receiver. Keep it to draw the
+    /// travel times of many messages without further lookups.
     #[inline]
-    pub fn delay_of(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'a> {
+    pub fn link_delay(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'a> {
         let network = self.network;
         let route_delay = if leg.is_back() {
-            network.leg_delay(leg, to, from)
+            network.route_delay(leg, to, from)
         } else {
-            network.leg_delay(leg, from, to)
+            network.route_delay(leg, from, to)
         };
 
         match route_delay {
@@ -350,8 +363,8 @@ impl LinkDelay<'_> {
         }
     }
 
-    /// Fills `delays` with the travel times of as many messages, in nanoseconds.
-    pub fn delay_each(&self, rng: &mut Rng, delays: &mut [f64]) {
+    /// Draws a travel time in nanoseconds for each element of `delays`.
+    pub fn sample_each(&self, rng: &mut Rng, delays: &mut [f64]) {
         match self.random {
             Some(random) => random.sample_each(rng, delays),
             None => delays.fill(0.0),

@@ -39,7 +39,7 @@ impl<'a> MeanDelays<'a> {
             return self.route_seconds[index];
         }
 
-        let base = self.network.base_of(leg, initiator, responder);
+        let base = self.network.base_delay_of_leg(leg, initiator, responder);
         base.as_secs_f64() + self.jitter_seconds
     }
 }

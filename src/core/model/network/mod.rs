@@ -14,5 +14,5 @@ pub use geo::{HubDistances, HubGraph, PathEnd};
 pub use links::{LinkDelay, Network, Route, TrialNetwork};
 pub use mean_delays::MeanDelays;
 pub use profile::Profile;
-pub use round_trips::{MatrixError, MeasuredPair, RoundTrips, measured_pairs};
+pub use round_trips::{MatrixError, MeasuredPair, RoundTrips, parse_measured_pairs};
 pub use spec::{GeoSpec, Leg, LegsSpec};

@@ -22,7 +22,7 @@ struct LatencyModel {
     base_ms: f64,
     near_ms_per_100_km: f64,
     far_ms_per_100_km: f64,
-    /// The scale of the Laplace distribution in [`Profile::detour`].
+    /// The scale of the Laplace distribution in [`Profile::detour_factor`].
     detour_scale: f64,
 }
 
@@ -64,7 +64,8 @@ impl Profile {
         model.base_ms + near_ms + far_ms
     }
 
-    /// The inverse of [`Profile::round_trip_ms`]; 0 km for times below those within a city.
+    /// The inverse of [`Profile::round_trip_ms`]. Returns 0 km if the time is shorter than a round
+    /// trip within one city.
     fn path_km(self, round_trip_ms: f64) -> f64 {
         let model = self.latency_model();
         let travel_ms = (round_trip_ms - model.base_ms).max(0.0);
@@ -79,17 +80,18 @@ impl Profile {
 
     /// Samples the ratio between the round-trip time of one pair of locations and the typical time.
     ///
-    /// Its logarithm has a Laplace distribution, truncated where packets would be faster than light
-    /// in glass. `uniform` is a random number between 0 and 1, exclusive.
-    pub fn detour(self, typical_ms: f64, uniform: f64) -> f64 {
+    /// The logarithm of the ratio has a Laplace distribution, truncated where packets would be
+    /// faster than light in glass. `uniform` is a random number between 0 and 1, exclusive.
+    pub fn detour_factor(self, typical_ms: f64, uniform: f64) -> f64 {
         let scale = self.latency_model().detour_scale;
 
-        // The least ratio is below 1, so the truncation is in the left half of the distribution.
+        // The smallest possible ratio is below 1, so the truncation falls into the left half of the
+        // distribution.
         let light_ms = LIGHT_MS_PER_100_KM * self.path_km(typical_ms) / 100.0;
         let min_ratio = light_ms / typical_ms;
         let truncated_share = 0.5 * exp(ln(min_ratio) / scale);
 
-        // Invert the distribution function, within the share that remains.
+        // Inverse transform sampling, restricted to the part of the distribution that remains.
         let upper_tail = uniform * (1.0 - truncated_share);
         let standard_laplace = if upper_tail < 0.5 {
             -ln(2.0 * upper_tail)
@@ -125,7 +127,12 @@ mod tests {
             let mut rng = RngStream::of_trial(6, 0).rng();
             let typical = profile.round_trip_ms(1_000.0);
             let mut logs: Vec<f64> = (0..100_000)
-                .map(|_| profile.detour(typical, rng.sample(Open01)).ln().abs())
+                .map(|_| {
+                    profile
+                        .detour_factor(typical, rng.sample(Open01))
+                        .ln()
+                        .abs()
+                })
                 .collect();
             logs.sort_by(f64::total_cmp);
 
@@ -146,7 +153,7 @@ mod tests {
             for path_km in [0.0, 10.0, 999.0, 3_000.0, 10_000.0, 30_000.0] {
                 let typical = profile.round_trip_ms(path_km);
                 let fastest = (0..20_000)
-                    .map(|_| typical * profile.detour(typical, rng.sample(Open01)))
+                    .map(|_| typical * profile.detour_factor(typical, rng.sample(Open01)))
                     .fold(f64::MAX, f64::min);
 
                 let light_ms = 0.979 * path_km / 100.0;

@@ -21,8 +21,8 @@ pub struct MeasuredPair {
     pub from: String,
     /// The location that answers.
     pub to: String,
-    /// Percentiles as shares, with the round-trip time in nanoseconds. A single value counts as the
-    /// median.
+    /// Pairs of a quantile and its round-trip time in nanoseconds: `(0.99, 2e7)` is a p99 of 20 ms.
+    /// If the table gives a single value, that value counts as the median.
     pub percentiles: Vec<(f64, f64)>,
 }
 
@@ -57,22 +57,22 @@ impl MatrixError {
 /// What clouds write where a pair was not measured.
 const MISSING: [&str; 6] = ["", "-", "–", "n/a", "N/A", "null"];
 
-/// The unit of values that name none, in nanoseconds.
+/// The default unit of values, in nanoseconds.
 const MILLISECOND: f64 = 1e6;
 
-/// The share that a single value of a pair stands for.
+/// The quantile that is assumed if a pair has only one value.
 const MEDIAN: f64 = 0.5;
 
 impl RoundTrips {
-    /// Reads a table as [`measured_pairs`] does. If only one direction of a pair is given, its
-    /// value applies to both.
+    /// Reads a table as [`parse_measured_pairs`] does. If only one direction of a pair is given,
+    /// its value applies to both.
     ///
     /// # Errors
     ///
     /// A column is missing, a row is invalid, or the percentiles of a pair form no distribution.
     pub fn from_csv(bytes: &[u8]) -> Result<RoundTrips, MatrixError> {
         let mut by_pair = BTreeMap::new();
-        for pair in measured_pairs(bytes)? {
+        for pair in parse_measured_pairs(bytes)? {
             let round_trip = pair.distribution()?;
             by_pair.insert((pair.from, pair.to), round_trip);
         }
@@ -122,7 +122,7 @@ impl MeasuredPair {
 /// # Errors
 ///
 /// A column is missing, a row is invalid, or no pair has a value.
-pub fn measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixError> {
+pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixError> {
     let delimiter = detect_delimiter(bytes);
     let mut reader = csv::ReaderBuilder::new()
         .trim(csv::Trim::All)
@@ -186,7 +186,7 @@ struct PairTable {
 struct KnownPair {
     /// The index in the list of pairs.
     index: usize,
-    /// The line that has all values of the pair.
+    /// The line on which the pair first appeared. All its values must be on this line.
     line: u64,
 }
 
@@ -207,7 +207,7 @@ impl PairTable {
             if MISSING.contains(&text) {
                 continue;
             }
-            let Some(nanos) = self.round_trip_nanos(text, column) else {
+            let Some(nanos) = self.parse_round_trip(text, column) else {
                 return Err(not_a_time(line, text));
             };
 
@@ -240,8 +240,9 @@ impl PairTable {
         Ok(())
     }
 
-    /// `None` if the text is no time, or an absurd one.
-    fn round_trip_nanos(&self, text: &str, column: &ValueColumn) -> Option<f64> {
+    /// Parses a field as a round-trip time in nanoseconds. `None` if the text is not a time, or the
+    /// time is implausibly long.
+    fn parse_round_trip(&self, text: &str, column: &ValueColumn) -> Option<f64> {
         /// More than eleven days.
         const MAX_NANOS: f64 = 1e15;
 
@@ -293,7 +294,7 @@ struct ValueColumn {
     index: usize,
     /// The percentile that its values stand for, as a share.
     share: f64,
-    /// The unit of values that name none.
+    /// The unit, in nanoseconds, of values that are written without a unit.
     unit_nanos: f64,
 }
 
@@ -347,7 +348,8 @@ fn is_matrix(titles: &[ColumnTitle]) -> bool {
     titles.len() >= 3 && !titles[1..].iter().any(ColumnTitle::names_a_time)
 }
 
-/// All columns but the first, whose title may name the unit.
+/// In a matrix, all columns but the first contain values. The title of the first column may name
+/// their unit.
 fn value_columns_of_matrix(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
     (1..titles.len())
         .map(|index| titles[0].value_column(index, MEDIAN))
@@ -404,7 +406,8 @@ impl ColumnTitle {
         self.has_any(&["ms", "latency", "median", "rtt"])
     }
 
-    /// The length of the unit that the last word names, if it names one.
+    /// The unit that the last word names, in nanoseconds: 1e6 for `rtt_ms`. `None` if the last word
+    /// is not a unit.
     fn unit_nanos(&self) -> Option<f64> {
         let unit = self.words.last()?;
         measured_nanos(&format!("1{unit}"), MILLISECOND)
@@ -436,7 +439,11 @@ mod tests {
 
     #[test]
     fn a_row_that_ends_before_a_location_is_an_error() {
-        let message = |table: &str| measured_pairs(table.as_bytes()).unwrap_err().to_string();
+        let message = |table: &str| {
+            parse_measured_pairs(table.as_bytes())
+                .unwrap_err()
+                .to_string()
+        };
 
         assert_eq!(
             message("rtt_ms,from,to\n5\n"),

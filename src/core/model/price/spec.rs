@@ -161,8 +161,9 @@ impl From<Money> for ItemPrice {
 }
 
 impl PriceSpec {
-    /// Lays these prices over those of a list, which supplies what the scenario does not set.
-    pub fn over(&self, list: Option<&PriceSpec>) -> Price {
+    /// Combines these prices with a price list. The list supplies every price that `self` does not
+    /// set.
+    pub fn with_defaults_from(&self, list: Option<&PriceSpec>) -> Price {
         let mut parts = Vec::new();
         for item in CostItem::ALL {
             if let Some(price) = self.price_of(item).or_else(|| list?.price_of(item)) {

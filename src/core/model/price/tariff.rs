@@ -24,18 +24,20 @@ pub struct ItemPrice {
 impl Price {
     /// Whether a cost item can cost anything.
     pub fn charges(&self, item: CostItem) -> bool {
-        self.of(item).is_some_and(|price| !price.tariff.is_free())
+        self.price_of(item)
+            .is_some_and(|price| !price.tariff.is_free())
     }
 
-    /// How many units beyond the first are billed for a request with a value of this size.
+    /// How many units beyond the first are billed for a request whose value has this size. With a
+    /// unit of 1 kB, a value of 2.5 kB is billed as three units, so the result is 2.
     pub fn further_units(&self, item: CostItem, bytes: u64) -> u64 {
-        match self.of(item).and_then(|price| price.unit) {
+        match self.price_of(item).and_then(|price| price.unit) {
             Some(unit) => bytes.saturating_sub(1) / unit,
             None => 0,
         }
     }
 
-    fn of(&self, item: CostItem) -> Option<&ItemPrice> {
+    fn price_of(&self, item: CostItem) -> Option<&ItemPrice> {
         let (_, price) = self.parts.iter().find(|(priced, _)| *priced == item)?;
         Some(price)
     }

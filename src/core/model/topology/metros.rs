@@ -38,8 +38,8 @@ impl MetropolitanArea {
         })
     }
 
-    /// The location that each name means within this area, by name in lower case. A city means its
-    /// first location, and an alias the main one.
+    /// Maps each name within this area, in lower case, to a location. The name of a city maps to
+    /// the first location in that city. An alias maps to the main location of the area.
     fn locations_by_name(&self) -> BTreeMap<String, &'static BuiltInLocation> {
         let mut by_name = BTreeMap::new();
         for &location in &self.locations {
@@ -111,7 +111,7 @@ pub fn names_of(code: &str) -> Vec<&'static str> {
         return vec![location.name];
     };
 
-    // In an area with several locations, some names mean another one.
+    // In an area with several locations, the city or an alias may refer to another location.
     let mut names = vec![location.name, location.city];
     names.extend(&area.aliases);
     names.retain(|name| locations_named(name).contains(&location));

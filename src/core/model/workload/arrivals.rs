@@ -49,7 +49,8 @@ pub struct BurstsSpec {
     pub every: Option<Span>,
 }
 
-/// The arrival process of one stream, including all effects of its location on the rate.
+/// The arrival process of one population at one location. Its rate already includes the weight and
+/// the local time of day of the location.
 #[derive(Clone, Debug)]
 pub enum ArrivalProcess {
     /// Poisson with this rate per second.
@@ -82,14 +83,14 @@ pub enum ArrivalProcess {
 }
 
 impl ArrivalProcess {
-    /// Mean arrivals per second from the start of the trial to the horizon; for a closed loop, with
-    /// responses that take no time.
+    /// Mean arrivals per second from the start of the trial to the horizon. For a closed loop, this
+    /// assumes that responses take no time, so it is an upper bound.
     pub fn per_second(&self, horizon: Time) -> f64 {
         match self {
             ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,
             ArrivalProcess::Every(period) => 1.0 / period.as_secs_f64(),
             ArrivalProcess::Closed { clients, think } => f64::from(*clients) / think.as_secs_f64(),
-            ArrivalProcess::Daily { rate, day } => rate * day.mean(horizon),
+            ArrivalProcess::Daily { rate, day } => rate * day.mean_factor(horizon),
             ArrivalProcess::Pulses { pulses, rate } => {
                 let seconds = horizon.since(Time::ZERO).as_secs_f64();
                 rate * pulses.area(horizon) / seconds
@@ -144,21 +145,26 @@ impl ArrivalGenerator {
         generator
     }
 
-    /// The time of the next operation, or a time before which none begins; [`Time::NEVER`] if no
-    /// more follow.
+    /// The time of the next arrival; [`Time::NEVER`] if no more follow.
+    ///
+    /// For rates that follow the time of day, this can be only a lower bound, because the search
+    /// for an arrival pauses after a number of rejected candidates.
     #[inline]
-    pub fn next(&self) -> Time {
+    pub fn next_time(&self) -> Time {
         self.next
     }
 
-    /// Advances by at most `steps` steps, but not past `until`, and replaces `times` with the
-    /// arrivals on the way. A step finds at most one arrival, so `times` can be empty before the
-    /// end.
-    pub fn take(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
+    /// Replaces the content of `times` with the next arrivals before `until`, in at most `steps`
+    /// steps.
+    ///
+    /// A step finds one arrival or none. An empty result therefore does not mean that the arrivals
+    /// have ended; [`ArrivalGenerator::next_time`] shows that.
+    pub fn take_until(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
         times.clear();
 
         if let Spacing::Poisson { mean_gap_nanos } = self.spacing {
-            // The common case has its own loop, on copies that stay in registers.
+            // This common case has its own loop. It works on local copies of the time and the
+            // random number generator, so that both stay in registers.
             let mut next = self.next;
             let mut rng = self.rng.clone();
             while times.len() < steps && next < until {
@@ -181,7 +187,7 @@ impl ArrivalGenerator {
         }
     }
 
-    /// Advances to the next arrival, or at least towards it.
+    /// Advances to the next arrival, or to the time at which the search for it paused.
     fn step(&mut self) {
         self.next_is_arrival = true;
         self.next = match &mut self.spacing {
@@ -190,14 +196,14 @@ impl ArrivalGenerator {
             }
             Spacing::Periodic(period) => self.next + *period,
             Spacing::Daily(daily) => match daily.next_after(self.next, &mut self.rng) {
-                ArrivalSearch::At(time) => time,
-                ArrivalSearch::After(time) => {
+                ArrivalSearch::Found(time) => time,
+                ArrivalSearch::PausedAt(time) => {
                     self.next_is_arrival = false;
                     time
                 }
                 ArrivalSearch::Never => Time::NEVER,
             },
-            Spacing::Pulsed(pulsed) => pulsed.next(&mut self.rng),
+            Spacing::Pulsed(pulsed) => pulsed.draw_next(&mut self.rng),
             Spacing::NoArrivals => Time::NEVER,
         };
     }

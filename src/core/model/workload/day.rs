@@ -45,7 +45,7 @@ pub enum DaySpec {
 }
 
 impl DaySpec {
-    /// Checks the ranges of the settings. Call this before [`DaySpec::at`].
+    /// Checks the ranges of the settings. [`DaySpec::at`] assumes that they are valid.
     ///
     /// # Errors
     /// A time of day is 24 hours or more, or the weights are invalid.
@@ -155,9 +155,9 @@ impl DailyCurve {
                 let hours = (until - whole_days * DAY) / HOUR;
                 let whole_hours = (hours as usize).min(HOURS_PER_DAY - 1);
 
-                let of_whole_hours: f64 = factors[..whole_hours].iter().sum();
-                let of_last_hour = (hours - whole_hours as f64) * factors[whole_hours];
-                whole_days * DAY + (of_whole_hours + of_last_hour) * HOUR
+                let whole_hours_area: f64 = factors[..whole_hours].iter().sum();
+                let last_hour_area = (hours - whole_hours as f64) * factors[whole_hours];
+                whole_days * DAY + (whole_hours_area + last_hour_area) * HOUR
             }
         }
     }
@@ -189,7 +189,7 @@ impl DailyVariation {
     }
 
     /// The mean factor from the start of a trial to its horizon.
-    pub(super) fn mean(&self, horizon: Time) -> f64 {
+    pub(super) fn mean_factor(&self, horizon: Time) -> f64 {
         let seconds = horizon.since(Time::ZERO).as_secs_f64();
         let local_end = self.local_start + seconds;
         (self.curve.integral(local_end) - self.curve.integral(self.local_start)) / seconds
@@ -203,7 +203,8 @@ impl DailyVariation {
     }
 }
 
-/// Maximum number of rejected candidates before control returns to the caller, which may stop.
+/// The search for an arrival pauses after this many rejected candidates, so that the caller can
+/// stop a run even while the rate is almost zero.
 const MAX_CANDIDATES: u32 = 256;
 
 /// Poisson arrivals whose rate follows the time of day, by thinning: candidates arrive at the
@@ -218,13 +219,13 @@ pub(super) struct DailyArrivals {
     pub(super) horizon: Time,
 }
 
-/// How far the search for the next arrival has come.
+/// The result of a search for the next arrival.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum ArrivalSearch {
     /// An operation begins at this time.
-    At(Time),
+    Found(Time),
     /// No operation begins until this time. The search must continue from there.
-    After(Time),
+    PausedAt(Time),
     /// No more operations begin before the horizon.
     Never,
 }
@@ -245,9 +246,9 @@ impl DailyArrivals {
             candidate = candidate + gap;
             if candidate < Time::NEVER && rng.random::<f64>() * max_factor < self.day.at(candidate)
             {
-                return ArrivalSearch::At(candidate);
+                return ArrivalSearch::Found(candidate);
             }
         }
-        ArrivalSearch::After(candidate)
+        ArrivalSearch::PausedAt(candidate)
     }
 }

@@ -1,4 +1,5 @@
-//! Keys that belong to users, each at home at one location: they are used mostly from there.
+//! Keys with a home location, such as the data of users. Most operations on such a key come from
+//! its home.
 
 use rand::RngExt;
 
@@ -8,7 +9,8 @@ use crate::base::{KeyId, LocationIx, Probability, Problem, Rng, Time};
 /// The keys of each location. Locations have keys in proportion to their operations.
 #[derive(Clone, Debug)]
 pub struct HomeKeys {
-    /// Share of the operations at a location that use its own keys. The others use any key.
+    /// Share of the operations at a location that choose among the keys of this location. The
+    /// remaining operations choose among all keys.
     at_home: Probability,
     /// The number of keys of all locations.
     count: u32,
@@ -30,7 +32,7 @@ struct KeyBlock {
 pub struct KeyShare {
     /// The share that the key has at every location.
     pub everywhere: f64,
-    /// What it has in addition at its home location, if it has one.
+    /// The additional share at the key's home location; `None` if the key has no home.
     pub at_home: Option<HomeShare>,
 }
 
@@ -66,8 +68,8 @@ impl HomeKeys {
         count: u32,
         mut rates: Vec<(LocationIx, f64)>,
     ) -> Result<HomeKeys, Problem> {
-        // Clients in a closed loop without think time have no known rate. They are equally many at
-        // each location.
+        // A closed loop without think time has an infinite nominal rate. It has the same number of
+        // clients at each location, so give these locations equal weights.
         for (_, rate) in &mut rates {
             if rate.is_infinite() {
                 *rate = 1.0;
@@ -98,7 +100,7 @@ impl HomeKeys {
             blocks.push(KeyBlock {
                 location,
                 first_key,
-                popularity: popularity.over(end - first_key)?,
+                popularity: popularity.for_key_count(end - first_key)?,
             });
             first_key = end;
         }

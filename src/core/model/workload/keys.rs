@@ -17,8 +17,9 @@ pub(super) const MAX_VALUE_SIZE: Bytes = Bytes::new(1 << 50);
 /// Number of keys whose sizes are drawn to find the largest value.
 const SAMPLED_SIZES: u32 = 1_000;
 
-/// Set in the label of the random stream that decides whether a key exists. The stream of its size
-/// has only the 32 bits of the key as its label.
+/// Each key has two random streams. The stream for its size is labelled with the 32 bits of the
+/// key. The stream that decides whether the key exists has this bit set in addition, so that the
+/// two streams are independent.
 const EXISTENCE_STREAM: u64 = 1 << 32;
 
 /// Keys of a namespace.
@@ -50,7 +51,7 @@ fn one_kilobyte() -> Dist<Bytes> {
 pub struct Keys {
     count: u32,
     /// Whether the scenario sets the number of keys.
-    is_counted: bool,
+    has_explicit_count: bool,
     popularity: Popularity,
     size: Dist<Bytes>,
     /// The value size, if it is the same for all keys.
@@ -82,8 +83,8 @@ impl TryFrom<KeysSpec> for Keys {
 
         Ok(Keys {
             count,
-            is_counted: spec.count.is_some(),
-            popularity: spec.popularity.over(count)?,
+            has_explicit_count: spec.count.is_some(),
+            popularity: spec.popularity.for_key_count(count)?,
             size: spec.size,
             constant_size,
             mean_size,
@@ -135,8 +136,8 @@ impl Keys {
     }
 
     /// Whether the scenario sets the number of keys; otherwise traces determine it.
-    pub fn is_counted(&self) -> bool {
-        self.is_counted
+    pub fn has_explicit_count(&self) -> bool {
+        self.has_explicit_count
     }
 
     /// How operations are distributed over the keys.
@@ -146,12 +147,12 @@ impl Keys {
 
     /// The number of keys in the hottest 1 %, rounded up. These are the first keys. Returns 0 if no
     /// key is hotter than the others, or if popularity changes with time.
-    pub fn hottest(&self) -> u32 {
+    pub fn hottest_count(&self) -> u32 {
         const ROUNDING_MARGIN: f64 = 1e-6;
 
         let share_of_first = self.popularity.share(KeyId(0), Time::ZERO);
         let relative_to_mean = share_of_first * f64::from(self.count);
-        if relative_to_mean < 1.0 + ROUNDING_MARGIN || self.popularity.changes() {
+        if relative_to_mean < 1.0 + ROUNDING_MARGIN || self.popularity.changes_with_time() {
             return 0;
         }
         self.count.div_ceil(100)
@@ -160,13 +161,15 @@ impl Keys {
     /// The value size of a key: from a trace, or else drawn from the random stream of the
     /// namespace. The same stream always gives the same size.
     #[inline]
-    pub fn size(&self, key: KeyId, namespace: RngStream) -> Bytes {
+    pub fn size(&self, key: KeyId, namespace_stream: RngStream) -> Bytes {
         if let Some(&Some(size)) = self.traced_sizes.get(key.index()) {
             return size;
         }
         match self.constant_size {
             Some(size) => size,
-            None => self.size.first_of(namespace.substream(u64::from(key.0))),
+            None => self
+                .size
+                .first_of(namespace_stream.substream(u64::from(key.0))),
         }
     }
 
@@ -175,8 +178,8 @@ impl Keys {
         self.mean_size
     }
 
-    /// The size of the largest value, approximately: that of the first keys, drawn once for all
-    /// trials.
+    /// An estimate of the largest value size: the maximum over the first 1,000 keys. Their sizes
+    /// are drawn from a fixed stream, so the estimate is the same for all trials.
     pub fn largest_size(&self) -> Bytes {
         let stream = RngStream::of_trial(0, 0);
         (0..self.count.min(SAMPLED_SIZES))
@@ -191,8 +194,8 @@ impl Keys {
     }
 
     /// Whether a key exists at the start of a trial, drawn from the random stream of the namespace.
-    pub fn exists(&self, key: KeyId, namespace: RngStream) -> bool {
-        let stream = namespace.substream(u64::from(key.0) | EXISTENCE_STREAM);
+    pub fn exists(&self, key: KeyId, namespace_stream: RngStream) -> bool {
+        let stream = namespace_stream.substream(u64::from(key.0) | EXISTENCE_STREAM);
         self.existing.occurs(stream.bits())
     }
 }
@@ -260,7 +263,7 @@ mod tests {
                 .collect();
 
             let actual = distinct.len() as f64;
-            let predicted = keys.popularity().distinct(5_000.0, Span::ZERO);
+            let predicted = keys.popularity().expected_distinct(5_000.0, Span::ZERO);
             assert!(
                 (actual - predicted).abs() < 2.5 * predicted.sqrt(),
                 "{actual} for {predicted}: {text}"

@@ -61,8 +61,9 @@ pub enum Ycsb {
 }
 
 impl Ycsb {
-    /// The weights of the workload. An update in YCSB replaces a field without reading it: a write
-    /// here. Its read-modify-write is an update here, and its insert a write.
+    /// The weights of the workload. YCSB uses other terms than edgelag. Its "update" replaces a
+    /// field without reading it, so it is a write here, as is its "insert". Its "read-modify-write"
+    /// is an update here.
     fn weights(self) -> Result<MixSpec, Problem> {
         let mut mix = MixSpec::default();
         match self {

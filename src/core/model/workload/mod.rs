@@ -23,6 +23,6 @@ pub use pulses::Pulses;
 pub use shuffle::Shuffle;
 pub use trace::{
     BadRow, ColumnRef, ColumnsSpec, CompactReader, CompactRows, MANY_ROWS, ReplayedRow, RowBlock,
-    TimeUnit, TraceKeys, TraceReader, TraceRow, TraceRows, TraceSpec, TraceText, date_time,
-    operation_kind,
+    TimeUnit, TraceKeys, TraceReader, TraceRow, TraceRows, TraceSpec, TraceText, operation_kind,
+    parse_date_time,
 };

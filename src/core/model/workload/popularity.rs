@@ -41,7 +41,7 @@ impl PopularitySpec {
     ///
     /// # Errors
     /// A parameter is out of range.
-    pub fn over(self, count: u32) -> Result<Popularity, Problem> {
+    pub fn for_key_count(self, count: u32) -> Result<Popularity, Problem> {
         let distribution = match self {
             PopularitySpec::Uniform => KeyDistribution::Uniform,
             PopularitySpec::Zipf(exponent) => KeyDistribution::Zipf(checked_zipf(count, exponent)?),
@@ -119,7 +119,7 @@ impl Popularity {
     }
 
     /// Whether the popularity of keys changes with time.
-    pub fn changes(&self) -> bool {
+    pub fn changes_with_time(&self) -> bool {
         matches!(self.distribution, KeyDistribution::Latest { .. })
     }
 
@@ -184,8 +184,9 @@ impl Popularity {
         }
     }
 
-    /// The newest key at `now` minus `number`, modulo the number of keys. This turns an age into
-    /// its key, and a key into its age.
+    /// Subtracts `number` from the newest key at `now`, modulo the number of keys. If key 7 is the
+    /// newest, key 5 has the age 2. The same subtraction turns the age into the key (7 − 2) and the
+    /// key into its age (7 − 5).
     #[inline]
     fn newest_minus(&self, number: u32, now: Time, every: Span) -> u32 {
         let newest = now.period(every);
@@ -194,11 +195,11 @@ impl Popularity {
 
     /// The expected number of distinct keys that this many operations access, if all begin within
     /// `within`.
-    pub fn distinct(&self, operations: f64, within: Span) -> f64 {
+    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
         let count = f64::from(self.count);
         match self.distribution {
             KeyDistribution::Uniform => distinct_of_uniform(count, operations),
-            KeyDistribution::Zipf(ref zipf) => zipf.distinct(operations),
+            KeyDistribution::Zipf(ref zipf) => zipf.expected_distinct(operations),
             KeyDistribution::HotSpot {
                 hot_keys,
                 hot_share,
@@ -209,10 +210,11 @@ impl Popularity {
                 hot + cold
             }
             KeyDistribution::Latest { ref zipf, every } => {
-                // The keys that are popular at the start, and every key that becomes the newest
-                // later. No popularity reaches more keys than the uniform one.
+                // Count the keys that are popular at the start, and add every key that becomes the
+                // newest later. Uniform popularity reaches the most keys, so it is an upper bound.
                 let new_keys = within.as_secs_f64() / every.as_secs_f64();
-                (zipf.distinct(operations) + new_keys).min(distinct_of_uniform(count, operations))
+                (zipf.expected_distinct(operations) + new_keys)
+                    .min(distinct_of_uniform(count, operations))
             }
         }
     }

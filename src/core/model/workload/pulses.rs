@@ -104,7 +104,8 @@ impl Pulses {
             .sum()
     }
 
-    /// The same for the pulse at `start` and its repetitions. All times are in seconds.
+    /// The part of [`Pulses::area`] that the pulse at `start` and its repetitions contribute. All
+    /// times are in seconds.
     fn area_with_repetitions(&self, start: f64, horizon: f64) -> f64 {
         let Some(every) = self.every.map(Span::as_secs_f64) else {
             return self.partial_area(horizon - start);
@@ -141,8 +142,11 @@ fn area_under_ramp(elapsed: f64, ramp: f64) -> f64 {
     elapsed * elapsed / (2.0 * ramp)
 }
 
-/// Draws the arrivals of pulses. Without the pauses between them, the pulses form one Poisson
-/// process, which is thinned during rise and fall.
+/// Draws the arrivals of pulses.
+///
+/// It joins the pulses end to end, without the pauses, and draws candidates from one Poisson
+/// process at the full rate. During a ramp, a candidate is accepted with a probability equal to the
+/// relative rate (thinning).
 #[derive(Debug)]
 pub(super) struct PulsedArrivals {
     pulses: Pulses,
@@ -166,7 +170,7 @@ impl PulsedArrivals {
     }
 
     /// Draws the next arrival; [`Time::NEVER`] after the last pulse.
-    pub(super) fn next(&mut self, rng: &mut Rng) -> Time {
+    pub(super) fn draw_next(&mut self, rng: &mut Rng) -> Time {
         loop {
             let gap = Span::from_nanos_f64(self.mean_gap_nanos * standard_exponential(rng));
             self.advance(gap);

@@ -1,4 +1,4 @@
-//! A random order of many keys that needs no memory.
+//! A random order of many keys. Positions are computed on demand, so no table is stored.
 
 use crate::base::RngStream;
 

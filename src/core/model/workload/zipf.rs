@@ -29,7 +29,8 @@ pub(super) struct Zipf {
     tail_scale: f64,
     /// A shortcut for draws from the tail; `None` if the tail has no ranks.
     inverse: Option<InverseApprox>,
-    /// All ranks, for sums that need not be exact.
+    /// All ranks, merged into a few groups. [`Zipf::expected_distinct`] sums over the groups
+    /// instead of over millions of ranks.
     groups: Vec<RankGroup>,
 }
 
@@ -104,7 +105,7 @@ impl Zipf {
 
     /// The expected number of distinct ranks in this many draws. A rank with the share p is among
     /// them with the probability 1 − e^(−draws · p).
-    pub(super) fn distinct(&self, draws: f64) -> f64 {
+    pub(super) fn expected_distinct(&self, draws: f64) -> f64 {
         let total_weight: f64 = self
             .groups
             .iter()
@@ -174,7 +175,8 @@ impl Zipf {
     }
 }
 
-/// Divides the ranks 1 to `ranks` into groups, each at most 1/64 as wide as its first rank is high.
+/// Divides the ranks 1 to `ranks` into groups of nearly equal weight. A group that begins at rank r
+/// contains r/64 ranks, and at least one.
 fn group_ranks(curve: PowerCurve, ranks: u32) -> Vec<RankGroup> {
     let last_rank = f64::from(ranks);
     let mut groups = Vec::new();
@@ -196,8 +198,8 @@ fn group_ranks(curve: PowerCurve, ranks: u32) -> Vec<RankGroup> {
 /// Draws one of the first ranks in constant time (Walker: An efficient method for generating
 /// discrete random variables with general distributions, ACM TOMS 3(3), 1977).
 ///
-/// The share of all ranks is cut into one equal column for each rank. A column is divided between
-/// its own rank and at most one other, the alias.
+/// The total probability is cut into columns of equal width, one for each rank. Each column is
+/// divided between its own rank and at most one other rank, its alias.
 #[derive(Clone, Debug)]
 struct AliasTable {
     columns: Vec<AliasColumn>,
@@ -277,8 +279,8 @@ struct PowerCurve {
     exponent: f64,
 }
 
-/// Below this size of t, the quotients in [`PowerCurve`] are close to 0/0, and their Taylor series
-/// replace them.
+/// [`PowerCurve`] computes (e^t − 1) / t and ln(1 + t) / t. If |t| is below this limit, these
+/// quotients are close to 0/0, and their Taylor series are used instead.
 const SERIES_BELOW: f64 = 1e-5;
 
 impl PowerCurve {
@@ -309,14 +311,15 @@ impl PowerCurve {
         exp(factor * area)
     }
 
-    /// The area from which draws of a rank are accepted. From here to the end of the rank, at
-    /// rank + 1/2, lies exactly its weight.
+    /// The smallest area for which a draw of this rank is accepted. It is chosen so that the
+    /// accepted interval, which ends at the area of rank + 1/2, is exactly as long as the weight of
+    /// the rank.
     fn accepted_from(self, rank: f64) -> f64 {
         self.area(rank + 0.5) - self.height(rank)
     }
 }
 
-/// Draws the ranks after the first ones by rejection-inversion (Hörmann and Derflinger:
+/// Draws the ranks that are not in the alias table, by rejection-inversion (Hörmann and Derflinger:
 /// Rejection-inversion to generate variates from monotone discrete distributions, ACM TOMACS 6(3),
 /// 1996).
 ///
@@ -378,7 +381,8 @@ impl Tail {
         }
     }
 
-    /// The result of [`Tail::sample`], if the approximation determines it with certainty.
+    /// A shortcut for [`Tail::sample`] that uses the approximate inverse. Returns `None` if the
+    /// error of the approximation could change the rank, or if the draw might be rejected.
     #[inline]
     fn certain_rank(&self, point: f64, inverse: &InverseApprox) -> Option<u32> {
         let x = inverse.x_at(point);
@@ -408,8 +412,9 @@ impl Tail {
 /// Approximates [`PowerCurve::area_inverse`] over an interval of areas without logarithms. The
 /// interval is cut into equal segments, each with a Taylor series around its centre.
 ///
-/// The function is x(a) = (1 + (1 - s) a)^(1 / (1 - s)), or e^a if s is 1. With e, the difference
-/// in a divided by x^(1 - s), its series is x · (1 + e + s e²/2 + s (2s - 1) e³/6 + …).
+/// The function is x(a) = (1 + (1 - s) a)^(1 / (1 - s)), or exp(a) if s is 1. For a step Δa from
+/// the centre, let e = Δa / x^(1 - s). Then the series is x · (1 + e + s e²/2 + s (2s - 1) e³/6 +
+/// …).
 #[derive(Clone, Debug)]
 struct InverseApprox {
     segments: Vec<SeriesSegment>,

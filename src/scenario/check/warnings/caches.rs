@@ -213,7 +213,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
 /// Whether the reads that wait for a fetch can all use its answer, if that is `version`.
 fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
     let answer = Snapshot::of_replica(version, Time::ZERO);
-    rules.shares(answer, Time::ZERO, rules.ttl.longest)
+    rules.is_servable_at_once(answer, Time::ZERO, rules.ttl.longest)
 }
 
 /// Warns of a sweep that varies the edge TTL while the upper tier keeps a fixed, longer TTL. The

@@ -177,7 +177,7 @@ pub(crate) fn missing_repairs(case: &Case) -> Vec<String> {
 /// Whether a fault can prevent some replicas from receiving writes that others receive.
 fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &Namespace) -> bool {
     match effect {
-        FaultEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
+        FaultEffect::Link { impairment, .. } => !matches!(impairment, LinkImpairment::Slow { .. }),
         FaultEffect::Site {
             at, caches_only, ..
         } => !caches_only && has_replica_at(namespace, at),

@@ -95,7 +95,7 @@ impl GroupReads<'_> {
         drawn.sort(numbering.count);
         events.sort_by_key(|event| numbering.number(event));
         for state in &mut self.world.namespaces {
-            state.keep_one();
+            state.keep_last_only();
         }
         self.run_keys(&arrival_streams, &numbering, &mut drawn.reads, &events)?;
         self.drawn_reads = drawn;

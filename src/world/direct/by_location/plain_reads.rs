@@ -84,7 +84,7 @@ impl<'a> GroupReads<'a> {
             let begun = first.at.max(previous);
             let fetched = self.ask(read_key, first, begun);
             previous = fetched.at;
-            let is_shared = rules.shares(fetched.snapshot, fetched.at, rules.ttl.mean);
+            let is_shared = rules.is_servable_at_once(fetched.snapshot, fetched.at, rules.ttl.mean);
             let (waiting, others) = if is_shared {
                 rest.split_at(waiting_for(fetched, rest))
             } else {
@@ -250,7 +250,7 @@ impl<'a> GroupReads<'a> {
         let edge = self.world.namespaces[namespace].edge_cache(location, first.sub);
         let are_shared = waiting.len() == 1
             || edge.is_some_and(|(cache, rules)| {
-                rules.shares(snapshot, at, cache.ttl(key, at, rules))
+                rules.is_servable_at_once(snapshot, at, cache.ttl(key, at, rules))
             });
         if !are_shared
             || waiting

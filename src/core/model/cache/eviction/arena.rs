@@ -27,8 +27,8 @@ impl Object {
     }
 }
 
-/// The place of an object in the arena. It stores the index plus one, so that an `Option<Slot>`
-/// needs only four bytes.
+/// Identifies the node of an object in the arena. It stores the node's index plus one, so that an
+/// `Option<Slot>` needs only four bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Slot(NonZeroU32);
 
@@ -49,8 +49,8 @@ struct ArenaNode {
     namespace: NamespaceIx,
     /// The id of the [`List`] that contains the object.
     list_id: u8,
-    /// Whether the object is cached. Otherwise the slot is free, or it contains a ghost: the object
-    /// was evicted and only its name is remembered.
+    /// Whether the object is cached. If not, the slot is free or holds a *ghost*: a record of an
+    /// evicted object, by which a policy recognises the object when it returns.
     is_cached: bool,
     /// The part of the cache's limit that the object uses.
     weight: u64,
@@ -79,7 +79,7 @@ pub(crate) struct Arena {
     /// The beginning of the list of free slots.
     first_free: Option<Slot>,
     /// The hash table, with separate chaining: the first object of each bucket. The number of
-    /// buckets is a power of two, and at least that of nodes.
+    /// buckets is a power of two, and at least as large as the number of nodes.
     buckets: Vec<Option<Slot>>,
     /// The maximum total weight of the cached objects.
     limit: u64,
@@ -131,7 +131,8 @@ impl Arena {
     /// Loads the first node in the bucket of an object into the processor's cache.
     #[inline]
     pub(crate) fn prefetch(&self, object: Object) -> u64 {
-        // For an empty bucket, load any node: a branch would have to wait for the bucket.
+        // If the bucket is empty, load node 0. Skipping the load would need a branch, which stalls
+        // until the bucket has arrived from memory.
         let index = self.buckets[self.bucket(object)].map_or(0, Slot::index);
         self.nodes.get(index).map_or(0, |node| node.weight)
     }
@@ -228,8 +229,9 @@ impl Arena {
         slot
     }
 
-    /// The hash function. It puts neighbouring keys into neighbouring buckets: keys are numbered by
-    /// popularity or first use, so the buckets of the objects in most use share cache lines.
+    /// The hash function. It deliberately puts consecutive keys into consecutive buckets. Keys are
+    /// numbered by popularity or by first use, so the buckets of the hottest objects then share a
+    /// few cache lines of the processor.
     fn bucket(&self, object: Object) -> usize {
         // About 2³² divided by the golden ratio. It places the namespaces far from each other.
         const NAMESPACE_STRIDE: u32 = 0x9E37_79B1;
@@ -249,8 +251,8 @@ impl Arena {
         Some(slot)
     }
 
-    /// Adds an object at the end of its bucket. Those that have stayed longest are used most, and
-    /// are found first.
+    /// Appends an object to the chain of its bucket. Objects that stay cached for long tend to be
+    /// the most popular, so a lookup should find them first.
     fn add_to_bucket(&mut self, slot: Slot) {
         self.node_mut(slot).next_in_bucket = None;
         let bucket = self.bucket(self.object(slot));
@@ -300,7 +302,8 @@ pub(super) struct List {
 }
 
 impl List {
-    /// An empty list whose objects [`Arena::list_id`] can distinguish from those of other lists.
+    /// An empty list with an id. [`Arena::list_id`] returns this id for every object in the list,
+    /// so a policy with several lists can find the list of an object.
     pub(super) fn with_id(id: u8) -> List {
         List {
             id,

@@ -5,13 +5,15 @@
 use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// Evicts the object with the fewest uses; ties go to the object whose count is the oldest.
+/// Evicts the object with the fewest uses. Among objects with equally few uses, it evicts the
+/// object that reached this count first.
 ///
 /// Objects with the same number of uses form a group, and the groups form a linked list in order of
 /// uses. The mark of an object is the index of its group.
 #[derive(Debug, Default)]
 pub(super) struct Lfu {
-    /// The groups in the list, none of which is empty, and unused ones.
+    /// Storage for the groups. A group is either in the linked list and not empty, or unused and
+    /// waiting for reuse.
     groups: Vec<UseGroup>,
     /// The group with the fewest uses.
     lowest: Option<GroupIx>,
@@ -33,19 +35,19 @@ struct UseGroup {
 }
 
 impl Lfu {
-    fn group(&mut self, index: GroupIx) -> &mut UseGroup {
+    fn group_mut(&mut self, index: GroupIx) -> &mut UseGroup {
         &mut self.groups[index as usize]
     }
 
-    /// The group with this number of uses, which comes right after `lower`, or first if that is
-    /// `None`. Creates the group if it does not exist.
-    fn group_after(&mut self, lower: Option<GroupIx>, uses: u64) -> GroupIx {
+    /// Returns the group of objects with this number of uses, and creates it if necessary. `lower`
+    /// is the group that precedes it in the list; `None` if it belongs at the front.
+    fn find_or_create_group(&mut self, lower: Option<GroupIx>, uses: u64) -> GroupIx {
         let higher = match lower {
-            Some(lower) => self.group(lower).higher,
+            Some(lower) => self.group_mut(lower).higher,
             None => self.lowest,
         };
         if let Some(higher) = higher
-            && self.group(higher).uses == uses
+            && self.group_mut(higher).uses == uses
         {
             return higher;
         }
@@ -68,31 +70,31 @@ impl Lfu {
             return self.groups.len() as GroupIx - 1;
         };
 
-        self.first_free = self.group(index).higher;
-        *self.group(index) = group;
+        self.first_free = self.group_mut(index).higher;
+        *self.group_mut(index) = group;
         index
     }
 
     /// Makes two groups neighbours; `None` is an end of the list.
     fn link(&mut self, lower: Option<GroupIx>, higher: Option<GroupIx>) {
         match lower {
-            Some(lower) => self.group(lower).higher = higher,
+            Some(lower) => self.group_mut(lower).higher = higher,
             None => self.lowest = higher,
         }
         if let Some(higher) = higher {
-            self.group(higher).lower = lower;
+            self.group_mut(higher).lower = lower;
         }
     }
 
     fn join_group(&mut self, arena: &mut Arena, slot: Slot, index: GroupIx) {
         arena.set_mark(slot, index);
-        self.group(index).objects.push(arena, slot);
+        self.group_mut(index).objects.push(arena, slot);
     }
 
     /// Removes an object from its group, and the group from the list if it becomes empty.
     fn leave_group(&mut self, arena: &mut Arena, slot: Slot) {
         let index = arena.mark(slot);
-        let group = self.group(index);
+        let group = self.group_mut(index);
         group.objects.unlink(arena, slot);
         if !group.objects.is_empty() {
             return;
@@ -101,7 +103,7 @@ impl Lfu {
         let UseGroup { lower, higher, .. } = *group;
         self.link(lower, higher);
 
-        self.group(index).higher = self.first_free;
+        self.group_mut(index).higher = self.first_free;
         self.first_free = Some(index);
     }
 }
@@ -110,22 +112,22 @@ impl EvictionPolicy for Lfu {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
         // Find the next group first: the current one disappears with its last object.
         let current = arena.mark(slot);
-        let uses = self.group(current).uses + 1;
-        let next = self.group_after(Some(current), uses);
+        let uses = self.group_mut(current).uses + 1;
+        let next = self.find_or_create_group(Some(current), uses);
 
         self.leave_group(arena, slot);
         self.join_group(arena, slot, next);
     }
 
-    fn victim(&mut self, _: &mut Arena) -> Slot {
+    fn select_victim(&mut self, _: &mut Arena) -> Slot {
         let lowest = self.lowest.expect("the cache is not empty");
-        let objects = &self.group(lowest).objects;
+        let objects = &self.group_mut(lowest).objects;
         objects.oldest().expect("no group in the list is empty")
     }
 
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
         let slot = arena.add(object, weight);
-        let used_once = self.group_after(None, 1);
+        let used_once = self.find_or_create_group(None, 1);
         self.join_group(arena, slot, used_once);
     }
 

@@ -27,8 +27,8 @@ pub enum EvictionSpec {
     Fifo,
     /// Least recently used: evicts the object whose last use is longest ago.
     Lru,
-    /// Least frequently used: evicts the object with the fewest uses since it was stored; ties go
-    /// to the object whose count is the oldest.
+    /// Least frequently used: evicts the object with the fewest uses since it was stored. In a tie,
+    /// it evicts the object that reached this count first.
     Lfu,
     /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI 2024).
     Sieve,
@@ -38,7 +38,7 @@ pub enum EvictionSpec {
 
 impl EvictionSpec {
     /// Creates the state for a cache with this weight limit.
-    pub(super) fn policy(self, limit: u64) -> Box<dyn EvictionPolicy> {
+    pub(super) fn create_policy(self, limit: u64) -> Box<dyn EvictionPolicy> {
         match self {
             EvictionSpec::Fifo => Box::new(Queue::fifo()),
             EvictionSpec::Lru => Box::new(Queue::lru()),
@@ -51,24 +51,24 @@ impl EvictionSpec {
 
 /// An eviction policy. The cache passes it only slots of cached objects.
 ///
-/// To store an object, the cache calls `prepare`, then `victim` and `evict` until the object fits,
-/// and then `insert`.
+/// To store an object, the cache calls `prepare_insert`, then `select_victim` and `evict` until the
+/// object fits, and then `insert`.
 pub(super) trait EvictionPolicy: Debug + Send {
     /// Records a hit on a cached object.
     fn record_use(&mut self, arena: &mut Arena, slot: Slot);
 
-    /// Announces an object that is not cached, before any eviction for it.
-    fn prepare(&mut self, _arena: &mut Arena, _object: Object) {}
+    /// Tells the policy which object will be inserted next, before anything is evicted for it.
+    fn prepare_insert(&mut self, _arena: &mut Arena, _object: Object) {}
 
     /// Selects the next victim. The cache must not be empty.
-    fn victim(&mut self, arena: &mut Arena) -> Slot;
+    fn select_victim(&mut self, arena: &mut Arena) -> Slot;
 
-    /// Evicts the victim. Unlike after `remove`, a policy may keep its ghost.
+    /// Evicts the selected victim. Unlike `remove`, this may keep a ghost of the object.
     fn evict(&mut self, arena: &mut Arena, slot: Slot) {
         self.remove(arena, slot);
     }
 
-    /// Stores the prepared object; there is enough free space.
+    /// Stores the object that was passed to `prepare_insert`. The cache has made room for it.
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64);
 
     /// Removes an object for a reason other than eviction, such as expiry.

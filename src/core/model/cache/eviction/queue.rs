@@ -35,7 +35,7 @@ impl EvictionPolicy for Queue {
         }
     }
 
-    fn victim(&mut self, _: &mut Arena) -> Slot {
+    fn select_victim(&mut self, _: &mut Arena) -> Slot {
         self.objects.oldest().expect("the cache is not empty")
     }
 

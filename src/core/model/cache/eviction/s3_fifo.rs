@@ -29,7 +29,7 @@ pub(super) struct S3Fifo {
     small_limit: u64,
     main_limit: u64,
     ghosts_limit: u64,
-    /// Whether the prepared object was in the ghost queue.
+    /// Whether the object that is about to be inserted was in the ghost queue.
     was_ghost: bool,
     /// Whether the cache has ever been full.
     has_evicted: bool,
@@ -51,8 +51,8 @@ impl S3Fifo {
         }
     }
 
-    /// Selects the victim in the small queue, and moves objects with enough uses to the main queue
-    /// on the way. `None` if that empties the small queue.
+    /// Selects the victim in the small queue. Older objects with enough uses move to the main queue
+    /// instead. Returns `None` if all objects have moved.
     fn victim_of_small(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(slot) = self.small.oldest() {
             if arena.mark(slot) < USES_FOR_PROMOTION {
@@ -66,7 +66,8 @@ impl S3Fifo {
         None
     }
 
-    /// Selects the victim in the main queue. Each use buys an object another round through it.
+    /// Selects the victim in the main queue. An object that has been used is spared: its count
+    /// drops by one, and it goes to the back of the queue.
     fn victim_of_main(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(slot) = self.main.oldest() {
             let uses = arena.mark(slot);
@@ -80,7 +81,8 @@ impl S3Fifo {
         None
     }
 
-    /// Evicts an object of the small queue, and keeps its ghost in the place of the oldest ones.
+    /// Evicts an object from the small queue and adds its ghost to the ghost queue. If the ghost
+    /// queue is full, its oldest ghosts are dropped.
     fn evict_to_ghosts(&mut self, arena: &mut Arena, slot: Slot) {
         self.small.unlink(arena, slot);
 
@@ -105,7 +107,7 @@ impl EvictionPolicy for S3Fifo {
         arena.set_mark(slot, uses.min(MAX_USES));
     }
 
-    fn prepare(&mut self, arena: &mut Arena, object: Object) {
+    fn prepare_insert(&mut self, arena: &mut Arena, object: Object) {
         // Look for the ghost now: the evictions for this object could push it out of its queue.
         let ghost = arena.find_ghost(object);
         self.was_ghost = ghost.is_some();
@@ -114,7 +116,7 @@ impl EvictionPolicy for S3Fifo {
         }
     }
 
-    fn victim(&mut self, arena: &mut Arena) -> Slot {
+    fn select_victim(&mut self, arena: &mut Arena) -> Slot {
         self.has_evicted = true;
 
         loop {
@@ -140,7 +142,8 @@ impl EvictionPolicy for S3Fifo {
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
         let slot = arena.add(object, weight);
 
-        // While the cache fills for the first time, the main queue takes what the small one cannot.
+        // Until the first eviction, objects that do not fit into the small queue go to the main
+        // queue.
         let overflows_small = !self.has_evicted && self.small.weight() >= self.small_limit;
         if self.was_ghost || overflows_small {
             self.main.push(arena, slot);

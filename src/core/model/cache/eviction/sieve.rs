@@ -22,7 +22,7 @@ impl EvictionPolicy for Sieve {
         arena.set_mark(slot, VISITED);
     }
 
-    fn victim(&mut self, arena: &mut Arena) -> Slot {
+    fn select_victim(&mut self, arena: &mut Arena) -> Slot {
         loop {
             // After the newest object, the hand starts again at the oldest.
             self.hand = self.hand.or(self.queue.oldest());

@@ -6,7 +6,8 @@ use crate::base::limits::COMPACT_TRACE_ROWS;
 use crate::base::{KeyId, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
 
-/// Traces with fewer rows are probably written by hand. They cause fewer warnings.
+/// A trace with fewer rows than this was probably written by hand. Its oddities are then likely to
+/// be intended, so some warnings do not apply.
 pub const MANY_ROWS: usize = 1_000;
 
 /// A row that a trial replays.
@@ -91,15 +92,16 @@ impl CompactRow {
 #[derive(PartialEq, Eq, Debug, Default)]
 pub struct CompactRows {
     rows: Vec<CompactRow>,
-    /// The TTLs of the rows that have any: that for caches, then that of the value.
+    /// All TTLs, in the order of the rows. A row contributes up to two: first its `ttl`, then its
+    /// `expires`. [`CompactRow::given_ttls`] says which of them it has.
     ttls: Vec<Span>,
     sha256: [u8; 32],
     has_reads_before_writes: bool,
 }
 
 impl CompactRows {
-    /// Adds a row. Does nothing if there are already as many as may be kept in memory;
-    /// [`CompactRows::finish`] notices that.
+    /// Adds a row. Rows beyond the limit of [`COMPACT_TRACE_ROWS`] are dropped, and
+    /// [`CompactRows::finish`] then returns `None`.
     pub fn push(&mut self, row: ReplayedRow) {
         if self.rows.len() >= COMPACT_TRACE_ROWS {
             return;
@@ -114,8 +116,9 @@ impl CompactRows {
         }
     }
 
-    /// Spreads rows with the same time evenly over `period`, in their order, but not beyond the
-    /// next row or the horizon.
+    /// Spreads each group of rows with the same time evenly over `period`, keeping their order.
+    /// With a period of 1 s, four rows at 5 s move to 5, 5.25, 5.5 and 5.75 s. The period is
+    /// shortened if the next group or the horizon comes earlier.
     pub fn spread(&mut self, period: Span, horizon: Time) {
         // Backwards, so that the original time of the next group is known.
         let mut next_time = horizon;
@@ -132,8 +135,9 @@ impl CompactRows {
         }
     }
 
-    /// Completes the rows of a file with this SHA-256, after `row_count` calls of
-    /// [`CompactRows::push`]. `None` if they were too many to keep.
+    /// Ends the collection of rows. `row_count` is the number of calls of [`CompactRows::push`],
+    /// and `sha256` is the hash of the file. Returns `None` if there were too many rows to keep in
+    /// memory.
     pub fn finish(mut self, row_count: u64, sha256: [u8; 32]) -> Option<Arc<CompactRows>> {
         if self.rows.len() as u64 != row_count {
             return None;
@@ -148,9 +152,10 @@ impl CompactRows {
         Some(Arc::new(self))
     }
 
-    /// Whether the times look rounded to `period`, so that reads and writes coincide: there are
-    /// many rows of both kinds, all at multiples of `period`, and some of them at the same one.
-    pub fn coincide(&self, period: Span) -> bool {
+    /// Whether reads and writes seem to coincide only because their times were rounded to `period`.
+    /// This is assumed if the trace has many rows, contains both reads and writes, has all its
+    /// times at multiples of `period`, and has some rows with equal times.
+    pub fn looks_rounded_to(&self, period: Span) -> bool {
         if self.rows.len() < MANY_ROWS {
             return false;
         }
@@ -180,7 +185,8 @@ impl CompactRows {
         self.rows.len()
     }
 
-    /// The row with this index, without its TTLs. Only a [`CompactReader`] can find those.
+    /// The row with this index, without its TTLs. The position of a row's TTLs depends on all
+    /// earlier rows, so only a [`CompactReader`] can return them.
     ///
     /// # Panics
     /// The index is not below [`CompactRows::count`].

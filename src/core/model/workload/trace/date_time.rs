@@ -7,7 +7,7 @@ use jiff::tz::Offset;
 
 /// Parses a date with a time, as nanoseconds since 1970. A space may replace the `T`; without an
 /// offset, the time is UTC. `None` for other text, and for times before 1970 or after 2554.
-pub fn date_time(text: &[u8]) -> Option<u64> {
+pub fn parse_date_time(text: &[u8]) -> Option<u64> {
     let text = truncate_to_nanoseconds(text);
     let pieces = Pieces::parse(&*text).ok()?;
 
@@ -65,7 +65,7 @@ mod tests {
             ("2000-03-01T00:00:00", 951_868_800_000_000_000),
             ("2016-12-31T23:59:60.5Z", 1_483_228_800_500_000_000),
         ] {
-            assert_eq!(date_time(text.as_bytes()), Some(nanos), "{text}");
+            assert_eq!(parse_date_time(text.as_bytes()), Some(nanos), "{text}");
         }
     }
 
@@ -85,7 +85,7 @@ mod tests {
             "2026-01-01 00:00:10:123",
             "2024-05-01T00:00:00[Europe/Berlin]",
         ] {
-            assert_eq!(date_time(text.as_bytes()), None, "{text}");
+            assert_eq!(parse_date_time(text.as_bytes()), None, "{text}");
         }
     }
 }

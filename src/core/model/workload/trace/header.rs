@@ -47,7 +47,7 @@ pub(super) struct ColumnLayout {
     /// The number of fields that each row must have.
     pub(super) count: usize,
     /// The names of unused columns; empty if the file has no recognisable header.
-    pub(super) unread: Vec<String>,
+    pub(super) unused_columns: Vec<String>,
 }
 
 impl ColumnLayout {
@@ -66,8 +66,12 @@ impl ColumnLayout {
 
         let time = first_line.require(selected.time.as_ref(), "time")?;
         let key = first_line.require(selected.key.as_ref(), "key")?;
-        if first_line.is_header && reader.time(first_line.fields[time].as_bytes()).is_some() {
-            return Err(first_line.missing_header());
+        if first_line.is_header
+            && reader
+                .parse_time(first_line.fields[time].as_bytes())
+                .is_some()
+        {
+            return Err(first_line.missing_header_problem());
         }
 
         let location = first_line.find(selected.location.as_ref(), "location")?;
@@ -93,12 +97,12 @@ impl ColumnLayout {
             ttl,
             expires,
             count: first_line.fields.len(),
-            unread: Vec::new(),
+            unused_columns: Vec::new(),
         };
         if first_line.is_header && first_line.is_safe_to_quote() {
             for (index, name) in first_line.fields.into_iter().enumerate() {
                 if !layout.uses(index) {
-                    layout.unread.push(name);
+                    layout.unused_columns.push(name);
                 }
             }
         }
@@ -129,17 +133,20 @@ impl FirstLine<'_> {
     /// As [`FirstLine::find`], for a column that every trace needs.
     fn require(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<usize, Problem> {
         self.find(selected, setting)?
-            .ok_or_else(|| self.missing_column(setting, setting))
+            .ok_or_else(|| self.missing_column_problem(setting, setting))
     }
 
-    /// The column that the scenario selects by `columns.SETTING`, which must exist. If it selects
-    /// none, the column with the name of the setting, if there is one.
+    /// Finds the index of a column. `setting` is its name in the scenario, such as `time` for
+    /// `columns.time`, and `selected` is the value of that setting.
+    ///
+    /// A column that the scenario selects must exist. Without a selection, this looks for a column
+    /// named `setting`, and returns `None` if there is no such column.
     fn find(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<Option<usize>, Problem> {
         match selected {
             Some(&ColumnRef::Number(number)) => self.find_by_number(number).map(Some),
             Some(ColumnRef::Name(name)) => match self.find_by_name(name, setting)? {
                 Some(index) => Ok(Some(index)),
-                None => Err(self.missing_column(name, setting)),
+                None => Err(self.missing_column_problem(name, setting)),
             },
             None if self.is_header => self.find_by_name(setting, setting),
             None => Ok(None),
@@ -172,9 +179,9 @@ impl FirstLine<'_> {
             return Ok(Some(first));
         };
 
-        // Two equal numbers are values in a row rather than names.
+        // If the repeated name is a number, the line is a row of data and not a header.
         if is_number(name) {
-            return Err(self.missing_header());
+            return Err(self.missing_header_problem());
         }
         let problem = Problem::new(format!("it has two columns named `{name}`"));
         Err(problem.help(format!(
@@ -185,7 +192,7 @@ impl FirstLine<'_> {
     }
 
     /// The problem that the column `name` is missing, with help for the most probable reason.
-    fn missing_column(&self, name: &str, setting: &str) -> Problem {
+    fn missing_column_problem(&self, name: &str, setting: &str) -> Problem {
         if !self.is_header {
             return Problem::new("it has no header")
                 .help(format!("use the column number: columns.{setting} = 1"));
@@ -198,7 +205,7 @@ impl FirstLine<'_> {
             ));
         }
         if self.fields.iter().any(|field| is_number(field)) {
-            return self.missing_header();
+            return self.missing_header_problem();
         }
         if !self.is_safe_to_quote() {
             return problem.help(
@@ -228,7 +235,7 @@ impl FirstLine<'_> {
     }
 
     /// The problem that the line contains data instead of names.
-    fn missing_header(&self) -> Problem {
+    fn missing_header_problem(&self) -> Problem {
         // Columns of Twitter's cache traces: time, key, key size, value size, client, operation,
         // TTL.
         let is_twitter =

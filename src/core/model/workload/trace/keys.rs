@@ -35,12 +35,14 @@ pub struct TraceKeys {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct KeySlot {
     key: KeyId,
-    /// The hash of its name. It saves comparing most names, and hashing them again.
+    /// The hash of the key's name. A lookup compares names only if their hashes match, and the
+    /// table can grow without hashing the names again.
     hash: u32,
 }
 
 impl KeySlot {
-    /// No key has this number. An `Option` would make the table half as large again.
+    /// Marks an empty slot by a number that no key has. An `Option<KeySlot>` would take 12 bytes
+    /// instead of 8.
     const EMPTY: KeySlot = KeySlot {
         key: KeyId(u32::MAX),
         hash: 0,
@@ -140,7 +142,7 @@ impl TraceKeys {
         }
     }
 
-    /// Loads what the lookups of these rows read into the processor's cache.
+    /// Loads the memory that the lookups of these rows will read into the processor's cache.
     ///
     /// A lookup reads a slot, then the end of a name, then the name; each address depends on the
     /// previous load. The loads of different rows are independent, so each step has its own pass.
@@ -189,7 +191,8 @@ pub struct RowBlock {
 /// A row whose key has no number yet.
 #[derive(Debug)]
 struct PendingRow {
-    /// The row with an empty key: the name was borrowed from a line that has been replaced.
+    /// The row, with an empty `key`. The name was borrowed from the line buffer, which the next
+    /// line overwrites, so it is copied to [`RowBlock::names`].
     row: TraceRow<'static>,
     /// Where the name of its key ends in [`RowBlock::names`].
     name_end: usize,
@@ -198,7 +201,8 @@ struct PendingRow {
 }
 
 impl RowBlock {
-    /// Adds a row. Returns whether the block is full, and [`RowBlock::number`] is due.
+    /// Adds a row. Returns `true` if the block is now full and should be emptied with
+    /// [`RowBlock::assign_key_ids`].
     pub fn push(&mut self, row: &TraceRow) -> bool {
         self.names.extend_from_slice(row.key);
         self.rows.push(PendingRow {
@@ -209,9 +213,13 @@ impl RowBlock {
         self.rows.len() >= BLOCK_ROWS
     }
 
-    /// Empties the block. Adds the keys of its rows to `keys`, and calls `visit` with each row, in
-    /// order, and the number of its key. The rows no longer contain the names of their keys.
-    pub fn number(&mut self, keys: &mut TraceKeys, mut visit: impl FnMut(&TraceRow, KeyId)) {
+    /// Looks up the key of each row in `keys`, adding new keys, and empties the block. Calls
+    /// `visit` with each row and its key, in order. The `key` field of these rows is empty.
+    pub fn assign_key_ids(
+        &mut self,
+        keys: &mut TraceKeys,
+        mut visit: impl FnMut(&TraceRow, KeyId),
+    ) {
         keys.prefetch(&self.rows);
 
         let mut name_start = 0;

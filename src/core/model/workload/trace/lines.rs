@@ -118,7 +118,8 @@ impl FieldSplitter {
         let last_field = self.record.iter().next_back().unwrap_or_default();
         let unclosed_field = last_field.strip_suffix(b"\n");
 
-        // A reader that has asked for more than the line believes that its input has ended.
+        // In these cases the CSV reader has read to the end of its input. It then remains at "end
+        // of file" even if more input arrives, so it must be replaced.
         if !has_record || unclosed_field.is_some() {
             self.csv = new_csv_reader();
         }
@@ -139,7 +140,8 @@ fn new_csv_reader() -> csv::Reader<VecDeque<u8>> {
         .from_reader(VecDeque::new())
 }
 
-/// The problem of a line that ends in a quoted field with this content.
+/// Describes a quote that is not closed. `content` is the text of the field, from that quote to the
+/// end of the line.
 fn unclosed_quote(line: &[u8], content: &[u8]) -> Problem {
     // In the line, each quote of the content is written twice.
     let written_length: usize = content

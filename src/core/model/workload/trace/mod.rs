@@ -13,7 +13,7 @@ mod text;
 mod time_unit;
 
 pub use compact::{CompactReader, CompactRows, MANY_ROWS, ReplayedRow};
-pub use date_time::date_time;
+pub use date_time::parse_date_time;
 pub use keys::{RowBlock, TraceKeys};
 pub use reader::{TraceReader, operation_kind};
 pub use rows::{BadRow, TraceRow, TraceRows};

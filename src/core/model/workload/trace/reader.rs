@@ -5,7 +5,7 @@ use std::ops::Range;
 use jiff::Timestamp;
 use rustc_hash::FxHashMap;
 
-use super::date_time::date_time;
+use super::date_time::parse_date_time;
 use super::spec::TraceSpec;
 use super::time_unit::TimeUnit;
 use crate::base::{LocationIx, Problem, Span, Time};
@@ -38,13 +38,16 @@ pub struct TraceReader {
     pub(super) has_cache: bool,
     /// The locations of the clients, by their exact names.
     locations: FxHashMap<Vec<u8>, LocationIx>,
-    /// The same by their other names, in lower case; `None` if several locations share a name.
+    /// The locations of the clients, by their aliases in lower case. The value is `None` if several
+    /// locations share the alias.
     aliases: FxHashMap<String, Option<LocationIx>>,
 }
 
 impl TraceReader {
-    /// Checks the settings. Rows can contain the names of `locations` and, in upper or lower case,
-    /// those that `aliases_of` returns for them.
+    /// Checks the settings.
+    ///
+    /// A row may name its location exactly as in `locations`, or by an alias in upper or lower
+    /// case. `aliases_of` returns the aliases of a name.
     ///
     /// # Errors
     /// The start time or the time scale is invalid, or a TTL column is set without a cache.
@@ -100,12 +103,12 @@ impl TraceReader {
     /// The period over which rows with the same time are spread, in simulated time.
     pub fn resolution(&self) -> Option<Span> {
         let recorded = self.spec.resolution?;
-        Some(self.simulated(recorded))
+        Some(self.to_simulated_span(recorded))
     }
 
     /// How long a period of the file takes in the simulation.
-    pub fn simulated(&self, recorded: Span) -> Span {
-        self.scaled(recorded.as_nanos()).since(Time::ZERO)
+    pub fn to_simulated_span(&self, recorded: Span) -> Span {
+        self.to_trial_time(recorded.as_nanos()).since(Time::ZERO)
     }
 
     /// How many seconds of the file a simulated period covers.
@@ -113,17 +116,18 @@ impl TraceReader {
         simulated.as_secs_f64() / self.spec.time_scale
     }
 
-    /// The time in the trial of a time as written in the file, if trials begin at the file's time
-    /// `start`. `None` if the text is not a time, or an earlier one.
+    /// Parses a time as the file writes it, and converts it to a time of the trial. `start` is the
+    /// time of the file at which trials begin. `None` if the text is not a time or lies before
+    /// `start`.
     pub fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
-        let time = self.time(text.trim().as_bytes())?;
+        let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;
-        Some(self.scaled(since_start))
+        Some(self.to_trial_time(since_start))
     }
 
     /// Whether the text is a time as in the file.
     pub fn is_time(&self, text: &str) -> bool {
-        self.time(text.trim().as_bytes()).is_some()
+        self.parse_time(text.trim().as_bytes()).is_some()
     }
 
     /// A time of the file in its unit, and as a date if it probably is one.
@@ -144,8 +148,11 @@ impl TraceReader {
         }
     }
 
-    /// The name of the unit that the scenario should probably have set: a coarser one, in which the
-    /// file's time `start` is a plausible date. `None` if it is one already, or in no such unit.
+    /// Guesses which unit the scenario should have set. Returns the name of a coarser unit in which
+    /// `start`, a time of the file, would be a plausible date. For example, 1700000000 read as
+    /// milliseconds lies in 1970, but read as seconds it lies in 2023.
+    ///
+    /// `None` if `start` is already a plausible date, or if no coarser unit makes it one.
     pub fn probable_unit(&self, start: u64) -> Option<&'static str> {
         if PLAUSIBLE_DATES.contains(&start) {
             return None;
@@ -165,16 +172,18 @@ impl TraceReader {
 
     /// Parses a time of the file.
     #[inline]
-    pub(super) fn time(&self, text: &[u8]) -> Option<u64> {
-        parse_time(self.spec.unit, text)
+    pub(super) fn parse_time(&self, text: &[u8]) -> Option<u64> {
+        parse_time_in_unit(self.spec.unit, text)
     }
 
-    /// The problem of a field that is not a time. `description` stands for the field.
-    pub(super) fn invalid_time(&self, field: &[u8], description: &str) -> Problem {
+    /// Describes a field that is not a time. `description` is how the message refers to the field:
+    /// its quoted text, or "this field" if the text may be confidential.
+    pub(super) fn invalid_time_problem(&self, field: &[u8], description: &str) -> Problem {
         let unit = self.spec.unit;
         let message = format!("{description} is not a time in {}", unit.name());
 
-        // Times since 1970 in a finer unit exceed the range of this one.
+        // A time since 1970 in a finer unit overflows when it is read in this unit. Find the unit
+        // in which the number would be a date before 2200.
         let fitting_unit = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos]
             .into_iter()
             .find(|finer| finer.parse(field).is_some_and(|nanos| nanos < YEAR_2200));
@@ -191,7 +200,7 @@ impl TraceReader {
 
     /// Converts nanoseconds of the file after the start to a time of the trial.
     #[inline]
-    pub(super) fn scaled(&self, nanos: u64) -> Time {
+    pub(super) fn to_trial_time(&self, nanos: u64) -> Time {
         // A float would lose the last digits of long times.
         if self.spec.time_scale == 1.0 {
             return Time::ZERO + Span::from_nanos(nanos);
@@ -200,7 +209,7 @@ impl TraceReader {
     }
 
     /// The location of the clients that a field names.
-    pub(super) fn location(&self, name: &[u8]) -> Result<LocationIx, Problem> {
+    pub(super) fn find_location(&self, name: &[u8]) -> Result<LocationIx, Problem> {
         if let Some(&location) = self.locations.get(name) {
             return Ok(location);
         }
@@ -215,7 +224,7 @@ impl TraceReader {
         }
         Err(Problem::new(format!(
             "{} is not a location of the clients; {}",
-            quoted(name),
+            quote_field(name),
             self.suggest_location(name)
         )))
     }
@@ -228,14 +237,14 @@ impl TraceReader {
         let lowercase = String::from_utf8_lossy(name).to_lowercase();
         for candidate in &known {
             if String::from_utf8_lossy(candidate).to_lowercase() == lowercase {
-                return format!("did you mean {}?", quoted(candidate));
+                return format!("did you mean {}?", quote_field(candidate));
             }
         }
 
         let listed: Vec<String> = known
             .iter()
             .take(LISTED_LOCATIONS)
-            .map(|name| quoted(name))
+            .map(|name| quote_field(name))
             .collect();
         let mut text = format!("their locations are {}", listed.join(", "));
         if known.len() > listed.len() {
@@ -251,7 +260,7 @@ fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, Problem> {
         return Ok(None);
     };
 
-    match parse_time(spec.unit, text.trim().as_bytes()) {
+    match parse_time_in_unit(spec.unit, text.trim().as_bytes()) {
         Some(start) => Ok(Some(start)),
         None => Err(Problem::new(format!(
             "`start` is `{text}`; this is not a time in {} {OR_DATE}",
@@ -261,12 +270,12 @@ fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, Problem> {
 }
 
 /// Parses a number in this unit, or a date with a time, as nanoseconds.
-fn parse_time(unit: TimeUnit, text: &[u8]) -> Option<u64> {
-    unit.parse(text).or_else(|| date_time(text))
+fn parse_time_in_unit(unit: TimeUnit, text: &[u8]) -> Option<u64> {
+    unit.parse(text).or_else(|| parse_date_time(text))
 }
 
 /// Formats a field for a message: truncated and escaped.
-pub(super) fn quoted(field: &[u8]) -> String {
+pub(super) fn quote_field(field: &[u8]) -> String {
     let text = String::from_utf8_lossy(field);
     let beginning: String = text.chars().take(QUOTED_CHARACTERS).collect();
     format!("`{}`", beginning.escape_debug())

@@ -6,7 +6,7 @@ use csv::ByteRecord;
 
 use super::header::ColumnLayout;
 use super::lines::{FieldSplitter, LineReader};
-use super::reader::{TraceReader, operation_kind, quoted};
+use super::reader::{TraceReader, operation_kind, quote_field};
 use super::time_unit::{TimeUnit, parse_digits};
 use crate::base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
 use crate::model::workload::OpKind;
@@ -45,7 +45,8 @@ pub struct TraceRows {
     lines: LineReader,
     splitter: FieldSplitter,
     parser: RowParser,
-    /// Whether the current line still has to be returned: a first line that is no header.
+    /// Whether [`TraceRows::read`] still has to return the current line. This is the case for the
+    /// first line of a file without a header, which `open` has read to count the columns.
     is_line_pending: bool,
 }
 
@@ -106,8 +107,8 @@ impl TraceRows {
     }
 
     /// The names of the unused columns.
-    pub fn unread(&self) -> &[String] {
-        &self.parser.columns.unread
+    pub fn unused_columns(&self) -> &[String] {
+        &self.parser.columns.unused_columns
     }
 
     /// The time of the file at which trials start, in nanoseconds. Unless the scenario sets it, it
@@ -150,14 +151,14 @@ impl RowParser {
             self.first_unsorted.get_or_insert(line);
             return Err(Problem::new(format!(
                 "the time {} is earlier than in the previous row",
-                quoted(time_field)
+                quote_field(time_field)
             )));
         }
         self.previous_time = Some(time);
 
         let start = *self.start.get_or_insert(time);
         if let Some(since_start) = time.checked_sub(start) {
-            row.at = Some(self.reader.scaled(since_start));
+            row.at = Some(self.reader.to_trial_time(since_start));
         }
         Ok(row)
     }
@@ -176,22 +177,23 @@ impl RowParser {
     }
 
     fn parse_time(&self, field: &[u8]) -> Result<u64, Problem> {
-        if let Some(time) = self.reader.time(field) {
+        if let Some(time) = self.reader.parse_time(field) {
             return Ok(time);
         }
 
-        // A scenario can name any file of the user. So quote the field only if a valid row has
-        // shown that this file is a trace, or if the field cannot hold a secret.
+        // A scenario can name any of the user's files, and its content must not leak into messages.
+        // Quote the field only if a valid row has shown that the file is a trace, or if the field
+        // looks like a time and so cannot hold a secret.
         let is_known_trace = self.previous_time.is_some();
         let resembles_a_time = field
             .iter()
             .all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
         let description = if is_known_trace || resembles_a_time {
-            quoted(field)
+            quote_field(field)
         } else {
             "this field".to_owned()
         };
-        Err(self.reader.invalid_time(field, &description))
+        Err(self.reader.invalid_time_problem(field, &description))
     }
 
     /// Parses all fields but the time.
@@ -207,7 +209,7 @@ impl RowParser {
             None => OpKind::Read,
         };
         let location = match columns.location {
-            Some(column) => Some(self.reader.location(record[column].trim_ascii())?),
+            Some(column) => Some(self.reader.find_location(record[column].trim_ascii())?),
             None => None,
         };
 
@@ -241,7 +243,7 @@ fn parse_kind(field: &[u8]) -> Result<OpKind, Problem> {
         Problem::new(format!(
             "{} is not an operation; use read, write, update or delete, \
              or names such as get, set, incr or del",
-            quoted(field)
+            quote_field(field)
         ))
     })
 }
@@ -256,7 +258,7 @@ fn parse_size(field: &[u8]) -> Result<Option<Bytes>, Problem> {
         Some(bytes) if bytes <= MAX_VALUE_SIZE.as_u64() => Ok(Some(Bytes::new(bytes))),
         _ => Err(Problem::new(format!(
             "{} is not a size in bytes",
-            quoted(field)
+            quote_field(field)
         ))),
     }
 }
@@ -269,7 +271,7 @@ fn parse_ttl(field: &[u8]) -> Result<Option<Span>, Problem> {
     let Some(nanos) = TimeUnit::Seconds.parse(field) else {
         return Err(Problem::new(format!(
             "{} is not a TTL in seconds",
-            quoted(field)
+            quote_field(field)
         )));
     };
     if nanos > 0 {
