@@ -20,8 +20,8 @@ use edgelag_measurements::toml_string;
 use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::text::{Failure as ScenarioErrors, escape};
 use edgelag_scenario::{
-    Files, Scenario, Setting, SourceText, Workloads, is_scenario_file, load, presets,
-    resolved_with_sources, side_by_side,
+    Files, Scenario, Setting, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
+    merged_toml_with_sources, presets,
 };
 
 /// A scenario and the name of its results.
@@ -102,7 +102,7 @@ pub(super) fn resolved(args: &ScenarioArgs, systems: &[String]) -> Result<String
         _ => source.settings_on(systems, &args.edits)?,
     };
     let files: &Files = &|name| source.open_file(name);
-    let text = resolved_with_sources(&source.origin, &source.bytes, &settings, files);
+    let text = merged_toml_with_sources(&source.origin, &source.bytes, &settings, files);
     text.map_err(|errors| to_error(&errors, source.io_failure.is_set()))
 }
 
@@ -132,7 +132,7 @@ pub(super) fn load_variants(
             bytes: &source.bytes,
             files,
         });
-    let loaded = side_by_side(&texts.collect::<Vec<_>>(), &settings(edits), workloads);
+    let loaded = load_side_by_side(&texts.collect::<Vec<_>>(), &settings(edits), workloads);
     let name = match &names[..] {
         [a, b, c, rest @ ..] if !rest.is_empty() => {
             format!("{a}-vs-{b}-vs-{c}-and-{}-more", rest.len())

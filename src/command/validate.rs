@@ -206,7 +206,7 @@ fn history(
     let access = |clients: &Population| {
         scenario
             .single_case(0, 0)
-            .at(&format!("client.{}.access", quoted(&clients.name)))
+            .toml_at(&format!("client.{}.access", quoted(&clients.name)))
     };
     let access = case
         .populations

@@ -107,10 +107,10 @@ pub(super) fn controls(document: &Document, text: &str) -> Vec<Control> {
 /// The merged scenario. Variants have a merged text each; then the text of the page is all that
 /// they share.
 pub(super) fn merged(scenario: &Scenario, text: &str) -> Option<Document> {
-    let merged = if scenario.resolved.is_empty() {
+    let merged = if scenario.merged_toml.is_empty() {
         text
     } else {
-        &scenario.resolved
+        &scenario.merged_toml
     };
     Document::parse("", merged).ok()
 }

@@ -55,7 +55,7 @@ fn assign(text: &str, path: &str, value: &str) -> Option<String> {
     };
     let replaced = document
         .get(path)
-        .map(|node| splice(text, node.span.clone(), value));
+        .map(|node| splice(text, node.place.clone(), value));
     let parents = path
         .char_indices()
         .rev()
@@ -82,7 +82,7 @@ fn splice(text: &str, place: std::ops::Range<usize>, new: &str) -> String {
 
 /// Adds an assignment to a table: first in an inline table, or below a header.
 fn insert(text: &str, table: &Node, assignment: &str) -> String {
-    let start = table.span.start;
+    let start = table.place.start;
     if text[start..].starts_with('{') {
         let is_empty = table.as_table().is_some_and(Table::is_empty);
         let comma = if is_empty { " " } else { "," };

@@ -40,7 +40,7 @@ fn control(setting: &PlaySetting, document: &Document, known: Option<Control>) -
         };
     }
     let unset = Node {
-        span: 0..0,
+        place: 0..0,
         value: Value::String(OFF.to_owned()),
     };
     let present = document.get(&setting.path).unwrap_or(&unset);

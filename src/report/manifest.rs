@@ -48,12 +48,11 @@ impl Bundle<'_> {
         if !self.warnings.is_empty() {
             manifest["warnings"] = json!(self.warnings);
         }
-        if !scenario.resolved.is_empty() {
-            manifest["resolved"] = scenario.resolved.as_str().into();
+        if !scenario.merged_toml.is_empty() {
+            manifest["resolved"] = scenario.merged_toml.as_str().into();
         }
         if !scenario.variants.is_empty() {
-            let variant =
-                |variant: &Variant| json!({ "name": variant.name, "resolved": variant.resolved });
+            let variant = |variant: &Variant| json!({ "name": variant.name, "resolved": variant.merged_toml });
             manifest["variants"] = scenario.variants.iter().map(variant).collect();
         }
         if !self.inputs.is_empty() {

@@ -26,10 +26,11 @@ pub struct Lesson {
     pub question: String,
     /// Why the result is as it is.
     pub finding: String,
-    /// The three moments that explain one read, each a paragraph that starts with its time in the
-    /// first trial.
+    /// The explanation of one read in three paragraphs. Each paragraph describes one moment of the
+    /// first trial, and starts with the time of that moment.
     pub why: String,
-    /// When this read begins, in nanoseconds; by default, the most overdue one is explained.
+    /// The start time, in nanoseconds, of the read that `why` explains. Without a time, the most
+    /// overdue read is explained.
     pub explained_ns: Option<u64>,
     /// The setting whose value the learner predicts, if the question asks for one. The prediction
     /// is simulated, too.
@@ -71,12 +72,12 @@ pub enum Prediction {
     Choice {
         /// The answers, in the order in which they are shown.
         options: Vec<String>,
-        /// The number of the right one, from 1.
+        /// The position of the right answer in `options`. The first option is 1.
         right: usize,
     },
 }
 
-/// An estimate, by its row in `summary.csv`.
+/// An estimate that a lesson shows. The fields select its row in `summary.csv`.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct LessonFigure {
@@ -88,9 +89,9 @@ pub struct LessonFigure {
     pub op: String,
     /// The column `stat`, such as `p99`.
     pub stat: String,
-    /// The namespace; the only one by default.
+    /// The namespace. It may be omitted if the scenario has only one.
     pub namespace: Option<String>,
-    /// The location; all together by default.
+    /// The location. The default, `*`, stands for all locations together.
     #[serde(default = "all_locations")]
     pub location: String,
 }

@@ -17,7 +17,7 @@ pub use check::system_limits::{ExceededLimit, exceeded_limits};
 pub use lessons::{Lesson, LessonFigure, Prediction, WrongAnswer, lessons};
 pub use load::{
     ContentHash, PlaySetting, Scenario, Setting, SingleCase, SourceText, Variant, Workloads,
-    is_scenario_file, load, load_with_policies, resolved_with_sources, side_by_side,
+    is_scenario_file, load, load_side_by_side, load_with_policies, merged_toml_with_sources,
 };
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::gates::precision;

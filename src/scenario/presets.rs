@@ -182,8 +182,8 @@ presets! {
         "Apache ZooKeeper with sync() before each read",
 }
 
-/// Systems in which the changes of one store feed or invalidate another one. They have users of
-/// their own, so no other workload can run on them.
+/// Systems in which the changes of one store feed or invalidate another store. These presets define
+/// their own clients, so no other workload can run on them.
 const COMPOSITIONS: &[Preset] = &[
     Preset {
         name: "object-feeds-kv",
@@ -216,8 +216,10 @@ pub fn preset_named(name: &str) -> Option<&'static Preset> {
     all_presets().find(|preset| preset.name == name)
 }
 
-/// The help for an unknown name: the preset with a similar name, or else a few with one of its
-/// words in their description. `prefix` is what the user writes before the name.
+/// The help for an unknown preset name. It suggests a preset with a similar name. If there is none,
+/// it lists a few presets whose description contains a word of `name`.
+///
+/// `prefix` is what the user must write before the name of a preset, such as `preset:`.
 pub fn suggest_preset(name: &str, prefix: &str) -> String {
     const LIST_HELP: &str = "`edgelag presets` lists all presets";
     const MAX_RELATED: usize = 5;

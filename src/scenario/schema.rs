@@ -60,7 +60,8 @@ fn accept_uncertain_numbers(schema: &mut Value) {
     }
 }
 
-/// Whether a schema is that of a float, or of a string with a unit. Only those have a pattern.
+/// Whether a schema describes a float, or a quantity with a unit such as `"30s"`. Quantities are
+/// the only strings whose schema has a `pattern`.
 fn describes_number(keywords: &Map<String, Value>) -> bool {
     let is_float = match keywords.get("type") {
         // An optional number has the types `["number", "null"]`.
@@ -71,7 +72,8 @@ fn describes_number(keywords: &Map<String, Value>) -> bool {
     is_float || keywords.contains_key("pattern")
 }
 
-/// Moves the constraints on a number into the first of two alternatives. Its description stays.
+/// Turns the schema of a number into "either this number or an uncertain number". The constraints
+/// move into the first alternative, and the description stays where it is.
 fn add_uncertain_alternative(keywords: &mut Map<String, Value>) {
     const CONSTRAINTS: [&str; 5] = ["type", "format", "pattern", "minimum", "maximum"];
 

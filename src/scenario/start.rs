@@ -1,7 +1,8 @@
 //! How trials start: with caches as in a long run, or with empty caches.
 //!
-//! Clients of a namespace with caches start before time zero. This lead is not reported. It is long
-//! enough that nothing in the caches at time zero depends on their empty start.
+//! The clients of a namespace with caches start before time zero. This extra time is called the
+//! *lead*, and nothing in it is measured. The caches are empty when the lead begins. The lead is
+//! long enough that their contents at time zero no longer depend on that.
 
 use std::collections::BTreeMap;
 
@@ -17,26 +18,28 @@ use crate::spec::file::StartSpec;
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
 const LAG_SETTLING_TIME: Span = Span::from_nanos(1_000_000_000);
-/// A cache of limited capacity reaches its long-run state after this many times the time that it
-/// needs to fill.
+/// How often a cache of limited capacity must fill before it is in its long-run state. A cache that
+/// fills in 10 s is taken to have settled after `TURNOVERS` × 10 s.
 pub const TURNOVERS: f64 = 2.0;
 /// Maximum share of reads that may miss because their key was never requested before.
 const MAX_FIRST_READS: f64 = 0.01;
-/// Clients start at most this many times the horizon before time zero.
+/// The longest lead, as a multiple of the horizon.
 const MAX_LEAD_FACTOR: u64 = 2;
 /// After this many writes for each key, later purges have usually made up for a lost one.
 const WRITES_TO_CORRECT_LOSSES: f64 = 3.0;
 
-/// Sets the start of the clients as early as caches need, within [`MAX_LEAD_FACTOR`].
+/// Sets the time at which the clients of each namespace begin. They begin as early as the caches
+/// need to settle, but [`MAX_LEAD_FACTOR`] limits the lead.
 pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
     let leads: Vec<Span> = namespace_indices(case)
-        .map(|index| lead(case, index, start))
+        .map(|index| lead_time(case, index, start))
         .collect();
     for (namespace, lead) in case.namespaces.iter_mut().zip(leads) {
         namespace.begins = Time::ZERO.before(lead);
     }
 
-    // A namespace that is fed by a change stream needs the writes of its sources from its start.
+    // A change stream feeds one namespace with the writes of another. So the source must begin no
+    // later than the namespace that it feeds, and likewise along a chain of sources.
     for index in namespace_indices(case) {
         let begins = case.namespaces[index].begins;
         let mut fed = index;
@@ -49,7 +52,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
 }
 
 /// How long before time zero the clients of a namespace start.
-fn lead(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
+fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     if start != StartSpec::Stationary || !can_start_early(case, index) {
         return Span::ZERO;
     }
@@ -59,10 +62,11 @@ fn lead(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     }
 
     let max_lead = Span::from_nanos(case.horizon.as_nanos().saturating_mul(MAX_LEAD_FACTOR));
-    (settling_time + kept_after_errors(case, index) + LAG_SETTLING_TIME).min(max_lead)
+    (settling_time + longest_stale_if_error(case, index) + LAG_SETTLING_TIME).min(max_lead)
 }
 
-/// Whether any clients of a namespace generate their operations. A trace has none before time zero.
+/// Whether a namespace has clients that can start before time zero. Clients that replay a trace
+/// cannot, because a trace has no operations before time zero.
 fn can_start_early(case: &Case, index: NamespaceIx) -> bool {
     case.clients(index).any(|clients| clients.trace.is_none())
 }
@@ -75,8 +79,9 @@ fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
     (0..case.locations.len()).map(LocationIx::from_position)
 }
 
-/// How much longer entries can be used if fetches may fail.
-fn kept_after_errors(case: &Case, index: NamespaceIx) -> Span {
+/// How long a cache may serve an expired entry because fetches fail. Zero if the case has no
+/// faults.
+fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
     if case.faults.is_empty() {
         return Span::ZERO;
     }
@@ -103,12 +108,13 @@ fn settling_time(case: &Case, index: NamespaceIx) -> Span {
     if turnover < lifetime && forgets_within_turnover(case, index) {
         return turnover + lag;
     }
-    // However slowly a cache fills, expiry renews all its entries twice in two lifetimes.
+    // Waiting longer than two lifetimes is never needed: however slowly a cache fills, each of its
+    // entries has expired twice by then.
     turnover.clamp(lifetime, lifetime + lifetime) + lag
 }
 
-/// The longest time that a value is served from caches, through all tiers, after a replica has sent
-/// it. It can be longer only if fetches fail.
+/// The longest time for which caches serve a value after a replica has sent it, summed over all
+/// tiers. Only failing fetches can extend this time.
 fn longest_lifetime(namespace: &Namespace) -> Span {
     let mut lifetime = namespace.local_ttl();
     for tier in namespace.tiers() {
@@ -117,9 +123,11 @@ fn longest_lifetime(namespace: &Namespace) -> Span {
     lifetime
 }
 
-/// Whether the start has no effect after [`cache_turnover_time`], whatever the TTL. An LRU cache
-/// holds the keys that were read last; other policies remember for longer. And the time is only
-/// right for one namespace with plain traffic.
+/// Whether the empty start has no effect after [`cache_turnover_time`], however long the TTL is.
+///
+/// This requires LRU caches: their contents depend only on the latest reads, whereas other eviction
+/// policies remember older reads, too. It also requires a single namespace with plain traffic,
+/// because the turnover time is only accurate for that case.
 fn forgets_within_turnover(case: &Case, index: NamespaceIx) -> bool {
     let has_sessions = case.session_clients().next().is_some();
     let mut limited_edges = location_indices(case).filter_map(|at| case.limited_edge(at));
@@ -143,14 +151,18 @@ fn has_plain_traffic(clients: &Population) -> bool {
     clients.keys_for(OpKind::Read).is_none() && clients.streams.iter().all(is_steady)
 }
 
-/// Time until the slowest cache that cannot hold all keys has replaced its contents. The time in
-/// which as many different keys are requested as fit is the cache's characteristic time (H. Che, Y.
-/// Tung, Z. Wang, Hierarchical web caching systems, IEEE JSAC 20(7), 2002).
+/// The time that the slowest edge cache needs to replace its contents [`TURNOVERS`] times. Caches
+/// that can hold all keys do not count.
+///
+/// One turnover lasts until as many different keys have been requested as fit into the cache. This
+/// is known as the characteristic time of the cache (H. Che, Y. Tung, Z. Wang, Hierarchical web
+/// caching systems, IEEE JSAC 20(7), 2002).
 fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
     let key_count = case.namespaces[index].catalogue.count() as f64;
     let keys = KeyMix::of_reads(case, index);
 
-    // The search is slow, and most locations have the same capacity.
+    // `requests_to_fill` is slow, and most locations have the same capacity, so its results are
+    // reused.
     let mut requests_by_capacity = BTreeMap::new();
     let mut longest_seconds: f64 = 0.0;
     for location in (0..case.capacities.len()).map(LocationIx::from_position) {
@@ -169,10 +181,11 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
     Span::from_nanos_f64(TURNOVERS * 1e9 * longest_seconds)
 }
 
-/// About how many requests fill a cache of `entries` with different keys, of which there are
-/// `key_count`.
+/// Estimates how many requests it takes to see `entries` different keys, out of `key_count` keys in
+/// all.
 fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
-    /// The last few keys may take extremely long.
+    /// The search stops at this share of all keys, because the rarest keys may take extremely long
+    /// to appear.
     const MAX_SHARE_OF_KEYS: f64 = 0.9;
     /// The result is too large by at most this factor.
     const SEARCH_STEP: f64 = 1.25;
@@ -191,8 +204,9 @@ fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
     }
 }
 
-/// Whether only the hits of edge caches count, and no edge cache can hold all keys. Then entries
-/// are evicted long before their TTL ends.
+/// Whether eviction, rather than expiry, decides what the caches hold. That is the case if the
+/// namespace has only edge caches, its clients only read single keys, and no edge cache in use can
+/// hold all keys. Entries are then evicted long before their TTL ends.
 fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let has_other_caches = namespace.upper.is_some() || namespace.local.is_some();
@@ -212,7 +226,8 @@ fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
         })
 }
 
-/// Mean reads, including those of updates, that start per second at a location in a namespace.
+/// The mean rate at which clients at `location` read from a namespace. The read that begins an
+/// update counts, too.
 fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> f64 {
     case.clients(index)
         .flat_map(|clients| &clients.streams)
@@ -225,7 +240,7 @@ fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> 
 /// measurement.
 pub(crate) struct UnsettledWarning {
     pub(crate) warning: Warning,
-    /// The time that they would need.
+    /// The time that the caches or replicas need to reach their long-run state.
     pub(crate) settling_time: Span,
 }
 
@@ -255,7 +270,8 @@ fn starts_cold(namespace: &Namespace) -> bool {
     Time::ZERO.since(namespace.begins) == Span::ZERO
 }
 
-/// Whoever chooses empty caches and no warm-up wants to measure how they fill.
+/// Whether the user chose empty caches and no warm-up. Such a user wants to measure how the caches
+/// fill, and needs no warning.
 fn is_cold_on_purpose(case: &Case, index: NamespaceIx) -> bool {
     starts_cold(&case.namespaces[index])
         && case.warmup == Time::ZERO
@@ -280,7 +296,7 @@ fn has_settled(case: &Case, index: NamespaceIx, settling_time: Span) -> bool {
         return false;
     }
     if starts_cold(namespace) {
-        has_few_first_reads(case, index)
+        first_reads_are_negligible(case, index)
     } else {
         has_settled_by_purges(case, index)
     }
@@ -314,9 +330,11 @@ fn unsettled_text(case: &Case, namespace: &Namespace, settling_time: Span) -> St
     )
 }
 
-/// Whether caches that writes purge reach their long-run state within the lead. This requires that
-/// few reads are the first of their key, which would miss although an older entry could exist. If
-/// purges can be lost, later writes must also have had time to correct that.
+/// Whether caches that are purged by writes reach their long-run state within the lead.
+///
+/// After the lead, hardly any read may be the first read of its key. Such a read misses, although
+/// in a long run it might find an older entry. If purges can be lost, the lead must also contain
+/// enough writes to correct the lost purges.
 fn has_settled_by_purges(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let lead_seconds = Time::ZERO.since(namespace.begins).as_secs_f64();
@@ -328,27 +346,28 @@ fn has_settled_by_purges(case: &Case, index: NamespaceIx) -> bool {
     }
 
     let keys = KeyMix::of_reads(case, index);
-    let sub_caches = sub_caches(namespace) as f64;
+    let sub_caches = sub_cache_count(namespace) as f64;
     location_indices(case).all(|location| {
         let reads = gets_per_second_at(case, index, location) * lead_seconds / sub_caches;
         reads <= 0.0 || probability_of_new_key(&keys, reads) < MAX_FIRST_READS
     })
 }
 
-/// The probability that the next read, after this many, is the first of its key.
+/// The probability that, after `reads` reads, the next read asks for a key that has not been read
+/// before.
 fn probability_of_new_key(keys: &KeyMix, reads: f64) -> f64 {
     keys.expected_distinct(reads + 1.0, Span::ZERO) - keys.expected_distinct(reads, Span::ZERO)
 }
 
-/// Whether hardly any reads can be the first of their key at a location. Where purges renew
-/// entries, only these miss more often in empty caches than in a long run.
-fn has_few_first_reads(case: &Case, index: NamespaceIx) -> bool {
+/// Whether only a negligible share of all reads can be the first read of a key at a cache. If
+/// writes purge the caches, these first reads are the only extra misses that an empty start causes.
+fn first_reads_are_negligible(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     if loses_purges(namespace) {
         return false;
     }
 
-    let caches = case.locations.len() * sub_caches(namespace);
+    let caches = case.locations.len() * sub_cache_count(namespace);
     let first_reads = (namespace.catalogue.count() * caches) as f64;
     let all_reads: f64 = case
         .clients(index)
@@ -368,7 +387,7 @@ fn expected_reads(case: &Case, clients: &Population) -> f64 {
 }
 
 /// The number of separate edge caches at each location.
-fn sub_caches(namespace: &Namespace) -> usize {
+fn sub_cache_count(namespace: &Namespace) -> usize {
     match &namespace.edge {
         Some(edge) => usize::from(edge.sub_caches),
         None => 1,

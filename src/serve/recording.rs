@@ -86,7 +86,7 @@ fn scenario_text(
         };
         tables.insert(clients.name.clone(), table);
     }
-    let mut document: toml::Table = scenario.resolved.parse().map_err(CliError::user)?;
+    let mut document: toml::Table = scenario.merged_toml.parse().map_err(CliError::user)?;
     document.insert("client".to_owned(), tables.into());
     Ok(document.to_string())
 }

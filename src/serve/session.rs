@@ -49,7 +49,7 @@ impl Session {
             .collect();
         let names = client_locations(&scenario.cases[0]);
         let settings = settings(&scenario, args);
-        let mut scenario = load_text(&scenario.resolved, &settings, &files)?;
+        let mut scenario = load_text(&scenario.merged_toml, &settings, &files)?;
         let case = scenario.cases.remove(0);
         let position = |name: &String| case.locations.iter().position(|place| place.name == *name);
         let client_locations = names
@@ -69,7 +69,7 @@ impl Session {
         let namespaces = (0..case.namespaces.len()).map(NamespaceIx::from_position);
         let outside = namespaces.filter_map(clients_of).collect();
         Ok(Session {
-            text: scenario.resolved,
+            text: scenario.merged_toml,
             case,
             files,
             outside,
@@ -256,7 +256,7 @@ fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     let access = similar.and_then(|clients| {
         let access = scenario
             .single_case(0, 0)
-            .at(&format!("client.{}.access", quoted(&clients.name)))?;
+            .toml_at(&format!("client.{}.access", quoted(&clients.name)))?;
         Some(format!(", access = {access}"))
     });
     format!(

@@ -566,7 +566,8 @@ fn the_library_compares_scenarios_without_files() {
         files: &no_files,
     };
     let scenario =
-        scenario::side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any).unwrap();
+        scenario::load_side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any)
+            .unwrap();
     let outcomes = run(&scenario);
     let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
     assert!(

@@ -418,7 +418,7 @@ fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
             .unwrap()
             .variants
             .into_iter()
-            .map(|variant| variant.resolved)
+            .map(|variant| variant.merged_toml)
             .collect()
     };
     for workload in [

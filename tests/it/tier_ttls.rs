@@ -44,7 +44,7 @@ fn a_sweep_can_set_several_keys_to_the_same_value() {
         // A case can be run again by its own settings.
         let again = scenario
             .single_case(0, 0)
-            .with(&[], &|_| Err("no files".to_owned()))
+            .load_with(&[], &|_| Err("no files".to_owned()))
             .unwrap();
         assert_eq!(
             again.namespaces[0]

@@ -173,7 +173,7 @@ fn a_future_is_a_scenario_with_certain_numbers() {
     for (trial, fingerprint) in (0..case.trials).zip(uncertain) {
         let certain = scenario
             .single_case(0, trial)
-            .with(&[], &|_| Err(String::new()))
+            .load_with(&[], &|_| Err(String::new()))
             .unwrap();
         assert!(certain.uncertainty.inputs.is_empty());
         let observed = edgelag_world::run_trial(&certain, trial, Execution::Direct, 1, &|_| true);

@@ -183,7 +183,7 @@ pub(super) fn load(header: &JournalHeader, origin: &str) -> Result<Loaded, CliEr
     );
     let mut loaded = Loaded::new(header.scenario.clone(), loaded, false)?;
     loaded.scenario.question.clone_from(&header.question);
-    loaded.scenario.resolved.clone_from(&header.resolved);
+    loaded.scenario.merged_toml.clone_from(&header.resolved);
     loaded.files = files;
     let plan = Plan {
         cases: &loaded.scenario.cases,

@@ -79,7 +79,7 @@ impl<'r> Runner<'r> {
             scenario: loaded.name.clone(),
             question: loaded.scenario.question.clone(),
             command: writer.command.clone(),
-            resolved: loaded.scenario.resolved.clone(),
+            resolved: loaded.scenario.merged_toml.clone(),
             files: files.collect::<Result<_, _>>()?,
             shard: shard.map_or((1, 1), |shard| (shard.number, shard.of)),
             cases: CaseId::of_plan(loaded.scenario.content, plan),

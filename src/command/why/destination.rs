@@ -162,11 +162,11 @@ fn matches_scenario(manifest: &Value, input: &ExplainInput) -> bool {
         .as_array()
         .map_or(&[][..], Vec::as_slice);
     let resolved = |variant: &Value| variant["resolved"].as_str().map(str::to_owned);
-    manifest["resolved"].as_str().unwrap_or_default() == scenario.resolved
+    manifest["resolved"].as_str().unwrap_or_default() == scenario.merged_toml
         && variants.iter().map(resolved).eq(scenario
             .variants
             .iter()
-            .map(|variant| Some(variant.resolved.clone())))
+            .map(|variant| Some(variant.merged_toml.clone())))
 }
 
 /// The command line that explains the same reads.

@@ -207,7 +207,10 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
     let is_hedged = |detour: &Redirection| matches!(detour.why, RedirectionReason::Hedged { .. });
     let hedge = facts.served.detours.iter().any(is_hedged).then(|| {
         let path = format!("client.{}", quoted(&clients.name));
-        single(Change::NoHedge, context.single_case.without(&path, "hedge"))
+        single(
+            Change::NoHedge,
+            context.single_case.assignment_to_remove(&path, "hedge"),
+        )
     });
     let namespace = facts.read.namespace;
     let harms = |effect: &FaultEffect| match facts.cause {
@@ -227,7 +230,9 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
     let faults = faults.map(|(index, fault)| {
         single(
             Change::NoFault(index),
-            context.single_case.without("fault", &fault.name),
+            context
+                .single_case
+                .assignment_to_remove("fault", &fault.name),
         )
     });
     hedge.into_iter().chain(faults).flatten().collect()
@@ -245,7 +250,10 @@ fn change_stream_changes(context: &TrialContext, path: &str) -> Vec<Candidate> {
         path: batch,
         current,
     });
-    let lag = context.single_case.at(&format!("{path}.lag")).is_some();
+    let lag = context
+        .single_case
+        .toml_at(&format!("{path}.lag"))
+        .is_some();
     let at_once = lag.then(|| {
         Candidate::Single(
             Change::NoChangeLag,
@@ -434,7 +442,7 @@ fn purge_changes(caches: &CacheTiers) -> Vec<Candidate> {
 fn without_upper_tier(context: &TrialContext, cache: &str) -> Candidate {
     let mut lower_tiers = Vec::new();
     for name in ["local", "edge"] {
-        if let Some(tier) = context.single_case.at(&format!("{cache}.{name}")) {
+        if let Some(tier) = context.single_case.toml_at(&format!("{cache}.{name}")) {
             lower_tiers.push(format!("{name} = {tier}"));
         }
     }
@@ -457,7 +465,7 @@ fn replication_changes(
     for tombstones in ["gossip.tombstones", "quorum.anti_entropy.tombstones"] {
         let expire = context
             .single_case
-            .at(&format!("{path}.{tombstones}"))
+            .toml_at(&format!("{path}.{tombstones}"))
             .is_some();
         if expire && facts.missed.record.kind == OpKind::Delete {
             let seconds = context.case.horizon.as_nanos().div_ceil(1_000_000_000);

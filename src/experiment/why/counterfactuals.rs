@@ -164,7 +164,7 @@ impl ChangeTester<'_> {
         let files: &FilesOfAny = files;
         let files: &Files = &|name: &str| files(name);
         let case = single_case
-            .with(settings, files)
+            .load_with(settings, files)
             .ok()?
             .starting_like(self.context.case);
         if !(self.on_progress)(0.0) {

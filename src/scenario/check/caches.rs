@@ -126,7 +126,7 @@ pub(crate) fn check_refresh_ahead(
 /// the tier.
 fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
     let place_of = |key: &str| match document.get(&format!("{path}.{key}")) {
-        Some(node) => node.span.clone(),
+        Some(node) => node.place.clone(),
         None => tier.span(),
     };
 

@@ -22,7 +22,7 @@ fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diag
         _ => return,
     };
     if let Some(message) = too_many_entries(entries, path) {
-        errors.push(Diagnostic::unlabelled(message, node.span.clone()));
+        errors.push(Diagnostic::unlabelled(message, node.place.clone()));
         return;
     }
 

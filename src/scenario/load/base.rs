@@ -54,23 +54,31 @@ pub(super) const CHOICES: &[&str] = &[
     "solve",
 ];
 
-/// Keys whose table is replaced as a whole when another one is layered over it: a mixture of two
-/// sets of weights has no meaning.
+/// Keys whose table is a set of weights. Mixing the weights of two layers would have no meaning, so
+/// the upper table replaces the lower table as a whole.
 const REPLACED_AS_A_WHOLE: &[&str] = &["mix", "each"];
 
-/// Keys whose table replaces the one below it instead of being merged with it.
+/// The keys whose table is not merged during layering: the upper table replaces the lower table.
 pub(super) fn keys_not_merged() -> Vec<&'static str> {
     [CHOICES, REPLACED_AS_A_WHOLE].concat()
 }
 
-/// Parses a scenario, and layers it over those that it extends, directly or indirectly.
-pub(super) fn read_layered(name: &str, bytes: &[u8], files: &Files) -> Result<Document, Failure> {
+/// Parses a scenario, and layers it over its *bases*: the scenarios that it extends, directly or
+/// indirectly.
+pub(super) fn parse_with_bases(
+    name: &str,
+    bytes: &[u8],
+    files: &Files,
+) -> Result<Document, Failure> {
     let document = Document::from_bytes(name, bytes)?;
-    layer_over_bases(document, files, Chain::starting_at_file(name))
+    resolve_extends(document, files, Chain::starting_at_file(name))
 }
 
-/// `chain` ends with this document.
-fn layer_over_bases(
+/// Removes the key `extends` from the document, and layers the document over the base that this key
+/// names. A document without `extends` is returned unchanged.
+///
+/// `chain` lists the scenarios that led to this document, and ends with the document itself.
+fn resolve_extends(
     mut document: Document,
     files: &Files,
     chain: Chain,
@@ -79,19 +87,22 @@ fn layer_over_bases(
         return Ok(document);
     };
     let base = read_base(&extends, &document, files, chain)?;
-    Ok(layer_over(base, document))
+    Ok(merge_into_base(base, document))
 }
 
-/// Layers the document over the scenario that it extends.
-pub(super) fn layer_over(mut base: Document, document: Document) -> Document {
+/// Layers `document` over a `base` that has already been read.
+pub(super) fn merge_into_base(mut base: Document, document: Document) -> Document {
     if let Some(clients) = document.get("client") {
         remove_replaced_traffic(&mut base, clients);
     }
     Document::layer(base, document, &keys_not_merged())
 }
 
-/// Removes from a scenario what the table `client` that is layered over it replaces: a client has
-/// either a trace or generated traffic.
+/// Prepares `base` for the table `clients` that is about to be layered over it.
+///
+/// A client either replays a trace or generates traffic, never both. So if the upper layer gives a
+/// client a `trace`, the keys for generated traffic are removed from that client in `base`. If the
+/// upper layer gives it `arrivals`, its `trace` is removed.
 pub(super) fn remove_replaced_traffic(base: &mut Document, clients: &Node) {
     let Some(clients) = clients.as_table() else {
         return;
@@ -110,8 +121,10 @@ pub(super) fn remove_replaced_traffic(base: &mut Document, clients: &Node) {
     }
 }
 
-/// Reads the preset or file that the value `reference` of `document` names, layered over its own
-/// bases. `chain` has the scenarios that lead to it.
+/// Reads a base, and layers it over its own bases.
+///
+/// `reference` is the value in `document` that names the base: `"preset:NAME"` or a path. `chain`
+/// lists the scenarios that led to the base, to detect cycles.
 pub(super) fn read_base(
     reference: &Node,
     document: &Document,
@@ -119,7 +132,7 @@ pub(super) fn read_base(
     mut chain: Chain,
 ) -> Result<Document, Failure> {
     let fail =
-        |problem| document.failure(Diagnostic::from_problem(problem, reference.span.clone()));
+        |problem| document.failure(Diagnostic::from_problem(problem, reference.place.clone()));
 
     let name = base_name(reference).map_err(fail)?;
     chain.push(name).map_err(fail)?;
@@ -135,9 +148,9 @@ pub(super) fn read_base(
     // What the base extends is relative to the base's own folder.
     let folder = Path::new(name).parent().unwrap_or(Path::new(""));
     let files_beside_base = |path: &str| files(&folder.join(path).to_string_lossy());
-    let mut base = layer_over_bases(base, &files_beside_base, chain)?;
+    let mut base = resolve_extends(base, &files_beside_base, chain)?;
 
-    // The sliders of a scenario belong to its own question.
+    // `[play]` is not inherited: its sliders were chosen for the question of the base.
     base.take(PLAY);
     Ok(base)
 }
@@ -148,12 +161,12 @@ fn base_name(reference: &Node) -> Result<&str, Problem> {
         .ok_or_else(|| Problem::new("expected \"preset:NAME\" or the path of a scenario"))
 }
 
-/// Scenarios of which each extends the next.
+/// A sequence of scenarios in which each scenario extends the next.
 pub(super) struct Chain {
-    /// As they are written, for messages.
+    /// The names of the scenarios as they are written, for messages.
     names: Vec<String>,
-    /// Relative to the folder of the first scenario, so that they can be compared. A preset has its
-    /// name here.
+    /// The paths of the scenarios, all relative to the folder of the first, so that they can be
+    /// compared. The path of a preset is `preset:NAME`.
     paths: Vec<PathBuf>,
 }
 
@@ -325,7 +338,7 @@ mod tests {
         };
 
         let text = format!("extends = '{base}'");
-        let failure = read_layered("first.toml", text.as_bytes(), &files).err()?;
+        let failure = parse_with_bases("first.toml", text.as_bytes(), &files).err()?;
         Some(failure.diagnostics.into_iter().next()?.message)
     }
 

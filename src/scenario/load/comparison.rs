@@ -6,7 +6,10 @@ use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
 
 use super::settings::{Setting, apply_settings};
-use super::{COMPARE, CaseCount, SWEEP, Scenario, VARIANTS, Variant, uncertain};
+use super::{
+    COMPARE, CaseCount, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations,
+    finish_cases, uncertain,
+};
 use crate::check::size_limits::check_counts;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve};
@@ -25,13 +28,13 @@ pub(super) struct VariantDraft<'a> {
     pub(super) files: &'a Files<'a>,
 }
 
-/// Says in each error which variant it is about.
-pub(super) fn in_variant(errors: Diagnostics, name: &str) -> Diagnostics {
+/// Adds a line to each error that names the variant.
+pub(super) fn add_variant_help(errors: Diagnostics, name: &str) -> Diagnostics {
     errors.with_help(&format!("this error is in the variant `{name}`"))
 }
 
-/// Resolves all drafts, at least one, with the seed, the number of trials and the limits of the
-/// first.
+/// Resolves the drafts into one scenario with a case for each draft. All cases use the seed, the
+/// number of trials and the limits of the first draft. `drafts` must not be empty.
 pub(super) fn resolve_variants(
     drafts: Vec<VariantDraft>,
     policies: &CustomPolicies,
@@ -48,12 +51,14 @@ pub(super) fn resolve_variants(
         u64::from(variant.trials())
     }));
 
-    let cases = resolve_cases(&mut variants, policies)?;
+    let mut cases = resolve_cases(&mut variants, policies)?;
     notes.extend(different_times_note(&cases));
     notes.extend(uncompared_namespaces_note(&cases));
 
     let first = &variants[0];
-    let scenario = Scenario::from_cases(cases, first.file.limits, &first.document)
+    let limits = first.file.limits;
+    finish_cases(&mut cases);
+    check_operations(&cases, limits.operations, &first.document)
         .map_err(|error| first.document.failure(error))?;
 
     let title = shared_value(variants.iter().map(|variant| variant.file.title.clone()));
@@ -61,9 +66,15 @@ pub(super) fn resolve_variants(
     Ok(Scenario {
         title: title.unwrap_or_default(),
         question: question.flatten().unwrap_or_default(),
+        cases,
+        axes: Vec::new(),
         variants: variants.iter().map(ParsedVariant::to_variant).collect(),
+        merged_toml: String::new(),
+        content: ContentHash::default(),
+        play: Vec::new(),
         notes,
-        ..scenario
+        setting_warnings: Vec::new(),
+        max_memory: limits.memory,
     })
 }
 
@@ -93,8 +104,8 @@ fn resolve_cases(
     for variant in variants {
         variant.set_seed_and_trials(seed, trials)?;
 
-        // What has been read is known by its file name, which may mean another file in another
-        // folder.
+        // `common` caches files by their relative name. For a variant in another folder, the same
+        // name may mean another file, so that variant needs a new cache.
         if !std::ptr::addr_eq(common.files, variant.files) {
             common = CommonInputs::new(variant.files, policies);
         }
@@ -102,7 +113,7 @@ fn resolve_cases(
         let document = &variant.document;
         let case = variant.resolve(count, &mut common).map_err(|errors| {
             let errors = with_unknown_names(errors, document);
-            document.failure(in_variant(errors, &variant.name))
+            document.failure(add_variant_help(errors, &variant.name))
         })?;
         if let Some(first_case) = cases.first() {
             check_comparable(first_case, &case, document)
@@ -118,7 +129,7 @@ struct ParsedVariant<'a> {
     name: String,
     document: Document,
     files: &'a Files<'a>,
-    /// The document, with the middle value of each uncertain number.
+    /// The deserialized document, in which each uncertain number has its value `mid`.
     file: ScenarioFile,
 }
 
@@ -135,7 +146,7 @@ impl<'a> ParsedVariant<'a> {
         document.take(SWEEP);
 
         let file = deserialize_middle_values(&document)
-            .map_err(|errors| document.failure(in_variant(errors, &name)))?;
+            .map_err(|errors| document.failure(add_variant_help(errors, &name)))?;
         Ok(ParsedVariant {
             name,
             document,
@@ -152,7 +163,8 @@ impl<'a> ParsedVariant<'a> {
         *self.file.trials.get_ref()
     }
 
-    /// Changes the document, too, so that the variant's text reproduces its results.
+    /// Overrides the seed and the number of trials. The document is changed, too, so that running
+    /// the text of the variant reproduces its results.
     fn set_seed_and_trials(&mut self, seed: u64, trials: u32) -> Result<(), Failure> {
         const ORIGIN: &str = "the first variant";
 
@@ -171,17 +183,18 @@ impl<'a> ParsedVariant<'a> {
 
     fn resolve(&self, count: CaseCount, common: &mut CommonInputs) -> Result<Case, Diagnostics> {
         let mut document = self.document.clone();
-        let uncertain = uncertain::take(&mut document)?;
+        let uncertain = uncertain::replace_with_medians(&mut document)?;
 
         let mut case = resolve(&self.file, &document, &self.name, common)?;
-        case.uncertainty = uncertain::realise(&uncertain, &mut document, &case, count, common)?;
+        case.uncertainty =
+            uncertain::resolve_trials(&uncertain, &mut document, &case, count, common)?;
         Ok(case)
     }
 
     fn to_variant(&self) -> Variant {
         Variant {
             name: self.name.clone(),
-            resolved: self.document.to_toml(),
+            merged_toml: self.document.to_toml(),
         }
     }
 }
@@ -191,9 +204,9 @@ fn deserialize_middle_values(document: &Document) -> Result<ScenarioFile, Diagno
     check_counts(document)?;
 
     let mut certain = document.clone();
-    uncertain::take(&mut certain)?;
+    uncertain::replace_with_medians(&mut certain)?;
     certain
-        .deserialize(None)
+        .deserialize()
         .map_err(|errors| with_unknown_names(errors, document))
 }
 
@@ -220,14 +233,14 @@ fn check_single_case(document: &Document, name: &str) -> Result<(), Diagnostic> 
         {
             let message =
                 format!("`{name}` cannot be one side of a comparison: it has a `{key}` table");
-            return Err(Diagnostic::new_with_help(message, node.span.clone(), help));
+            return Err(Diagnostic::new_with_help(message, node.place.clone(), help));
         }
     }
     Ok(())
 }
 
-/// Checks that a variant has a namespace in common with the first one; otherwise nothing can be
-/// compared. `document` is that of `case`.
+/// Checks that `case` has a namespace in common with the `first` case; otherwise nothing can be
+/// compared. The error points into `document`, from which `case` was resolved.
 fn check_comparable(first: &Case, case: &Case, document: &Document) -> Result<(), Diagnostic> {
     let first_names = namespace_names(first);
     let names = namespace_names(case);

@@ -29,15 +29,16 @@ impl<'f> FileHashes<'f> {
         }
     }
 
-    /// Opens a file, as [`Files`] does. For the same name, it always returns the first handle.
+    /// Opens a file, as [`Files`] does. If a name is opened again, the first handle is returned, so
+    /// that each file has a single hash.
     pub(super) fn open(&self, name: &str) -> Result<SourceFile, String> {
         let file = (self.files)(name)?;
         let mut opened = self.opened.borrow_mut();
         Ok(opened.entry(name.to_owned()).or_insert(file).clone())
     }
 
-    /// The hash of a scenario with this merged text and these cases, after all files have been
-    /// read.
+    /// Hashes the merged text, the opened files and the traces of the cases. The cases are resolved
+    /// by now, so every file that they depend on has been opened.
     pub(super) fn content_hash(self, merged: &str, cases: &[Case]) -> ContentHash {
         let mut hash = Sha256::new();
         add_part(&mut hash, without_limits(merged).as_bytes());
@@ -62,7 +63,8 @@ fn add_part(hash: &mut Sha256, part: &[u8]) {
     hash.update(part);
 }
 
-/// Limits do not change the results of a trial, only whether it ends.
+/// The merged text without the table `limits`. Limits decide whether a trial may finish, but they
+/// do not change its results.
 fn without_limits(merged: &str) -> String {
     let Ok(mut scenario) = merged.parse::<toml::Table>() else {
         return merged.to_owned();

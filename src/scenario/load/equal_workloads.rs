@@ -14,21 +14,21 @@ use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;
 use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, Entry, Failure, Files, Node, Value};
+use crate::text::{Diagnostic, Document, Entry, Failure, Files, Node, TEXT_START, Value};
 
 /// The most differences that an error lists.
 const MAX_LISTED: usize = 6;
 
 /// Checks that all scenarios have the workload of the first one.
-pub(super) fn check_equal(drafts: &[VariantDraft]) -> Result<(), Failure> {
+pub(super) fn check_equal_workloads(drafts: &[VariantDraft]) -> Result<(), Failure> {
     let Some((baseline, variants)) = drafts.split_first() else {
         return Ok(());
     };
 
     for variant in variants {
-        let differences = differences(baseline, variant);
+        let differences = differing_paths(baseline, variant);
         if !differences.is_empty() {
-            let error = different_workloads(baseline, variant, &differences);
+            let error = different_workloads_error(baseline, variant, &differences);
             return Err(variant.document.failure(error));
         }
     }
@@ -36,7 +36,7 @@ pub(super) fn check_equal(drafts: &[VariantDraft]) -> Result<(), Failure> {
 }
 
 /// The error for a variant that differs from the baseline at one or more paths.
-fn different_workloads(
+fn different_workloads_error(
     baseline: &VariantDraft,
     variant: &VariantDraft,
     differences: &[String],
@@ -46,7 +46,7 @@ fn different_workloads(
         variant.name, baseline.name
     );
     let place = match variant.document.get(&differences[0]) {
-        Some(value) => value.span.clone(),
+        Some(value) => value.place.clone(),
         None => variant.document.place_of("client"),
     };
     let mut error = Diagnostic::unlabelled(message, place);
@@ -79,9 +79,9 @@ fn written_value(draft: &VariantDraft, path: &str) -> Option<String> {
 
 /// The paths at which the workloads of two scenarios really differ.
 ///
-/// Scenarios without a common namespace, and invalid ones, have no differences: they are rejected
-/// later, for the better reason.
-fn differences(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<String> {
+/// The result is empty if the scenarios have no namespace in common, or if either is invalid. A
+/// later check rejects such scenarios with a more helpful error.
+fn differing_paths(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<String> {
     let namespaces = common_namespaces(&baseline.document, &variant.document);
     let mut paths = workload_paths(&baseline.document, &namespaces);
     paths.extend(workload_paths(&variant.document, &namespaces));
@@ -90,12 +90,13 @@ fn differences(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<String> {
         return Vec::new();
     }
 
+    // Check that the baseline is valid on its own.
     let baseline_alone = Substitution {
         target: baseline,
         source: baseline,
         paths: &paths,
     };
-    if baseline_alone.outcome(Replace::Nothing).is_none() {
+    if baseline_alone.resolve_to_text(Replace::Nothing).is_none() {
         return Vec::new();
     }
 
@@ -104,29 +105,32 @@ fn differences(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<String> {
         source: baseline,
         paths: &paths,
     };
-    let unchanged = substitution.outcome(Replace::Nothing);
-    let all_replaced = substitution.outcome(Replace::All);
+    let unchanged = substitution.resolve_to_text(Replace::Nothing);
+    let all_replaced = substitution.resolve_to_text(Replace::All);
     if unchanged.is_none() || unchanged == all_replaced {
         return Vec::new();
     }
 
+    // A path matters if replacing only its value changes the case, or if keeping only its value
+    // does.
     let mut differences = Vec::new();
     for path in &paths {
-        let has_effect = substitution.outcome(Replace::Only(path)) != unchanged
-            || substitution.outcome(Replace::AllExcept(path)) != all_replaced;
+        let has_effect = substitution.resolve_to_text(Replace::Only(path)) != unchanged
+            || substitution.resolve_to_text(Replace::AllExcept(path)) != all_replaced;
         if has_effect {
             differences.push(path.clone());
         }
     }
 
-    // Several keys may differ only together.
+    // The cases differ, but no single path explains it. So report all candidates.
     if differences.is_empty() {
         return paths.into_iter().collect();
     }
     differences
 }
 
-/// Replaces values of one scenario by those of another, to see whether that has an effect.
+/// Copies values from the scenario `source` into the scenario `target`, to see whether the resolved
+/// case changes.
 struct Substitution<'a> {
     target: &'a VariantDraft<'a>,
     source: &'a VariantDraft<'a>,
@@ -155,8 +159,9 @@ impl Replace<'_> {
 }
 
 impl Substitution<'_> {
-    /// The resulting case as a text that can be compared; `None` if the scenario is invalid.
-    fn outcome(&self, replace: Replace) -> Option<String> {
+    /// Resolves the target with the selected values replaced, and returns the case as a text that
+    /// can be compared. `None` if the resulting scenario is invalid.
+    fn resolve_to_text(&self, replace: Replace) -> Option<String> {
         let mut document = self.target.document.clone();
         for path in self.paths {
             let origin = if replace.includes(path) {
@@ -165,11 +170,11 @@ impl Substitution<'_> {
                 self.target
             };
 
-            // Values that stay are set, too, so that their lists are sorted. No error is shown, so
-            // places do not matter.
+            // A value that is not replaced is written back, too, so that its lists get sorted.
+            // Errors are never shown, so any place will do.
             if let Some(value) = origin.document.get(path) {
                 let value = with_sorted_lists(value);
-                document.set_value(path, &(0..0), value, CHOICES).ok()?;
+                document.set_value(path, &TEXT_START, value, CHOICES).ok()?;
             } else {
                 document.take(path);
             }
@@ -184,16 +189,13 @@ impl Substitution<'_> {
 /// The debug text of the resolved case. Numbers are rounded, because 0.1 + 0.2 is not exactly 0.3.
 fn case_as_text(document: &Document, files: &Files) -> Option<String> {
     check_counts(document).ok()?;
-    let file: ScenarioFile = document.deserialize(None).ok()?;
+    let file: ScenarioFile = document.deserialize().ok()?;
 
     let policies = CustomPolicies::new();
-    let case = resolve(
-        &file,
-        document,
-        "",
-        &mut CommonInputs::new(files, &policies),
-    )
-    .ok()?;
+    let mut common = CommonInputs::new(files, &policies);
+    // The label is part of the text, so all compared cases must have the same label.
+    let label = "";
+    let case = resolve(&file, document, label, &mut common).ok()?;
     Some(format!("{case:.12?}"))
 }
 
@@ -217,7 +219,7 @@ fn with_sorted_lists(node: &Node) -> Node {
         scalar => scalar.clone(),
     };
     Node {
-        span: node.span.clone(),
+        place: node.place.clone(),
         value,
     }
 }

@@ -1,6 +1,7 @@
-//! Finds paths with a misspelt namespace, client, fault or site:
-//! `--set namespace.kvv.cache.edge.ttl=30s` creates a new, incomplete table if there is no
-//! namespace `kvv`, and `--set fault.ct=off` would do nothing.
+//! Finds paths that misspell the name of a namespace, client, fault or site.
+//!
+//! Without this check, `--set namespace.kvv.cache.edge.ttl=30s` would create a new, incomplete
+//! namespace `kvv`, and `--set fault.ct=off` would silently do nothing.
 
 use crate::spec::clients::ClientSpec;
 use crate::spec::faults::FaultSpec;
@@ -42,7 +43,8 @@ impl NamedSection {
 
 /// The names of the namespaces, clients, faults and sites of a document before a change.
 pub(super) struct TableNames {
-    /// Only sections that have entries: without them, there is no name to misspell.
+    /// The names in each section. Empty sections are left out, because they have no name that could
+    /// be misspelt.
     by_section: Vec<(NamedSection, Vec<String>)>,
 }
 
@@ -59,16 +61,17 @@ impl TableNames {
         TableNames { by_section }
     }
 
-    /// Checks that paths have not created incomplete tables. Each error is at the name in the path.
-    pub(super) fn check_created(&self, changed: &Document) -> Result<(), Diagnostics> {
+    /// Checks that no path has created an incomplete table under a new name. Each error points to
+    /// that name in the path.
+    pub(super) fn check_created_tables(&self, changed: &Document) -> Result<(), Diagnostics> {
         self.check_new_entries(changed, |section, entry| {
             is_created_by_path(entry) && !section.accepts(&entry.node)
         })
     }
 
-    /// Checks that only existing tables have been switched off. This is not for sweeps, which may
-    /// switch off a table that only some of their points have.
-    pub(super) fn check_switched_off(&self, changed: &Document) -> Result<(), Diagnostics> {
+    /// Checks that only existing tables have been switched off. Sweeps skip this check, because
+    /// they may switch off a table that exists only at some of their points.
+    pub(super) fn check_switched_off_tables(&self, changed: &Document) -> Result<(), Diagnostics> {
         self.check_new_entries(changed, |_, entry| entry.node.is_off())
     }
 
@@ -85,7 +88,7 @@ impl TableNames {
                     let help = suggestion(&entry.key, known, "names");
                     errors.push(Diagnostic::new_with_help(
                         message,
-                        entry.key_span.clone(),
+                        entry.key_place.clone(),
                         help,
                     ));
                 }
@@ -95,7 +98,8 @@ impl TableNames {
     }
 }
 
-/// A table that a path has created has no text of its own, so its place is its key.
+/// Whether a table was created by a path rather than written out. Such a table has no text of its
+/// own, so it has the same place as its key.
 fn is_created_by_path(entry: &Entry) -> bool {
-    entry.node.span == entry.key_span
+    entry.node.place == entry.key_place
 }

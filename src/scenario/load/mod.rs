@@ -32,7 +32,7 @@ use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files};
-use base::{CHOICES, read_layered};
+use base::{CHOICES, parse_with_bases};
 use comparison::VariantDraft;
 use content::FileHashes;
 use misspelt_tables::TableNames;
@@ -42,7 +42,7 @@ use sweep::{Sweep, SweepPoint};
 pub use base::is_scenario_file;
 pub use content::ContentHash;
 pub use play::PlaySetting;
-pub use provenance::resolved_with_sources;
+pub use provenance::merged_toml_with_sources;
 pub use settings::Setting;
 pub use single_case::SingleCase;
 
@@ -65,8 +65,9 @@ pub struct Scenario {
     pub axes: Vec<SweepAxis>,
     /// The variants, in the order of `cases`; empty if nothing is compared.
     pub variants: Vec<Variant>,
-    /// The merged text; empty if several scenarios are compared, as each variant then has its own.
-    pub resolved: String,
+    /// The scenario as one TOML text, after its bases and settings have been merged into it. Empty
+    /// if systems or scenario files are compared; each [`Variant`] then has the only complete text.
+    pub merged_toml: String,
     /// A hash of everything that the results depend on.
     pub content: ContentHash,
     /// The settings that the playground shows first.
@@ -80,37 +81,9 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// A scenario that has only cases so far. Fails, with a place in `document`, if running them
-    /// would take too long.
-    fn from_cases(
-        mut cases: Vec<Case>,
-        limits: LimitsSpec,
-        document: &Document,
-    ) -> Result<Scenario, Diagnostic> {
-        traces::share_content(&mut cases);
-        for case in &mut cases {
-            set_mean_busy(case);
-        }
-        check_operations(&cases, limits.operations, document)?;
-
-        Ok(Scenario {
-            title: String::new(),
-            question: String::new(),
-            cases,
-            axes: Vec::new(),
-            variants: Vec::new(),
-            resolved: String::new(),
-            content: ContentHash::default(),
-            play: Vec::new(),
-            notes: Vec::new(),
-            setting_warnings: Vec::new(),
-            max_memory: limits.memory,
-        })
-    }
-
-    /// Takes title and question from the document that defines a comparison, instead of from its
-    /// variants.
-    fn set_heading(&mut self, document: &Document) {
+    /// Replaces the title and the question. A comparison takes them from the document that defines
+    /// it, not from its variants.
+    fn copy_title_and_question(&mut self, document: &Document) {
         let title = document.get("title").and_then(|title| title.as_str());
         title.unwrap_or_default().clone_into(&mut self.title);
         self.question = document.question().unwrap_or_default();
@@ -120,10 +93,11 @@ impl Scenario {
 /// One variant of a comparison, as a scenario of its own.
 #[derive(Clone, Debug)]
 pub struct Variant {
-    /// Its name: of the variant, or of the scenario file.
+    /// The key in the table `variant`, or the name of the compared system or scenario file.
     pub name: String,
-    /// The merged text, with the seed and the number of trials of the comparison.
-    pub resolved: String,
+    /// The variant as one TOML text. It has the seed and the number of trials that the whole
+    /// comparison uses.
+    pub merged_toml: String,
 }
 
 /// Loads the scenario text called `name`, and applies the settings in their order. If the scenario
@@ -151,9 +125,9 @@ pub fn load_with_policies(
     files: &Files,
     policies: &CustomPolicies,
 ) -> Result<Scenario, Failure> {
-    let mut document = read_layered(name, bytes, files)?;
+    let mut document = parse_with_bases(name, bytes, files)?;
     let settings = settings::apply_comparison_settings(&mut document, settings)?;
-    let play = play::take_settings(&mut document)?;
+    let play = play::take_play_settings(&mut document)?;
 
     let mut scenario = if document.get(COMPARE).is_some() {
         systems::load_on_systems(&document, &settings, files, policies)?
@@ -161,10 +135,10 @@ pub fn load_with_policies(
         variants::load_variants(&document, &settings, files, policies)?
     } else {
         apply_settings(&mut document, &settings)?;
-        let ignored = sweep::ignored_settings(&document, &settings);
+        let sweep_warnings = sweep::ignored_setting_warnings(&document, &settings);
         let mut scenario = load_sweep(&mut document, files, policies)
             .map_err(|errors| document.failure(errors))?;
-        scenario.setting_warnings = ignored;
+        scenario.setting_warnings = sweep_warnings;
         scenario
     };
 
@@ -177,7 +151,7 @@ pub fn load_with_policies(
 /// The text of a scenario, not yet parsed.
 #[derive(Clone, Copy)]
 pub struct SourceText<'a> {
-    /// The name of its results.
+    /// The name under which its results are shown.
     pub name: &'a str,
     /// Its path, as the user wrote it.
     pub path: &'a str,
@@ -192,7 +166,7 @@ pub struct SourceText<'a> {
 pub enum Workloads {
     /// Different clients, keys, locations, networks or faults are an error.
     Equal,
-    /// They are allowed.
+    /// The workloads may differ in any way.
     Any,
 }
 
@@ -200,16 +174,16 @@ pub enum Workloads {
 ///
 /// # Errors
 /// As for [`load`], and scenarios that cannot be compared.
-pub fn side_by_side(
+pub fn load_side_by_side(
     texts: &[SourceText],
     settings: &[Setting],
     allowed: Workloads,
 ) -> Result<Scenario, Failure> {
     let mut drafts = Vec::new();
     for text in texts {
-        let mut document = read_layered(text.path, text.bytes, text.files)?;
+        let mut document = parse_with_bases(text.path, text.bytes, text.files)?;
         // A comparison has no sliders, so the table `play` is only checked and removed.
-        play::take_settings(&mut document)?;
+        play::take_play_settings(&mut document)?;
         apply_settings(&mut document, settings)?;
         drafts.push(VariantDraft {
             name: text.name.to_owned(),
@@ -219,7 +193,7 @@ pub fn side_by_side(
     }
 
     if allowed == Workloads::Equal {
-        equal_workloads::check_equal(&drafts)?;
+        equal_workloads::check_equal_workloads(&drafts)?;
     }
     comparison::resolve_variants(drafts, &CustomPolicies::new())
 }
@@ -231,14 +205,14 @@ struct CaseCount {
     limit: u64,
 }
 
-/// Resolves one case for each point of the sweep, which it removes from the document. A scenario
-/// without a sweep has a single point.
+/// Removes the table `sweep` from the document, and resolves one case for each point of that sweep.
+/// A scenario without a sweep has a single point.
 fn load_sweep(
     document: &mut Document,
     files: &Files,
     policies: &CustomPolicies,
 ) -> Result<Scenario, Diagnostics> {
-    let resolved = document.to_toml();
+    let merged_toml = document.to_toml();
     let sweep_table = document.take(SWEEP);
     check_counts(document)?;
     let mut limits = read_limits(document)?;
@@ -247,7 +221,7 @@ fn load_sweep(
     if let Some(table) = sweep_table {
         sweep = Sweep::read(&table, limits.cases)
             .map_err(|errors| with_unknown_names(errors, document))?;
-        check_total_size(document, sweep.points.len(), limits.cases, &table.span)?;
+        check_total_size(document, sweep.points.len(), limits.cases, &table.place)?;
     }
     let count = CaseCount {
         actual: sweep.points.len(),
@@ -264,24 +238,32 @@ fn load_sweep(
         let (case, file) = resolve_point(document, point, count, &mut common)?;
         cases.push(case);
 
-        // Cases that read a trace differently may still replay the same rows. Only one copy may be
-        // in memory.
+        // Two cases may read a trace with different settings and still get the same rows. Share
+        // those rows now, so that the copies do not pile up in memory.
         let last_two = cases.len().saturating_sub(2);
         traces::share_content(&mut cases[last_two..]);
 
-        // Even these can be swept. Then the last point counts.
+        // `title` and `limits` can be swept, too. The last point wins.
         title = file.title;
         limits = file.limits;
     }
 
-    let content = file_hashes.content_hash(&resolved, &cases);
+    let content = file_hashes.content_hash(&merged_toml, &cases);
+    finish_cases(&mut cases);
+    check_operations(&cases, limits.operations, document)?;
+
     Ok(Scenario {
         title,
         question: document.question().unwrap_or_default(),
+        cases,
         axes: sweep.axes,
-        resolved,
+        variants: Vec::new(),
+        merged_toml,
         content,
-        ..Scenario::from_cases(cases, limits, document)?
+        play: Vec::new(),
+        notes: Vec::new(),
+        setting_warnings: Vec::new(),
+        max_memory: limits.memory,
     })
 }
 
@@ -296,20 +278,21 @@ fn resolve_point(
     for (key, value) in &point.values {
         document.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
     }
-    TableNames::of(scenario).check_created(&document)?;
+    TableNames::of(scenario).check_created_tables(&document)?;
 
-    let uncertain = uncertain::take(&mut document)?;
+    let uncertain = uncertain::replace_with_medians(&mut document)?;
     let file: ScenarioFile = document
-        .deserialize(None)
+        .deserialize()
         .map_err(|errors| with_unknown_names(errors, &document))?;
 
     let mut case = resolve(&file, &document, &point.label, common)
-        .map_err(|errors| at_point(with_unknown_names(errors, &document), point))?;
-    case.uncertainty = uncertain::realise(&uncertain, &mut document, &case, count, common)?;
+        .map_err(|errors| add_point_help(with_unknown_names(errors, &document), point))?;
+    case.uncertainty = uncertain::resolve_trials(&uncertain, &mut document, &case, count, common)?;
     Ok((case, file))
 }
 
-fn at_point(errors: Diagnostics, point: &SweepPoint) -> Diagnostics {
+/// Adds a line to each error that names the point of the sweep, if there is a sweep.
+fn add_point_help(errors: Diagnostics, point: &SweepPoint) -> Diagnostics {
     let label = &point.label;
     if label.is_empty() {
         return errors;
@@ -317,11 +300,21 @@ fn at_point(errors: Diagnostics, point: &SweepPoint) -> Diagnostics {
     errors.with_help(&format!("this error is at the point {label} of the sweep"))
 }
 
-/// Reads only the table `limits`, which bounds the work of reading everything else.
+/// Reads only the table `limits`. It is read first, because it bounds the work of reading
+/// everything else.
 fn read_limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
     match document.get("limits") {
-        Some(limits) if !limits.is_off() => document.deserialize(Some("limits")),
+        Some(limits) if !limits.is_off() => document.deserialize_at("limits"),
         _ => Ok(LimitsSpec::default()),
+    }
+}
+
+/// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
+/// once, and each site learns its mean load.
+fn finish_cases(cases: &mut [Case]) {
+    traces::share_content(cases);
+    for case in cases {
+        set_mean_busy(case);
     }
 }
 

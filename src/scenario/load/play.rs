@@ -5,7 +5,7 @@ use super::base::CHOICES;
 use super::misspelt_tables::TableNames;
 use super::sweep::{SweptKey, WrittenAxis, read_axes};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, Node, SourceRange};
+use crate::text::{Diagnostic, Diagnostics, Document, Failure, Node, SourceRange, TEXT_START};
 
 /// Maximum number of values of all settings. The scenario is deserialized once for each.
 const MAX_VALUES: u64 = 100;
@@ -21,9 +21,9 @@ pub struct PlaySetting {
     pub values: Vec<Node>,
 }
 
-/// Removes the table from a scenario and checks it. Later stages never see it, so it cannot change
-/// results.
-pub(super) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>, Failure> {
+/// Removes the table `play` from a scenario, checks it, and returns its settings. Later stages
+/// never see the table, so it cannot change results.
+pub(super) fn take_play_settings(document: &mut Document) -> Result<Vec<PlaySetting>, Failure> {
     match document.take(PLAY) {
         Some(table) if !table.is_off() => {
             read_settings(&table, document).map_err(|errors| document.failure(errors))
@@ -35,7 +35,7 @@ pub(super) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>,
 fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
     if table.as_table().is_none() {
         let message = "`play` must be a table of lists";
-        return Err(Diagnostic::new_with_help(message, table.span.clone(), EXAMPLE).into());
+        return Err(Diagnostic::new_with_help(message, table.place.clone(), EXAMPLE).into());
     }
 
     // The table is written like a sweep.
@@ -44,7 +44,7 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
     if count as u64 > MAX_VALUES {
         let message = format!("`play` has {count} values; the limit is {MAX_VALUES}");
         return Err(
-            Diagnostic::new_with_help(message, table.span.clone(), "use fewer values").into(),
+            Diagnostic::new_with_help(message, table.place.clone(), "use fewer values").into(),
         );
     }
 
@@ -52,7 +52,7 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
     let mut errors = Vec::new();
     for axis in axes {
         let [key] = &axis.keys[..] else {
-            errors.push(several_keys(&axis));
+            errors.push(several_keys_error(&axis));
             continue;
         };
         for value in &axis.values {
@@ -68,16 +68,19 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
     Ok(settings)
 }
 
-fn several_keys(axis: &WrittenAxis) -> Diagnostic {
+fn several_keys_error(axis: &WrittenAxis) -> Diagnostic {
     let message = format!("`{}` has several keys; a slider changes one", axis.path);
-    let place = axis.keys.first().map_or(0..0, |key| key.place.clone());
+    let place = axis
+        .keys
+        .first()
+        .map_or(TEXT_START, |key| key.place.clone());
     Diagnostic::new_with_help(message, place, EXAMPLE)
 }
 
-/// The errors in a key or in one of its values. Errors elsewhere belong to the scenario, which is
-/// checked later.
+/// Tries one value of a slider, and returns the errors that point to its key or to that value.
+/// Other errors belong to the scenario itself, which is checked later.
 fn errors_caused_by(key: &SweptKey, value: &Node, document: &Document) -> Vec<Diagnostic> {
-    let Err(errors) = try_value(key, value, document) else {
+    let Err(errors) = check_value(key, value, document) else {
         return Vec::new();
     };
 
@@ -85,17 +88,17 @@ fn errors_caused_by(key: &SweptKey, value: &Node, document: &Document) -> Vec<Di
         .into_iter()
         .filter(|error| {
             let place = &error.primary.place;
-            is_within(place, &key.place) || is_within(place, &value.span)
+            is_within(place, &key.place) || is_within(place, &value.place)
         })
         .collect()
 }
 
 /// Checks that the scenario can be deserialized with this value.
-fn try_value(key: &SweptKey, value: &Node, document: &Document) -> Result<(), Diagnostics> {
+fn check_value(key: &SweptKey, value: &Node, document: &Document) -> Result<(), Diagnostics> {
     let mut changed = document.clone();
     changed.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
-    TableNames::of(document).check_created(&changed)?;
-    changed.deserialize::<ScenarioFile>(None)?;
+    TableNames::of(document).check_created_tables(&changed)?;
+    changed.deserialize::<ScenarioFile>()?;
     Ok(())
 }
 

@@ -1,34 +1,35 @@
 //! The merged scenario, each value with the place that it comes from.
 
-use super::base::read_layered;
+use super::base::parse_with_bases;
 use super::settings::{Setting, apply_comparison_settings, apply_settings};
 use super::{COMPARE, VARIANTS, systems, variants};
 use crate::text::{
     Document, Failure, Files, Located, Node, SourceMap, SourceRange, line_number, quoted,
 };
 
-/// Column of the sources, if the values are shorter.
+/// The width to which assignments are padded, so that the comments after them line up.
 const SOURCE_COLUMN: usize = 60;
 
 /// The merged scenario as TOML, one value per line. A comment names the file and line, or the
 /// option, that sets it. Variants and systems follow one another.
 ///
 /// # Errors
-/// As for [`load`](super::load), as far as texts can be merged.
-pub fn resolved_with_sources(
+/// The errors of [`load`](super::load) that arise while the texts are merged. Cases are not
+/// resolved, so their errors are not found.
+pub fn merged_toml_with_sources(
     name: &str,
     bytes: &[u8],
     settings: &[Setting],
     files: &Files,
 ) -> Result<String, Failure> {
-    let mut document = read_layered(name, bytes, files)?;
+    let mut document = parse_with_bases(name, bytes, files)?;
     let settings = apply_comparison_settings(&mut document, settings)?;
 
     let mut unused_notes = Vec::new();
     let drafts = if document.get(COMPARE).is_some() {
-        systems::drafts(&document, &settings, files, &mut unused_notes)?
+        systems::draft_each_system(&document, &settings, files, &mut unused_notes)?
     } else if document.get(VARIANTS).is_some() {
-        variants::drafts(&document, &settings, files, &mut unused_notes)?
+        variants::draft_each_variant(&document, &settings, files, &mut unused_notes)?
     } else {
         apply_settings(&mut document, &settings)?;
         return Ok(values_with_sources(&document));
@@ -64,11 +65,12 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
     }
 
     let assignment = format!("{path} = {}", node.to_inline());
-    let source = describe_source(&node.span, sources);
+    let source = describe_source(&node.place, sources);
     text.push_str(&format!("{assignment:SOURCE_COLUMN$}  # {source}\n"));
 }
 
-/// The name of the text in which a place lies, with the line if there is more than one.
+/// Names the source text in which a place lies. The line number is added if that text has several
+/// lines.
 fn describe_source(place: &SourceRange, sources: &SourceMap) -> String {
     let Some(Located { name, text, range }) = sources.locate(place) else {
         return String::new();

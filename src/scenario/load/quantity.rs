@@ -1,5 +1,6 @@
-//! Numbers with units, read without knowing which key they belong to. Sweeps and uncertain numbers
-//! compute values between them, and write those back in the user's own notation.
+//! Numbers with units, read without knowing which key they belong to. Ranges in sweeps and
+//! uncertain numbers interpolate between such numbers, and write the results in the notation that
+//! the user chose.
 
 use edgelag_core::base::{Bytes, Rate, Span};
 
@@ -74,8 +75,8 @@ impl Notation {
         matches!(self, Notation::Quoted { .. })
     }
 
-    /// A number in this notation. An integer loses its fraction.
-    pub(super) fn write(&self, number: f64) -> Value {
+    /// Converts a number to a TOML value in this notation. `Integer` drops the fraction.
+    pub(super) fn to_value(&self, number: f64) -> Value {
         match self {
             Notation::Integer => Value::Integer(number as i64),
             Notation::Float => Value::Float(number),
@@ -91,9 +92,10 @@ impl Notation {
         }
     }
 
-    /// A number with this notation's unit, converted to the base unit; `None` without quotes.
+    /// Converts a number from the unit of this notation to the base unit. `None` for plain numbers,
+    /// and for unknown units.
     fn to_base_unit(&self, number: f64) -> Option<BaseQuantity> {
-        match self.write(number) {
+        match self.to_value(number) {
             Value::String(text) => BaseQuantity::parse(&text),
             _ => None,
         }
@@ -131,8 +133,9 @@ impl WrittenQuantity {
 
     /// Converts the number to the unit of `target`; `None` if that measures another quantity.
     pub(super) fn in_unit_of(&self, target: &WrittenQuantity) -> Option<WrittenQuantity> {
-        // Sizes and durations are rounded to whole bytes and nanoseconds. A thousand units suffer
-        // less from that than one.
+        // The size of the target unit is found by converting a sample to the base unit. That
+        // conversion rounds to whole bytes or nanoseconds, so a sample of 1,000 units gives a more
+        // precise size than a sample of one unit.
         const SAMPLE: f64 = 1e3;
 
         if self.notation.unit() == target.notation.unit() {
@@ -157,8 +160,8 @@ impl WrittenQuantity {
     pub(super) fn interpolate(&self, end: &WrittenQuantity, fraction: f64) -> Value {
         let number = self.number + (end.number - self.number) * fraction;
         match (&self.notation, &end.notation) {
-            (Notation::Integer, Notation::Integer) => Notation::Integer.write(number.round()),
-            (Notation::Integer, notation) | (notation, _) => notation.write(number),
+            (Notation::Integer, Notation::Integer) => Notation::Integer.to_value(number.round()),
+            (Notation::Integer, notation) | (notation, _) => notation.to_value(number),
         }
     }
 }

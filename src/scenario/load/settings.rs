@@ -35,19 +35,20 @@ impl Setting {
     }
 }
 
-/// Applies the settings that define a comparison, and returns the others. Those apply later: to the
-/// scenario, or to each of its variants or systems after their own edits.
+/// Applies the settings that change the tables `variant` or `compare`, and returns the remaining
+/// settings. The caller applies the remaining settings later: to the scenario, or to each variant
+/// or system after its own edits.
 pub(super) fn apply_comparison_settings(
     document: &mut Document,
     settings: &[Setting],
 ) -> Result<Vec<Setting>, Failure> {
-    let (of_comparison, others): (Vec<Setting>, Vec<Setting>) = settings
+    let (comparison_settings, remaining): (Vec<Setting>, Vec<Setting>) = settings
         .iter()
         .cloned()
         .partition(Setting::defines_comparison);
 
-    apply_settings(document, &of_comparison)?;
-    Ok(others)
+    apply_settings(document, &comparison_settings)?;
+    Ok(remaining)
 }
 
 /// Applies settings in their order, and checks that they name existing namespaces, clients, faults
@@ -61,13 +62,13 @@ pub(super) fn apply_settings(document: &mut Document, settings: &[Setting]) -> R
             let error = Diagnostic::unlabelled("expected `key.path=value`", 0..assignment.len());
             return Err(Failure::in_text(origin, assignment, error));
         };
-        if let Err(more) = document.set(path, value, origin, CHOICES) {
+        if let Err(more) = document.apply_assignment(path, value, origin, CHOICES) {
             errors.extend(more);
         }
     }
 
     Diagnostics::check(errors)
-        .and_then(|()| names_before.check_created(document))
-        .and_then(|()| names_before.check_switched_off(document))
+        .and_then(|()| names_before.check_created_tables(document))
+        .and_then(|()| names_before.check_switched_off_tables(document))
         .map_err(|errors| document.failure(errors))
 }

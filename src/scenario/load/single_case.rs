@@ -35,14 +35,15 @@ impl Scenario {
     }
 
     fn variant_case(&self, variant: &Variant) -> SingleCase {
-        // Only a comparison by the table `variant` has one text for all its cases.
-        let name_in_table = if self.resolved.is_empty() {
+        // The scenario has a text of its own only if its variants come from the table `variant`.
+        // Compared systems and files have no entry in such a table.
+        let name_in_table = if self.merged_toml.is_empty() {
             None
         } else {
             Some(variant.name.clone())
         };
         SingleCase {
-            text: variant.resolved.clone(),
+            text: variant.merged_toml.clone(),
             settings: Vec::new(),
             variant: name_in_table,
         }
@@ -57,16 +58,16 @@ impl Scenario {
             }
         }
         SingleCase {
-            text: self.resolved.clone(),
+            text: self.merged_toml.clone(),
             settings,
             variant: None,
         }
     }
 
-    /// A loaded scenario does not keep its points, so this reads them again. `None` without a
-    /// sweep.
+    /// The point of the sweep at `index`, or `None` without a sweep. A loaded scenario does not
+    /// keep its points, so they are read from its text again.
     fn sweep_point(&self, index: usize) -> Option<SweepPoint> {
-        let document = Document::parse("resolved", &self.resolved).ok()?;
+        let document = Document::parse("resolved", &self.merged_toml).ok()?;
         let sweep = Sweep::read(document.get(SWEEP)?, u64::MAX).ok()?;
         sweep.points.into_iter().nth(index)
     }
@@ -77,7 +78,7 @@ impl SingleCase {
     ///
     /// # Errors
     /// All errors of the resulting scenario.
-    pub fn with(&self, assignments: &[String], files: &Files) -> Result<Case, Failure> {
+    pub fn load_with(&self, assignments: &[String], files: &Files) -> Result<Case, Failure> {
         let all_assignments = self.settings.iter().chain(assignments);
         let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
 
@@ -85,8 +86,9 @@ impl SingleCase {
         Ok(scenario.cases.remove(0))
     }
 
-    /// An assignment as the user writes it for the whole scenario: if this case is a variant, it
-    /// changes only that variant.
+    /// Rewrites an assignment for this case so that the user can apply it to the whole scenario. If
+    /// this case is the variant `a`, then `horizon=60s` becomes `variant.a.horizon=60s`. For other
+    /// cases, the assignment is unchanged.
     pub fn for_whole_scenario(&self, assignment: &str) -> String {
         if let Some(name) = &self.variant
             && let Some((path, value)) = split_assignment(assignment)
@@ -97,12 +99,12 @@ impl SingleCase {
     }
 
     /// The value at a path, as one line of TOML.
-    pub fn at(&self, path: &str) -> Option<String> {
+    pub fn toml_at(&self, path: &str) -> Option<String> {
         Some(self.document()?.get(path)?.to_inline())
     }
 
     /// The assignment that removes `key` from the table at a path; `None` if it has no such key.
-    pub fn without(&self, path: &str, key: &str) -> Option<String> {
+    pub fn assignment_to_remove(&self, path: &str, key: &str) -> Option<String> {
         let mut table: toml::Table = self.read(path)?;
         table.remove(key)?;
         Some(format!("{path}={}", toml::Value::Table(table)))
@@ -110,7 +112,7 @@ impl SingleCase {
 
     /// The value at a path; `None` if there is none, or if it is not a `T`.
     pub fn read<T: DeserializeOwned>(&self, path: &str) -> Option<T> {
-        self.document()?.deserialize(Some(path)).ok()
+        self.document()?.deserialize_at(path).ok()
     }
 
     /// The text with the settings applied.
@@ -118,7 +120,9 @@ impl SingleCase {
         let mut document = Document::parse("resolved", &self.text).ok()?;
         for assignment in &self.settings {
             let (path, value) = split_assignment(assignment)?;
-            document.set(path, value, "--set", CHOICES).ok()?;
+            document
+                .apply_assignment(path, value, "--set", CHOICES)
+                .ok()?;
         }
         Some(document)
     }

@@ -40,7 +40,7 @@ impl Sweep {
         if count > limit {
             let message = format!("the sweep has {count} points; the limit is {limit}");
             let help = "use fewer values, or raise the limit: [limits] cases = …";
-            return Err(Diagnostic::new_with_help(message, table.span.clone(), help).into());
+            return Err(Diagnostic::new_with_help(message, table.place.clone(), help).into());
         }
 
         let mut sweep = Sweep::single_point();
@@ -76,7 +76,7 @@ impl Sweep {
 /// One combination of values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SweepPoint {
-    /// The values by the names of their axes, such as `r=1 w=2`.
+    /// Names each axis with its value at this point, such as `r=1 w=2`.
     pub(super) label: String,
     /// Each swept key with its value at this point.
     pub(super) values: Vec<(SweptKey, Node)>,
@@ -93,7 +93,8 @@ pub(super) struct SweptKey {
 
 /// An axis as the scenario defines it.
 pub(super) struct WrittenAxis {
-    /// The swept key, or the name of several keys that have the same value.
+    /// The dotted path of the swept key. If the axis changes several keys together, this is the
+    /// name that the user gave the axis.
     pub(super) path: String,
     /// The keys that get each value; usually one.
     pub(super) keys: Vec<SweptKey>,
@@ -150,7 +151,7 @@ pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<WrittenAxis>
     let Some(entries) = table.as_table() else {
         let message = "`sweep` must be a table of lists";
         let help = "write [sweep] seed = [1, 2, 3]";
-        return Err(Diagnostic::new_with_help(message, table.span.clone(), help).into());
+        return Err(Diagnostic::new_with_help(message, table.place.clone(), help).into());
     };
 
     let mut reader = AxisReader {
@@ -212,7 +213,7 @@ impl AxisReader {
     fn read_entry(&mut self, path: String, entry: &Entry) {
         let swept_key = SweptKey {
             path: path.clone(),
-            place: entry.key_span.clone(),
+            place: entry.key_place.clone(),
         };
 
         match EntryShape::of(&entry.node) {
@@ -220,7 +221,7 @@ impl AxisReader {
             EntryShape::AxisTable { table, values } => {
                 self.check_axis_table(&path, table);
                 let keys = match table.get("keys") {
-                    Some(list) => self.read_joint_keys(&path, &entry.key_span, list),
+                    Some(list) => self.read_joint_keys(&path, &entry.key_place, list),
                     None => vec![swept_key],
                 };
                 self.read_axis(path, keys, values);
@@ -235,13 +236,13 @@ impl AxisReader {
 
     /// Reads the values of an axis: a list, a range, or a table of values by their names.
     fn read_axis(&mut self, path: String, keys: Vec<SweptKey>, written: &Node) {
-        let place = &written.span;
+        let place = &written.place;
         let mut given_names = None;
         let values = match &written.value {
             Value::Array(list) => list_values(&path, list, place).map_err(Diagnostics::from),
             Value::Table(table) if table.is_empty() => Err(no_values(&path, place).into()),
             Value::Table(table) if range::is_range(table) => {
-                range::values(&path, table, place, self.max_steps)
+                range::expand_range(&path, table, place, self.max_steps)
             }
             Value::Table(named) => {
                 given_names = Some(named.iter().map(|value| value.key.clone()).collect());
@@ -267,7 +268,7 @@ impl AxisReader {
             if entry.key != "keys" && entry.key != "values" {
                 let message = format!("unknown key `{}` in the axis `{name}`", entry.key);
                 let help = "an axis has only `keys` and `values`";
-                let error = Diagnostic::new_with_help(message, entry.key_span.clone(), help);
+                let error = Diagnostic::new_with_help(message, entry.key_place.clone(), help);
                 self.errors.push(error);
             }
         }
@@ -284,7 +285,7 @@ impl AxisReader {
             if let Some(path) = item.as_str() {
                 keys.push(SweptKey {
                     path: path.to_owned(),
-                    place: item.span.clone(),
+                    place: item.place.clone(),
                 });
             }
         }
@@ -321,19 +322,20 @@ fn list_values(path: &str, list: &[Node], place: &SourceRange) -> Result<Vec<Nod
         if let Some(first) = seen.insert(text.clone(), value) {
             let message = format!("`{path}` has the value {text} twice");
             return Err(
-                Diagnostic::new(message, value.span.clone(), "repeated here")
-                    .with_secondary(first.span.clone(), "first used here"),
+                Diagnostic::new(message, value.place.clone(), "repeated here")
+                    .with_secondary(first.place.clone(), "first used here"),
             );
         }
     }
     Ok(list.to_vec())
 }
 
-/// Longer texts of values, in characters, would be cut in tables and charts, where they could look
-/// the same.
+/// The maximum length, in characters, of the name of a value. Tables and charts would cut longer
+/// names, and different values could then look the same.
 const MAX_NAME_LENGTH: usize = 32;
 
-/// The text of each value, or its number in the list if that text is long.
+/// Names each value by its text. A value whose text is too long is named by its position instead,
+/// such as `#2`.
 fn default_names(values: &[Node]) -> Vec<String> {
     let mut names = Vec::new();
     for (index, value) in values.iter().enumerate() {
@@ -370,8 +372,8 @@ fn format_value(value: &Node) -> String {
 }
 
 /// Warnings about settings of the command line that the sweep replaces at each of its points.
-pub(super) fn ignored_settings(document: &Document, settings: &[Setting]) -> Vec<String> {
-    // The scenario's own limit is not yet read.
+pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]) -> Vec<String> {
+    // The table `limits` has not been read yet, so a generous fixed limit bounds the work.
     const MAX_STEPS: u64 = 1 << 16;
 
     let Some(table) = document.get(SWEEP) else {
@@ -398,7 +400,8 @@ pub(super) fn ignored_settings(document: &Document, settings: &[Setting]) -> Vec
     warnings
 }
 
-/// The keys of a path, which are the same however they are quoted.
+/// Splits a path into its keys, so that `a.b` and `a."b"` compare as equal. `None` if the path is
+/// invalid.
 fn unquoted_keys(path: &str) -> Option<Vec<String>> {
     let segments = parse_path(path, 0).ok()?;
     Some(segments.into_iter().map(|segment| segment.key).collect())

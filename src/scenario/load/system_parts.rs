@@ -3,7 +3,8 @@
 use super::workloads::{SYSTEM_KEYS, TOKEN_KEY, any_namespace_has, namespace_paths, quoted_keys};
 use crate::text::{Diagnostic, Document, Entry, Failure, Node, SourceRange, Table, Value};
 
-/// The delays of single kinds of messages. They include the time that the system needs for them.
+/// The table with the delay of each kind of message. It belongs to the system rather than to the
+/// network of the workload, because these delays include the processing time of the system.
 const LEGS: &str = "network.legs";
 
 /// Removes the system from a scenario, so that only its workload remains. Returns the paths of the
@@ -21,9 +22,11 @@ pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
     removed
 }
 
-/// Reduces a preset or a scenario to its system, under the names of the namespaces and clients of a
-/// workload. Notes call the system `name`.
-pub(super) fn only_system(
+/// Reduces a preset or a scenario to its system, so that `workload` can be layered over it.
+///
+/// The single namespace of `base` is copied to each namespace of the workload, and the session
+/// token of `base` to each client with sessions. `name` is what `notes` call the system.
+pub(super) fn extract_system(
     mut base: Document,
     name: &str,
     workload: &Document,
@@ -37,7 +40,7 @@ pub(super) fn only_system(
 
     let mut root = Table::default();
     let namespace = take_namespace(&mut base).map_err(|error| base.failure(error))?;
-    root.push(namespaces_like(&namespace, workload));
+    root.push(copy_to_each_namespace(&namespace, workload));
 
     if let Some(sites) = base.take("site") {
         root.push(entry("site", sites));
@@ -71,7 +74,7 @@ fn take_namespace(system: &mut Document) -> Result<Node, Diagnostic> {
 
     let mut namespace = system
         .take(&format!("namespace.{name}"))
-        .expect("the name is that of an existing entry");
+        .expect("the name was just read from this table");
     if let Value::Table(table) = &mut namespace.value {
         table.retain(|key| SYSTEM_KEYS.contains(&key));
     }
@@ -79,16 +82,16 @@ fn take_namespace(system: &mut Document) -> Result<Node, Diagnostic> {
 }
 
 /// The table `namespace`, with a copy of `template` for each namespace of the workload.
-fn namespaces_like(template: &Node, workload: &Document) -> Entry {
+fn copy_to_each_namespace(template: &Node, workload: &Document) -> Entry {
     let mut namespaces = Table::default();
     for name in namespace_names(workload) {
         namespaces.put(entry(name, template.clone()));
     }
-    table_entry("namespace", namespaces, &template.span)
+    table_entry("namespace", namespaces, &template.place)
 }
 
-/// The namespaces that a workload defines, or else those that its clients name. Some appear several
-/// times.
+/// The names of the namespaces that a workload defines. If it defines none, the names that its
+/// clients refer to; a name then appears once for each client that uses it.
 fn namespace_names(workload: &Document) -> Vec<&str> {
     let defined: Vec<&str> = workload
         .entries("namespace")
@@ -117,17 +120,17 @@ fn clients_with_token(token: &Node, workload: &Document) -> Entry {
     for client in workload.entries("client") {
         if client.node.get("sessions").is_some() {
             let keys = Table::from_iter([entry(TOKEN_KEY, token.clone())]);
-            clients.push(table_entry(&client.key, keys, &client.key_span));
+            clients.push(table_entry(&client.key, keys, &client.key_place));
         }
     }
-    table_entry("client", clients, &token.span)
+    table_entry("client", clients, &token.place)
 }
 
-/// An entry whose key is written nowhere, and so gets the place of its value.
+/// Creates an entry. Its key is not written in any text, so the key gets the place of the value.
 fn entry(key: &str, node: Node) -> Entry {
     Entry {
         key: key.to_owned(),
-        key_span: node.span.clone(),
+        key_place: node.place.clone(),
         node,
     }
 }
@@ -138,6 +141,6 @@ fn table_entry(key: &str, table: Table, place: &SourceRange) -> Entry {
 
 /// The entry `outer.inner = node`.
 fn nested_entry(outer: &str, inner: &str, node: Node) -> Entry {
-    let place = node.span.clone();
+    let place = node.place.clone();
     table_entry(outer, Table::from_iter([entry(inner, node)]), &place)
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};
 use super::settings::{Setting, apply_settings};
-use super::system_parts::{only_system, remove_system};
+use super::system_parts::{extract_system, remove_system};
 use super::workloads::any_namespace_has;
 use super::{COMPARE, Scenario, VARIANTS};
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, Node, Value, check_name};
@@ -30,17 +30,18 @@ pub(super) fn load_on_systems(
     policies: &CustomPolicies,
 ) -> Result<Scenario, Failure> {
     let mut notes = Vec::new();
-    let drafts = drafts(document, settings, files, &mut notes)?;
+    let drafts = draft_each_system(document, settings, files, &mut notes)?;
 
     let mut scenario = resolve_variants(drafts, policies)?;
-    scenario.set_heading(document);
+    scenario.copy_title_and_question(document);
     notes.append(&mut scenario.notes);
     scenario.notes = notes;
     Ok(scenario)
 }
 
-/// The scenario on each system in its table `compare`. Adds notes on what is left out.
-pub(super) fn drafts<'f>(
+/// Combines the workload of the scenario with each system in its table `compare`. Adds `notes` that
+/// tell the user which parts of the scenario and of the systems are not used.
+pub(super) fn draft_each_system<'f>(
     document: &Document,
     settings: &[Setting],
     files: &'f Files<'f>,
@@ -61,11 +62,11 @@ pub(super) fn drafts<'f>(
         check_system_name(&name, &drafts).map_err(fail)?;
 
         let base = read_system(system, &workload, files)?;
-        let base = only_system(base, &name, &workload, notes)?;
+        let base = extract_system(base, &name, &workload, notes)?;
         let mut document = Document::layer(base, workload.clone(), &keys_not_merged());
 
         for setting in settings {
-            if let Some(problem) = replaced_policy(setting, &document, &name) {
+            if let Some(problem) = policy_replacement_problem(setting, &document, &name) {
                 return Err(fail(problem));
             }
         }
@@ -95,7 +96,7 @@ fn take_systems(document: &mut Document) -> Result<Vec<Spanned<String>>, Diagnos
         let message = "`variant` and `compare` cannot be combined";
         return Err(Diagnostic::new_with_help(
             message,
-            variants.span.clone(),
+            variants.place.clone(),
             "remove one of them",
         )
         .into());
@@ -110,8 +111,9 @@ fn take_systems(document: &mut Document) -> Result<Vec<Spanned<String>>, Diagnos
     Ok(systems.get_ref().clone())
 }
 
-/// The names of systems: of their presets, or of their files without extension. Files of the same
-/// name also have the folders by which they differ.
+/// Names each system after its preset, or after its file without the extension. Files with the same
+/// name keep as many folders as tell them apart: `a/kv.toml` and `b/kv.toml` become `a/kv` and
+/// `b/kv`.
 fn system_names(systems: &[Spanned<String>]) -> Vec<String> {
     let paths: Vec<Vec<&str>> = systems
         .iter()
@@ -141,8 +143,8 @@ fn path_components(system: &str) -> Vec<&str> {
     components
 }
 
-/// The fewest last components of `path` with which only one of `all` paths ends; if there are none,
-/// the whole path.
+/// The shortest suffix of `path` that no other path in `all` ends with. `all` includes `path`
+/// itself. If every suffix is shared, the whole path is returned.
 fn shortest_unique_suffix<'a>(path: &'a [&'a str], all: &[Vec<&str>]) -> &'a [&'a str] {
     for start in (0..path.len()).rev() {
         let suffix = &path[start..];
@@ -171,7 +173,7 @@ fn read_system(
     let is_bare_name = !is_scenario_file(written) && !written.starts_with(PRESET_PREFIX);
     let prefix = if is_bare_name { PRESET_PREFIX } else { "" };
     let reference = Node {
-        span: system.span(),
+        place: system.span(),
         value: Value::String(format!("{prefix}{written}")),
     };
 
@@ -185,9 +187,12 @@ fn read_system(
     })
 }
 
-/// The problem of a setting `….replication.POLICY.option=…` if the system `name` has another
-/// policy, which the setting would silently replace.
-fn replaced_policy(setting: &Setting, system: &Document, name: &str) -> Option<Problem> {
+/// Detects a setting that would silently replace the replication policy of a system.
+///
+/// For example, `namespace.kv.replication.quorum.r=2` is meant to change one option. On a system
+/// with the policy `log`, it would replace that policy with a quorum. `name` is what the message
+/// calls the system.
+fn policy_replacement_problem(setting: &Setting, system: &Document, name: &str) -> Option<Problem> {
     let (path, _) = setting.assignment.split_once('=')?;
     let (namespace, below_replication) = path.split_once(".replication.")?;
     let (policy, _) = below_replication.split_once('.')?;
@@ -204,7 +209,8 @@ fn replaced_policy(setting: &Setting, system: &Document, name: &str) -> Option<P
     Some(Problem::new(message).help("to replace it, set the whole policy: replication={ … }"))
 }
 
-/// How to scale the costs if a setting changes the load, usually to save time.
+/// A note on how to scale the costs, if a setting changes the arrival rate of a client. Users often
+/// lower the rate only to shorten the run, and still want the costs of the original load.
 fn changed_load_note(settings: &[Setting]) -> Option<String> {
     let path = settings
         .iter()

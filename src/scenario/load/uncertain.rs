@@ -1,10 +1,13 @@
 //! Uncertain numbers: `{ low = "200/s", mid = "300/s", high = "500/s" }`. Each trial draws one
-//! future, in which each of them has one value.
+//! value for every uncertain number. The scenario with the values of one trial is called a
+//! *future*, in messages, too.
 //!
-//! `low`, `mid` and `high` are the 10th, 50th and 90th percentile, as the low, best and high
-//! estimates of the Petroleum Resources Management System (SPE, 2018, §2.2.2). No value is drawn
-//! beyond them, so that each future is as valid as these three: a tenth of the futures has `low`, a
-//! tenth `high`, and the others are uniform on each side of `mid`. The mean is that of Swanson's
+//! `low`, `mid` and `high` are the 10th, 50th and 90th percentile, like the low, best and high
+//! estimates of the Petroleum Resources Management System (SPE, 2018, §2.2.2).
+//!
+//! No value below `low` or above `high` is drawn, because it might be invalid for its key. Instead,
+//! 10 % of the trials get exactly `low`, and 10 % get exactly `high`. Another 40 % are uniform
+//! between `low` and `mid`, and 40 % between `mid` and `high`. The resulting mean follows Swanson's
 //! rule, 0.3 low + 0.4 mid + 0.3 high (Hurst, Brown and Swanson, AAPG Bulletin 84, 2000).
 
 use edgelag_core::base::RngStream;
@@ -36,11 +39,14 @@ pub(super) struct UncertainNumber {
     high: WrittenQuantity,
 }
 
-/// Replaces all uncertain numbers by their middle values, and returns them.
+/// Replaces each uncertain number in the document by its value `mid`. Returns the uncertain numbers
+/// that it found.
 ///
 /// # Errors
 /// The first number that is incomplete or unordered, or whose key cannot be uncertain.
-pub(super) fn take(document: &mut Document) -> Result<Vec<UncertainNumber>, Diagnostics> {
+pub(super) fn replace_with_medians(
+    document: &mut Document,
+) -> Result<Vec<UncertainNumber>, Diagnostics> {
     let mut numbers = Vec::new();
     collect_numbers("", document.root(), &mut numbers)?;
 
@@ -91,7 +97,7 @@ fn is_uncertain(table: &Table) -> bool {
             .all(|entry| KEYS.contains(&entry.key.as_str()) && entry.node.is_scalar())
 }
 
-fn invalid_number(message: impl Into<String>, place: &SourceRange) -> Diagnostic {
+fn invalid_number_error(message: impl Into<String>, place: &SourceRange) -> Diagnostic {
     Diagnostic::new_with_help(message, place.clone(), EXAMPLE)
 }
 
@@ -106,14 +112,14 @@ impl<'a> WrittenPercentile<'a> {
     fn read(path: &str, table: &'a Node, key: &str) -> Result<Self, Diagnostic> {
         let Some(node) = table.get(key) else {
             let message = format!("`{path}` has no `{key}`");
-            return Err(invalid_number(message, &table.span));
+            return Err(invalid_number_error(message, &table.place));
         };
         let Some(quantity) = WrittenQuantity::read(node) else {
             let message = format!("`{key}` must be a number, or a quoted number with a unit");
-            return Err(invalid_number(message, &node.span));
+            return Err(invalid_number_error(message, &node.place));
         };
 
-        let place = &node.span;
+        let place = &node.place;
         Ok(WrittenPercentile { quantity, place })
     }
 
@@ -121,7 +127,7 @@ impl<'a> WrittenPercentile<'a> {
         let message = "`low`, `mid` and `high` have units of different quantities";
         self.quantity
             .in_unit_of(mid)
-            .ok_or_else(|| invalid_number(message, self.place))
+            .ok_or_else(|| invalid_number_error(message, self.place))
     }
 }
 
@@ -130,7 +136,7 @@ impl UncertainNumber {
         // Top-level keys, such as `seed` and `horizon`, describe the run and not the world.
         if !path.contains('.') {
             let message = format!("`{path}` cannot be uncertain: it is chosen, not forecast");
-            return Err(invalid_number(message, &table.span));
+            return Err(invalid_number_error(message, &table.place));
         }
 
         let written_low = WrittenPercentile::read(path, table, "low")?;
@@ -141,11 +147,11 @@ impl UncertainNumber {
 
         if ![low.number, mid.number, high.number].is_sorted() {
             let message = "`low`, `mid` and `high` must be in ascending order";
-            return Err(invalid_number(message, &table.span));
+            return Err(invalid_number_error(message, &table.place));
         }
         Ok(UncertainNumber {
             path: path.to_owned(),
-            place: table.span.clone(),
+            place: table.place.clone(),
             low,
             mid,
             high,
@@ -167,17 +173,20 @@ impl UncertainNumber {
             &self.high
         };
         Node {
-            span: self.place.clone(),
+            place: self.place.clone(),
             value: self.mid.interpolate(end, position.abs()),
         }
     }
 
-    /// Draws the value of each trial: the middle of each of `trials` equally likely strata, in
-    /// random order (Latin hypercube sampling: McKay, Beckman and Conover, Technometrics 21, 1979).
-    /// The order depends on nothing but seed, path and number of trials, so all cases have the same
-    /// futures.
+    /// Draws a value for each trial by Latin hypercube sampling (McKay, Beckman and Conover,
+    /// Technometrics 21, 1979).
+    ///
+    /// The distribution is cut into `trials` equally likely strata. Each trial gets the middle of
+    /// one stratum, in random order. That order depends only on the seed, the path and the number
+    /// of trials, so all cases of a scenario get the same futures.
     fn sample(&self, seed: u64, trials: u32) -> SampledNumber<'_> {
-        // No real trial has this number, so the stream is independent of theirs.
+        // No real trial has this number, so this random stream is independent of the streams of the
+        // trials.
         const NO_TRIAL: u32 = u32::MAX;
 
         let stream = RngStream::of_trial(seed, NO_TRIAL)
@@ -214,12 +223,15 @@ impl SampledNumber<'_> {
     }
 }
 
-/// The futures of a case, one for each trial. `document` is that of the case; it is left with the
-/// values of the last trial.
+/// Resolves the case once for each trial, with the values that the uncertain numbers have in that
+/// trial.
+///
+/// `document` is the document from which `case` was resolved. It is modified, and keeps the values
+/// of the last trial.
 ///
 /// # Errors
 /// Errors in a future, or too many futures in all cases together.
-pub(super) fn realise(
+pub(super) fn resolve_trials(
     numbers: &[UncertainNumber],
     document: &mut Document,
     case: &Case,
@@ -244,9 +256,9 @@ pub(super) fn realise(
             sample.number.set(document, sample.values[trial].clone())?;
         }
         let mut trial_case = document
-            .deserialize(None)
+            .deserialize()
             .and_then(|file| resolve(&file, document, &case.label, common))
-            .map_err(|errors| in_trial(errors, &samples, trial))?;
+            .map_err(|errors| add_trial_help(errors, &samples, trial))?;
 
         if !has_same_parts(&trial_case, case) {
             let message =
@@ -263,8 +275,8 @@ pub(super) fn realise(
     })
 }
 
-/// Says in each error which values the uncertain numbers have in the trial.
-fn in_trial(errors: Diagnostics, samples: &[SampledNumber], trial: usize) -> Diagnostics {
+/// Adds a line to each error with the values that the uncertain numbers have in the trial.
+fn add_trial_help(errors: Diagnostics, samples: &[SampledNumber], trial: usize) -> Diagnostics {
     let mut assignments = Vec::new();
     for SampledNumber { number, values } in samples {
         assignments.push(format!("{} = {}", number.path, values[trial].to_inline()));
@@ -274,7 +286,8 @@ fn in_trial(errors: Diagnostics, samples: &[SampledNumber], trial: usize) -> Dia
     errors.with_help(&help)
 }
 
-/// Whether results of both cases can be summarised together.
+/// Whether two cases have the same locations, sites at the same locations, and equally many faults.
+/// Only then can their results be summarised together.
 fn has_same_parts(first: &Case, second: &Case) -> bool {
     let first_sites = first.sites.iter().map(Option::is_some);
     let second_sites = second.sites.iter().map(Option::is_some);

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use edgelag_core::model::replication::CustomPolicies;
 
 use super::base::{
-    CHOICES, Chain, keys_not_merged, layer_over, read_base, remove_replaced_traffic,
+    CHOICES, Chain, keys_not_merged, merge_into_base, read_base, remove_replaced_traffic,
 };
-use super::comparison::{VariantDraft, in_variant, resolve_variants};
+use super::comparison::{VariantDraft, add_variant_help, resolve_variants};
 use super::misspelt_tables::TableNames;
 use super::settings::{Setting, apply_settings};
-use super::system_parts::only_system;
+use super::system_parts::extract_system;
 use super::workloads::{SYSTEM_KEYS, namespace_paths};
 use super::{Scenario, VARIANTS, read_limits};
 use crate::check::size_limits::check_total_size;
@@ -33,19 +33,20 @@ pub(super) fn load_variants(
     policies: &CustomPolicies,
 ) -> Result<Scenario, Failure> {
     let mut warnings = Vec::new();
-    let drafts = drafts(document, settings, files, &mut warnings)?;
+    let drafts = draft_each_variant(document, settings, files, &mut warnings)?;
     warnings.extend(equal_variant_warnings(&drafts));
 
     let mut scenario = resolve_variants(drafts, policies)?;
-    scenario.set_heading(document);
-    scenario.resolved = document.to_toml();
+    scenario.copy_title_and_question(document);
+    scenario.merged_toml = document.to_toml();
     scenario.setting_warnings = warnings;
     Ok(scenario)
 }
 
-/// The document of each variant. It starts from the scenario, layered over the system of the
-/// variant's own `extends` if it has one. The variant's edits follow, then the settings.
-pub(super) fn drafts<'f>(
+/// Builds the document of each variant in three steps. If the variant has the key `extends`, the
+/// scenario is first layered over the system that this key names. Then the edits of the variant are
+/// applied, and finally the settings.
+pub(super) fn draft_each_variant<'f>(
     document: &Document,
     settings: &[Setting],
     files: &'f Files<'f>,
@@ -56,11 +57,11 @@ pub(super) fn drafts<'f>(
         .take(VARIANTS)
         .expect("only called for scenarios with variants");
     let variants =
-        checked_variants(&variants, &scenario).map_err(|errors| document.failure(errors))?;
+        validate_variants(&variants, &scenario).map_err(|errors| document.failure(errors))?;
 
     let mut drafts = Vec::new();
     for variant in variants {
-        let mut document = edited_scenario(&scenario, variant, files, warnings)?;
+        let mut document = apply_variant(&scenario, variant, files, warnings)?;
         apply_settings(&mut document, settings)?;
         drafts.push(VariantDraft {
             name: variant.key.clone(),
@@ -71,9 +72,10 @@ pub(super) fn drafts<'f>(
     Ok(drafts)
 }
 
-/// The value of `variant` as a table, if the number, names and forms of its entries are valid.
-fn checked_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table, Diagnostics> {
-    let place = &node.span;
+/// Checks the number of variants, their names and the form of their edits. Returns `node`, the
+/// value of the key `variant`, as a table.
+fn validate_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table, Diagnostics> {
+    let place = &node.place;
     let Some(variants) = node.as_table() else {
         let message = "`variant` must be a table of tables";
         return Err(Diagnostic::new_with_help(message, place.clone(), EXAMPLE).into());
@@ -89,7 +91,7 @@ fn checked_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table
 
     let mut errors = Vec::new();
     if count < 2 {
-        errors.push(too_few_variants(variants, place));
+        errors.push(too_few_variants_error(variants, place));
     }
     let mut names = SimilarNames::default();
     for variant in variants {
@@ -102,7 +104,7 @@ fn checked_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table
     Ok(variants)
 }
 
-fn too_few_variants(variants: &Table, place: &SourceRange) -> Diagnostic {
+fn too_few_variants_error(variants: &Table, place: &SourceRange) -> Diagnostic {
     let Some(only) = variants.iter().next() else {
         return Diagnostic::new_with_help("the table `variant` is empty", place.clone(), EXAMPLE);
     };
@@ -110,7 +112,7 @@ fn too_few_variants(variants: &Table, place: &SourceRange) -> Diagnostic {
     let name = &only.key;
     let message = format!("`{name}` is the only variant; a comparison needs at least two");
     let help = "add an empty variant for the unchanged scenario: [variant.baseline]";
-    Diagnostic::new_with_help(message, only.key_span.clone(), help)
+    Diagnostic::new_with_help(message, only.key_place.clone(), help)
 }
 
 fn check_variant_name<'a>(
@@ -119,13 +121,13 @@ fn check_variant_name<'a>(
     errors: &mut Vec<Diagnostic>,
 ) {
     if let Err(problem) = check_name(&variant.key) {
-        errors.push(Diagnostic::from_problem(problem, variant.key_span.clone()));
+        errors.push(Diagnostic::from_problem(problem, variant.key_place.clone()));
     }
     if let Some(similar) = earlier_names.add(&variant.key) {
         let message = format!(
             "the name of this variant differs from `{similar}` only in upper and lower case"
         );
-        errors.push(Diagnostic::unlabelled(message, variant.key_span.clone()));
+        errors.push(Diagnostic::unlabelled(message, variant.key_place.clone()));
     }
 }
 
@@ -134,7 +136,7 @@ fn check_edits(variant: &Entry, errors: &mut Vec<Diagnostic>) {
         let message = format!("the variant `{}` must be a table of edits", variant.key);
         errors.push(Diagnostic::new_with_help(
             message,
-            variant.node.span.clone(),
+            variant.node.place.clone(),
             EXAMPLE,
         ));
         return;
@@ -146,15 +148,15 @@ fn check_edits(variant: &Entry, errors: &mut Vec<Diagnostic>) {
             let help = "set it at the top level of the scenario";
             errors.push(Diagnostic::new_with_help(
                 message,
-                edit.key_span.clone(),
+                edit.key_place.clone(),
                 help,
             ));
         }
     }
 }
 
-/// The scenario with the system and the edits of a variant.
-fn edited_scenario(
+/// Returns a copy of the scenario with the system and the edits of one variant.
+fn apply_variant(
     scenario: &Document,
     variant: &Entry,
     files: &Files,
@@ -167,18 +169,19 @@ fn edited_scenario(
     if let Some(extends) = edits.take("extends") {
         let chain = Chain::starting_at_key(format!("{VARIANTS}.{name}"));
         let base = read_base(&extends, scenario, files, chain)?;
-        let system = only_system(base, name, scenario, warnings)?;
+        let system = extract_system(base, name, scenario, warnings)?;
         warnings.extend(overridden_system_warning(name, &extends, scenario, &system));
-        document = layer_over(system, document);
+        document = merge_into_base(system, document);
     }
 
     apply_edits(&mut document, &edits)
-        .map_err(|errors| document.failure(in_variant(errors, name)))?;
+        .map_err(|errors| document.failure(add_variant_help(errors, name)))?;
     Ok(document)
 }
 
-/// First merges the tables among the edits. Then each quoted, dotted key replaces the value at its
-/// path.
+/// Applies the edits of a variant. Edits with a plain key are merged into the document first. Then
+/// each edit with a quoted path as its key, such as `"namespace.kv.replicas"`, replaces the value
+/// at that path.
 fn apply_edits(document: &mut Document, edits: &Table) -> Result<(), Diagnostics> {
     let mut merged_edits = edits.clone();
     merged_edits.retain(|key| !is_path(key));
@@ -189,24 +192,25 @@ fn apply_edits(document: &mut Document, edits: &Table) -> Result<(), Diagnostics
 
     let names_before = TableNames::of(document);
     for edit in edits.iter().filter(|edit| is_path(&edit.key)) {
-        document.set_value(&edit.key, &edit.key_span, edit.node.clone(), CHOICES)?;
+        document.set_value(&edit.key, &edit.key_place, edit.node.clone(), CHOICES)?;
     }
-    names_before.check_created(document)
+    names_before.check_created_tables(document)
 }
 
 fn is_path(key: &str) -> bool {
     key.contains('.')
 }
 
-/// A warning that the scenario's own replication, caches or prices replace those of the system that
-/// the variant `name` extends.
+/// Warns if the scenario overrides parts of the system that the variant `name` extends. The
+/// scenario is layered over that system, so its own replication, caches or prices win, which the
+/// user may not expect.
 fn overridden_system_warning(
     name: &str,
     extends: &Node,
     scenario: &Document,
     system: &Document,
 ) -> Option<String> {
-    // Scenarios often choose where the replicas of a system are.
+    // Overriding `replicas` is usually intended, so it gets no warning.
     let mut keys = SYSTEM_KEYS.to_vec();
     keys.retain(|&key| key != "replicas");
 

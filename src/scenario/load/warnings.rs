@@ -17,9 +17,11 @@ use crate::check::warnings::workload::{costs_of_partial_days, hot_writes};
 use crate::start::{fault_warnings, steady_state_warnings};
 
 impl Scenario {
-    /// Warnings about the scenario. Each one appears once, with the cases that it applies to. If
-    /// cases need different times to reach their long-run state, the warning is that of the longest
-    /// time, so its advice suffices for all.
+    /// The warnings about the scenario. A warning that applies to several cases appears only once,
+    /// with the number of those cases.
+    ///
+    /// If cases need different times to reach their long-run state, the warning of the slowest case
+    /// is shown, so that its advice suffices for all cases.
     pub fn warnings(&self) -> Vec<String> {
         let mut groups = WarningGroups::default();
         for case in &self.cases {
@@ -54,9 +56,10 @@ struct WarningGroups<'a> {
 struct WarningGroup<'a> {
     /// The text of the case with the longest settling time, or else of the first case.
     text: String,
-    /// The label of that case.
+    /// The label of the case from which `text` comes.
     label: &'a str,
-    /// The time that this case needs to reach its long-run state; zero for other subjects.
+    /// The time that this case needs to reach its long-run state. Zero if the warning is about
+    /// anything else.
     settling_time: Span,
     /// The number of warnings in the group.
     count: usize,
@@ -88,8 +91,9 @@ impl<'a> WarningGroups<'a> {
 }
 
 impl WarningGroup<'_> {
-    /// The text, followed by which of the scenario's `cases` it applies to.
-    fn into_text(self, cases: usize) -> String {
+    /// The text, followed by a remark on the cases that it applies to. `case_count` is the number
+    /// of all cases of the scenario.
+    fn into_text(self, case_count: usize) -> String {
         let WarningGroup {
             text,
             label,
@@ -97,14 +101,14 @@ impl WarningGroup<'_> {
             count,
         } = self;
 
-        if cases == 1 {
+        if case_count == 1 {
             text
         } else if count == 1 {
             format!("{text} ({label})")
         } else if settling_time > Span::ZERO {
-            format!("{text} ({count} of {cases} points, longest: {label})")
+            format!("{text} ({count} of {case_count} points, longest: {label})")
         } else {
-            format!("{text} ({count} of {cases} points, first: {label})")
+            format!("{text} ({count} of {case_count} points, first: {label})")
         }
     }
 }
@@ -112,7 +116,8 @@ impl WarningGroup<'_> {
 fn overload_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for text in overloads(case) {
-        // The load, which differs between cases, follows the last "is".
+        // The text ends with "is" and the load. The load differs between cases, so only the part
+        // before it serves as the subject.
         let subject = match text.rsplit_once(" is ") {
             Some((subject, _)) => subject.to_owned(),
             None => text.clone(),
@@ -131,7 +136,7 @@ fn other_warnings(case: &Case) -> Vec<Warning> {
     warnings.extend(costs_of_partial_days(case));
     warnings.extend(unshared_fetches(case));
 
-    for text in plain_warnings(case) {
+    for text in warnings_without_subject(case) {
         let subject = text.clone();
         warnings.push(Warning { subject, text });
     }
@@ -139,7 +144,7 @@ fn other_warnings(case: &Case) -> Vec<Warning> {
 }
 
 /// Warnings that are grouped only if their whole texts are equal.
-fn plain_warnings(case: &Case) -> Vec<String> {
+fn warnings_without_subject(case: &Case) -> Vec<String> {
     let mut texts = Vec::new();
     if case.trials == 1 {
         texts.push("one trial gives no confidence intervals; set `trials` to 2 or more".to_owned());

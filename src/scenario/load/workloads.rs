@@ -5,7 +5,7 @@ use indexmap::IndexSet;
 
 use crate::text::{Document, quoted};
 
-/// Keys of `[namespace.NAME]` that belong to the system. All others belong to the workload.
+/// Keys of `[namespace.NAME]` that belong to the system. All other keys belong to the workload.
 pub(super) const SYSTEM_KEYS: [&str; 9] = [
     "replicas",
     "replication",
@@ -19,7 +19,8 @@ pub(super) const SYSTEM_KEYS: [&str; 9] = [
 ];
 /// Keys of `[namespace.NAME]` by which workloads are compared.
 const WORKLOAD_KEYS: [&str; 3] = ["keys", "outages", "timeout"];
-/// Other tables by which workloads are compared, except clients.
+/// Paths outside the namespaces by which workloads are compared. Clients are compared, too, but key
+/// by key.
 const WORKLOAD_TABLES: [&str; 4] = ["locations.edges", "network", "fault", "start"];
 
 /// The key of a client's session token. It belongs to the client library of the system.

@@ -282,7 +282,7 @@ impl<'a> NamespaceContext<'a> {
         let path = format!("namespace.{}.replication", quoted(self.name()));
         let policy = self.document.get(&path)?.as_table()?.iter().next()?;
         let value = policy.node.as_table()?.get(parameter)?;
-        Some(value.span.clone())
+        Some(value.place.clone())
     }
 
     /// Resolves the keys of the namespace. If the scenario sets no count, the count is the number

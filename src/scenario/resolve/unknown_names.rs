@@ -51,7 +51,7 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
         for item in items {
             if let Some(name) = item.as_str()
                 && !locations.is_group(name)
-                && let Err(error) = locations.resolve_single(name, item.span.clone())
+                && let Err(error) = locations.resolve_single(name, item.place.clone())
             {
                 errors.push(error);
             }
@@ -70,7 +70,7 @@ fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagno
         if let Some(name) = value.as_str()
             && !known.contains(&name)
         {
-            errors.push(unknown_namespace_error(name, value.span.clone(), known));
+            errors.push(unknown_namespace_error(name, value.place.clone(), known));
         }
     }
 }
@@ -81,7 +81,7 @@ fn check_gates(document: &Document, namespaces: Vec<&str>, errors: &mut Vec<Diag
     };
     let texts: Vec<Spanned<String>> = gates
         .iter()
-        .filter_map(|gate| Some(Spanned::new(gate.span.clone(), gate.as_str()?.to_owned())))
+        .filter_map(|gate| Some(Spanned::new(gate.place.clone(), gate.as_str()?.to_owned())))
         .collect();
 
     let names = GateNames::without_locations(namespaces);

@@ -1,7 +1,7 @@
 //! A serde deserializer for the tree, whose errors have places.
 //!
-//! An error starts without a place. On its way up, the innermost node gives it its span, and each
-//! table or array adds a step to its path.
+//! serde creates an error without a place. While the error is returned up the tree, the innermost
+//! node sets its place, and each enclosing table or array adds a step to its path.
 
 use edgelag_core::base::Problem;
 use serde::de::value::StrDeserializer;
@@ -52,8 +52,9 @@ impl<'a> NodeDeserializer<'a> {
         }
     }
 
-    /// The only entry of a table that selects one of the `known` alternatives.
-    fn only_choice(
+    /// Reads a table that selects one of the `known` alternatives of an enum. Fails unless the
+    /// table has exactly one entry.
+    fn read_single_choice(
         self,
         table: &'a Table,
         known: &'static [&'static str],
@@ -61,17 +62,17 @@ impl<'a> NodeDeserializer<'a> {
         let mut entries = self.remaining_entries(table);
         let Some((index, entry)) = entries.next() else {
             let error = ReadError::mismatch(one_of(known), "an empty table");
-            return Err(error.at(&self.node.span));
+            return Err(error.with_default_place(&self.node.place));
         };
 
         if let Some((second_index, second)) = entries.next() {
-            // If one of them is no alternative at all, that is the more useful error.
+            // If either key is not an alternative at all, "unknown key" is the more useful error.
             check_key(entry, index, known)?;
             check_key(second, second_index, known)?;
 
-            let first = entry.key_span.clone();
+            let first = entry.key_place.clone();
             let error = ReadError::new(ReadErrorKind::SeveralChoices { first });
-            return Err(error.at(&second.key_span));
+            return Err(error.with_default_place(&second.key_place));
         }
 
         Ok(ChoiceWithValue {
@@ -88,7 +89,7 @@ fn check_key(entry: &Entry, index: usize, known: &'static [&'static str]) -> Res
         return Ok(());
     }
     let error = ReadError::unknown_field(&entry.key, known);
-    Err(error.at(&entry.key_span).in_child(index))
+    Err(error.with_default_place(&entry.key_place).in_child(index))
 }
 
 fn one_of(choices: &[&str]) -> String {
@@ -118,7 +119,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
             }),
             Value::Table(table) => visitor.visit_map(self.table_access(table)),
         };
-        result.map_err(|error| error.at(&self.node.span))
+        result.map_err(|error| error.with_default_place(&self.node.place))
     }
 
     /// TOML has no null: a value that is written is `Some`.
@@ -142,7 +143,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
     ) -> Result<V::Value, ReadError> {
         // `Spanned<T>` asks for its place by pretending to be a struct with a special name.
         if is_spanned(name) {
-            return visitor.visit_map(SpannedDeserializer::new(self, self.node.span.clone()));
+            return visitor.visit_map(SpannedDeserializer::new(self, self.node.place.clone()));
         }
 
         let Value::Table(table) = &self.node.value else {
@@ -150,7 +151,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
                 keys: fields,
                 found: self.node.value.kind(),
             });
-            return Err(error.at(&self.node.span));
+            return Err(error.with_default_place(&self.node.place));
         };
 
         // Unknown keys are errors in every struct, even without `deny_unknown_fields`.
@@ -160,7 +161,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
 
         visitor
             .visit_map(self.table_access(table))
-            .map_err(|error| error.at(&self.node.span))
+            .map_err(|error| error.with_default_place(&self.node.place))
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -171,13 +172,14 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
     ) -> Result<V::Value, ReadError> {
         let result = match &self.node.value {
             Value::String(name) => visitor.visit_enum(BareChoice { name }),
-            Value::Table(table) => visitor.visit_enum(self.only_choice(table, variants)?),
+            Value::Table(table) => visitor.visit_enum(self.read_single_choice(table, variants)?),
             other => Err(ReadError::mismatch(one_of(variants), other.kind())),
         };
-        result.map_err(|error| error.at(&self.node.span))
+        result.map_err(|error| error.with_default_place(&self.node.place))
     }
 
-    /// TOML has dates without quotes. Where a text is expected, they are texts.
+    /// Accepts a date as a string, too: TOML parses an unquoted `2025-06-12` as a date, even where
+    /// the user means a text.
     fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
         match &self.node.value {
             Value::Datetime(date) => visitor.visit_string(date.to_string()),
@@ -229,7 +231,7 @@ impl<'de> SeqAccess<'de> for ArrayAccess<'_> {
 
         seed.deserialize(NodeDeserializer::new(node, self.skipped.child(index)))
             .map(Some)
-            .map_err(|error| error.at(&node.span).in_child(index))
+            .map_err(|error| error.with_default_place(&node.place).in_child(index))
     }
 }
 
@@ -243,7 +245,7 @@ struct TableAccess<'a> {
 
 impl TableAccess<'_> {
     fn is_present(&self, index: usize) -> bool {
-        !self.skipped.skips_child(index) && !self.table.entry(index).node.is_off()
+        !self.skipped.skips_child(index) && !self.table.entry_at(index).node.is_off()
     }
 }
 
@@ -260,19 +262,19 @@ impl<'de> MapAccess<'de> for TableAccess<'_> {
         };
         self.next = index;
 
-        let entry = self.table.entry(index);
+        let entry = self.table.entry_at(index);
         seed.deserialize(KeyDeserializer { entry })
             .map(Some)
-            .map_err(|error| error.at_key(&entry.key_span).in_child(index))
+            .map_err(|error| error.in_key(&entry.key_place).in_child(index))
     }
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ReadError> {
         let index = self.next;
         self.next += 1;
 
-        let node = &self.table.entry(index).node;
+        let node = &self.table.entry_at(index).node;
         seed.deserialize(NodeDeserializer::new(node, self.skipped.child(index)))
-            .map_err(|error| error.at(&node.span).in_child(index))
+            .map_err(|error| error.with_default_place(&node.place).in_child(index))
     }
 }
 
@@ -304,7 +306,7 @@ impl<'de> Deserializer<'de> for KeyDeserializer<'_> {
     ) -> Result<V::Value, ReadError> {
         if is_spanned(name) {
             let key = StrDeserializer::<ReadError>::new(&self.entry.key);
-            return visitor.visit_map(SpannedDeserializer::new(key, self.entry.key_span.clone()));
+            return visitor.visit_map(SpannedDeserializer::new(key, self.entry.key_place.clone()));
         }
         self.deserialize_any(visitor)
     }
@@ -383,7 +385,8 @@ impl<'de> VariantAccess<'de> for BareChoice<'_> {
 /// An alternative of an enum that is written as a table with one entry, such as `{ zipf = 0.99 }`.
 struct ChoiceWithValue<'a> {
     entry: &'a Entry,
-    /// The position of the entry in its table, where skipped entries may precede it.
+    /// The position of the entry in its table. It is not always 0, because skipped entries may come
+    /// before it.
     index: usize,
     /// What to skip of the entry's value.
     skipped: &'a Skipped,
@@ -394,9 +397,11 @@ impl<'a> ChoiceWithValue<'a> {
         NodeDeserializer::new(&self.entry.node, self.skipped)
     }
 
-    /// Passes up an error in the value.
-    fn locate(&self, error: ReadError) -> ReadError {
-        error.at(&self.entry.node.span).in_alternative(self.index)
+    /// Adds the place and the path of this alternative to an error in its value.
+    fn add_context(&self, error: ReadError) -> ReadError {
+        error
+            .with_default_place(&self.entry.node.place)
+            .in_alternative(self.index)
     }
 }
 
@@ -407,7 +412,7 @@ impl<'de> EnumAccess<'de> for ChoiceWithValue<'_> {
     fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), ReadError> {
         let variant = seed
             .deserialize(KeyDeserializer { entry: self.entry })
-            .map_err(|error| error.at(&self.entry.key_span))?;
+            .map_err(|error| error.with_default_place(&self.entry.key_place))?;
         Ok((variant, self))
     }
 }
@@ -424,12 +429,12 @@ impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
         let name = &self.entry.key;
         let problem = Problem::new(format!("the choice `{name}` takes no value"))
             .help(format!("write \"{name}\""));
-        Err(self.locate(problem.into()))
+        Err(self.add_context(problem.into()))
     }
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ReadError> {
         seed.deserialize(self.value())
-            .map_err(|error| self.locate(error))
+            .map_err(|error| self.add_context(error))
     }
 
     fn tuple_variant<V: Visitor<'de>>(
@@ -439,7 +444,7 @@ impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
     ) -> Result<V::Value, ReadError> {
         self.value()
             .deserialize_seq(visitor)
-            .map_err(|error| self.locate(error))
+            .map_err(|error| self.add_context(error))
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -449,6 +454,6 @@ impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
     ) -> Result<V::Value, ReadError> {
         self.value()
             .deserialize_struct("", fields, visitor)
-            .map_err(|error| self.locate(error))
+            .map_err(|error| self.add_context(error))
     }
 }

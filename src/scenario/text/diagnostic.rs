@@ -7,6 +7,10 @@ use edgelag_core::base::Problem;
 /// A range of offsets in a [`SourceMap`](super::SourceMap).
 pub type SourceRange = Range<usize>;
 
+/// The empty place at the start of the first text. Errors about a text as a whole point here, and
+/// so do values that are not written anywhere.
+pub(crate) const TEXT_START: SourceRange = 0..0;
+
 /// Moves a place by `offset`, after its text has moved in the source map.
 pub(super) fn shift(place: &mut SourceRange, offset: usize) {
     place.start += offset;
@@ -123,21 +127,22 @@ impl Diagnostics {
     /// Turns a list of errors, which may be empty, into a result.
     ///
     /// # Errors
-    /// All errors of the list, sorted by place. Equal neighbours count once.
+    /// The list is not empty. The result has its errors sorted by place, without adjacent
+    /// duplicates.
     pub fn check(list: impl IntoIterator<Item = Diagnostic>) -> Result<(), Diagnostics> {
         let list: Vec<Diagnostic> = list.into_iter().collect();
         if list.is_empty() {
             return Ok(());
         }
 
-        let mut errors = Self::sorted(list);
+        let mut errors = Self::from_unsorted(list);
         errors.list.dedup();
         Err(errors)
     }
 
-    /// The sort is stable: errors at the same place stay in the order in which they were found.
-    /// The list must not be empty.
-    pub(super) fn sorted(mut list: Vec<Diagnostic>) -> Self {
+    /// Sorts a list of errors, which must not be empty, by place. Errors at the same place stay in
+    /// the order in which they were found.
+    pub(super) fn from_unsorted(mut list: Vec<Diagnostic>) -> Self {
         list.sort_by_key(|diagnostic| diagnostic.primary.place.start);
         Self { list }
     }
@@ -151,7 +156,7 @@ impl Diagnostics {
     #[must_use]
     pub fn and(mut self, more: impl Into<Diagnostics>) -> Self {
         self.list.extend(more.into());
-        Self::sorted(self.list)
+        Self::from_unsorted(self.list)
     }
 
     /// Adds the same line of help to each error.
@@ -198,8 +203,8 @@ impl<'a> IntoIterator for &'a Diagnostics {
     }
 }
 
-/// Longer names, in bytes, are not compared with others: the time for a comparison grows with the
-/// product of both lengths.
+/// The maximum length, in bytes, of a name for which a suggestion is searched. The time to compare
+/// two names grows with the product of their lengths.
 const MAX_COMPARED_LENGTH: usize = 200;
 
 /// The candidate most similar to a misspelt `name`, if any is similar enough. Of equally similar
@@ -218,13 +223,16 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
         .map(|(candidate, _)| candidate)
 }
 
-/// The edit distance from `name`, in lower case, to `candidate`. `None` if it is too large for a
-/// misspelling, which has about one error in three characters, and three errors at most.
+/// The edit distance from `name`, which must be in lower case, to `candidate`.
+///
+/// Returns `None` if the distance is too large for a misspelling. A misspelling may have one error
+/// for every three characters, but always one and never more than three.
 fn typing_errors(name: &str, candidate: &str) -> Option<usize> {
     let length = name.chars().count();
     let max_distance = (length / 3).clamp(1, 3);
 
-    // The lengths rule out most candidates, and a very long one need not be counted to its end.
+    // Comparing the lengths is cheap and rules out most candidates. Counting stops as soon as the
+    // candidate is known to be too long.
     let candidate_length = candidate.chars().take(length + max_distance + 1).count();
     if candidate_length.abs_diff(length) > max_distance {
         return None;
@@ -238,8 +246,8 @@ fn typing_errors(name: &str, candidate: &str) -> Option<usize> {
     Some(distance)
 }
 
-/// The help for an unknown name: the nearest known one, or else all known ones. `plural` says what
-/// they are, such as "keys".
+/// The help for an unknown name. It suggests the most similar known name, or lists all known names
+/// if none is similar. `plural` is the noun for that list, such as "keys".
 pub fn suggestion<C: AsRef<str>>(name: &str, known: &[C], plural: &str) -> String {
     if let Some(similar) = nearest(name, known) {
         return format!("did you mean `{similar}`?");

@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::diagnostic::{Diagnostic, Diagnostics, SourceRange};
+use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
 use super::path::{self, find_unquoted, parse_path};
 use super::question::question;
 use super::recovery;
@@ -15,9 +15,10 @@ use super::tree::{Entry, Node, Table, Value};
 
 /// One or more texts, and the tree that results from layering them.
 ///
-/// A `choices` parameter lists keys whose table holds exactly one of several alternatives, such as
-/// `replication` in `replication.quorum = { r = 1 }`. Layering `replication.log = {}` over it
-/// replaces the quorum.
+/// Several methods take a list `choices`. It names the keys whose table holds exactly one of
+/// several alternatives. For example, if `replication` is in the list, then layering
+/// `replication.log = {}` over `replication.quorum = { r = 1 }` removes the quorum instead of
+/// keeping both.
 #[derive(Clone, Debug)]
 pub struct Document {
     sources: SourceMap,
@@ -42,7 +43,7 @@ impl Document {
         let root = parse_document(text).map_err(|errors| Failure::in_text(name, text, errors))?;
         if root.as_table().is_some_and(Table::is_empty) {
             let help = "run `edgelag new` to create one";
-            let error = Diagnostic::new_with_help("the scenario is empty", 0..0, help);
+            let error = Diagnostic::new_with_help("the scenario is empty", TEXT_START, help);
             return Err(Failure::in_text(name, text, error));
         }
 
@@ -52,9 +53,11 @@ impl Document {
         })
     }
 
-    /// Parses a file that only another scenario names. That scenario may be from somebody else and
-    /// name any file of the user. So unless the file has namespaces, as scenarios do, messages show
-    /// spaces instead of its lines.
+    /// Parses a file that was named by another scenario, not by the user.
+    ///
+    /// That scenario may come from a stranger and name any file of the user, so error messages must
+    /// not reveal what the file contains. A file with a table `namespace` is evidently a scenario
+    /// and is shown as usual. The lines of any other file are shown as spaces.
     ///
     /// # Errors
     /// As for [`Document::from_bytes`].
@@ -62,11 +65,11 @@ impl Document {
         match Self::from_bytes(name, bytes) {
             Ok(document) if document.table("namespace").is_some() => Ok(document),
             Ok(document) => Ok(Self {
-                sources: redacted(name, &document.sources),
+                sources: redact(name, &document.sources),
                 ..document
             }),
             Err(failure) => Err(Failure {
-                sources: redacted(name, &failure.sources),
+                sources: redact(name, &failure.sources),
                 ..failure
             }),
         }
@@ -91,13 +94,15 @@ impl Document {
             return false;
         };
 
-        // The scenario itself, whose text comes first, may be a preset, too.
-        let top_layer = self.sources.locate(&(0..0));
+        // The user may run a preset directly. That preset is then the first text, and it does not
+        // count as a base.
+        let top_layer = self.sources.locate(&TEXT_START);
         let is_top_layer = top_layer.is_some_and(|top| top.name == source.name);
         source.name.starts_with("preset:") && !is_top_layer
     }
 
-    /// The question in the comment at the top, or else that of the extended scenario.
+    /// The question in the comment at the top of the scenario. If there is none, the question is
+    /// inherited from the extended scenario.
     pub fn question(&self) -> Option<String> {
         self.sources.texts().find_map(question)
     }
@@ -112,14 +117,15 @@ impl Document {
         let offset = merged.sources.append(base.sources);
         merged.root.shift(offset);
 
-        merged.root.span = over.root.span;
+        merged.root.place = over.root.place;
         if let Value::Table(table) = over.root.value {
             merged.layer_table(table, choices);
         }
         merged
     }
 
-    /// Layers a table from this document's own texts over it, as [`Document::layer`] does.
+    /// Layers the table `over` on this document, as [`Document::layer`] does. The places in `over`
+    /// must already refer to the texts of this document.
     pub fn layer_table(&mut self, over: Table, choices: &[&str]) {
         if let Value::Table(table) = &mut self.root.value {
             table.merge(over, choices);
@@ -132,7 +138,7 @@ impl Document {
     /// # Errors
     /// The path or the value is invalid, or the path leads through something other than a table or
     /// an existing element. After an error, the document may only be used to show that error.
-    pub fn set(
+    pub fn apply_assignment(
         &mut self,
         path: &str,
         value: &str,
@@ -170,16 +176,19 @@ impl Document {
             }
         };
         for segment in &mut segments {
-            segment.span = path_place.clone();
+            segment.place = path_place.clone();
         }
 
         path::put(&mut self.root, &segments, value, choices)?;
         Ok(())
     }
 
-    /// The place of `part` of the string at `place`, whose value is `text`. Strings with escapes
-    /// count as a whole, because offsets in their value differ from those in the source.
-    pub fn within_string(
+    /// Narrows the place of a string to a part of that string.
+    ///
+    /// `place` is where the string is written, with its quotes. `text` is its value, and `part` is
+    /// a range in `text`. If the string contains escapes, offsets in `text` do not match the
+    /// source, and the whole `place` is returned.
+    pub fn place_within_string(
         &self,
         place: &SourceRange,
         text: &str,
@@ -225,7 +234,7 @@ impl Document {
 
     /// The place of the value at a dotted path, or the start of the text if there is no value.
     pub(crate) fn place_of(&self, path: &str) -> SourceRange {
-        self.get(path).map_or(0..0, |node| node.span.clone())
+        self.get(path).map_or(TEXT_START, |node| node.place.clone())
     }
 
     /// Removes and returns the node at a dotted path.
@@ -234,19 +243,24 @@ impl Document {
         path::take(&mut self.root, &segments)
     }
 
-    /// Deserializes the whole document, or the part at `path`.
+    /// Deserializes the whole document.
     ///
     /// # Errors
-    /// As many errors at once as possible. Unknown keys are errors in every struct. If a `TryFrom`
-    /// fails with a [`Problem`](edgelag_core::base::Problem), its help is kept.
-    pub fn deserialize<T: DeserializeOwned>(&self, path: Option<&str>) -> Result<T, Diagnostics> {
-        let Some(path) = path else {
-            return recovery::deserialize(&self.root, None);
-        };
+    /// Reports as many errors at once as possible. Unknown keys are errors in every struct. If a
+    /// `TryFrom` fails with a [`Problem`](edgelag_core::base::Problem), its help is kept.
+    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
+        self.root.deserialize()
+    }
+
+    /// Deserializes the value at a dotted path.
+    ///
+    /// # Errors
+    /// There is no value at `path`; otherwise as for [`Document::deserialize`].
+    pub fn deserialize_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Diagnostics> {
         let Some(node) = self.get(path) else {
             let message = format!("missing key `{path}`");
             let label = format!("`{path}` is required in the scenario");
-            return Err(Diagnostic::new(message, self.root.span.clone(), label).into());
+            return Err(Diagnostic::new(message, self.root.place.clone(), label).into());
         };
         recovery::deserialize(node, Some(path))
     }
@@ -258,8 +272,8 @@ impl Document {
             _ => return node_to_toml(&self.root),
         };
 
-        // The library would move the tables of the sweep behind its plain values. Inline tables
-        // can stay where they are.
+        // The `toml` crate writes plain values before tables, which would reorder the axes of this
+        // sweep. So the sweep is written separately, one line for each axis.
         let mut rest = self.root.clone();
         if let Value::Table(table) = &mut rest.value {
             table.take(ORDERED_TABLE);
@@ -274,9 +288,9 @@ impl Document {
     }
 }
 
-/// The same texts with spaces instead of their lines, so that places stay valid. Comments stay,
-/// because they may hold the question.
-fn redacted(name: &str, sources: &SourceMap) -> SourceMap {
+/// Replaces each line of the texts by as many spaces, so that places stay valid. Comment lines are
+/// kept, because they may hold the question of the scenario.
+fn redact(name: &str, sources: &SourceMap) -> SourceMap {
     let mut lines = Vec::new();
     for line in sources.texts().flat_map(|text| text.split('\n')) {
         if line.starts_with('#') {
@@ -288,17 +302,17 @@ fn redacted(name: &str, sources: &SourceMap) -> SourceMap {
     SourceMap::single(name, &lines.join("\n"))
 }
 
-/// The table whose key order matters, because it is the order of the axes.
+/// The only table in which the order of the keys matters: it is the order of the axes.
 const ORDERED_TABLE: &str = "sweep";
 
-/// Whether plain values come before tables and lists of tables, as TOML requires if these have
-/// headers.
+/// Whether the `toml` crate keeps the order of the entries when it writes this table. It does if,
+/// at every level, all plain values come before all entries that get a header.
 fn is_in_toml_order(table: &Table) -> bool {
     let mut inner_tables = table.iter().filter_map(|entry| entry.node.as_table());
     table.iter().is_sorted_by_key(gets_header) && inner_tables.all(is_in_toml_order)
 }
 
-/// Whether the library may write an entry below a header such as `[a]` or `[[a]]`.
+/// Whether the `toml` crate may write an entry below a header such as `[a]` or `[[a]]`.
 fn gets_header(entry: &Entry) -> bool {
     match &entry.node.value {
         Value::Table(_) => true,
@@ -313,8 +327,9 @@ fn node_to_toml(table: &Node) -> String {
 
 /// An entry as `key = value`, with nested tables inline.
 fn entry_to_line(entry: &Entry) -> String {
-    // The library writes no single entries, so it writes `{ key = value }`, and the braces go.
-    let table = Node::table(Table::from_iter([entry.clone()]), 0..0);
+    // The `toml` crate cannot write a single entry. So write `{ key = value }`, and strip the
+    // braces.
+    let table = Node::table(Table::from_iter([entry.clone()]), TEXT_START);
     let mut text = String::new();
     table
         .serialize(toml::ser::ValueSerializer::new(&mut text))
@@ -338,20 +353,20 @@ pub fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
 /// must be valid TOML.
 fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> {
     let value = text.trim();
-    let span = path::trimmed_span(text, offset);
+    let place = path::trimmed_place(text, offset);
     if value.is_empty() {
         let help = "for an empty string, write \"\"";
-        return Err(Diagnostic::new_with_help("the value is missing", span, help).into());
+        return Err(Diagnostic::new_with_help("the value is missing", place, help).into());
     }
 
     match parse_value(value) {
         Ok(mut node) => {
-            node.shift(span.start);
+            node.shift(place.start);
             Ok(node)
         }
-        Err(errors) if is_meant_as_toml(value) => Err(errors.shifted(span.start)),
+        Err(errors) if is_meant_as_toml(value) => Err(errors.shifted(place.start)),
         Err(_) => Ok(Node {
-            span,
+            place,
             value: Value::String(value.to_owned()),
         }),
     }

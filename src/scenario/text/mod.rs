@@ -9,8 +9,8 @@
 //!                  SourceMap ◄────────────────── Diagnostics
 //! ```
 //!
-//! A *place* or *span* is a range of offsets in the [`SourceMap`] of a [`Document`]. It stays valid
-//! when documents are layered, so every error can show the line that caused it.
+//! A *place* is a range of offsets in the [`SourceMap`] of a [`Document`]. Places stay valid when
+//! documents are layered, so every error can show the line that caused it.
 
 mod deserializer;
 mod diagnostic;
@@ -30,6 +30,7 @@ mod tests;
 mod tree;
 
 pub use deserializer::parse_quantity;
+pub(crate) use diagnostic::TEXT_START;
 pub use diagnostic::{Diagnostic, Diagnostics, Label, SourceRange, nearest, suggestion};
 pub use document::{Document, split_assignment};
 pub(crate) use name::SimilarNames;

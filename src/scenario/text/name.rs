@@ -100,7 +100,7 @@ fn invalid_kind(character: char) -> Option<&'static str> {
     None
 }
 
-/// Zero-width characters, and those that change the writing direction.
+/// Whether a character has no width, or changes the writing direction.
 fn is_invisible(character: char) -> bool {
     matches!(character,
         '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}'
@@ -109,8 +109,8 @@ fn is_invisible(character: char) -> bool {
         | '\u{e0000}'..='\u{e007f}')
 }
 
-/// Whether a terminal would interpret the character or not show it, so that a text looks like
-/// another one.
+/// Whether a terminal would interpret the character or not show it. Such a character can make two
+/// different texts look the same.
 pub fn is_hidden(character: char) -> bool {
     character.is_control() || is_invisible(character)
 }

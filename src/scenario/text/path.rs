@@ -6,15 +6,16 @@ use super::diagnostic::{Diagnostic, SourceRange};
 use super::syntax::parse_value;
 use super::tree::{Entry, Node, Table, Value, is_choice};
 
-/// More than any scenario needs, and low enough for recursion.
+/// The maximum number of keys in a path. No scenario needs as many, and the limit keeps recursive
+/// walks of the tree from overflowing the stack.
 const DEPTH_LIMIT: usize = 40;
 
 /// A key of a path, or the index of an array element.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Segment {
-    /// Without quotes and escapes.
+    /// The key or index, without quotes and escapes.
     pub(crate) key: String,
-    pub(crate) span: SourceRange,
+    pub(crate) place: SourceRange,
 }
 
 impl Segment {
@@ -23,10 +24,10 @@ impl Segment {
         self.key.parse().ok()
     }
 
-    fn entry(&self, node: Node) -> Entry {
+    fn to_entry(&self, node: Node) -> Entry {
         Entry {
             key: self.key.clone(),
-            key_span: self.span.clone(),
+            key_place: self.place.clone(),
             node,
         }
     }
@@ -61,33 +62,33 @@ fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
                                  variant: [variant.NAME]";
 
     let written = text.trim();
-    let span = trimmed_span(text, offset);
+    let place = trimmed_place(text, offset);
     if written.is_empty() {
         let message = "the path has an empty key";
-        return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
+        return Err(Diagnostic::new_with_help(message, place, SYNTAX_HELP));
     }
 
     if written.starts_with(['"', '\'']) {
         let Ok(Value::String(key)) = parse_value(written).map(|node| node.value) else {
             let message = "the quoted key is not closed";
-            return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
+            return Err(Diagnostic::new_with_help(message, place, SYNTAX_HELP));
         };
-        return Ok(Segment { key, span });
+        return Ok(Segment { key, place });
     }
 
     if written.contains('*') {
         let message = "wildcards are not supported in keys";
-        return Err(Diagnostic::new_with_help(message, span, WILDCARD_HELP));
+        return Err(Diagnostic::new_with_help(message, place, WILDCARD_HELP));
     }
     if !written.chars().all(is_allowed_without_quotes) {
         return Err(Diagnostic::new_with_help(
             "the key needs quotes",
-            span,
+            place,
             SYNTAX_HELP,
         ));
     }
     let key = written.to_owned();
-    Ok(Segment { key, span })
+    Ok(Segment { key, place })
 }
 
 fn is_allowed_without_quotes(character: char) -> bool {
@@ -95,7 +96,7 @@ fn is_allowed_without_quotes(character: char) -> bool {
 }
 
 /// The place of `text.trim()`, if `text` begins at `offset`.
-pub(super) fn trimmed_span(text: &str, offset: usize) -> SourceRange {
+pub(super) fn trimmed_place(text: &str, offset: usize) -> SourceRange {
     let leading_space = text.len() - text.trim_start().len();
     let start = offset + leading_space;
     start..start + text.trim().len()
@@ -156,8 +157,10 @@ pub(super) fn take(root: &mut Node, path: &[Segment]) -> Option<Node> {
     }
 }
 
-/// Replaces the value at `path`, and creates missing tables. Where the path selects one of several
-/// alternatives, the others are removed.
+/// Replaces the value at `path`, and creates missing tables on the way.
+///
+/// If the path leads through one of the `choices`, the alternatives that it does not select are
+/// removed. For example, setting `replication.log.lag` removes `replication.quorum`.
 pub(super) fn put(
     root: &mut Node,
     path: &[Segment],
@@ -168,7 +171,8 @@ pub(super) fn put(
         return Ok(());
     };
 
-    // `key` is the key of `node`, and `parent_key` that of the table around it. The root has none.
+    // `key` is the key of `node`, and `parent_key` is the key of the table around `node`. Both
+    // start empty, because the root has neither a key nor a parent.
     let mut node = root;
     let mut key = "";
     let mut parent_key = "";
@@ -176,7 +180,7 @@ pub(super) fn put(
         if is_choice(parent_key, key, choices) {
             remove_other_alternatives(node, &segment.key);
         }
-        node = descend(node, key, segment)?;
+        node = get_or_create_child(node, key, segment)?;
         parent_key = key;
         key = &segment.key;
     }
@@ -186,9 +190,9 @@ pub(super) fn put(
     }
     if let Value::Table(table) = &mut node.value {
         // The key is replaced, too, so that errors point to the assignment.
-        table.put(last.entry(value));
+        table.put(last.to_entry(value));
     } else {
-        *descend(node, key, last)? = value;
+        *get_or_create_child(node, key, last)? = value;
     }
     Ok(())
 }
@@ -196,10 +200,11 @@ pub(super) fn put(
 /// Removes all alternatives of a choice except `selected`.
 fn remove_other_alternatives(choice: &mut Node, selected: &str) {
     match &mut choice.value {
-        // Percentiles are one alternative together.
+        // Keys such as `p50` and `p99` together form a single alternative, so setting one
+        // percentile keeps the other percentiles.
         Value::Table(table) if is_percentile(selected) => table.retain(is_percentile),
         Value::Table(table) => table.retain(|key| key == selected),
-        // An alternative without a value, such as `"lru"`.
+        // The old alternative has no value, such as `"lru"`. The new one needs a table.
         Value::String(_) => choice.value = Value::Table(Table::default()),
         _ => {}
     }
@@ -209,9 +214,9 @@ fn is_percentile(key: &str) -> bool {
     PercentileKey::parse(key).is_some()
 }
 
-/// Goes down from `node`, which is the value of `key`, by one segment. Creates an empty table if a
-/// table has no such entry.
-fn descend<'a>(
+/// Returns the child of `node` that `segment` names. If `node` is a table without that key, the
+/// child is created as an empty table. `key` is the key of `node`, for messages.
+fn get_or_create_child<'a>(
     node: &'a mut Node,
     key: &str,
     segment: &Segment,
@@ -219,7 +224,7 @@ fn descend<'a>(
     match &mut node.value {
         Value::Table(table) => {
             if table.get(&segment.key).is_none() {
-                table.push(segment.entry(Node::table(Table::default(), segment.span.clone())));
+                table.push(segment.to_entry(Node::table(Table::default(), segment.place.clone())));
             }
             Ok(table.get_mut(&segment.key).expect("it exists or was added"))
         }
@@ -231,8 +236,8 @@ fn descend<'a>(
             let kind = scalar.kind();
             let message = format!("cannot set `{}` below {kind}", segment.key);
             let label = format!("`{key}` is {kind}, not a table");
-            Err(Diagnostic::unlabelled(message, segment.span.clone())
-                .with_secondary(node.span.clone(), label))
+            Err(Diagnostic::unlabelled(message, segment.place.clone())
+                .with_secondary(node.place.clone(), label))
         }
     }
 }
@@ -244,5 +249,5 @@ fn missing_element(array_key: &str, segment: &Segment, length: usize) -> Diagnos
         1 => "the only element is 0".to_owned(),
         _ => format!("valid elements are 0 to {}", length - 1),
     };
-    Diagnostic::new(message, segment.span.clone(), "not an index").with_help(help)
+    Diagnostic::new(message, segment.place.clone(), "not an index").with_help(help)
 }

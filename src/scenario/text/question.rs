@@ -2,11 +2,11 @@
 
 const LABEL: &str = "Question:";
 
-/// The paragraph after `# Question:` in the comment at the top, as one line. Without such a
-/// paragraph, the first sentence of the comment.
+/// Extracts the question from the comment at the top of a scenario, as one line. The question is
+/// the paragraph after `# Question:`, or else the first sentence of the comment.
 pub(super) fn question(text: &str) -> Option<String> {
     let comment = top_comment(text);
-    let question = labelled_paragraph(&comment).unwrap_or_else(|| first_sentence(&comment));
+    let question = question_paragraph(&comment).unwrap_or_else(|| first_sentence(&comment));
     if question.is_empty() {
         return None;
     }
@@ -24,7 +24,7 @@ fn top_comment(text: &str) -> Vec<&str> {
 }
 
 /// The text from [`LABEL`] to the next empty line or label.
-fn labelled_paragraph(comment: &[&str]) -> Option<String> {
+fn question_paragraph(comment: &[&str]) -> Option<String> {
     let mut lines = comment.iter();
     let first = lines.find_map(|line| line.strip_prefix(LABEL))?;
 

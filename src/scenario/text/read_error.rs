@@ -5,10 +5,12 @@ use std::fmt;
 use edgelag_core::base::Problem;
 use serde::de::{Error, Expected, Unexpected};
 
-use super::diagnostic::{Diagnostic, SourceRange, nearest, suggestion};
+use super::diagnostic::{Diagnostic, SourceRange, TEXT_START, nearest, suggestion};
 
-/// An error and the path to its node. Each deserialized type passes it on in many places, so it is
-/// a single pointer, and its methods are not inlined: otherwise the program would be much larger.
+/// An error, with the path to the node that caused it.
+///
+/// The generated code of every deserialized type moves this error in many places. To keep that code
+/// small, the error is a single pointer, and the methods that extend it are `#[cold]`.
 #[derive(Debug)]
 pub(super) struct ReadError(Box<ReadErrorDetails>);
 
@@ -16,10 +18,11 @@ pub(super) struct ReadError(Box<ReadErrorDetails>);
 struct ReadErrorDetails {
     kind: ReadErrorKind,
     /// `None` until the error has passed a deserializer that knows its place.
-    span: Option<SourceRange>,
+    place: Option<SourceRange>,
     /// Whether the error is in the key, not in its value.
     is_in_key: bool,
-    /// The steps from the root, the last one first: they are added while the error is passed up.
+    /// The path from the root to the wrong node, in reverse: each level appends its step while the
+    /// error is returned up the tree.
     reversed_path: Vec<PathStep>,
 }
 
@@ -39,7 +42,7 @@ pub(super) enum ReadErrorKind {
         expected: String,
         found: String,
     },
-    /// Something else instead of a table with these keys.
+    /// A table with the given `keys` was expected, but the value has another type.
     NotATable {
         keys: &'static [&'static str],
         found: &'static str,
@@ -57,8 +60,8 @@ pub(super) enum ReadErrorKind {
 pub(super) struct PathStep {
     /// The position of the entry in its table, or of the element in its array.
     pub(super) index: usize,
-    /// Whether the step goes from an enum to its only alternative. Without it, the enum has no
-    /// value.
+    /// Whether the step leads from an enum to its selected alternative, such as `zipf` in `{ zipf =
+    /// 0.99 }`. Skipping only that entry would leave an invalid, empty enum.
     pub(super) is_alternative: bool,
 }
 
@@ -66,7 +69,7 @@ impl ReadError {
     pub(super) fn new(kind: ReadErrorKind) -> Self {
         Self(Box::new(ReadErrorDetails {
             kind,
-            span: None,
+            place: None,
             is_in_key: false,
             reversed_path: Vec::new(),
         }))
@@ -85,19 +88,19 @@ impl ReadError {
 
     /// Sets the place, unless a more precise one is already set.
     #[cold]
-    pub(super) fn at(mut self, span: &SourceRange) -> Self {
-        self.0.span.get_or_insert_with(|| span.clone());
+    pub(super) fn with_default_place(mut self, place: &SourceRange) -> Self {
+        self.0.place.get_or_insert_with(|| place.clone());
         self
     }
 
-    /// Marks the key at `span` as wrong.
+    /// Marks the key at `place` as wrong.
     #[cold]
-    pub(super) fn at_key(mut self, span: &SourceRange) -> Self {
+    pub(super) fn in_key(mut self, place: &SourceRange) -> Self {
         self.0.is_in_key = true;
-        self.at(span)
+        self.with_default_place(place)
     }
 
-    /// Passes the error up from the entry or element at `index`.
+    /// Records that the error comes from the entry or element at `index`.
     #[cold]
     pub(super) fn in_child(mut self, index: usize) -> Self {
         self.0.reversed_path.push(PathStep {
@@ -107,7 +110,8 @@ impl ReadError {
         self
     }
 
-    /// Passes the error up from the entry at `index`, which is the alternative of an enum.
+    /// Records that the error comes from the entry at `index`, which is the selected alternative of
+    /// an enum.
     #[cold]
     pub(super) fn in_alternative(mut self, index: usize) -> Self {
         self.0.reversed_path.push(PathStep {
@@ -130,7 +134,7 @@ impl ReadError {
         }
     }
 
-    /// The error of a value that stands in no document.
+    /// Converts the error for use without a document, where places and paths have no meaning.
     pub(super) fn into_problem(self) -> Problem {
         match self.0.kind {
             ReadErrorKind::Other(problem) => problem,
@@ -138,10 +142,10 @@ impl ReadError {
         }
     }
 
-    /// The error as a diagnostic. Its labels call the wrong node `node`, and the table or array
-    /// around it `parent`.
+    /// Converts the error to a diagnostic. `node` and `parent` are the names that its labels use
+    /// for the wrong node and for the table or array around that node.
     pub(super) fn explain(&self, node: &str, parent: &str) -> Diagnostic {
-        let span = self.0.span.clone().unwrap_or(0..0);
+        let place = self.0.place.clone().unwrap_or(TEXT_START);
         let subject = if self.0.is_in_key {
             format!("a key of {parent}")
         } else {
@@ -155,21 +159,21 @@ impl ReadError {
                 } else {
                     suggestion(name, known, "keys")
                 };
-                Diagnostic::new_with_help(format!("unknown key `{name}`"), span, help)
+                Diagnostic::new_with_help(format!("unknown key `{name}`"), place, help)
                     .with_label(format!("not a key of {parent}"))
             }
             ReadErrorKind::UnknownChoice { name, known } => {
                 let help = suggestion(name, known, "choices");
-                Diagnostic::new_with_help(format!("unknown choice `{name}`"), span, help)
+                Diagnostic::new_with_help(format!("unknown choice `{name}`"), place, help)
                     .with_label(format!("not a choice for {node}"))
             }
             ReadErrorKind::MissingKey(key) => {
                 let label = format!("`{key}` is required in {node}");
-                Diagnostic::new(format!("missing key `{key}`"), span, label)
+                Diagnostic::new(format!("missing key `{key}`"), place, label)
             }
             ReadErrorKind::Mismatch { expected, found } => {
                 let message = format!("expected {expected}, found {found}");
-                let mut diagnostic = Diagnostic::new(message, span, subject);
+                let mut diagnostic = Diagnostic::new(message, place, subject);
                 if expected == "an array" {
                     let help = "write lists in brackets, even with a single value: [ … ]";
                     diagnostic = diagnostic.with_help(help);
@@ -177,15 +181,15 @@ impl ReadError {
                 diagnostic
             }
             ReadErrorKind::NotATable { keys, found } => {
-                Diagnostic::new(format!("expected a table, found {found}"), span, subject)
+                Diagnostic::new(format!("expected a table, found {found}"), place, subject)
                     .with_help(how_to_write_table(keys))
             }
             ReadErrorKind::SeveralChoices { first } => {
-                Diagnostic::new("more than one choice", span, "a second choice")
+                Diagnostic::new("more than one choice", place, "a second choice")
                     .with_secondary(first.clone(), format!("already chosen for {node}"))
             }
             ReadErrorKind::Other(problem) => {
-                Diagnostic::from_problem(problem.clone(), span).with_label(subject)
+                Diagnostic::from_problem(problem.clone(), place).with_label(subject)
             }
         }
     }
@@ -208,8 +212,8 @@ impl From<Problem> for ReadError {
 }
 
 impl Error for ReadError {
-    /// serde passes on only the text of a type's own error. This is the one place where the help in
-    /// that text becomes a field again.
+    /// When a type rejects its value with a [`Problem`], serde hands over only the displayed text.
+    /// This function splits that text into message and help again.
     fn custom<T: fmt::Display>(message: T) -> Self {
         Problem::from_displayed(&message.to_string()).into()
     }
@@ -264,7 +268,7 @@ fn describe_type(found: Unexpected<'_>) -> String {
     }
 }
 
-/// A number or a string itself; of other values, the type.
+/// Shows the value if it is a number or a string. Otherwise names only its type.
 fn describe_value(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Signed(number) => number.to_string(),
@@ -295,7 +299,8 @@ fn in_toml_terms(expected: &str) -> String {
     translated.to_owned()
 }
 
-/// The values of a Rust integer type in words, if TOML has integers that it cannot hold.
+/// Describes the range of a Rust integer type, such as "an integer from 0 to 255" for `u8`. `None`
+/// for other types, and for `i64`, which holds every integer of TOML.
 fn integer_range(rust_type: &str) -> Option<String> {
     let (min, max): (i64, i64) = match rust_type {
         "u8" => (0, u8::MAX.into()),

@@ -1,5 +1,5 @@
-//! Finds several errors, although serde stops at the first one: skips the wrong part and
-//! deserializes again.
+//! Reports several errors at once, although serde stops at the first error. After each error, the
+//! wrong part of the tree is marked as skipped, and the tree is deserialized again.
 
 use serde::de::DeserializeOwned;
 
@@ -15,8 +15,10 @@ const ERROR_LIMIT: usize = 50;
 /// Maximum number of values that are read again, over all passes.
 const REREAD_LIMIT: usize = 200_000;
 
-/// Deserializes a `T`, or returns all errors found. `root_path` is the dotted path by which
-/// messages name `root`; without one, they call it the scenario.
+/// Deserializes a `T`, or returns all errors found.
+///
+/// `root_path` is the dotted path of `root` in its document, for messages. If it is `None`,
+/// messages call `root` "the scenario".
 pub(super) fn deserialize<T: DeserializeOwned>(
     root: &Node,
     root_path: Option<&str>,
@@ -30,7 +32,7 @@ pub(super) fn deserialize<T: DeserializeOwned>(
         let error = match T::deserialize(NodeDeserializer::new(root, &skipped)) {
             Ok(value) if diagnostics.is_empty() => return Ok(value),
             Ok(_) => break,
-            Err(error) => error.at(&root.span),
+            Err(error) => error.with_default_place(&root.place),
         };
 
         if !is_consequence(&error, root, &skipped) {
@@ -43,11 +45,11 @@ pub(super) fn deserialize<T: DeserializeOwned>(
             break;
         }
     }
-    Err(Diagnostics::sorted(diagnostics))
+    Err(Diagnostics::from_unsorted(diagnostics))
 }
 
-/// The path of the node to skip after an error. An enum without its alternative has no value, so
-/// both are skipped.
+/// The path of the node to skip after an error. If the error is in the alternative of an enum, the
+/// whole enum is skipped, because an enum without an alternative would be invalid again.
 fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
     let mut path = error.path();
     while path.last().is_some_and(|step| step.is_alternative) {
@@ -56,7 +58,7 @@ fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
     path
 }
 
-/// Whether the error is only a consequence of an earlier one whose part was skipped.
+/// Whether the error arises only because a part with an earlier error was skipped.
 fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped) -> bool {
     let path = error.path();
     let skipped = skipped.descendant(&path);
@@ -65,10 +67,12 @@ fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped) -> bool {
     }
 
     match (error.kind(), &node_at(root, &path).value) {
-        // The key is missing if it was skipped, or if a misspelling of it was.
-        (ReadErrorKind::MissingKey(key), Value::Table(table)) => skipped
-            .skipped_children()
-            .any(|child| child.intended_key == Some(key) || table.entry(child.index).key == *key),
+        // A missing key is no new error if that key, or a misspelling of it, was skipped.
+        (ReadErrorKind::MissingKey(key), Value::Table(table)) => {
+            skipped.skipped_children().any(|child| {
+                child.intended_key == Some(key) || table.entry_at(child.index).key == *key
+            })
+        }
         // Skipping cannot make a name unknown.
         (ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownChoice { .. }, _) => false,
         _ => true,
@@ -83,11 +87,11 @@ fn explain(error: &ReadError, root: &Node, root_path: Option<&str>) -> Diagnosti
         &name_of_node(root, root_path, parent_path),
     );
 
-    // If a key is written and still missing, its value is "off".
+    // A key that is written in the text can only be reported as missing if its value is "off".
     if let ReadErrorKind::MissingKey(key) = error.kind()
         && let Some(off) = node_at(root, &path).get(key)
     {
-        diagnostic.primary.place = off.span.clone();
+        diagnostic.primary.place = off.place.clone();
         return diagnostic.with_label("\"off\" removes this key");
     }
     diagnostic
@@ -97,7 +101,7 @@ fn node_at<'a>(root: &'a Node, path: &[PathStep]) -> &'a Node {
     let mut node = root;
     for step in path {
         match &node.value {
-            Value::Table(table) => node = &table.entry(step.index).node,
+            Value::Table(table) => node = &table.entry_at(step.index).node,
             Value::Array(items) => node = &items[step.index],
             _ => {}
         }
@@ -116,7 +120,7 @@ fn name_of_node(root: &Node, root_path: Option<&str>, path: &[PathStep]) -> Stri
     for step in path {
         match &node.value {
             Value::Table(table) => {
-                let entry = table.entry(step.index);
+                let entry = table.entry_at(step.index);
                 keys.push(quoted(&entry.key));
                 node = &entry.node;
             }

@@ -26,8 +26,8 @@ impl Failure {
         self.render(&renderer)
     }
 
-    /// Formats the first errors with their source lines, separated by empty lines, and counts the
-    /// others.
+    /// Formats up to [`MAX_RENDERED`] errors with their source lines, separated by empty lines. A
+    /// last line says how many errors were left out.
     fn render(&self, renderer: &Renderer) -> String {
         let mut paragraphs = Vec::new();
         for diagnostic in self.diagnostics.iter().take(MAX_RENDERED) {
@@ -85,7 +85,8 @@ struct Underline<'a> {
     label: Option<&'a str>,
 }
 
-/// The labels of a diagnostic, grouped by their text. The text of the primary label comes first.
+/// Groups the labels of a diagnostic by the source text that they point into. The source text of
+/// the primary label comes first.
 fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excerpt<'a>> {
     let mut labels: Vec<(&Label, AnnotationKind)> =
         vec![(&diagnostic.primary, AnnotationKind::Primary)];
@@ -174,7 +175,7 @@ fn escape_and_shorten(text: &str) -> String {
     }
 }
 
-/// As [`escape`], but tabs and line ends stay.
+/// Like [`escape`], but keeps tabs and line ends.
 fn escape_lines(text: &str) -> String {
     let mut escaped = String::new();
     for character in text.replace("\r\n", "\n").chars() {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use super::read_error::PathStep;
 
-/// What to skip of a node. It has the shape of the document, but only the branches with errors.
+/// Which parts of a node the deserializer skips. This is a tree with the same shape as the
+/// document, but it has only the branches that lead to errors.
 #[derive(Debug, Default)]
 pub(super) struct Skipped {
     /// Whether the whole node is skipped.

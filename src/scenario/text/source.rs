@@ -6,7 +6,7 @@ use std::sync::Arc;
 use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
 
-use super::diagnostic::{Diagnostic, Diagnostics, SourceRange};
+use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
 
 /// Opens a file by its path relative to the scenario; the error is a reason to show to the user.
 pub type Files<'a> = dyn Fn(&str) -> Result<SourceFile, String> + 'a;
@@ -41,7 +41,7 @@ pub struct Located<'a> {
 impl SourceMap {
     /// Adds a text and returns its start offset.
     pub fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
-        let start = self.end();
+        let start = self.next_start();
         self.sources.push(MappedText {
             name: name.into(),
             text: text.into(),
@@ -59,7 +59,7 @@ impl SourceMap {
 
     /// Appends all texts of `other`. Returns the offset by which its places have to be shifted.
     pub fn append(&mut self, other: SourceMap) -> usize {
-        let offset = self.end();
+        let offset = self.next_start();
         for mut source in other.sources {
             source.start += offset;
             self.sources.push(source);
@@ -69,10 +69,10 @@ impl SourceMap {
 
     /// Finds the text of a place. Places after the end of a text belong to its end.
     pub fn locate(&self, place: &SourceRange) -> Option<Located<'_>> {
-        let started = self
+        let started_count = self
             .sources
             .partition_point(|source| source.start <= place.start);
-        let source = self.sources[..started].last()?;
+        let source = self.sources[..started_count].last()?;
 
         let text = &*source.text;
         let start = text.floor_char_boundary(place.start - source.start);
@@ -84,14 +84,15 @@ impl SourceMap {
         })
     }
 
-    /// The texts, the upper layers first.
+    /// The texts in the order in which they were added: a scenario comes before the scenario that
+    /// it extends.
     pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
         self.sources.iter().map(|source| &*source.text)
     }
 
-    /// One more than the last used offset, so that the end of a text differs from the start of the
-    /// next.
-    fn end(&self) -> usize {
+    /// The offset at which the next text starts. One offset stays unused after each text, so that a
+    /// place at the end of a text cannot be mistaken for the start of the next text.
+    fn next_start(&self) -> usize {
         match self.sources.last() {
             Some(last) => last.start + last.text.len() + 1,
             None => 0,
@@ -129,23 +130,25 @@ pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, Failure
     const BYTE_ORDER_MARK: char = '\u{feff}';
 
     if bytes.len() > SCENARIO_BYTES {
-        return Err(Failure::in_text(name, "", too_long(bytes.len())));
+        // The error needs no excerpt, so the oversized text is not kept.
+        return Err(Failure::in_text(name, "", too_long_error(bytes.len())));
     }
 
-    let text = str::from_utf8(bytes).map_err(|error| not_utf8(name, bytes, error.valid_up_to()))?;
+    let text = str::from_utf8(bytes)
+        .map_err(|error| invalid_utf8_error(name, bytes, error.valid_up_to()))?;
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     check_text(text).map_err(|error| Failure::in_text(name, text, error))?;
     Ok(text)
 }
 
-fn too_long(length: usize) -> Diagnostic {
+fn too_long_error(length: usize) -> Diagnostic {
     let message =
         format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (1 MiB)");
-    Diagnostic::unlabelled(message, 0..0)
+    Diagnostic::unlabelled(message, TEXT_START)
 }
 
 /// The error for the invalid byte at `offset`.
-fn not_utf8(name: &str, bytes: &[u8], offset: usize) -> Failure {
+fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> Failure {
     let byte = bytes[offset];
     let message = format!("byte 0x{byte:02X} at offset {offset} is not valid UTF-8");
 
@@ -161,7 +164,7 @@ fn not_utf8(name: &str, bytes: &[u8], offset: usize) -> Failure {
 /// Rejects texts that are too long or contain control characters.
 pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
     if text.len() > SCENARIO_BYTES {
-        return Err(too_long(text.len()));
+        return Err(too_long_error(text.len()));
     }
 
     for (offset, character) in text.char_indices() {
@@ -174,7 +177,7 @@ pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
             ));
         }
         if is_forbidden(character) {
-            return Err(forbidden_character(character, place));
+            return Err(forbidden_character_error(character, place));
         }
     }
     Ok(())
@@ -187,7 +190,7 @@ pub(super) fn is_forbidden(character: char) -> bool {
 }
 
 /// The error for a character that [`is_forbidden`].
-pub(super) fn forbidden_character(character: char, place: SourceRange) -> Diagnostic {
+pub(super) fn forbidden_character_error(character: char, place: SourceRange) -> Diagnostic {
     let code = u32::from(character);
     let message = format!("control character U+{code:04X} in the text");
     Diagnostic::new(message, place, "remove it")

@@ -3,8 +3,8 @@
 use toml::Spanned;
 use toml::de::{DeFloat, DeInteger, DeString, DeTable, DeValue};
 
-use super::diagnostic::{Diagnostic, Diagnostics, SourceRange};
-use super::source::{check_text, forbidden_character, is_forbidden};
+use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
+use super::source::{check_text, forbidden_character_error, is_forbidden};
 use super::syntax_error::{explain_document, explain_value};
 use super::tree::{Entry, Node, Table, Value};
 
@@ -15,9 +15,9 @@ pub(super) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     Diagnostics::check(explain_document(text, &syntax_errors))?;
 
     let mut builder = TreeBuilder::default();
-    let table = builder.table(parsed.into_inner());
+    let table = builder.convert_table(parsed.into_inner());
     Diagnostics::check(builder.errors)?;
-    Ok(Node::table(table, 0..0))
+    Ok(Node::table(table, TEXT_START))
 }
 
 /// Parses a single value; places are relative to the start of `text`.
@@ -26,74 +26,78 @@ pub(super) fn parse_value(text: &str) -> Result<Node, Diagnostics> {
     Diagnostics::check(explain_value(text, &syntax_errors))?;
 
     let mut builder = TreeBuilder::default();
-    let node = builder.node(parsed);
+    let node = builder.convert_node(parsed);
     Diagnostics::check(builder.errors)?;
     Ok(node)
 }
 
-/// Converts the parser's tree to ours. It continues after an invalid value, to report all of them.
+/// Converts the tree of the `toml` parser to [`Node`]s. An invalid value is recorded in `errors`
+/// and the conversion continues, so that all invalid values are reported at once.
 #[derive(Default)]
 struct TreeBuilder {
     errors: Vec<Diagnostic>,
 }
 
 impl TreeBuilder {
-    fn table(&mut self, parsed: DeTable<'_>) -> Table {
+    fn convert_table(&mut self, parsed: DeTable<'_>) -> Table {
         let mut table = Table::default();
         for (key, value) in parsed {
-            let key_span = key.span();
+            let key_place = key.span();
             table.push(Entry {
-                key: self.string(key.into_inner(), &key_span),
-                key_span,
-                node: self.node(value),
+                key: self.convert_string(key.into_inner(), &key_place),
+                key_place,
+                node: self.convert_node(value),
             });
         }
         table
     }
 
-    fn node(&mut self, parsed: Spanned<DeValue<'_>>) -> Node {
-        let span = parsed.span();
+    fn convert_node(&mut self, parsed: Spanned<DeValue<'_>>) -> Node {
+        let place = parsed.span();
         let value = match parsed.into_inner() {
-            DeValue::String(text) => Value::String(self.string(text, &span)),
-            DeValue::Integer(number) => Value::Integer(self.integer(&number, &span)),
-            DeValue::Float(number) => Value::Float(self.float(&number, &span)),
+            DeValue::String(text) => Value::String(self.convert_string(text, &place)),
+            DeValue::Integer(number) => Value::Integer(self.convert_integer(&number, &place)),
+            DeValue::Float(number) => Value::Float(self.convert_float(&number, &place)),
             DeValue::Boolean(flag) => Value::Boolean(flag),
             DeValue::Datetime(date) => Value::Datetime(date),
-            DeValue::Array(items) => {
-                Value::Array(items.into_iter().map(|item| self.node(item)).collect())
-            }
-            DeValue::Table(table) => Value::Table(self.table(table)),
+            DeValue::Array(items) => Value::Array(
+                items
+                    .into_iter()
+                    .map(|item| self.convert_node(item))
+                    .collect(),
+            ),
+            DeValue::Table(table) => Value::Table(self.convert_table(table)),
         };
-        Node { span, value }
+        Node { place, value }
     }
 
-    fn string(&mut self, text: DeString<'_>, span: &SourceRange) -> String {
+    fn convert_string(&mut self, text: DeString<'_>, place: &SourceRange) -> String {
         // Escapes such as `\u0000` can produce characters that the text itself may not contain.
         if let Some(character) = text.chars().find(|&character| is_forbidden(character)) {
-            let error = forbidden_character(character, span.clone());
+            let error = forbidden_character_error(character, place.clone());
             self.errors.push(error);
         }
         text.into_owned()
     }
 
-    fn integer(&mut self, digits: &DeInteger<'_>, span: &SourceRange) -> i64 {
+    fn convert_integer(&mut self, digits: &DeInteger<'_>, place: &SourceRange) -> i64 {
         if let Ok(number) = i64::from_str_radix(digits.as_str(), digits.radix()) {
             return number;
         }
 
         let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
-        let error = Diagnostic::new_with_help("the integer is too large", span.clone(), help);
+        let error = Diagnostic::new_with_help("the integer is too large", place.clone(), help);
         self.errors.push(error);
         0
     }
 
-    fn float(&mut self, digits: &DeFloat<'_>, span: &SourceRange) -> f64 {
+    fn convert_float(&mut self, digits: &DeFloat<'_>, place: &SourceRange) -> f64 {
         let number = digits.as_str().parse().unwrap_or(f64::INFINITY);
 
         let has_overflowed = number.is_infinite() && !digits.as_str().contains("inf");
         if has_overflowed {
             let help = format!("the largest number is {:e}", f64::MAX);
-            let error = Diagnostic::new_with_help("the number is too large", span.clone(), help);
+            let error = Diagnostic::new_with_help("the number is too large", place.clone(), help);
             self.errors.push(error);
         }
         number

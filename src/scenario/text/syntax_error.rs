@@ -4,10 +4,10 @@
 
 use toml::de::Error;
 
-use super::diagnostic::{Diagnostic, SourceRange};
+use super::diagnostic::{Diagnostic, SourceRange, TEXT_START};
 use super::source::line_number;
 
-/// Maximum number of reported syntax errors. Later ones are usually consequences of the first.
+/// Maximum number of reported syntax errors. Further errors are usually consequences of the first.
 const ERROR_LIMIT: usize = 5;
 
 /// Maximum number of the parser's errors that are looked at. A line can have several.
@@ -53,8 +53,11 @@ fn one_error_per_line<'a>(text: &str, errors: &'a [Error]) -> Vec<SyntaxError<'a
     let mut selected: Vec<SyntaxError> = Vec::new();
     for error in errors.iter().take(INSPECTED_LIMIT) {
         let error = SyntaxError::new(text, error);
-        match selected.iter_mut().find(|known| known.line == error.line) {
-            Some(known) if error.priority() > known.priority() => *known = error,
+        match selected
+            .iter_mut()
+            .find(|earlier| earlier.line == error.line)
+        {
+            Some(earlier) if error.priority() > earlier.priority() => *earlier = error,
             Some(_) => {}
             None => selected.push(error),
         }
@@ -90,7 +93,7 @@ impl<'a> SyntaxError<'a> {
             Some(span) if text.is_char_boundary(span.start) && text.is_char_boundary(span.end) => {
                 span
             }
-            _ => 0..0,
+            _ => TEXT_START,
         };
 
         Self {
@@ -108,8 +111,9 @@ impl<'a> SyntaxError<'a> {
             .filter(|expected| matches!(*expected, "`\"`" | "`'`"))
     }
 
-    /// Causes rank above their consequences: an unclosed string also leaves its array or table
-    /// unclosed, and an invalid key has no value.
+    /// Of several errors in one line, the error with the highest priority is shown. Causes rank
+    /// above their consequences: an unclosed string also leaves its array or table unclosed, and an
+    /// invalid key also has no value.
     fn priority(&self) -> u8 {
         if self.missing_quote().is_some() {
             return 2;
@@ -131,7 +135,7 @@ impl<'a> SyntaxError<'a> {
             self.problem,
             "string values must be quoted" | "invalid boolean" | "invalid float"
         ) {
-            return unquoted_value(text, place);
+            return unquoted_value_error(text, place);
         }
 
         if let Some(quote) = self.missing_quote() {
@@ -157,7 +161,7 @@ fn extended_type(problem: &str) -> Option<&str> {
         .strip_suffix(" with a dotted key")
 }
 
-/// `a, b, c` as `a, b or c`.
+/// Turns `a, b, c` into `a, b or c`.
 fn with_final_or(list: &str) -> String {
     match list.rsplit_once(", ") {
         Some((others, last)) => format!("{others} or {last}"),
@@ -166,7 +170,7 @@ fn with_final_or(list: &str) -> String {
 }
 
 /// The error for a value without quotes, such as `60s`, or for a missing value.
-fn unquoted_value(text: &str, place: SourceRange) -> Diagnostic {
+fn unquoted_value_error(text: &str, place: SourceRange) -> Diagnostic {
     const LABEL: &str = "expected a number, `true`, `false` or a quoted string";
     const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‘', '’'];
 

@@ -8,28 +8,28 @@ use toml::value::Datetime;
 
 use super::diagnostic::{Diagnostics, SourceRange, shift};
 
-/// The value of a key that counts as missing: a sweep, a variant or `--set` can remove a part of
-/// the scenario with it.
+/// A key with this value counts as missing. A sweep, a variant or `--set` uses it to remove a part
+/// of the scenario.
 const OFF: &str = "off";
 
 /// A value and its place.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
     /// Where the value is written. The place of a table is its header, or the whole inline table.
-    pub span: SourceRange,
+    pub place: SourceRange,
     /// What is written there.
     pub value: Value,
 }
 
 impl Node {
-    pub(crate) fn table(table: Table, span: SourceRange) -> Node {
+    pub(crate) fn table(table: Table, place: SourceRange) -> Node {
         Node {
-            span,
+            place,
             value: Value::Table(table),
         }
     }
 
-    /// Whether the key with this value counts as missing.
+    /// Whether this is the string `"off"`, which makes its key count as missing.
     pub(crate) fn is_off(&self) -> bool {
         self.as_str() == Some(OFF)
     }
@@ -96,7 +96,7 @@ impl Node {
 
     /// Moves all places in this subtree by `offset`.
     pub(super) fn shift(&mut self, offset: usize) {
-        shift(&mut self.span, offset);
+        shift(&mut self.place, offset);
         match &mut self.value {
             Value::Array(items) => {
                 for item in items {
@@ -105,7 +105,7 @@ impl Node {
             }
             Value::Table(table) => {
                 for entry in &mut table.entries {
-                    shift(&mut entry.key_span, offset);
+                    shift(&mut entry.key_place, offset);
                     entry.node.shift(offset);
                 }
             }
@@ -196,7 +196,7 @@ impl Table {
         Some(self.entries.remove(index).node)
     }
 
-    pub(super) fn entry(&self, index: usize) -> &Entry {
+    pub(super) fn entry_at(&self, index: usize) -> &Entry {
         &self.entries[index]
     }
 
@@ -222,13 +222,14 @@ impl Table {
         self.entries.retain(|entry| keep(&entry.key));
     }
 
-    /// Merges `over` into this top-level table. Below a key in `choices`, another alternative in
-    /// `over` replaces the present one.
+    /// Merges `over` into this top-level table. Tables are merged key by key, and other values are
+    /// replaced. The table of a key in `choices` keeps only the alternative that `over` selects.
     pub(super) fn merge(&mut self, over: Table, choices: &[&str]) {
         self.merge_below("", over, choices);
     }
 
-    /// As [`Table::merge`], for the table that is the value of `key`.
+    /// Like [`Table::merge`], for a nested table. `key` is the key of this table; it is empty for
+    /// the top-level table.
     fn merge_below(&mut self, key: &str, over: Table, choices: &[&str]) {
         // Searching the entries for each key would take quadratic time, and tables can be long.
         let mut positions = BTreeMap::new();
@@ -268,17 +269,18 @@ pub struct Entry {
     /// The key, without quotes and escapes.
     pub key: String,
     /// Where the key is written.
-    pub key_span: SourceRange,
+    pub key_place: SourceRange,
     /// The value, with its own place.
     pub node: Node,
 }
 
 impl Entry {
-    /// Merges an entry with the same key into this one, which then has its places. `parent_key` is
-    /// the key of the table that holds the entry.
+    /// Merges `over`, which has the same key, into this entry. The entry takes the places of
+    /// `over`, so that errors point to the upper layer. `parent_key` is the key of the table that
+    /// holds the entry.
     fn merge(&mut self, parent_key: &str, over: Entry, choices: &[&str]) {
-        self.key_span = over.key_span;
-        self.node.span = over.node.span;
+        self.key_place = over.key_place;
+        self.node.place = over.node.place;
 
         match (&mut self.node.value, over.node.value) {
             (Value::Table(base), Value::Table(over)) => {
@@ -303,8 +305,10 @@ const TABLES_OF_NAMES: [&str; 7] = [
     "play",
 ];
 
-/// Whether the table of `key` holds exactly one of several alternatives. A name is never such a
-/// key: a namespace may be called `size`.
+/// Whether the table of `key` holds exactly one of several alternatives.
+///
+/// A name that the user chose never counts, even if it is in `choices`. For example, `size` is a
+/// choice, but `[namespace.size]` is just a namespace with that name.
 pub(super) fn is_choice(parent_key: &str, key: &str, choices: &[&str]) -> bool {
     choices.contains(&key) && !TABLES_OF_NAMES.contains(&parent_key)
 }

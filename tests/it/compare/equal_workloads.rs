@@ -42,7 +42,7 @@ fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
         bytes: text.as_bytes(),
         files: &no_files,
     });
-    scenario::side_by_side(&texts, &[], Workloads::Equal)
+    scenario::load_side_by_side(&texts, &[], Workloads::Equal)
         .map(drop)
         .map_err(|error| error.to_string())
 }

@@ -186,8 +186,8 @@ fn named_settings_do_not_change_the_run() {
         lab::load(QUICKSTART),
     );
     assert_eq!(
-        (with.content, with.resolved),
-        (without.content, without.resolved)
+        (with.content, with.merged_toml),
+        (without.content, without.merged_toml)
     );
 }
 

@@ -59,7 +59,7 @@ fn formatting_does_not_change_the_content_of_a_scenario() {
         // Variants are not points of a sweep, so their trials are not stored.
         if scenario.variants.is_empty() {
             assert_eq!(
-                loaded(&scenario.resolved, &[]).content,
+                loaded(&scenario.merged_toml, &[]).content,
                 scenario.content,
                 "{}",
                 scenario.title

@@ -382,8 +382,8 @@ fn assert_explanations_hold(
                     .iter()
                     .find(|variant| variant.name == *label);
                 let text = own
-                    .filter(|_| scenario.resolved.is_empty())
-                    .map_or(&scenario.resolved, |own| &own.resolved);
+                    .filter(|_| scenario.merged_toml.is_empty())
+                    .map_or(&scenario.merged_toml, |own| &own.merged_toml);
                 for trialled in trials_of(read) {
                     holds(text, why, read, trialled);
                     tried += 1;

@@ -11,10 +11,11 @@ const KEYS: [&str; 4] = ["from", "to", "steps", "scale"];
 const EXAMPLE: &str =
     "write a range as { from = \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }";
 
-/// Up to here, an `f64` holds every whole number.
+/// An `f64` represents every whole number up to this limit exactly.
 const MAX_EXACT_INTEGER: u64 = 1 << 53;
 
-/// Significant digits of intermediate values: as few as keep them distinct.
+/// The numbers of significant digits to try for intermediate values. The smallest number that keeps
+/// all values distinct is used.
 const DIGITS: RangeInclusive<usize> = 3..=15;
 
 /// Whether a table is a range, and not a table of keys with lists.
@@ -25,7 +26,7 @@ pub(super) fn is_range(table: &Table) -> bool {
 
 /// The values of the range at `place`, in the notation of its ends. Messages call it the range of
 /// `path`.
-pub(super) fn values(
+pub(super) fn expand_range(
     path: &str,
     table: &Table,
     place: &SourceRange,
@@ -46,8 +47,8 @@ pub(super) fn values(
     let mut values: Vec<Node> = numbers
         .into_iter()
         .map(|number| Node {
-            span: place.clone(),
-            value: range.notation.write(number),
+            place: place.clone(),
+            value: range.notation.to_value(number),
         })
         .collect();
 
@@ -71,18 +72,18 @@ struct RangeTable<'a> {
 impl RangeTable<'_> {
     fn read(&self, max_steps: u64) -> Result<NumberRange, Diagnostics> {
         // Errors in single keys are reported together.
-        let mut errors = self.unknown_keys();
+        let mut errors = self.unknown_key_errors();
         let from = or_report(self.read_end("from"), &mut errors);
         let to = or_report(self.read_end("to"), &mut errors);
         let steps = or_report(self.read_steps(max_steps), &mut errors);
         let scale = or_report(self.read_scale(), &mut errors);
         Diagnostics::check(errors)?;
         let (Some(from), Some(to), Some(steps), Some(scale)) = (from, to, steps, scale) else {
-            unreachable!("a key without a value has an error");
+            unreachable!("a key could not be read, but no error was reported for it");
         };
 
         self.check_integers_are_exact()?;
-        let to = self.in_unit_of_from(&to, &from)?;
+        let to = self.convert_to_unit_of_from(&to, &from)?;
         let notation = match to.notation {
             Notation::Float => Notation::Float,
             _ => from.notation,
@@ -103,12 +104,12 @@ impl RangeTable<'_> {
     /// The place of a key's value, or of the whole range if it has none.
     fn place_of(&self, key: &str) -> SourceRange {
         match self.table.get(key) {
-            Some(value) => value.span.clone(),
+            Some(value) => value.place.clone(),
             None => self.place.clone(),
         }
     }
 
-    fn unknown_keys(&self) -> Vec<Diagnostic> {
+    fn unknown_key_errors(&self) -> Vec<Diagnostic> {
         let mut errors = Vec::new();
         for entry in self.table {
             if !KEYS.contains(&entry.key.as_str()) {
@@ -119,7 +120,7 @@ impl RangeTable<'_> {
                 let help = "a range has the keys from, to, steps and scale";
                 errors.push(Diagnostic::new_with_help(
                     message,
-                    entry.key_span.clone(),
+                    entry.key_place.clone(),
                     help,
                 ));
             }
@@ -127,7 +128,7 @@ impl RangeTable<'_> {
         errors
     }
 
-    fn required(&self, key: &str) -> Result<&Node, Diagnostic> {
+    fn required_value(&self, key: &str) -> Result<&Node, Diagnostic> {
         self.table.get(key).ok_or_else(|| {
             let message = format!("the range of `{}` has no `{key}`", self.path);
             Diagnostic::new_with_help(message, self.place.clone(), EXAMPLE)
@@ -135,26 +136,34 @@ impl RangeTable<'_> {
     }
 
     fn read_end(&self, key: &str) -> Result<WrittenQuantity, Diagnostic> {
-        let end = self.required(key)?;
+        let end = self.required_value(key)?;
         WrittenQuantity::read(end).ok_or_else(|| {
             let message = format!("`{key}` must be a number, or a quoted number with a unit");
-            Diagnostic::new_with_help(message, end.span.clone(), EXAMPLE)
+            Diagnostic::new_with_help(message, end.place.clone(), EXAMPLE)
         })
     }
 
     fn read_steps(&self, limit: u64) -> Result<usize, Diagnostic> {
-        let steps = self.required("steps")?;
+        let steps = self.required_value("steps")?;
         let Value::Integer(count @ 2..) = steps.value else {
             let message = "`steps` must be a whole number of 2 or more";
             let help = "both ends count: 3 steps are the ends and one value between them";
-            return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
+            return Err(Diagnostic::new_with_help(
+                message,
+                steps.place.clone(),
+                help,
+            ));
         };
 
         if count as u64 > limit {
             let message = format!("the range has {count} steps; the limit is {limit}");
             let help =
                 "use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …";
-            return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
+            return Err(Diagnostic::new_with_help(
+                message,
+                steps.place.clone(),
+                help,
+            ));
         }
         Ok(count as usize)
     }
@@ -168,7 +177,7 @@ impl RangeTable<'_> {
             Some("log") => Ok(RangeScale::Logarithmic),
             _ => {
                 let message = "`scale` must be \"linear\" or \"log\"";
-                Err(Diagnostic::unlabelled(message, scale.span.clone()))
+                Err(Diagnostic::unlabelled(message, scale.place.clone()))
             }
         }
     }
@@ -184,13 +193,13 @@ impl RangeTable<'_> {
                      represented"
                 );
                 let help = "list the values instead: [1, 2, 3]";
-                return Err(Diagnostic::new_with_help(message, node.span.clone(), help));
+                return Err(Diagnostic::new_with_help(message, node.place.clone(), help));
             }
         }
         Ok(())
     }
 
-    fn in_unit_of_from(
+    fn convert_to_unit_of_from(
         &self,
         to: &WrittenQuantity,
         from: &WrittenQuantity,
@@ -243,6 +252,7 @@ impl RangeTable<'_> {
             return Ok(());
         }
 
+        // Suggest the largest smaller number of steps that gives whole numbers.
         let fewer_intervals = (2..intervals)
             .rfind(|&fewer| distance.is_multiple_of(fewer))
             .unwrap_or(1);
@@ -259,7 +269,7 @@ impl RangeTable<'_> {
     }
 }
 
-/// The value of a result. An error is added to `errors` instead.
+/// Returns the value of `result`, or adds its error to `errors` and returns `None`.
 fn or_report<T>(result: Result<T, Diagnostic>, errors: &mut Vec<Diagnostic>) -> Option<T> {
     match result {
         Ok(value) => Some(value),
@@ -347,7 +357,7 @@ mod tests {
         let node = document.get("x").unwrap();
         let table = node.as_table().unwrap();
         assert!(is_range(table));
-        values("x", table, &node.span, 100)
+        expand_range("x", table, &node.place, 100)
     }
 
     /// The values as TOML, separated by spaces.

@@ -32,7 +32,7 @@ impl GateError {
 
     /// Places the error inside `text`, which is a string of `document`.
     pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
-        let place = document.within_string(&text.span(), text.get_ref(), &self.range);
+        let place = document.place_within_string(&text.span(), text.get_ref(), &self.range);
         let mut diagnostic = Diagnostic::unlabelled(self.message, place);
         diagnostic.help = self.help;
         diagnostic

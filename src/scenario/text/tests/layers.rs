@@ -11,7 +11,7 @@ fn document(name: &str, text: &str) -> Document {
 
 fn read(document: &Document) -> ToyScenario {
     document
-        .deserialize(None)
+        .deserialize()
         .unwrap_or_else(|errors| panic!("{}", document.failure(errors)))
 }
 
@@ -34,7 +34,7 @@ reads = true
 fn set(document: &mut Document, assignment: &str) {
     let (path, value) = split_assignment(assignment).unwrap();
     document
-        .set(path, value, "--set", CHOICES)
+        .apply_assignment(path, value, "--set", CHOICES)
         .unwrap_or_else(|errors| panic!("{}", document.failure(errors)));
 }
 
@@ -42,7 +42,9 @@ fn set(document: &mut Document, assignment: &str) {
 fn set_error(assignment: &str) -> String {
     let mut document = base();
     let (path, value) = split_assignment(assignment).unwrap();
-    let errors = document.set(path, value, "--set", CHOICES).unwrap_err();
+    let errors = document
+        .apply_assignment(path, value, "--set", CHOICES)
+        .unwrap_err();
     document.failure(errors).to_string()
 }
 
@@ -219,7 +221,7 @@ fn values_can_be_moved_to_another_key() {
     let points: &[Node] = entry.node.as_array().unwrap();
     let case = |point: usize| {
         let mut case = document.clone();
-        case.set_value(&entry.key, &entry.key_span, points[point].clone(), CHOICES)
+        case.set_value(&entry.key, &entry.key_place, points[point].clone(), CHOICES)
             .map(|()| case)
     };
 
@@ -227,7 +229,7 @@ fn values_can_be_moved_to_another_key() {
     assert_eq!(read(&case(0).unwrap()).namespace["a"].replication, quorum);
 
     let invalid_case = case(1).unwrap();
-    let errors = invalid_case.deserialize::<ToyScenario>(None).unwrap_err();
+    let errors = invalid_case.deserialize::<ToyScenario>().unwrap_err();
     let expected = r#"error: expected an integer, found a string
  --> s.toml:3:42
   |
@@ -236,7 +238,7 @@ fn values_can_be_moved_to_another_key() {
 "#;
     assert_eq!(invalid_case.failure(errors).to_string(), expected);
     assert_eq!(
-        document.deserialize::<u8>(Some("namespace.a.replication.quorum.w")),
+        document.deserialize_at::<u8>("namespace.a.replication.quorum.w"),
         Ok(1)
     );
 }

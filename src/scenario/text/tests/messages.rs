@@ -10,7 +10,7 @@ fn error_message(bytes: &[u8]) -> String {
         Err(failure) => return failure.to_string(),
         Ok(document) => document,
     };
-    match document.deserialize::<ToyScenario>(None) {
+    match document.deserialize::<ToyScenario>() {
         Err(errors) => document.failure(errors).to_string(),
         Ok(scenario) => panic!("nothing wrong in {scenario:?}"),
     }
