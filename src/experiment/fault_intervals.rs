@@ -99,7 +99,7 @@ pub(super) fn affecting_faults(
     index: NamespaceIx,
 ) -> impl Iterator<Item = (usize, &Fault)> {
     let exposure = Exposure {
-        orders_by_clock: case.namespaces[index].conflicts.by_clock(),
+        orders_by_clock: case.namespaces[index].conflicts.uses_clocks(),
         purges_caches: !case.purged_caches(index).is_empty(),
     };
     let all = case.faults.iter().enumerate();

@@ -234,7 +234,7 @@ impl<'a> Traffic<'a> {
             let peers = earlier_replicas.filter(|&(a, _)| {
                 namespace
                     .policy
-                    .exchange_writes(a, replica, &namespace.placement)
+                    .are_replication_peers(a, replica, &namespace.placement)
             });
             links.extend(peers.map(|(_, &from)| (Usage::Replication, from.min(to), from.max(to))));
         }
@@ -272,7 +272,7 @@ impl<'a> Traffic<'a> {
         for draw in 0..SAMPLED_READS {
             let rng_stream = RngStream::of_trial(0, draw);
             let read = Exchange::new(KeyId(0), ExchangeKind::Read, coordinator, rng_stream);
-            policy.asked(&read, placement, |replica| {
+            policy.for_each_read_target(&read, placement, |replica| {
                 links.insert((Usage::Read, coordinator, placement.at[replica]));
             });
         }

@@ -121,7 +121,7 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
     };
 
     let writes = stream.writes_per_second();
-    let copies = policy.copies(placement);
+    let copies = policy.copies_per_key(placement);
     if capabilities.reaches_all || copies < placement.count() {
         let writes_per_replica = writes * f64::from(copies) / f64::from(placement.count());
         for &at in &placement.at {
@@ -206,7 +206,7 @@ pub(crate) fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec
     for draw in 0..REPLICA_DRAWS {
         let stream = RngStream::of_trial(0, draw);
         let exchange = Exchange::new(KeyId(draw), ExchangeKind::Read, coordinator, stream);
-        policy.asked(&exchange, placement, |replica| {
+        policy.for_each_read_target(&exchange, placement, |replica| {
             replicas[replica].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
         });
     }

@@ -44,7 +44,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     let of_key = |key| {
         let replicas = namespace.placement.replicas();
         let held: Vec<Version> = replicas
-            .map(|replica| namespace.replicas.version_at(replica, key, Time::NEVER))
+            .map(|replica| namespace.replicas.latest_version(replica, key))
             .collect();
         let is_outdated = match &namespace.truth {
             Truth::Live(ledger) => ledger.is_outranked(key, held[0]),

@@ -298,7 +298,7 @@ fn operations(
             ExchangeKind::Read => {
                 let key = KeyId((stream.bits() % catalogue.count() as u64) as u32);
                 let exchange = Exchange::new(key, kind, coordinator, stream);
-                policy.asked(&exchange, placement, |replica| {
+                policy.for_each_read_target(&exchange, placement, |replica| {
                     ask(replica, [Leg::ReadRequest, Leg::ReadResponse]);
                 })
             }
@@ -306,7 +306,7 @@ fn operations(
                 placement
                     .replicas()
                     .for_each(|replica| ask(replica, [Leg::WriteRequest, Leg::WriteAck]));
-                policy.awaited(placement.count())
+                policy.needed_acks(placement.count())
             }
         };
         let rates = match kind {

@@ -89,7 +89,7 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
     };
     let cost = |(item, part): &(CostItem, ItemPrice)| {
         let replicas = if part.each_replica {
-            namespace.policy.copies(&namespace.placement)
+            namespace.policy.copies_per_key(&namespace.placement)
         } else {
             1
         };
@@ -104,7 +104,7 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
 /// To how many locations a written value is sent, besides the first one that stores it.
 fn other_locations(namespace: &Namespace) -> u64 {
     let locations: BTreeSet<_> = namespace.placement.at.iter().collect();
-    let copies = usize::from(namespace.policy.copies(&namespace.placement));
+    let copies = usize::from(namespace.policy.copies_per_key(&namespace.placement));
     locations.len().min(copies).saturating_sub(1) as u64
 }
 

@@ -46,7 +46,7 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     let Policy::Quorum(quorum) = &namespace.policy else {
         return None;
     };
-    let quorum = quorum.classical()?;
+    let quorum = quorum.classical_sizes()?;
     let clients = poisson_clients(case, at)?;
     let has_caches = namespace.edge.is_some() || namespace.local.is_some();
     if has_caches || !case.sites.is_empty() || rate(&clients, OpKind::Update) > 0.0 {

@@ -164,7 +164,7 @@ impl ReadHistory {
                 && record.begun > read.begun
                 && record.version >= missed.record.version
         };
-        let mut stamps: Vec<u32> = if namespace.conflicts.by_clock() {
+        let mut stamps: Vec<u32> = if namespace.conflicts.uses_clocks() {
             key_records
                 .clone()
                 .filter(|record| record.writes())
@@ -183,7 +183,7 @@ impl ReadHistory {
             .copied();
         let placement = &namespace.placement;
         let stores_key =
-            |&replica: &ReplicaIx| namespace.policy.stores(replica, read.key, placement);
+            |&replica: &ReplicaIx| namespace.policy.may_store(replica, read.key, placement);
         let holders = placement
             .replicas()
             .filter(stores_key)

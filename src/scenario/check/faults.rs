@@ -143,7 +143,7 @@ fn has_servers(case: &Case, locations: &[LocationIx]) -> bool {
 fn uses_clocks(case: &Case) -> bool {
     case.namespaces
         .iter()
-        .any(|namespace| namespace.conflicts.by_clock())
+        .any(|namespace| namespace.conflicts.uses_clocks())
 }
 
 /// Whether writes purge caches at one of the locations `to`, or anywhere if that is `None`.

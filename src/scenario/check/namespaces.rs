@@ -47,7 +47,7 @@ pub(crate) fn check_namespace(
 }
 
 fn check_version_bound(spec: &NamespaceSpec, policy: &Policy, errors: &mut Vec<Diagnostic>) {
-    if spec.conflict_rule().by_clock() && policy.capabilities().counts_versions {
+    if spec.conflict_rule().uses_clocks() && policy.capabilities().counts_versions {
         errors.push(Diagnostic::new_with_help(
             "`bounds.versions` counts versions in order of arrival, but `conflicts` orders them \
              by clock",
@@ -105,7 +105,7 @@ fn check_updates(
         let help = "use primary-backup, consensus or a single replica, or remove `updates`";
         errors.push(Diagnostic::new_with_help(message, updates.span(), help));
     }
-    if spec.conflict_rule().by_clock() {
+    if spec.conflict_rule().uses_clocks() {
         let message = format!(
             "`{mode}` decides by the order of writes at one replica, but `conflicts` decides by \
              clocks"

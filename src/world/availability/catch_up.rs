@@ -126,7 +126,7 @@ impl NamespaceState<'_> {
                 .as_ref()
                 .is_some_and(|membership| !membership.is_down(source))
         };
-        let number_held = |key| self.replicas.version_at(replica, key, Time::NEVER).number();
+        let number_held = |key| self.replicas.latest_version(replica, key).number();
         let writes = if self.spec.capabilities.orders_writes && self.clocks.is_none() {
             missed
                 .iter()
@@ -135,7 +135,7 @@ impl NamespaceState<'_> {
         } else {
             missed.len() as u64
         };
-        let transfer = self.spec.catch_up.transfer(writes);
+        let transfer = self.spec.catch_up.transfer_time(writes);
         let back = source
             .filter(is_up)
             .map(|source| self.connection_delay(context, source, replica));

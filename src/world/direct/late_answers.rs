@@ -226,7 +226,10 @@ impl World<'_> {
                 key,
                 if as_of == Time::MIN { read_at } else { as_of },
             );
-            let version = state.replicas.expirations().found(key, held, read_at);
+            let version = state
+                .replicas
+                .expirations()
+                .apply_expiry(key, held, read_at);
             if at == coordinator || version.is_absent() || read_at > until {
                 continue;
             }

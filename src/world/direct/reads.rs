@@ -108,9 +108,10 @@ impl World<'_> {
         );
         let mut has_version =
             spec.capabilities.reads == ReadPath::Local && !spec.policy.forgets_deletes();
-        spec.policy.asked(&exchange, placement, |replica| {
-            has_version &= replicas.version_at(replica, key, Time::NEVER) >= required;
-        });
+        spec.policy
+            .for_each_read_target(&exchange, placement, |replica| {
+                has_version &= replicas.latest_version(replica, key) >= required;
+            });
         has_version
     }
 
@@ -301,27 +302,29 @@ impl Way<'_> {
         exchange.begun = asked;
         let is_local = spec.capabilities.reads == ReadPath::Local;
         self.ends = asked;
-        let needed = spec.policy.asked(&exchange, placement, |replica| {
-            if is_local {
-                return answers.push(ReplicaAnswer {
-                    at: asked,
-                    read_at: asked,
+        let needed = spec
+            .policy
+            .for_each_read_target(&exchange, placement, |replica| {
+                if is_local {
+                    return answers.push(ReplicaAnswer {
+                        at: asked,
+                        read_at: asked,
+                        replica,
+                    });
+                }
+                let Some(read_at) = self.ask(coordinator, replica, asked) else {
+                    return;
+                };
+                self.ends = self.ends.max(read_at);
+                let Some(at) = self.answer(coordinator, replica, read_at) else {
+                    return;
+                };
+                answers.push(ReplicaAnswer {
+                    at,
+                    read_at,
                     replica,
                 });
-            }
-            let Some(read_at) = self.ask(coordinator, replica, asked) else {
-                return;
-            };
-            self.ends = self.ends.max(read_at);
-            let Some(at) = self.answer(coordinator, replica, read_at) else {
-                return;
-            };
-            answers.push(ReplicaAnswer {
-                at,
-                read_at,
-                replica,
             });
-        });
         answers.sort_unstable();
         let mut course = Course {
             ends: answers

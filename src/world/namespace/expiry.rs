@@ -8,7 +8,7 @@ impl NamespaceState<'_> {
     /// When the value of a version expires; [`Time::NEVER`] if it does not.
     #[inline]
     pub(crate) fn expiry(&self, key: KeyId, version: Version) -> Time {
-        self.replicas.expirations().of(key, version)
+        self.replicas.expirations().expires_at(key, version)
     }
 
     /// The answer of a location that has this value at `now`: "not found" if the value has expired,
@@ -22,7 +22,7 @@ impl NamespaceState<'_> {
                 version: self
                     .replicas
                     .expirations()
-                    .found(key, snapshot.version, now),
+                    .apply_expiry(key, snapshot.version, now),
                 ..snapshot
             }
         }

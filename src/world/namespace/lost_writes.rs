@@ -86,10 +86,10 @@ impl NamespaceState<'_> {
         let keys = (0..spec.catalogue.count() as u32).map(KeyId);
         let held: Vec<Version> = keys
             .clone()
-            .map(|key| replicas.version_at(replica, key, Time::NEVER))
+            .map(|key| replicas.latest_version(replica, key))
             .collect();
         for (key, first) in keys.clone().zip(initial_versions(spec, *stream)) {
-            replicas.replace(replica, key, first);
+            replicas.overwrite(replica, key, first);
         }
         let Some(membership) = membership else { return };
         membership.loses_disk(replica);

@@ -247,7 +247,7 @@ impl NamespaceState<'_> {
         let needed = self
             .spec
             .policy
-            .asked(&exchange, &self.placement, |replica| {
+            .for_each_read_target(&exchange, &self.placement, |replica| {
                 able += u16::from(!membership.is_known_down(coordinator, replica));
             });
         able < needed || is_lost(coordinator) || self.lease_expired(&exchange, now)

@@ -53,7 +53,7 @@ impl NamespaceState<'_> {
         };
         self.causal_ledger()
             .issue(key, own.index(), value.base.is_some());
-        self.replicas.write(own, key, write)
+        self.replicas.merge_new_write(own, key, write)
     }
 
     /// Counts the committed updates that the join of all replicas includes at the end, and all
@@ -193,7 +193,7 @@ mod tests {
             let state = &mut world.namespaces[0];
             let mut included = 0;
             for key in (0..state.spec.catalogue.count() as u32).map(KeyId) {
-                let held = |replica| state.replicas.version_at(replica, key, Time::NEVER);
+                let held = |replica| state.replicas.latest_version(replica, key);
                 let first = held(ReplicaIx(0));
                 assert!(
                     state

@@ -149,7 +149,7 @@ impl<'a> NamespaceState<'a> {
                 .as_ref()
                 .is_some_and(|stream| stream.overwrites);
             let replicas = if overwrites {
-                replicas.with_arrivals()
+                replicas.with_acceptance_order()
             } else {
                 replicas
             };
@@ -308,7 +308,7 @@ impl<'a> NamespaceState<'a> {
     pub(crate) fn version_near(&self, location: LocationIx, key: KeyId, now: Time) -> Version {
         let mut nearest = self.placement.nearest[location].iter().copied();
         let replica =
-            nearest.find(|&replica| self.spec.policy.stores(replica, key, &self.placement));
+            nearest.find(|&replica| self.spec.policy.may_store(replica, key, &self.placement));
         self.replicas
             .read(replica.unwrap_or(ReplicaIx(0)), key, now)
     }

@@ -30,11 +30,11 @@ impl NamespaceState<'_> {
             spec, placement, ..
         } = self;
         let keys = (0..spec.catalogue.count() as u32).map(KeyId);
-        let keys = keys.filter(|&key| spec.policy.stores(replica, key, placement));
+        let keys = keys.filter(|&key| spec.policy.may_store(replica, key, placement));
         let missed = keys.filter_map(|key| {
-            let own = replicas.version_at(replica, key, Time::NEVER);
+            let own = replicas.latest_version(replica, key);
             let newest = sources.iter().fold(own, |newest, &from| {
-                let held = replicas.version_at(from, key, Time::NEVER);
+                let held = replicas.latest_version(from, key);
                 replicas.join(key, newest, held)
             });
             (!replicas.covers(own, newest)).then_some((key, newest))

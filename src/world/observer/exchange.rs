@@ -123,7 +123,7 @@ impl Observers {
         let Some(exchange) = &mut read.exchange else {
             return;
         };
-        exchange.delivered(at, message);
+        exchange.note_delivered(at, message);
         if world.namespaces[read.namespace].responds_to(
             at,
             message,
@@ -198,7 +198,7 @@ impl Observers {
                 else {
                     return;
                 };
-                exchange.sent(to, message);
+                exchange.note_sent(to, message);
                 let channels = &world.namespaces[namespace].channels;
                 let at = channels.would_arrive(
                     exchange.coordinator,

@@ -224,7 +224,7 @@ fn draw_write(
     let round_trip = |replica: ReplicaIx| coordinator.replicas[replica].next();
     namespace
         .policy
-        .isolated_write(&exchange, &namespace.placement, write, round_trip);
+        .compute_isolated_write(&exchange, &namespace.placement, write, round_trip);
 }
 
 /// The exchange of an isolated operation. Its key has no influence, because the operation meets no

@@ -125,14 +125,17 @@ impl NamespaceState<'_> {
             .coordinator(ExchangeKind::Read, at, placement);
         let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, stream);
         let (mut asked, mut fresh) = (0, 0);
-        let r = self.spec.policy.asked(&exchange, placement, |replica| {
-            (asked, fresh) = (asked + 1, fresh + u16::from(is_fresh(replica)));
-        });
+        let r = self
+            .spec
+            .policy
+            .for_each_read_target(&exchange, placement, |replica| {
+                (asked, fresh) = (asked + 1, fresh + u16::from(is_fresh(replica)));
+            });
         // Which replicas are nearest rarely matters.
         let nearest = || {
             self.spec
                 .policy
-                .asked_by_preference(&exchange, placement)
+                .read_targets_by_preference(&exchange, placement)
                 .into_iter()
                 .take(usize::from(r))
         };

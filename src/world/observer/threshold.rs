@@ -35,7 +35,7 @@ pub(super) fn threshold(
     answers.clear();
     let awaited = namespace
         .policy
-        .asked(read, &namespace.placement, |replica| {
+        .for_each_read_target(read, &namespace.placement, |replica| {
             let ReplicaRoundTrip { out, total } = if is_local {
                 ReplicaRoundTrip {
                     out: Span::ZERO,

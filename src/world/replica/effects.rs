@@ -186,7 +186,7 @@ impl World<'_> {
         }
         let running = &mut self.exchanges[id];
         running.pending += 1;
-        running.exchange.sent(to, message);
+        running.exchange.note_sent(to, message);
         let (turn, event) = (
             priority::of(exchange.kind),
             Event::MessageAtMember(id, to, message),

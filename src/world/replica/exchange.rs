@@ -77,7 +77,7 @@ impl RunningExchange {
     /// Records that a message to a participant is no longer in flight.
     pub(crate) fn arrives(&mut self, at: Participant, message: Message) {
         self.pending -= 1;
-        self.exchange.delivered(at, message);
+        self.exchange.note_delivered(at, message);
     }
 }
 
@@ -262,7 +262,7 @@ impl World<'_> {
             {
                 self.namespaces[running.namespace]
                     .replicas
-                    .accept(key, version);
+                    .note_accepted(key, version);
             } else {
                 self.issue_version(id);
             }

@@ -30,7 +30,7 @@ impl World<'_> {
         let state = &self.namespaces[namespace];
         let policy = &state.spec.policy;
         let mut asked = None;
-        policy.asked(&exchange, &state.placement, |replica| asked = Some(replica));
+        policy.for_each_read_target(&exchange, &state.placement, |replica| asked = Some(replica));
         let Some(replica) = asked else { return false };
         if state.replicas.version_at(replica, exchange.key, now) >= token_requirement.version {
             return false;
@@ -62,7 +62,7 @@ impl World<'_> {
                         coordinator,
                         ..exchange
                     };
-                    policy.asked(&moved, &state.placement, |asked| {
+                    policy.for_each_read_target(&moved, &state.placement, |asked| {
                         is_asked |= asked == *other;
                     });
                     is_asked

@@ -305,6 +305,7 @@ impl World<'_> {
 /// Whether a read asks exactly one replica, by a message.
 fn asks_one_replica(spec: &Namespace, exchange: &Exchange) -> bool {
     let mut asked = 0;
-    spec.policy.asked(exchange, &spec.placement, |_| asked += 1);
+    spec.policy
+        .for_each_read_target(exchange, &spec.placement, |_| asked += 1);
     spec.capabilities.reads == ReadPath::Collected && asked == 1
 }

@@ -71,11 +71,11 @@ const MAX_DEVIATIONS: f64 = 8.0;
 /// The shortest tick: one microsecond.
 const MIN_TICK_NANOS: f64 = 1_000.0;
 
-/// The number of ticks that have equal length.
+/// The first 2^30 ticks of a clock have equal length. Later ticks grow; see [`tick_number`].
 const EVEN_TICKS: f64 = (1u32 << 30) as f64;
 
-/// Beyond [`EVEN_TICKS`], each doubling of the clock is divided into 2^25 longer ticks, up to the
-/// end of simulated time.
+/// Beyond [`EVEN_TICKS`], the range from a reading to twice that reading has 2^25 ticks. So ticks
+/// get longer, and stamps fit into 31 bits until the end of simulated time.
 const BITS_PER_DOUBLING: u32 = 25;
 
 /// A fault that makes the clock of one location wrong, in addition to its normal error.
@@ -101,7 +101,8 @@ struct ClockError {
 
 impl ClockError {
     fn draw(spec: &ClockSpec, rng_stream: RngStream) -> ClockError {
-        // Both are drawn for every kind of skew, so that the drift does not depend on it.
+        // Draw `skew_deviations` even for a uniform skew, which does not use it. The drift is then
+        // the same for both kinds of skew.
         let mut rng = rng_stream.rng();
         let skew_deviations = standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
         let drift_deviations = standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
@@ -122,9 +123,10 @@ impl ClockError {
 
 /// The clocks of all locations in one trial.
 ///
-/// Time stamps are whole ticks, long enough that all stamps of a trial fit into 30 bits: one
-/// microsecond for trials up to a quarter of an hour, longer for longer trials. Slow clients or
-/// messages can cause writes long after the horizon; these get ticks of growing length.
+/// A time stamp is a number of ticks. The length of a tick is chosen so that the stamps of a trial
+/// fit into 30 bits: it is one microsecond for short trials, and longer for long trials. Slow
+/// clients or messages can cause writes long after the horizon. For these writes, ticks grow longer
+/// with time.
 pub struct Clocks {
     stamp_clock: StampClock,
     is_hybrid: bool,
@@ -133,9 +135,9 @@ pub struct Clocks {
     tick_nanos: f64,
     /// Added to every clock, so that none is negative.
     bias_nanos: f64,
-    /// By location.
+    /// The error of each location's clock.
     errors: Vec<ClockError>,
-    /// By location: the latest time stamp seen there.
+    /// For each location, the latest time stamp that has reached it.
     latest_seen: Vec<u32>,
     active_faults: Vec<ClockFault>,
 }
@@ -157,7 +159,8 @@ impl Clocks {
             return None;
         };
 
-        // Writes in progress at the horizon are followed beyond it.
+        // Allow for twice the length of the trial, because writes that are in progress at the
+        // horizon still finish.
         let max_elapsed = 2.0 * nanos(horizon.since(begins));
         let bias_nanos = max_error_nanos(spec, faults, max_elapsed);
         let max_reading = max_elapsed + 2.0 * bias_nanos;
@@ -178,12 +181,12 @@ impl Clocks {
         })
     }
 
-    /// The time stamp, 1 or more, of a write that enters at one location and is coordinated at
-    /// another now.
-    pub fn stamp(&mut self, entered: LocationIx, coordinator: LocationIx, now: Time) -> u32 {
+    /// The time stamp, 1 or more, of a write that has entered at `entry` and now reaches
+    /// `coordinator`.
+    pub fn stamp(&mut self, entry: LocationIx, coordinator: LocationIx, now: Time) -> u32 {
         let location = match self.stamp_clock {
             StampClock::Coordinator => coordinator,
-            StampClock::Client => entered,
+            StampClock::Client => entry,
         };
 
         // Stamp 0 belongs to the initial value.
@@ -200,8 +203,8 @@ impl Clocks {
         let mut fault_error = 0.0;
         for fault in &self.active_faults {
             if fault.location == location {
-                let gained = fault.drift * nanos(now.since(fault.since));
-                fault_error = fault_error + fault.ahead + gained;
+                let drifted = fault.drift * nanos(now.since(fault.since));
+                fault_error = fault_error + fault.ahead + drifted;
             }
         }
 
@@ -257,14 +260,17 @@ fn max_error_nanos(
     bound
 }
 
-/// The number of the tick that contains a reading, which is given in ticks of equal length.
+/// The number of the tick that contains a clock reading. `ticks` is the reading divided by the
+/// normal length of a tick. Up to [`EVEN_TICKS`], the result is this quotient rounded down; beyond,
+/// it grows logarithmically.
 fn tick_number(ticks: f64) -> u32 {
     if ticks < EVEN_TICKS {
         return ticks as u32;
     }
 
-    // The bit patterns of positive floating-point numbers sort like the numbers: first the
-    // exponent, then the mantissa, of which the leading bits are kept.
+    // The bits of a positive `f64` are its exponent followed by its mantissa, so as integers they
+    // sort like the numbers. Keeping only the leading `BITS_PER_DOUBLING` bits of the mantissa
+    // divides each doubling into 2^25 ticks.
     let dropped_bits = f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING;
     let long_ticks = (ticks.to_bits() >> dropped_bits) - (EVEN_TICKS.to_bits() >> dropped_bits);
     EVEN_TICKS as u32 + long_ticks as u32

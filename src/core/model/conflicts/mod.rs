@@ -43,7 +43,7 @@ impl ConflictsSpec {
     }
 
     /// Whether the later time stamp wins.
-    pub const fn by_clock(&self) -> bool {
+    pub const fn uses_clocks(&self) -> bool {
         matches!(
             self,
             ConflictsSpec::Clock(_) | ConflictsSpec::HybridClock(_)

@@ -9,7 +9,8 @@ use crate::base::{Probability, Span, defaults};
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum UpdatesSpec {
-    /// The client reads, then writes. Writes of others between the two steps are lost.
+    /// The client reads, then writes. If another client writes between the two steps, its write is
+    /// lost.
     #[default]
     ReadThenWrite,
     /// The write succeeds only if the value is unchanged since the read. Otherwise the client reads

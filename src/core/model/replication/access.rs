@@ -85,13 +85,15 @@ impl ReplicaAccess<'_> {
     }
 }
 
-/// The first number of a temporary version. The shared table has fewer states.
+/// Version numbers from this one on are temporary. The shared table never has that many states, so
+/// the two ranges do not overlap.
 const FIRST_TEMPORARY: u32 = 1 << 30;
 
-/// The joins that one read of an observer has computed; empty if replicas do not merge.
+/// The joins that one read of an observer has computed. Only replicas that merge need them.
 ///
-/// The shared table of states must not change, because its numbers are the versions that clients
-/// see. So states that it lacks receive temporary numbers for the duration of the read.
+/// An observer must not add states to the shared table, because that would change the version
+/// numbers that clients see later. So a join that is not in the table gets a temporary number,
+/// which is valid only during this read.
 #[derive(Debug, Default)]
 pub struct ReadJoins {
     /// The states of the versions from [`FIRST_TEMPORARY`] on.

@@ -40,20 +40,25 @@ pub enum WhoWaits {
 impl Bounds {
     /// Checks that the bounds limit something, and allow some staleness.
     ///
-    /// `current_reads` is the setting with which the policy allows none; messages advise it.
+    /// `current_reads` is the setting that makes reads of this policy never stale, such as
+    /// `reads = "lease"`. The messages recommend it.
     pub(super) fn check(self, current_reads: &str) -> Result<(), ConfigError> {
-        let advice = format!("for current reads, use `{current_reads}` instead");
-        let problem = if self.versions.is_none() && self.age.is_none() {
-            "the bounds have no limit: set `versions`, `age` or both".to_owned()
-        } else if self.versions == Some(0) {
-            format!("`versions` must be 1 or more; {advice}")
-        } else if self.age == Some(Span::ZERO) {
-            format!("`age` must be longer than 0s; {advice}")
-        } else {
-            return Ok(());
-        };
+        if self.versions.is_none() && self.age.is_none() {
+            let problem = "the bounds have no limit: set `versions`, `age` or both";
+            return Err(ConfigError::new("bounds", problem));
+        }
 
-        Err(ConfigError::new("bounds", problem))
+        let advice = format!("for current reads, use `{current_reads}` instead");
+        if self.versions == Some(0) {
+            let problem = format!("`versions` must be 1 or more; {advice}");
+            return Err(ConfigError::new("bounds", problem));
+        }
+        if self.age == Some(Span::ZERO) {
+            let problem = format!("`age` must be longer than 0s; {advice}");
+            return Err(ConfigError::new("bounds", problem));
+        }
+
+        Ok(())
     }
 
     pub(super) fn throttles_writers(self) -> bool {
@@ -71,7 +76,7 @@ impl Bounds {
 
     /// Answers a read from the version of `replica` if that is within the bounds. Otherwise the
     /// leader answers, or the read waits.
-    pub(super) fn read(
+    pub(super) fn answer_read(
         self,
         replica: ReplicaIx,
         leader: ReplicaIx,
@@ -94,7 +99,7 @@ impl Bounds {
 
     /// The version that a follower must reach before a write can be applied within the bounds;
     /// `None` if the write need not wait for this follower.
-    pub(super) fn missing_before(
+    pub(super) fn version_to_await(
         self,
         write: &Exchange,
         follower: ReplicaIx,
@@ -115,9 +120,10 @@ impl Bounds {
         let by_versions = self
             .versions
             .map(|versions| Version::new(newest.number().saturating_sub(versions), false));
-        let by_age = self.age.map(|age| context.newest_before(key, age));
+        let by_age = self.age.map(|age| context.newest_at_age(key, age));
 
-        // `None`, a limit that is not set, compares below every version.
+        // The stricter limit is the newer version. A limit that is not set is `None`, which
+        // compares below every version.
         by_versions.max(by_age).unwrap_or(newest)
     }
 }

@@ -15,7 +15,7 @@ use crate::base::{ReplicaIx, Span};
 pub struct Capabilities {
     /// Whether a write eventually goes to all replicas.
     pub reaches_all: bool,
-    /// Which steps a read takes; the direct execution computes the simple ones at once.
+    /// Which steps a read takes. The direct execution computes simple reads without events.
     pub reads: ReadPath,
     /// Whether replicas answer each read with every write that had committed when it began, as long
     /// as nothing fails.
@@ -40,15 +40,15 @@ pub struct Capabilities {
     /// Whether a replica that was down receives its missed writes when it returns: from the leader,
     /// if there is one.
     pub resends_missed: bool,
-    /// Whether replicas forward writes: a write missed by one replica is then also missed by those
-    /// after it.
+    /// Whether replicas forward writes to other replicas. If one replica misses a write, all
+    /// replicas that depend on it miss the write too.
     pub relays: bool,
     /// How a failed leader is replaced, if the policy elects leaders.
     pub election: Option<Election>,
 }
 
 impl Capabilities {
-    /// Whether a service outside promotes a replica if the leader fails.
+    /// Whether an external service promotes a replica if the leader fails.
     pub fn promotes(&self) -> bool {
         self.election.is_some_and(Election::is_promotion)
     }
@@ -113,7 +113,7 @@ pub struct Election {
     /// Election timeout: a replica starts an election after one to two times this time without
     /// contact to the leader. A promotion takes exactly this time.
     pub timeout: Span,
-    /// The replicas that vote; empty if a service outside promotes a replica, without votes.
+    /// The replicas that vote; empty if an external service promotes a replica, without votes.
     pub voters: ReplicaSet,
     /// The replicas that can become the leader.
     pub electable: ReplicaSet,
@@ -123,7 +123,7 @@ pub struct Election {
 }
 
 impl Election {
-    /// Whether a service outside promotes a replica, which need not have all committed writes.
+    /// Whether an external service promotes a replica, which need not have all committed writes.
     pub const fn is_promotion(self) -> bool {
         self.voters.is_empty()
     }

@@ -5,17 +5,18 @@ use serde::Deserialize;
 
 use crate::base::{Rate, Span};
 
-/// How a replica that returns after an outage catches up, if the policy resends missed writes. It
-/// receives all of them at once, at the end. With a leader, it applies newer writes only
-/// afterwards.
+/// How a replica catches up after an outage, if the policy resends missed writes. The missed writes
+/// become visible all at once, when their transfer ends. If the policy has a leader, the replica
+/// applies newer writes only after the transfer.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatchUp {
-    /// Number of missed writes that it receives per second, after a round trip; default 100_000/s.
-    /// Without a leader, only the last write of each key counts.
+    /// Number of missed writes that the replica receives per second; default 100_000/s. The
+    /// transfer starts after one round trip. Without a leader, only the last write of each key is
+    /// transferred.
     pub rate: Rate,
-    /// Whether it serves clients from its old data until then; default true. Otherwise other
-    /// replicas serve them.
+    /// Whether the replica serves clients from its old data while it catches up; default true.
+    /// Otherwise other replicas serve these clients.
     pub serves: bool,
 }
 
@@ -40,7 +41,7 @@ impl CatchUp {
 
     /// The time that a replica needs to receive this number of missed writes, without the round
     /// trip of its request.
-    pub fn transfer(self, writes: u64) -> Span {
+    pub fn transfer_time(self, writes: u64) -> Span {
         let nanos = writes as f64 * 1e9 / self.rate.as_per_second();
         Span::from_nanos_f64(nanos)
     }

@@ -1,4 +1,4 @@
-//! What all policies need to check their parameters.
+//! The error type and the lookup of locations with which all policies check their parameters.
 
 use crate::base::LocationIx;
 

@@ -63,14 +63,15 @@ pub enum ConsensusRead {
     /// By the leader alone while its lease is valid. Linearizable.
     #[default]
     Lease,
-    /// By the leader, after a majority has confirmed its leadership. Each member requests one
-    /// confirmation at a time; reads that arrive meanwhile share the next one. As in etcd,
-    /// whichever member a client asks. Linearizable.
+    /// By the leader, after a majority has confirmed its leadership, as in etcd. The member that a
+    /// client contacts requests this confirmation. Each member has one request in progress at a
+    /// time; reads that arrive meanwhile share its next request. Linearizable.
     ReadIndex,
     /// By the leader, after a majority has the read in its log. Linearizable.
     Log,
-    /// By the nearest replica, after it has applied everything that the leader had committed when
-    /// asked; the leader needs its lease. As `sync` in ZooKeeper. Linearizable.
+    /// By the nearest replica, as with `sync` in ZooKeeper. The replica asks the leader what has
+    /// committed, and answers when it has applied all of that. The leader needs a valid lease.
+    /// Linearizable.
     Follower,
     /// By the nearest replica, from its applied state. Reads can be stale.
     Local,
@@ -128,8 +129,8 @@ impl ConsensusRead {
         }
     }
 
-    /// How the leader's requests for confirmation and their answers travel. A read through the log
-    /// queues behind the writes in it.
+    /// How the messages that confirm the leadership are delivered. A read through the log must not
+    /// overtake earlier writes, so its messages arrive in order.
     fn confirmation_delivery(self) -> Delivery {
         if self == ConsensusRead::Log {
             Delivery::InOrder
@@ -158,14 +159,16 @@ impl Roles {
     ) -> Result<Roles, ConfigError> {
         let count = placement.count();
         if count > ReplicaSet::CAPACITY {
-            let problem =
-                format!("the namespace has {count} replicas; `consensus` supports at most 64");
+            let problem = format!(
+                "the namespace has {count} replicas; `consensus` supports at most {}",
+                ReplicaSet::CAPACITY
+            );
             return Err(ConfigError::new("leader", problem));
         }
 
-        let leader = named_replica("leader", &spec.leader, placement, find_location)?;
-        let witnesses = named_replicas("witnesses", &spec.witnesses, placement, find_location)?;
-        let learners = named_replicas("learners", &spec.learners, placement, find_location)?;
+        let leader = find_replica("leader", &spec.leader, placement, find_location)?;
+        let witnesses = find_replicas("witnesses", &spec.witnesses, placement, find_location)?;
+        let learners = find_replicas("learners", &spec.learners, placement, find_location)?;
 
         for name in &spec.learners {
             if spec.witnesses.contains(name) {
@@ -194,7 +197,7 @@ impl Roles {
 }
 
 /// The replica at the location that the parameter `field` names.
-fn named_replica(
+fn find_replica(
     field: &'static str,
     name: &str,
     placement: &Placement,
@@ -209,7 +212,7 @@ fn named_replica(
 }
 
 /// The replicas at the locations that the parameter `field` lists.
-fn named_replicas(
+fn find_replicas(
     field: &'static str,
     names: &[String],
     placement: &Placement,
@@ -218,7 +221,7 @@ fn named_replicas(
     let mut replicas = ReplicaSet::EMPTY;
 
     for name in names {
-        let replica = named_replica(field, name, placement, find_location)?;
+        let replica = find_replica(field, name, placement, find_location)?;
         if replicas.contains(replica) {
             return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
         }
@@ -268,7 +271,7 @@ impl Consensus {
     }
 
     /// The replica that answers reads from a location.
-    fn reader(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
+    fn read_replica(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
         if self.spec.reads.is_at_leader() {
             return self.leader(placement);
         }
@@ -330,13 +333,13 @@ impl Consensus {
     }
 
     fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
-        let replica = self.reader(read.coordinator, context.placement);
+        let replica = self.read_replica(read.coordinator, context.placement);
         let leader = self.leader(context.placement);
 
         match self.spec.reads {
             // The simulation holds back reads at a leader whose lease has expired.
             ConsensusRead::Lease | ConsensusRead::Local => match self.spec.bounds {
-                Some(bounds) => bounds.read(replica, leader, read, context),
+                Some(bounds) => bounds.answer_read(replica, leader, read, context),
                 None => context.reply_stored(replica, read.key),
             },
             ConsensusRead::ReadIndex | ConsensusRead::Log => {
@@ -398,9 +401,10 @@ impl Consensus {
     ) {
         let placement = context.placement;
 
-        // This is the only message to a coordinator that need not be the leader.
+        // The coordinator of a follower read is not the leader, so handle its reply before the
+        // check of the leadership below.
         if let Message::ReadIndexReply(version) = message {
-            let follower = self.reader(exchange.coordinator, placement);
+            let follower = self.read_replica(exchange.coordinator, placement);
             context.await_version(follower, version);
             return;
         }
@@ -422,7 +426,8 @@ impl Consensus {
     fn election(&self) -> Election {
         let timeout = self.spec.election_timeout;
 
-        // Other reads ask a majority each time, or do not involve the leader.
+        // Only these two kinds of read rely on the lease. All other kinds ask a majority each time,
+        // or do not involve the leader.
         let lease = match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::Follower => {
                 Some(self.spec.lease.unwrap_or(timeout))
@@ -481,7 +486,7 @@ impl Protocol for Consensus {
         placement: &Placement,
     ) -> LocationIx {
         let replica = match kind {
-            ExchangeKind::Read => self.reader(location, placement),
+            ExchangeKind::Read => self.read_replica(location, placement),
             ExchangeKind::Write => self.leader(placement),
         };
 
@@ -489,8 +494,13 @@ impl Protocol for Consensus {
     }
 
     #[inline]
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
-        ask(self.reader(read.coordinator, placement));
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        ask(self.read_replica(read.coordinator, placement));
         1
     }
 
@@ -519,7 +529,7 @@ impl Protocol for Consensus {
 
 /// Answers with the version committed `age` ago, as soon as the replica has it.
 fn read_past(replica: ReplicaIx, age: Span, read: &Exchange, context: &mut PolicyContext) {
-    let version = context.newest_before(read.key, age);
+    let version = context.newest_at_age(read.key, age);
 
     if context.read(replica, read.key) >= version {
         context.reply(version);

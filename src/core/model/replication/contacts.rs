@@ -28,9 +28,10 @@ pub struct ContactsSpec {
     /// When in each interval a replica starts its contacts; default `spread`.
     #[serde(default)]
     pub timing: Timing,
-    /// Lifetime of tombstones, the marks of deleted keys; default unlimited. After it, a replica
-    /// that has missed a delete gives the old value back to those that have forgotten the delete,
-    /// as in Cassandra (`gc_grace_seconds`). Replicas that merge never forget deletes.
+    /// Lifetime of tombstones, the marks of deleted keys, as `gc_grace_seconds` in Cassandra;
+    /// default unlimited. A replica forgets a delete when its tombstone expires. Another replica
+    /// that has missed the delete can then give it the old value back. Replicas that merge never
+    /// forget deletes.
     pub tombstones: Option<Span>,
 }
 
@@ -129,19 +130,19 @@ pub struct Contacts {
 }
 
 impl Contacts {
-    /// The time of the next contact after `now`. `rng_stream` is that of the namespace.
+    /// The time of the next contact after `now`.
     pub(super) fn next_after(
         &mut self,
         spec: &ContactsSpec,
         homes: Homes,
         now: Time,
-        rng_stream: RngStream,
+        namespace_stream: RngStream,
     ) -> Time {
         let mut period = now.period(spec.every);
 
         // With Poisson timing, a period can pass without any contact.
         loop {
-            let contacts = self.of_period(spec, homes.ring_size(), period, rng_stream);
+            let contacts = self.of_period(spec, homes.ring_size(), period, namespace_stream);
             let past = contacts.partition_point(|contact| contact.at <= now);
             if let Some(next) = contacts.get(past) {
                 return next.at;
@@ -151,15 +152,15 @@ impl Contacts {
     }
 
     /// The contacts of home replicas with one another at exactly this instant.
-    pub(super) fn at(
+    pub(super) fn at_instant(
         &mut self,
         spec: &ContactsSpec,
         homes: Homes,
         now: Time,
-        rng_stream: RngStream,
+        namespace_stream: RngStream,
     ) -> impl Iterator<Item = &Contact> {
         let period = now.period(spec.every);
-        let contacts = self.of_period(spec, homes.ring_size(), period, rng_stream);
+        let contacts = self.of_period(spec, homes.ring_size(), period, namespace_stream);
 
         let start = contacts.partition_point(|contact| contact.at < now);
         let end = contacts.partition_point(|contact| contact.at <= now);
@@ -174,13 +175,14 @@ impl Contacts {
         spec: &ContactsSpec,
         replica_count: u16,
         period: i64,
-        rng_stream: RngStream,
+        namespace_stream: RngStream,
     ) -> &[Contact] {
         if self.last_used.period != Some(period) {
             std::mem::swap(&mut self.last_used, &mut self.used_before);
         }
         if self.last_used.period != Some(period) {
-            self.last_used.draw(spec, replica_count, period, rng_stream);
+            self.last_used
+                .draw(spec, replica_count, period, namespace_stream);
         }
 
         &self.last_used.contacts
@@ -197,13 +199,19 @@ struct PeriodContacts {
 }
 
 impl PeriodContacts {
-    /// Replaces the contacts by those of another period. Each period has its own random stream, so
-    /// the result does not depend on the order of the queries.
-    fn draw(&mut self, spec: &ContactsSpec, replica_count: u16, period: i64, namespace: RngStream) {
+    /// Draws the contacts of `period`, and discards the previous contacts. Each period has its own
+    /// random stream, so the result does not depend on the order in which periods are drawn.
+    fn draw(
+        &mut self,
+        spec: &ContactsSpec,
+        replica_count: u16,
+        period: i64,
+        namespace_stream: RngStream,
+    ) {
         self.period = Some(period);
         self.contacts.clear();
 
-        let stream = namespace.named("contacts");
+        let stream = namespace_stream.named("contacts");
         let period_start = Time::of_period(period, spec.every);
         let period_nanos = spec.every.as_nanos();
         let replicas = (0..replica_count).map(ReplicaIx);

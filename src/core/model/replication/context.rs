@@ -17,8 +17,8 @@ pub struct PolicyContext<'a> {
     pub replicas: ReplicaAccess<'a>,
     /// The simulated time at which the exchange begins or the message arrives.
     pub now: Time,
-    /// Whether no other message or timer of the exchange could still deliver the version; pull
-    /// requests do not count.
+    /// Whether the exchange has no other message or timer pending that could still deliver its
+    /// version. Pull requests do not count, because they carry no version.
     pub no_other_delivery: bool,
     /// The periodic contacts between replicas, if the policy has any.
     pub contacts: &'a mut Contacts,
@@ -37,7 +37,7 @@ impl PolicyContext<'_> {
     }
 
     /// The newest version of a key that any replica had `age` ago.
-    pub(super) fn newest_before(&self, key: KeyId, age: Span) -> Version {
+    pub(super) fn newest_at_age(&self, key: KeyId, age: Span) -> Version {
         self.replicas.newest_at(key, self.now.before(age))
     }
 
@@ -105,10 +105,10 @@ impl PolicyContext<'_> {
         );
     }
 
-    /// Read repair: sends the newest version that a read has found to the replicas that returned
-    /// older ones.
+    /// Read repair: sends the newest version that a read has found to the replicas that returned an
+    /// older version.
     pub(super) fn repair_outdated(&mut self, exchange: &Exchange) {
-        for replica in exchange.outdated().iter() {
+        for replica in exchange.outdated_replicas().iter() {
             self.send_to(replica, Message::Store);
         }
     }
@@ -149,7 +149,8 @@ impl PolicyContext<'_> {
         }
     }
 
-    /// Commits a write that has enough acknowledgements. Does nothing when further ones arrive.
+    /// Commits a write that has enough acknowledgements. Only the first call has an effect, so
+    /// later acknowledgements do not answer the client again.
     pub(super) fn commit_once(&mut self, exchange: &mut Exchange) {
         if !exchange.has_enough {
             exchange.has_enough = true;

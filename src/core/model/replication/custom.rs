@@ -27,8 +27,8 @@ use crate::base::{LocationIx, ReplicaIx, Span};
 /// An exchange records its acknowledgements in a [`ReplicaSet`].
 const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
 
-/// A replication policy of your own: whom a read asks, on which way a write travels, and when it
-/// commits.
+/// A replication policy of your own: which replicas a read asks, which route a write takes, and
+/// when a write commits.
 ///
 /// Replicas are numbered from 0, in the order of `replicas` in the scenario. Caches, networks,
 /// servers, faults and timeouts work as with the built-in policies. A replica that was down fetches
@@ -43,10 +43,13 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
     /// It returns the newest version in these answers.
     fn read(&self, read: &Operation) -> (Vec<u16>, u16);
 
-    /// The replica that forwards a write to `replica` after it has stored it. `None`, the default,
-    /// is the location of the client. Each replica sends its acknowledgement to that location. Each
-    /// sender asks when it has the write, so a replica can get it twice or never if the answer
-    /// changes meanwhile ([`Operation::is_down`]).
+    /// Who sends a write to `replica`: another replica, which forwards the write after storing it,
+    /// or the client's location (`None`, the default). Every replica sends its acknowledgement
+    /// directly to the client's location.
+    ///
+    /// edgelag calls this method again each time a node has received the write. If the answer
+    /// changes between these calls, for example because it depends on [`Operation::is_down`],
+    /// `replica` can receive the write twice or never.
     fn sender(&self, _write: &Operation, _replica: u16) -> Option<u16> {
         None
     }
@@ -58,7 +61,7 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
     }
 
     /// Whether a write commits, and its client gets the answer, once these replicas have
-    /// acknowledged it. They are in ascending order, and at least one.
+    /// acknowledged it. `acknowledged` is in ascending order and never empty.
     fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool;
 }
 
@@ -77,7 +80,8 @@ pub struct Operation<'a> {
 }
 
 impl<'a> Operation<'a> {
-    /// Describes an exchange. `buffer` receives the order of the replicas, without an allocation.
+    /// Describes an exchange to the policy. [`Operation::nearest`] borrows from `buffer`, which
+    /// avoids an allocation.
     fn new(
         exchange: &Exchange,
         placement: &'a Placement,
@@ -142,16 +146,16 @@ impl Custom {
     }
 
     fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
-        let needed = self.asked(read, context.placement, |replica| {
+        let needed = self.for_each_read_target(read, context.placement, |replica| {
             context.send_to(replica, Message::Read);
         });
 
-        // The policy may answer differently later, so the exchange must remember the number. A read
-        // has no pulls, and a further field would slow all policies down.
+        // The policy could give a different number if it were asked again, so the exchange
+        // remembers it. `Exchange::pulls` explains why this field is used.
         read.pulls = needed;
     }
 
-    /// Sends a write to the replicas that the policy wants to get it from `sender`.
+    /// Sends a write from `sender` to each replica for which the policy names this sender.
     fn forward_write(&self, sender: Participant, exchange: &Exchange, context: &mut PolicyContext) {
         let placement = context.placement;
         let mut buffer = [0; MAX_REPLICAS];
@@ -159,7 +163,7 @@ impl Custom {
 
         for receiver in 0..placement.count() {
             assert!(
-                self.reaches(&write, receiver),
+                self.has_route_to(&write, receiver),
                 "{:?}: no way leads to replica {receiver}",
                 self.policy
             );
@@ -185,7 +189,7 @@ impl Custom {
 
     /// Whether the chain of senders leads from a replica back to the client's location, through
     /// replicas that exist.
-    fn reaches(&self, write: &Operation, mut replica: u16) -> bool {
+    fn has_route_to(&self, write: &Operation, mut replica: u16) -> bool {
         let replica_count = write.placement.count();
 
         // A chain with more links than there are replicas is a circle.
@@ -200,7 +204,7 @@ impl Custom {
         false
     }
 
-    /// Whether the policy is content with the acknowledgements that a write has so far.
+    /// Whether the acknowledgements so far are enough for the policy to commit a write.
     fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
         let mut buffer = [0; MAX_REPLICAS];
         let write = Operation::new(exchange, placement, &mut buffer);
@@ -222,7 +226,12 @@ impl Protocol for Custom {
         location
     }
 
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
         let mut buffer = [0; MAX_REPLICAS];
         let operation = Operation::new(read, placement, &mut buffer);
 
@@ -278,7 +287,7 @@ impl Protocol for Custom {
             } => {
                 exchange.add_response(by, version, read_at, &mut context.replicas);
 
-                // `Custom::read` has left the number there.
+                // `Custom::read` has stored the number of needed responses in this field.
                 let needed = exchange.pulls;
                 if exchange.responses >= needed {
                     exchange.has_enough = true;

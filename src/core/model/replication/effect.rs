@@ -15,7 +15,8 @@ pub enum Participant {
 /// A message between participants of an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Message {
-    /// Store the version of the exchange: the one it writes, or the newest one it has found.
+    /// Store the version of the exchange. For a write, this is the written version; for a read
+    /// repair, the newest version that the read has found.
     Store,
     /// Store the version of the exchange, and forward it to the other replicas of the region.
     Relay,
@@ -31,7 +32,8 @@ pub enum Message {
     Revive(Version),
     /// Requests the stored version of the key.
     Read,
-    /// Apply the version stored before: it has committed.
+    /// The write has committed: make the version that [`Message::Store`] put into the log visible
+    /// to reads.
     Apply,
     /// Requests the version that a read which begins now must include (read index).
     ReadIndex,
@@ -98,7 +100,7 @@ pub enum Effect {
         from: Participant,
         /// Where the policy receives it, unless a fault drops it.
         to: Participant,
-        /// What the receiver is to do. Key and version are those of the exchange.
+        /// What the receiver is to do. The exchange supplies the key and the version.
         message: Message,
         /// Delay before sending, in addition to the network delay.
         extra_delay: Span,

@@ -1,7 +1,8 @@
 //! Epidemic spread of one version through contacts between replicas.
 //!
-//! The spread happens within the exchange that wrote the version, long after its client has the
-//! answer: a timer wakes the exchange at each contact, until all home replicas have the version.
+//! The exchange that wrote the version also spreads it, so the exchange lives on after its client
+//! has the answer. A timer wakes the exchange at each contact, until all home replicas have the
+//! version.
 
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
@@ -30,7 +31,7 @@ impl Epidemic<'_> {
         }
     }
 
-    /// Handles the messages and the timer of contacts, and ignores all others.
+    /// Handles the messages and the timer that belong to contacts. Ignores every other message.
     pub(super) fn receive(
         &self,
         at: Participant,
@@ -72,7 +73,7 @@ impl Epidemic<'_> {
         let now = context.now;
         let contacts = context
             .contacts
-            .at(self.spec, self.homes, now, context.rng_stream);
+            .at_instant(self.spec, self.homes, now, context.rng_stream);
         for contact in contacts {
             let initiator = contact.initiator;
             let has_version = context
@@ -96,9 +97,11 @@ impl Epidemic<'_> {
         self.keep_spreading(write, context);
     }
 
-    /// Carries out the contacts of this instant after the tombstone of a delete has expired:
-    /// replicas that have missed the delete give the old value back to those that have forgotten
-    /// it. The contacts end when no such pair is left.
+    /// Carries out the contacts of this instant for a delete whose tombstone has expired.
+    ///
+    /// A replica that has missed the delete still has the old value. It gives this value back to
+    /// replicas that have dropped the tombstone. The contacts end when no replica has the old
+    /// value, or no replica is left to take it back.
     fn spread_old_values(&self, delete: &Exchange, context: &mut PolicyContext) {
         let now = context.now;
         let held_by = |replica| context.replicas.read(replica, delete.key, now);
@@ -117,7 +120,7 @@ impl Epidemic<'_> {
 
         let contacts = context
             .contacts
-            .at(self.spec, self.homes, now, context.rng_stream);
+            .at_instant(self.spec, self.homes, now, context.rng_stream);
         for contact in contacts {
             let at_initiator = held_by(contact.initiator);
             let at_partner = held_by(contact.partner);

@@ -30,8 +30,10 @@ pub struct Exchange {
     pub rng_stream: RngStream,
     /// The number of responses or acknowledgements so far.
     pub responses: u16,
-    /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶. A read of a custom policy,
-    /// which never pulls, keeps the number of responses that it needs here.
+    /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶.
+    ///
+    /// A custom policy never pulls. Its reads reuse this field for the number of responses that
+    /// they need, because another field would make the exchanges of all policies larger.
     pub pulls: u16,
     /// For a write, the version it writes; for a read, the join of the responses so far.
     pub version: Version,
@@ -44,9 +46,10 @@ pub struct Exchange {
     pub begun: Time,
     /// The replicas that have responded, for policies that must not count one twice.
     pub responded: ReplicaSet,
-    /// The replicas that need no further [`Message::Store`]. For a read: those that returned the
-    /// newest version so far, or were repaired. For a write: those with such a message in transit
-    /// or in their queue.
+    /// The replicas that need no further [`Message::Store`].
+    ///
+    /// - In a read: the replicas that have returned the newest version so far, or were repaired.
+    /// - In a write: the replicas for which such a message is in transit or waits in their queue.
     pub up_to_date: ReplicaSet,
 }
 
@@ -75,7 +78,7 @@ impl Exchange {
     }
 
     /// Records that a message to a participant was sent.
-    pub fn sent(&mut self, to: Participant, message: Message) {
+    pub fn note_sent(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_add(1);
         } else if let Some(replica) = self.receiver_of_write(to, message) {
@@ -84,7 +87,7 @@ impl Exchange {
     }
 
     /// Records that a message was processed or lost.
-    pub fn delivered(&mut self, to: Participant, message: Message) {
+    pub fn note_delivered(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_sub(1);
         } else if let Some(replica) = self.receiver_of_write(to, message) {
@@ -135,7 +138,7 @@ impl Exchange {
     }
 
     /// The replicas that have answered a read with an outdated version, and are not repaired yet.
-    pub(super) fn outdated(&self) -> ReplicaSet {
+    pub(super) fn outdated_replicas(&self) -> ReplicaSet {
         self.responded.difference(self.up_to_date)
     }
 

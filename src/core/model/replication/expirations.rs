@@ -1,5 +1,6 @@
-//! Values that expire. A write can set a time from which its value reads as "not found". This time
-//! travels with the value, so the expiry needs no message and is no write.
+//! Values that expire. A write can set a time from which its value reads as "not found". Every
+//! replica that has the value also knows this time, so an expiry sends no message and does not
+//! count as a write.
 
 use rustc_hash::FxHashMap;
 
@@ -20,8 +21,8 @@ impl Expirations {
 
     /// When the value of a version expires; [`Time::NEVER`] if it does not.
     #[inline]
-    pub fn of(&self, key: KeyId, version: Version) -> Time {
-        // Every read asks, and in most scenarios nothing expires.
+    pub fn expires_at(&self, key: KeyId, version: Version) -> Time {
+        // A fast path: every read calls this, and in most scenarios nothing expires.
         if self.expires_at.is_empty() {
             return Time::NEVER;
         }
@@ -30,12 +31,14 @@ impl Expirations {
         expires.copied().unwrap_or(Time::NEVER)
     }
 
-    /// The version that a read finds at `now`: after its expiry, "not found".
+    /// What a read at `now` returns for a stored version: the version itself, or "not found" if it
+    /// has expired.
     #[inline]
-    pub fn found(&self, key: KeyId, version: Version, now: Time) -> Version {
-        let expires = self.of(key, version);
+    pub fn apply_expiry(&self, key: KeyId, version: Version, now: Time) -> Version {
+        let expires = self.expires_at(key, version);
 
-        // `now` itself can be `NEVER`, which callers use to ask for the final state.
+        // A caller that wants the final state passes `NEVER` as `now`. A value without an expiry
+        // must not expire even then.
         if expires <= now && expires != Time::NEVER {
             version.expired()
         } else {

@@ -24,11 +24,11 @@ pub enum FanOut {
     /// Snapshots at this interval: all new writes travel together, to all followers at the same
     /// time.
     Snapshot(Span),
-    /// Each follower polls for new writes at this interval. The model counts a poll as sent when it
-    /// arrives.
+    /// Each follower polls for new writes at this interval. The request of a poll takes no time in
+    /// the model; only the response has a network delay.
     Pull(Span),
-    /// Along a tree by distance: the source sends to this many nearest followers, and each of them
-    /// forwards to as many others. In log order.
+    /// Along a tree, in log order: the source sends to this number of nearest followers, and each
+    /// follower forwards to the same number of further followers.
     Tree(u16),
 }
 
@@ -43,26 +43,29 @@ pub(super) struct Propagator {
 impl Propagator {
     /// Checks the values of `fan_out`, and that `lag` has an effect.
     pub(super) fn new(fan_out: FanOut, lag: Option<Dist<Span>>) -> Result<Propagator, ConfigError> {
-        match fan_out {
-            FanOut::Snapshot(Span::ZERO) => Err(ConfigError::new(
-                "fan_out",
-                "the snapshot interval must be longer than 0s",
-            )),
-            FanOut::Pull(Span::ZERO) => Err(ConfigError::new(
-                "fan_out",
-                "the pull interval must be longer than 0s",
-            )),
-            FanOut::Tree(0) => Err(ConfigError::new(
-                "fan_out",
-                "`tree` is 0; it must be 1 or more",
-            )),
-            FanOut::Snapshot(_) | FanOut::Pull(_) if lag.is_some() => Err(ConfigError::new(
-                "lag",
-                "`lag` has no effect with this `fan_out`, because writes travel together; \
-                 remove `lag`",
-            )),
-            _ => Ok(Propagator { fan_out, lag }),
+        if fan_out == FanOut::Snapshot(Span::ZERO) {
+            let problem = "the snapshot interval must be longer than 0s";
+            return Err(ConfigError::new("fan_out", problem));
         }
+
+        if fan_out == FanOut::Pull(Span::ZERO) {
+            let problem = "the pull interval must be longer than 0s";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        if fan_out == FanOut::Tree(0) {
+            let problem = "`tree` is 0; it must be 1 or more";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        let sends_batches = matches!(fan_out, FanOut::Snapshot(_) | FanOut::Pull(_));
+        if sends_batches && lag.is_some() {
+            let problem = "`lag` has no effect with this `fan_out`, because writes travel \
+                           together; remove `lag`";
+            return Err(ConfigError::new("lag", problem));
+        }
+
+        Ok(Propagator { fan_out, lag })
     }
 
     /// Whether writes reach each follower in the order in which they were sent.
@@ -132,6 +135,7 @@ impl Propagator {
             FanOut::Pull(every) => {
                 for follower in followers {
                     let phase = poll_phase(follower, every, context.rng_stream);
+                    // On a clock that is `phase` behind, polls are at the starts of periods.
                     let poll = context.now.before(phase).next_period(every);
                     let batch = Delivery::Batched((poll.number + 1) as u32);
                     send_write(follower, poll.begins_in, batch, context);
@@ -146,8 +150,8 @@ impl Propagator {
         }
     }
 
-    /// Forwards a write that `replica` has received to its children in the tree below `root`. Does
-    /// nothing without a tree.
+    /// Forwards a write that `replica` has received to its children in the tree below `root`. Only
+    /// [`FanOut::Tree`] gives a follower children.
     pub(super) fn forward(
         &self,
         root: ReplicaIx,
@@ -183,15 +187,18 @@ fn send_write(to: ReplicaIx, extra_delay: Span, delivery: Delivery, context: &mu
 }
 
 /// When in each interval a follower polls. It is the same for all writes of the namespace.
-fn poll_phase(follower: ReplicaIx, every: Span, namespace: RngStream) -> Span {
-    let stream = namespace.named("pull").substream(u64::from(follower.0));
+fn poll_phase(follower: ReplicaIx, every: Span, namespace_stream: RngStream) -> Span {
+    let stream = namespace_stream
+        .named("pull")
+        .substream(u64::from(follower.0));
     Span::from_nanos(stream.rng().random_range(0..every.as_nanos()))
 }
 
 /// The children of `parent` in the tree below `root`.
 ///
-/// The replicas are sorted by distance from the root and form a heap: the children of the k-th are
-/// the `width` replicas from position k × `width` + 1.
+/// The replicas are sorted by distance from the root and form a heap. The children of the replica
+/// at position k are the `width` replicas from position k × `width` + 1. With a `width` of 2, the
+/// root has the children 1 and 2, and position 1 has the children 3 and 4.
 fn children(
     root: ReplicaIx,
     parent: ReplicaIx,

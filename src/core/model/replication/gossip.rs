@@ -44,7 +44,8 @@ impl Gossip {
     }
 
     /// The time in which a write reaches most replicas. At best, each round of contacts doubles the
-    /// number of replicas that have it; this allows for twice as many rounds.
+    /// number of replicas that have the write, which takes log₂(n) rounds. The estimate is twice
+    /// that, because some contacts reach replicas that already have the write.
     pub(super) fn typical_lag(&self, replica_count: u16) -> Span {
         let rounds = 2.0 * log2(f64::from(replica_count));
         Span::from_nanos_f64(rounds * self.contacts.every.as_nanos() as f64)
@@ -77,7 +78,12 @@ impl Protocol for Gossip {
     }
 
     #[inline]
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
         ask(placement.nearest_to(read.coordinator));
         1
     }

@@ -1,12 +1,15 @@
-//! What each replica held when. If nothing couples reads and writes, the direct execution runs all
-//! writes first and records this history; the reads then look their versions up in it.
+//! The recorded history of the replicas: which version each replica stored at each time.
+//!
+//! If reads cannot affect writes or wait for them, the direct execution runs all writes first and
+//! records this history. The reads then look their versions up in it.
 
 use std::sync::Arc;
 
 use super::expirations::Expirations;
 use crate::base::{KeyId, KeySet, ReplicaIx, Time, Version};
 
-/// A replica received a version. It then stores this version, or already stored one that covers it.
+/// A record that a replica has received a version. Afterwards the replica stores that version, or
+/// another version that covers it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Applied {
     /// The key that was written.
@@ -40,7 +43,8 @@ pub(super) fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
 pub struct VersionHistory {
     /// Keys that do not exist initially, if there are any.
     initially_absent: Option<KeySet>,
-    /// Only these keys have entries in `replicas`, by their rank in this set.
+    /// The keys that were written. Only these keys have entries in `replicas`, where the index of a
+    /// key is its rank in this set.
     written: Arc<KeySet>,
     replicas: Vec<ReplicaHistory>,
     expirations: Expirations,
@@ -112,15 +116,15 @@ impl VersionHistory {
 /// The recorded history of one replica, in two flat lists instead of one list for each key.
 #[derive(Debug)]
 struct ReplicaHistory {
-    /// For each written key, where its versions start; finally, the total number of versions.
+    /// The versions of the key with rank `r` are `versions[starts[r]..starts[r + 1]]`.
     starts: Vec<u32>,
     /// Grouped by key, and within a key in order of time.
     versions: Vec<HeldVersion>,
 }
 
 impl ReplicaHistory {
-    /// Groups what one replica has applied by key, with a counting sort, which keeps the order of
-    /// time.
+    /// Groups the versions that one replica has applied by key. The counting sort is stable, so the
+    /// versions of each key stay in order of time.
     fn new(replica: ReplicaIx, written: &KeySet, applied: &[Applied]) -> ReplicaHistory {
         let applied_here = applied.iter().filter(|step| step.replica == replica);
 

@@ -2,13 +2,14 @@
 
 use crate::base::{KeyId, ReplicaIx};
 
-/// The home replicas of a key: successive ones on a ring.
+/// The home replicas of a key: consecutive replicas on a ring. For example, 3 homes from position 3
+/// on a ring of 5 are the replicas 3, 4 and 0.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Homes {
     /// The position of the first home replica on the ring.
     first: u16,
     count: u16,
-    /// The ring consists of this number of the namespace's first replicas.
+    /// The number of replicas on the ring, which consists of the replicas `0..ring_size`.
     ring_size: u16,
 }
 
@@ -37,7 +38,7 @@ impl Homes {
         self.count
     }
 
-    /// The number of replicas among which periodic contacts take place.
+    /// The number of replicas on the ring. Periodic contacts take place among these replicas.
     pub(super) const fn ring_size(self) -> u16 {
         self.ring_size
     }
@@ -55,8 +56,8 @@ impl Homes {
         position < self.ring_size && steps_from_first < self.count
     }
 
-    /// The home replicas in ascending order, in which both executions count answers of the same
-    /// instant.
+    /// The home replicas in ascending order. The order matters: if responses arrive at the same
+    /// instant, both executions must count them in the same order.
     #[inline]
     pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
         (0..self.ring_size)

@@ -13,11 +13,11 @@ pub struct ReplicaRoundTrip {
 }
 
 impl ReplicaRoundTrip {
-    /// The round trip of a message that leaves later.
-    pub(super) fn delayed(self, by: Span) -> ReplicaRoundTrip {
+    /// The same round trip, if the message leaves `delay` later.
+    pub(super) fn delayed_by(self, delay: Span) -> ReplicaRoundTrip {
         ReplicaRoundTrip {
-            out: by + self.out,
-            total: by + self.total,
+            out: delay + self.out,
+            total: delay + self.total,
         }
     }
 }
@@ -46,7 +46,8 @@ impl IsolatedWrite {
         }
     }
 
-    /// Starts another write, which must overwrite the time of every replica.
+    /// Starts the next write. `applied` still holds the times of the previous write, so the policy
+    /// must set the time of every replica.
     pub(super) fn begin(&mut self) {
         self.acknowledged.clear();
     }
@@ -62,7 +63,8 @@ impl IsolatedWrite {
         let needed = usize::from(needed);
         let times = &mut self.acknowledged;
 
-        // The minimum and the maximum need no sorting, whose branches processors cannot predict.
+        // Avoid sorting for the first and the last acknowledgement. Sorting random times is slow,
+        // because the processor cannot predict its branches.
         self.committed = if needed == 0 {
             Time::ZERO
         } else if needed == 1 {

@@ -2,12 +2,26 @@
 //! state, and any two states have a join: the least state above both. A version then carries the
 //! number of a state, and versions are only partially ordered.
 //!
-//! A state is defined by the writes it includes. For each replica, these are the first n writes it
-//! coordinated, because a replica merges a write into its state and propagates the whole state
-//! (Shapiro et al.: Conflict-free replicated data types, SSS 2011). The writes that a write
-//! replaces have the same form, because they are the state its client read or its coordinator had.
-//! So for each replica, the first of the included writes are replaced and the others are siblings:
-//! the dotted version vector sets of Preguiça et al. (arXiv:1011.5808), without the values.
+//! A state is defined by the writes that it includes. Each replica numbers the writes that it
+//! coordinates: replica A has a1, a2, and so on. A replica merges each write into its state and
+//! propagates the whole state (Shapiro et al.: Conflict-free replicated data types, SSS 2011). So a
+//! state that includes a2 also includes a1, and one count for each replica describes the included
+//! writes.
+//!
+//! A write replaces all writes of some earlier state: the state that its client read, or that its
+//! coordinator had. So one count for each replica also describes the replaced writes. The writes
+//! that are included but not replaced are the siblings, which a read returns.
+//!
+//! For example, with the replicas A and B:
+//!
+//! | Step | Included | Replaced | Siblings |
+//! |---|---|---|---|
+//! | A coordinates a1 | A: 1, B: 0 | A: 0, B: 0 | a1 |
+//! | A coordinates a2, whose client has read a1 | A: 2, B: 0 | A: 1, B: 0 | a2 |
+//! | A receives the concurrent write b1 from B | A: 2, B: 1 | A: 1, B: 0 | a2, b1 |
+//!
+//! These are the dotted version vector sets of Preguiça et al. (arXiv:1011.5808), without the
+//! values.
 
 use std::iter::zip;
 
@@ -21,18 +35,18 @@ const ROWS_PER_STATE: usize = 3;
 /// The values that a write replaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReplacedWrites {
-    /// None: the write becomes a sibling.
+    /// No values: the write becomes one more sibling.
     Nothing,
-    /// Those that its client has read.
+    /// The values in this version, which the client of the write has read.
     Read(Version),
-    /// Those at its coordinating replica.
+    /// The values that the coordinating replica of the write stores.
     Held,
 }
 
 /// A write at replicas that merge.
 #[derive(Clone, Copy, Debug)]
 pub struct MergingWrite {
-    /// The values that it replaces; all others remain as its siblings.
+    /// The values that the write replaces. All other values remain as its siblings.
     pub replaces: ReplacedWrites,
     /// Whether it writes "not found" instead of a value.
     pub is_delete: bool,
@@ -42,7 +56,7 @@ pub struct MergingWrite {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct StateView<'a> {
     /// Three rows with one number for each replica: [`StateView::included`],
-    /// [`StateView::replaced`] and [`StateView::last_value`]. All numbers only grow.
+    /// [`StateView::replaced`] and [`StateView::last_put`]. All numbers only grow.
     rows: &'a [u32],
     /// Whether the value that the key had before the first write is still present.
     has_initial: bool,
@@ -54,13 +68,15 @@ impl<'a> StateView<'a> {
         self.row(0)
     }
 
-    /// For each replica, how many of its included writes are replaced. The others are siblings.
+    /// For each replica, how many of its included writes are replaced. Its later writes are
+    /// siblings.
     fn replaced(self) -> &'a [u32] {
         self.row(1)
     }
 
-    /// For each replica, the number of its last included write that is no delete; 0 if it has none.
-    fn last_value(self) -> &'a [u32] {
+    /// For each replica, the sequence number (from 1) of its last included write that is not a
+    /// delete; 0 if there is no such write.
+    fn last_put(self) -> &'a [u32] {
         self.row(2)
     }
 
@@ -69,9 +85,16 @@ impl<'a> StateView<'a> {
         &self.rows[index * replica_count..][..replica_count]
     }
 
-    /// Whether the state includes all writes of another one.
+    fn to_owned_state(self) -> OwnedState {
+        OwnedState {
+            rows: self.rows.to_vec(),
+            has_initial: self.has_initial,
+        }
+    }
+
+    /// Whether this state includes all writes of `other`.
     pub(super) fn covers(self, other: StateView) -> bool {
-        zip(self.included(), other.included()).all(|(here, there)| here >= there)
+        zip(self.included(), other.included()).all(|(in_self, in_other)| in_self >= in_other)
     }
 
     /// The least state that covers both.
@@ -96,11 +119,12 @@ impl<'a> StateView<'a> {
     /// Whether a read finds nothing, because all siblings are deletes.
     pub(super) fn is_absent(self) -> bool {
         !self.has_initial
-            && zip(self.last_value(), self.replaced()).all(|(last, replaced)| last <= replaced)
+            && zip(self.last_put(), self.replaced()).all(|(last, replaced)| last <= replaced)
     }
 }
 
-/// A state that is not in the [`StateTable`], or not yet. The fields are those of [`StateView`].
+/// A state that owns its rows, because it is not stored in the [`StateTable`]. [`StateView`]
+/// explains the fields.
 #[derive(Debug)]
 pub(super) struct OwnedState {
     rows: Vec<u32>,
@@ -116,7 +140,7 @@ impl OwnedState {
     }
 
     /// Marks the initial value and all writes that `seen` includes as replaced.
-    fn replace(&mut self, seen: StateView) {
+    fn mark_replaced(&mut self, seen: StateView) {
         let [_, replaced, _] = self.rows_mut();
         for (replaced, &included) in zip(replaced, seen.included()) {
             *replaced = included.max(*replaced);
@@ -126,20 +150,20 @@ impl OwnedState {
     }
 
     /// Includes the next write that a replica coordinates, as a sibling.
-    fn include(&mut self, replica: ReplicaIx, write: MergingWrite) {
-        let [included, _, last_value] = self.rows_mut();
+    fn add_sibling(&mut self, replica: ReplicaIx, write: MergingWrite) {
+        let [included, _, last_put] = self.rows_mut();
 
         included[replica] += 1;
         if !write.is_delete {
-            last_value[replica] = included[replica];
+            last_put[replica] = included[replica];
         }
     }
 
     fn rows_mut(&mut self) -> [&mut [u32]; ROWS_PER_STATE] {
         let replica_count = self.rows.len() / ROWS_PER_STATE;
         let (included, rest) = self.rows.split_at_mut(replica_count);
-        let (replaced, last_value) = rest.split_at_mut(replica_count);
-        [included, replaced, last_value]
+        let (replaced, last_put) = rest.split_at_mut(replica_count);
+        [included, replaced, last_put]
     }
 }
 
@@ -152,8 +176,9 @@ pub(super) struct StateTable {
     rows: Vec<u32>,
     /// For each state, whether the initial value is still present.
     has_initial: Vec<bool>,
-    /// States that are joins of two others, by key and included writes. Equal joins must be equal
-    /// versions, or replicas would never be found to agree.
+    /// The versions of all joins so far, by key and included writes. If two replicas compute the
+    /// same join, they must get the same version. Otherwise their versions would differ although
+    /// their states agree.
     joins: FxHashMap<(KeyId, Box<[u32]>), Version>,
 }
 
@@ -173,7 +198,8 @@ impl StateTable {
         let index = version.number() as usize;
         let width = ROWS_PER_STATE * self.replica_count;
 
-        // Keys with and without an initial value share the first state.
+        // All keys share state 0, whether they have an initial value or not. So for this state,
+        // only the version says whether the value is present.
         let has_initial = if index == 0 {
             !version.is_absent()
         } else {
@@ -216,24 +242,32 @@ impl StateTable {
         version
     }
 
-    /// The state after a replica with state `held` has merged a write that it coordinates.
+    /// Adds the state that results when `replica`, which stores `held`, merges a write that it
+    /// coordinates. Returns the version of the new state.
     pub(super) fn write(
         &mut self,
         held: Version,
         replica: ReplicaIx,
         write: MergingWrite,
     ) -> Version {
-        // The client may have read writes that this replica has not received yet.
-        let seen = match write.replaces {
-            ReplacedWrites::Read(read) => self.state(read),
-            ReplacedWrites::Nothing | ReplacedWrites::Held => self.state(held),
-        };
-        let mut merged = self.state(held).join(seen);
+        let at_replica = self.state(held);
 
-        if write.replaces != ReplacedWrites::Nothing {
-            merged.replace(seen);
-        }
-        merged.include(replica, write);
+        let mut merged = match write.replaces {
+            ReplacedWrites::Nothing => at_replica.to_owned_state(),
+            ReplacedWrites::Held => {
+                let mut merged = at_replica.to_owned_state();
+                merged.mark_replaced(at_replica);
+                merged
+            }
+            ReplacedWrites::Read(read) => {
+                // The client may have read writes that this replica has not received yet.
+                let seen = self.state(read);
+                let mut merged = at_replica.join(seen);
+                merged.mark_replaced(seen);
+                merged
+            }
+        };
+        merged.add_sibling(replica, write);
 
         self.add(merged.view())
     }

@@ -5,8 +5,12 @@
 //! network, to caches or to the actual commit order.
 //!
 //! Start with [`Policy`], which the simulation calls, and with `protocol.rs`, which says what each
-//! policy implements. An [`Exchange`] is the state of one read or write, [`Placement`] says where
-//! the replicas are, and [`Replicas`] what they store.
+//! policy implements. An [`Exchange`] is the state of one read or write. [`Placement`] says where
+//! the replicas are, and [`Replicas`] says what they store.
+//!
+//! The simulation has two executions, which give the same results. One sends every message as an
+//! event. The *direct execution* is faster: it computes simple reads without messages. An
+//! *observer* measures what a read would return, and must not change any state that clients see.
 
 // Where replicas are, and what they store.
 mod access;

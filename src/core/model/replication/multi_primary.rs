@@ -71,7 +71,12 @@ impl Protocol for MultiPrimary {
     }
 
     #[inline]
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
         ask(placement.nearest_to(read.coordinator));
         1
     }

@@ -7,8 +7,8 @@ use crate::base::{LocationIx, ReplicaIx, Time};
 pub struct Placement {
     /// The location of each replica.
     pub at: Vec<LocationIx>,
-    /// For each location of the scenario: all replicas, nearest first. During a fault, those that
-    /// the location knows to be unavailable come last.
+    /// For each location of the scenario: all replicas, nearest first. During a fault, the replicas
+    /// that the location knows to be unavailable come last.
     pub nearest: Vec<Vec<ReplicaIx>>,
     /// For each location of the scenario and each replica: the time since which the location has
     /// known the replica to be down or unreachable; [`Time::NEVER`] if it is available. Empty until

@@ -169,14 +169,23 @@ impl Policy {
     /// Calls `ask` for each replica that a read contacts. Returns the number of responses that the
     /// read waits for, 1 or more.
     #[inline]
-    pub fn asked(&self, read: &Exchange, placement: &Placement, ask: impl FnMut(ReplicaIx)) -> u16 {
-        dispatch!(self, protocol => protocol.asked(read, placement, ask))
+    pub fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        dispatch!(self, protocol => protocol.for_each_read_target(read, placement, ask))
     }
 
     /// The replicas that a read contacts, in the coordinator's order of preference.
-    pub fn asked_by_preference(&self, read: &Exchange, placement: &Placement) -> Vec<ReplicaIx> {
+    pub fn read_targets_by_preference(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+    ) -> Vec<ReplicaIx> {
         let mut replicas = Vec::new();
-        self.asked(read, placement, |replica| replicas.push(replica));
+        self.for_each_read_target(read, placement, |replica| replicas.push(replica));
 
         let preferred = &placement.nearest[read.coordinator];
         replicas.sort_by_key(|replica| preferred.iter().position(|other| other == replica));
@@ -200,7 +209,7 @@ impl Policy {
         }
     }
 
-    /// Whether [`Policy::isolated_write`] supports this policy with these parameters.
+    /// Whether [`Policy::compute_isolated_write`] supports this policy with these parameters.
     pub fn is_isolable(&self) -> bool {
         match self {
             Policy::Quorum(quorum) => quorum.is_isolable(),
@@ -216,7 +225,7 @@ impl Policy {
     ///
     /// # Panics
     /// The policy has no closed form for isolated writes; see [`Policy::is_isolable`].
-    pub fn isolated_write(
+    pub fn compute_isolated_write(
         &self,
         exchange: &Exchange,
         placement: &Placement,
@@ -224,12 +233,14 @@ impl Policy {
         round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         match self {
-            Policy::Quorum(quorum) => quorum.isolated_write(placement, write, round_trip),
+            Policy::Quorum(quorum) => quorum.compute_isolated_write(placement, write, round_trip),
             Policy::PrimaryBackup(policy) => {
-                policy.isolated_write(exchange, placement, write, round_trip);
+                policy.compute_isolated_write(exchange, placement, write, round_trip);
             }
-            Policy::Stores(stores) => stores.isolated_write(exchange, placement, write, round_trip),
-            _ => panic!("only isolable policies draw isolated writes"),
+            Policy::Stores(stores) => {
+                stores.compute_isolated_write(exchange, placement, write, round_trip);
+            }
+            _ => panic!("cannot compute an isolated write of a policy that is not isolable"),
         }
     }
 
@@ -238,7 +249,7 @@ impl Policy {
         placement.leader.or(self.capabilities().leader)
     }
 
-    /// The replicas that a leader asks to confirm its leadership; none unless it was voted for.
+    /// The replicas that a leader asks to confirm its leadership. Only consensus has voters.
     pub fn confirming_voters(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> {
         let voters = match self {
             Policy::Consensus(consensus) => consensus.other_voters(placement),
@@ -249,7 +260,7 @@ impl Policy {
     }
 
     /// Whether two replicas send each other writes while all are up.
-    pub fn exchange_writes(&self, a: ReplicaIx, b: ReplicaIx, placement: &Placement) -> bool {
+    pub fn are_replication_peers(&self, a: ReplicaIx, b: ReplicaIx, placement: &Placement) -> bool {
         // Central stores receive all writes from the gateways.
         if let Policy::Stores(_) = self {
             return false;
@@ -272,8 +283,9 @@ impl Policy {
         )
     }
 
-    /// Whether a write is resent until a replica that had no room for it has stored it. Followers
-    /// always catch up this way. Quorum coordinators and central stores rely on repair instead.
+    /// Whether the sender repeats a write that an overloaded replica has refused, until the replica
+    /// has stored it. Followers always catch up this way. Quorum coordinators and central stores
+    /// rely on repair instead.
     pub fn resends_writes(&self) -> bool {
         !matches!(
             self,
@@ -281,8 +293,8 @@ impl Policy {
         )
     }
 
-    /// Whether replicas never receive writes that they miss in a fault, so that reads stay stale
-    /// after it.
+    /// Whether reads can stay stale after a fault, because replicas never receive the writes that
+    /// they have missed.
     pub fn keeps_gaps(&self) -> bool {
         matches!(self, Policy::Quorum(quorum) if quorum.keeps_gaps())
     }
@@ -309,11 +321,11 @@ impl Policy {
 
     /// The approximate number of replicas, nearest first, that have a write before its client
     /// receives the response.
-    pub fn awaited(&self, replica_count: u16) -> u16 {
+    pub fn needed_acks(&self, replica_count: u16) -> u16 {
         match self {
-            Policy::Quorum(quorum) => quorum.awaited(),
-            Policy::Stores(stores) => stores.awaited(),
-            Policy::PrimaryBackup(policy) => policy.awaited(replica_count),
+            Policy::Quorum(quorum) => quorum.needed_acks(),
+            Policy::Stores(stores) => stores.needed_acks(),
+            Policy::PrimaryBackup(policy) => policy.needed_acks(replica_count),
             // What a custom policy waits for is unknown; a majority is the best guess.
             Policy::Consensus(_) | Policy::Custom(_) => replica_count / 2 + 1,
             Policy::MultiPrimary(_) | Policy::Gossip(_) | Policy::Single(_) => 1,
@@ -332,18 +344,18 @@ impl Policy {
     }
 
     /// Whether a replica may store a key. Only a quorum can have fewer copies than replicas.
-    pub fn stores(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
+    pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         match self {
-            Policy::Quorum(quorum) => quorum.stores(replica, key, placement),
+            Policy::Quorum(quorum) => quorum.may_store(replica, key, placement),
             _ => true,
         }
     }
 
     /// The number of replicas that may store a key, which is the same for all keys.
-    pub fn copies(&self, placement: &Placement) -> u16 {
+    pub fn copies_per_key(&self, placement: &Placement) -> u16 {
         let holders = placement
             .replicas()
-            .filter(|&replica| self.stores(replica, KeyId(0), placement));
+            .filter(|&replica| self.may_store(replica, KeyId(0), placement));
 
         holders.count() as u16
     }

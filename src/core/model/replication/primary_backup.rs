@@ -40,14 +40,14 @@ pub struct PrimaryBackupSpec {
     /// Replication lag: delay added to the network delay of each write to each backup; default
     /// none.
     pub lag: Option<Dist<Span>>,
-    /// Lead time: how far ahead the commit time of a write lies when the primary accepts it;
-    /// default 0s. The write commits when this time has come, as in GLOBAL tables of CockroachDB,
-    /// and its backups have acknowledged it.
+    /// Lead time: the primary sets the commit time of a write this far in the future, as in GLOBAL
+    /// tables of CockroachDB; default 0s. The write commits when that time has come and its backups
+    /// have acknowledged it.
     #[serde(default)]
     pub lead_time: Span,
-    /// Time without the primary after which the nearest backup that is up becomes the primary;
-    /// default never. Writes that no backup has by then are lost, and the old primary returns as a
-    /// backup.
+    /// Failover delay: when the primary has been unavailable for this time, the nearest backup that
+    /// is up becomes the primary; default never. Writes that no backup has by then are lost, and
+    /// the old primary returns as a backup.
     pub promote_after: Option<Span>,
     /// Maximum staleness of reads at backups; default unlimited.
     pub bounds: Option<Bounds>,
@@ -82,13 +82,13 @@ pub enum ReadFrom {
 
 /// The number of backups that a write waits for: a checked [`BackupMode`].
 #[derive(Clone, Copy, Debug)]
-enum AwaitedBackups {
+enum NeededBackups {
     Exactly(u16),
     AllUp { at_least: u16 },
 }
 
-impl AwaitedBackups {
-    fn new(mode: BackupMode, backups: u16) -> Result<AwaitedBackups, ConfigError> {
+impl NeededBackups {
+    fn new(mode: BackupMode, backups: u16) -> Result<NeededBackups, ConfigError> {
         if let BackupMode::SemiSynchronous(count) | BackupMode::Dynamic(count) = mode
             && !(1..=backups).contains(&count)
         {
@@ -105,10 +105,10 @@ impl AwaitedBackups {
         }
 
         Ok(match mode {
-            BackupMode::Asynchronous => AwaitedBackups::Exactly(0),
-            BackupMode::SemiSynchronous(count) => AwaitedBackups::Exactly(count),
-            BackupMode::Synchronous => AwaitedBackups::Exactly(backups),
-            BackupMode::Dynamic(at_least) => AwaitedBackups::AllUp { at_least },
+            BackupMode::Asynchronous => NeededBackups::Exactly(0),
+            BackupMode::SemiSynchronous(count) => NeededBackups::Exactly(count),
+            BackupMode::Synchronous => NeededBackups::Exactly(backups),
+            BackupMode::Dynamic(at_least) => NeededBackups::AllUp { at_least },
         })
     }
 }
@@ -117,7 +117,7 @@ impl AwaitedBackups {
 #[derive(Clone, Debug)]
 pub struct PrimaryBackup {
     initial_primary: ReplicaIx,
-    awaited: AwaitedBackups,
+    needed_backups: NeededBackups,
     read_from: ReadFrom,
     propagator: Propagator,
     lead_time: Span,
@@ -138,13 +138,15 @@ impl PrimaryBackup {
             return Err(ConfigError::new("primary", problem));
         };
 
-        let awaited = AwaitedBackups::new(spec.mode, placement.count() - 1)?;
+        let needed_backups = NeededBackups::new(spec.mode, placement.count() - 1)?;
         let propagator = Propagator::new(spec.fan_out, spec.lag.clone())?;
 
         let count = placement.count();
         if spec.promote_after.is_some() && count > ReplicaSet::CAPACITY {
-            let problem =
-                format!("the namespace has {count} replicas; `promote_after` supports at most 64");
+            let problem = format!(
+                "the namespace has {count} replicas; `promote_after` supports at most {}",
+                ReplicaSet::CAPACITY
+            );
             return Err(ConfigError::new("promote_after", problem));
         }
 
@@ -159,7 +161,7 @@ impl PrimaryBackup {
 
         Ok(PrimaryBackup {
             initial_primary,
-            awaited,
+            needed_backups,
             read_from: spec.read_from,
             propagator,
             lead_time: spec.lead_time,
@@ -178,7 +180,7 @@ impl PrimaryBackup {
     }
 
     /// The number of backups that the coordinator of a write believes to be available.
-    fn available_backups(&self, write: &Exchange, placement: &Placement) -> u16 {
+    fn count_available_backups(&self, write: &Exchange, placement: &Placement) -> u16 {
         let available = self
             .backups(placement)
             .filter(|&backup| !placement.is_known_down(write.coordinator, backup));
@@ -187,7 +189,7 @@ impl PrimaryBackup {
     }
 
     /// The replica that answers reads from a location.
-    fn reader(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
+    fn read_replica(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
         match self.read_from {
             ReadFrom::Nearest => placement.nearest_to(location),
             ReadFrom::Primary => self.primary(placement),
@@ -195,23 +197,25 @@ impl PrimaryBackup {
     }
 
     fn read(&self, read: &Exchange, context: &mut PolicyContext) {
-        let replica = self.reader(read.coordinator, context.placement);
+        let replica = self.read_replica(read.coordinator, context.placement);
 
         match self.bounds {
-            Some(bounds) => bounds.read(replica, self.primary(context.placement), read, context),
+            Some(bounds) => {
+                bounds.answer_read(replica, self.primary(context.placement), read, context);
+            }
             None => context.reply_stored(replica, read.key),
         }
     }
 
     /// Applies a write at the primary and sends it to the backups.
     fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
-        // A throttled write waits until every backup would be within the bounds after it. It starts
-        // again here whenever one has caught up.
+        // A throttled write waits until no backup would exceed the bounds because of it. Each time
+        // a backup catches up, `receive` calls this method again.
         if let Some(bounds) = self.bounds
             && bounds.throttles_writers()
         {
             for backup in self.backups(context.placement) {
-                if let Some(version) = bounds.missing_before(write, backup, context) {
+                if let Some(version) = bounds.version_to_await(write, backup, context) {
                     context.await_version(backup, version);
                     return;
                 }
@@ -221,10 +225,10 @@ impl PrimaryBackup {
         let primary = self.primary(context.placement);
         context.apply(primary, write);
 
-        match self.awaited {
+        match self.needed_backups {
             // An asynchronous write needs no acknowledgement, and can commit at once.
-            AwaitedBackups::Exactly(_) => self.try_commit(write, context),
-            AwaitedBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
+            NeededBackups::Exactly(_) => self.try_commit(write, context),
+            NeededBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
         }
         if self.lead_time > Span::ZERO {
             context.start_timer(Timer::WaitOver, self.lead_time);
@@ -235,14 +239,14 @@ impl PrimaryBackup {
 
     /// Commits a write if it has enough acknowledgements and its commit time has come.
     fn try_commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
-        let needed = match self.awaited {
-            AwaitedBackups::Exactly(count) => count,
+        let needed = match self.needed_backups {
+            NeededBackups::Exactly(count) => count,
             // Backups that are still silent count as down.
-            AwaitedBackups::AllUp { at_least } if context.now >= write.begun + ACK_TIMEOUT => {
+            NeededBackups::AllUp { at_least } if context.now >= write.begun + ACK_TIMEOUT => {
                 at_least
             }
-            AwaitedBackups::AllUp { at_least } => {
-                at_least.max(self.available_backups(write, context.placement))
+            NeededBackups::AllUp { at_least } => {
+                at_least.max(self.count_available_backups(write, context.placement))
             }
         };
 
@@ -254,19 +258,19 @@ impl PrimaryBackup {
 
     /// Whether the primary knows that fewer backups are available than a `dynamic` write needs.
     pub(super) fn lacks_backups(&self, exchange: &Exchange, placement: &Placement) -> bool {
-        let AwaitedBackups::AllUp { at_least } = self.awaited else {
+        let NeededBackups::AllUp { at_least } = self.needed_backups else {
             return false;
         };
 
         exchange.kind == ExchangeKind::Write
-            && self.available_backups(exchange, placement) < at_least
+            && self.count_available_backups(exchange, placement) < at_least
     }
 
     /// The number of replicas that a write waits for while all are up, including the primary.
-    pub(super) fn awaited(&self, replica_count: u16) -> u16 {
-        match self.awaited {
-            AwaitedBackups::Exactly(backups) => 1 + backups,
-            AwaitedBackups::AllUp { .. } => replica_count,
+    pub(super) fn needed_acks(&self, replica_count: u16) -> u16 {
+        match self.needed_backups {
+            NeededBackups::Exactly(backups) => 1 + backups,
+            NeededBackups::AllUp { .. } => replica_count,
         }
     }
 
@@ -279,11 +283,11 @@ impl PrimaryBackup {
     pub(super) fn is_isolable(&self) -> bool {
         self.propagator.is_direct()
             && self.bounds.is_none()
-            && matches!(self.awaited, AwaitedBackups::Exactly(_))
+            && matches!(self.needed_backups, NeededBackups::Exactly(_))
             && self.lead_time == Span::ZERO
     }
 
-    pub(super) fn isolated_write(
+    pub(super) fn compute_isolated_write(
         &self,
         exchange: &Exchange,
         placement: &Placement,
@@ -295,10 +299,10 @@ impl PrimaryBackup {
 
         for backup in self.backups(placement) {
             let lag = self.propagator.draw_lag(exchange, backup);
-            write.store(backup, round_trip(backup).delayed(lag));
+            write.store(backup, round_trip(backup).delayed_by(lag));
         }
 
-        if let AwaitedBackups::Exactly(needed) = self.awaited {
+        if let NeededBackups::Exactly(needed) = self.needed_backups {
             write.commit(needed);
         }
     }
@@ -336,7 +340,7 @@ impl Protocol for PrimaryBackup {
         placement: &Placement,
     ) -> LocationIx {
         let replica = match kind {
-            ExchangeKind::Read => self.reader(location, placement),
+            ExchangeKind::Read => self.read_replica(location, placement),
             ExchangeKind::Write => self.primary(placement),
         };
 
@@ -344,8 +348,13 @@ impl Protocol for PrimaryBackup {
     }
 
     #[inline]
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
-        ask(self.reader(read.coordinator, placement));
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
+        ask(self.read_replica(read.coordinator, placement));
         1
     }
 
@@ -373,7 +382,7 @@ impl Protocol for PrimaryBackup {
                 self.propagator.forward(primary, backup, exchange, context);
             }
             (Participant::Coordinator, Message::Timer(_)) => self.try_commit(exchange, context),
-            // A backup has acknowledged the write.
+            // The only other message to the coordinator is `Message::Stored`, from a backup.
             (Participant::Coordinator, _) => {
                 exchange.responses += 1;
                 self.try_commit(exchange, context);

@@ -26,9 +26,14 @@ pub(super) trait Protocol {
     /// Calls `ask` for each replica that a read contacts. Returns the number of responses that the
     /// read waits for, 1 or more.
     ///
-    /// This must agree with [`Protocol::begin`]: the direct execution and the observers compute
-    /// reads from it, without messages.
-    fn asked(&self, read: &Exchange, placement: &Placement, ask: impl FnMut(ReplicaIx)) -> u16;
+    /// The replicas must be the same that [`Protocol::begin`] sends the read to. The direct
+    /// execution and the observers call this method to compute a read without messages.
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        ask: impl FnMut(ReplicaIx),
+    ) -> u16;
 
     /// Starts an exchange at its coordinator.
     fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext);

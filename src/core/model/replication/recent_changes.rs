@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 
 use crate::base::{KeyId, ReplicaIx, Span, Time, Version};
 
-/// A replica has stored another version.
+/// A record that a replica has replaced its version of a key.
 #[derive(Clone, Copy, Debug)]
 struct VersionChange {
     at: Time,
@@ -16,8 +16,8 @@ struct VersionChange {
     replica: ReplicaIx,
     /// The version that the replica had until then.
     before: Version,
-    /// Whether reads of the same instant may have come before the change. Usually, the priorities
-    /// of events put them after it.
+    /// Whether the change happened after reads of the same instant had begun. This is rare: within
+    /// an instant, the event queue usually runs changes before reads.
     is_late: bool,
 }
 
@@ -37,9 +37,10 @@ pub struct RecentChanges {
 }
 
 impl RecentChanges {
-    /// Keeps changes for at least this time from now on, because a read begins that takes as long.
-    pub fn keep_for(&mut self, read: Span) {
-        self.longest_read = self.longest_read.max(Some(read));
+    /// From now on, keeps each change for at least `read_duration`. The direct execution calls this
+    /// with the duration of each read that it begins.
+    pub fn keep_for(&mut self, read_duration: Span) {
+        self.longest_read = self.longest_read.max(Some(read_duration));
     }
 
     /// Records that a replica has replaced the version `before`, and forgets the changes that no
@@ -65,7 +66,9 @@ impl RecentChanges {
         });
     }
 
-    /// Notes that reads of the current instant, `at`, may have come before its changes.
+    /// Marks all changes at the instant `at` as late. The simulation calls this when a policy has
+    /// run at an instant in which reads had already begun, so these reads may have missed the
+    /// changes.
     pub fn note_late(&mut self, at: Time) {
         for change in self.changes.iter_mut().rev() {
             if change.at != at {
@@ -75,7 +78,8 @@ impl RecentChanges {
         }
     }
 
-    /// Whether a replica has changed its version of a key at the instant `at`, perhaps after reads.
+    /// Whether a replica has changed its version of a key at the instant `at`, and
+    /// [`RecentChanges::note_late`] has marked this change.
     #[inline]
     pub fn is_late(&self, replica: ReplicaIx, key: KeyId, at: Time) -> bool {
         self.newest_first()

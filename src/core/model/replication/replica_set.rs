@@ -31,7 +31,7 @@ impl ReplicaSet {
         self.0.count_ones() as u16
     }
 
-    /// Whether a replica is in the set; never true of one beyond the capacity.
+    /// Whether a replica is in the set. Always false for a replica beyond the capacity.
     #[inline]
     pub const fn contains(self, replica: ReplicaIx) -> bool {
         self.0 & bit(replica) != 0
@@ -66,7 +66,8 @@ impl ReplicaSet {
         self.intersection(other).is_empty()
     }
 
-    /// The replicas in ascending order, in which both executions count answers of the same instant.
+    /// The replicas in ascending order. The order matters: if responses arrive at the same instant,
+    /// both executions must count them in the same order.
     #[inline]
     pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
         let mut remaining = self;

@@ -1,4 +1,18 @@
 //! The versions that the replicas of a namespace store.
+//!
+//! [`Replicas`] has two forms. *Live* replicas hold the current versions, and writes change them. A
+//! *recorded history* is read-only: every method that changes it panics, because the simulation
+//! creates it only after the last write.
+//!
+//! When a live replica receives a version, one of three rules decides what it keeps:
+//!
+//! | Rule | Chosen by | Each write first calls |
+//! |---|---|---|
+//! | keep the newer version | [`Replicas::new`] | nothing |
+//! | keep the last accepted | [`Replicas::with_acceptance_order`] | [`Replicas::note_accepted`] |
+//! | merge both | [`Replicas::with_merging`] | [`Replicas::merge_new_write`] |
+//!
+//! [`Replicas::store`] applies the rule. Only [`Replicas::overwrite`] and `revert` bypass it.
 
 use std::sync::Arc;
 
@@ -20,8 +34,11 @@ pub enum Replicas {
 }
 
 impl Replicas {
-    /// Creates `count` replicas that all start with the `initial` version of each key, and keep the
-    /// newest version that they receive. [`Replicas::newest_at`] needs `keeps_history`.
+    /// Creates `count` live replicas that all start with the `initial` version of each key, and
+    /// keep the newest version that they receive.
+    ///
+    /// With `keeps_history`, they also record when each version first appeared, which
+    /// [`Replicas::newest_at`] needs.
     pub fn new(
         count: u16,
         initial: impl Iterator<Item = Version> + Clone,
@@ -51,21 +68,24 @@ impl Replicas {
     }
 
     /// Makes replicas merge received values with their own, instead of keeping the newest one.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
     #[must_use]
     pub fn with_merging(mut self) -> Replicas {
-        if let Replicas::Live(live) = &mut self {
-            live.rule = JoinRule::Merge(Box::new(StateTable::new(live.replica_count)));
-        }
+        let live = self.live_mut();
+        live.rule = JoinRule::Merge(Box::new(StateTable::new(live.replica_count)));
         self
     }
 
-    /// Makes replicas keep the change that was [accepted](Replicas::accept) last, instead of the
-    /// newest one.
+    /// Makes replicas keep the change that was [accepted](Replicas::note_accepted) last, even if
+    /// they have a newer one.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
     #[must_use]
-    pub fn with_arrivals(mut self) -> Replicas {
-        if let Replicas::Live(live) = &mut self {
-            live.rule = JoinRule::LastAccepted(Box::default());
-        }
+    pub fn with_acceptance_order(mut self) -> Replicas {
+        self.live_mut().rule = JoinRule::LastAccepted(Box::default());
         self
     }
 
@@ -73,11 +93,19 @@ impl Replicas {
     pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         match self {
             Replicas::Live(live) => match live.recent.version_at(replica, key, now) {
-                Some(since_replaced) => since_replaced,
+                Some(earlier_version) => earlier_version,
                 None => live.held[live.slot(replica, key)],
             },
             Replicas::Past(past) => past.version_at(replica, key, now),
         }
+    }
+
+    /// The version that a replica stores after all writes so far, expired or not. For a recorded
+    /// history, this is the version at its end.
+    #[inline]
+    pub fn latest_version(&self, replica: ReplicaIx, key: KeyId) -> Version {
+        // No change can be later than `NEVER`.
+        self.version_at(replica, key, Time::NEVER)
     }
 
     /// The version that a replica returns to a read at `now`: the stored version, or "not found"
@@ -85,13 +113,13 @@ impl Replicas {
     #[inline]
     pub fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         let stored = self.version_at(replica, key, now);
-        self.expirations().found(key, stored, now)
+        self.expirations().apply_expiry(key, stored, now)
     }
 
     /// The newest version of a key that any replica stored at a time.
     ///
     /// # Panics
-    /// No history is kept.
+    /// The replicas were created without `keeps_history`, or are a recorded history.
     pub fn newest_at(&self, key: KeyId, at: Time) -> Version {
         if let Replicas::Live(live) = self
             && let Some(newest) = &live.newest
@@ -99,7 +127,7 @@ impl Replicas {
             return newest.at(key, at);
         }
 
-        panic!("the policy declares that it needs history")
+        panic!("`newest_at` needs live replicas that were created with `keeps_history`")
     }
 
     /// Loads the memory that a read of a key at a replica will need. The code has no branches that
@@ -113,8 +141,8 @@ impl Replicas {
         }
     }
 
-    /// Stores a version unless the replica has a newer one, or merges it with the stored one.
-    /// Returns the resulting version.
+    /// Delivers a version to a replica, which joins it with its stored version. Returns the version
+    /// that the replica stores afterwards.
     ///
     /// # Panics
     /// The replicas are a recorded history.
@@ -141,31 +169,44 @@ impl Replicas {
         after
     }
 
-    /// Replaces the version of a replica, even by an older one. Returns the previous version.
+    /// Sets the version of a replica, even to an older one, as when its disk is lost. Returns the
+    /// previous version. The change is not recorded in [`RecentChanges`].
     ///
     /// # Panics
     /// The replicas are a recorded history.
-    pub fn replace(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
+    pub fn overwrite(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
         let live = self.live_mut();
         let slot = live.slot(replica, key);
         std::mem::replace(&mut live.held[slot], version)
     }
 
-    /// Like [`Replicas::replace`], but reads that began earlier still find the previous version.
+    /// Returns a replica to an older version at `now`. Unlike [`Replicas::overwrite`], this records
+    /// the change, so reads that arrived earlier still find the previous version.
     pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version, now: Time) {
-        let before = self.replace(replica, key, version);
+        let before = self.overwrite(replica, key, version);
         self.live_mut().recent.record(now, key, replica, before);
     }
 
-    /// Merges a write into the value of its coordinating replica. Returns the resulting version.
+    /// Creates the version of a new write, by merging the write into the value of its coordinating
+    /// replica. That replica stores the returned version at once; the policy spreads it to the
+    /// other replicas.
+    ///
+    /// Unlike [`Replicas::store`], this keeps no record of the change, because nothing would read
+    /// it: the direct execution never computes reads of merging replicas, and no policy that merges
+    /// calls [`Replicas::newest_at`].
     ///
     /// # Panics
     /// Replicas do not merge.
-    pub fn write(&mut self, replica: ReplicaIx, key: KeyId, write: MergingWrite) -> Version {
+    pub fn merge_new_write(
+        &mut self,
+        replica: ReplicaIx,
+        key: KeyId,
+        write: MergingWrite,
+    ) -> Version {
         let live = self.live_mut();
         let slot = live.slot(replica, key);
         let JoinRule::Merge(states) = &mut live.rule else {
-            panic!("only merging replicas create versions")
+            panic!("`merge_new_write` needs replicas that were created `with_merging`")
         };
 
         let merged = states.write(live.held[slot], replica, write);
@@ -173,9 +214,12 @@ impl Replicas {
         merged
     }
 
-    /// Records that the store accepts a change, which from now on overwrites all that it has
-    /// accepted before. Does nothing without [`Replicas::with_arrivals`].
-    pub fn accept(&mut self, key: KeyId, version: Version) {
+    /// Records that the store accepts a change from a change stream. From now on, this version
+    /// overwrites every version of the key that the store accepted earlier.
+    ///
+    /// Only replicas [`with_acceptance_order`](Replicas::with_acceptance_order) need this order.
+    /// All other replicas ignore the call, so the caller need not know the rule.
+    pub fn note_accepted(&mut self, key: KeyId, version: Version) {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &mut live.rule
         {
@@ -198,8 +242,9 @@ impl Replicas {
         }
     }
 
-    /// Whether a replica that holds `held` ignores `version` of the same key. Unlike
-    /// [`Replicas::covers`], this allows for old versions that overwrite newer ones.
+    /// Whether a replica that holds `held` stays unchanged when it receives `version` of the same
+    /// key. This differs from [`Replicas::covers`] only if the last accepted version wins, because
+    /// an old version can then overwrite a newer one.
     pub(super) fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &live.rule
@@ -226,16 +271,16 @@ impl Replicas {
             Replicas::Past(past) => past.replica_count(),
         };
 
-        let mut joined = self.version_at(ReplicaIx(0), key, Time::NEVER);
+        let mut joined = self.latest_version(ReplicaIx(0), key);
         for replica in (1..count).map(ReplicaIx) {
-            let held = self.version_at(replica, key, Time::NEVER);
+            let held = self.latest_version(replica, key);
             joined = self.join(key, joined, held);
         }
         joined
     }
 
-    /// For each replica, the number of writes it coordinated that this version includes; empty if
-    /// replicas do not merge.
+    /// For each replica, how many of the writes that it coordinated are included in this version.
+    /// The slice is empty if replicas do not merge.
     pub fn included(&self, version: Version) -> &[u32] {
         match self.states() {
             Some(states) => states.state(version).included(),
@@ -251,7 +296,7 @@ impl Replicas {
         }
     }
 
-    /// What the versions stand for; `None` if replicas do not merge.
+    /// The table of the merged states that versions refer to; `None` if replicas do not merge.
     #[inline]
     pub(super) fn states(&self) -> Option<&StateTable> {
         if let Replicas::Live(live) = self
@@ -272,14 +317,14 @@ impl Replicas {
         }
     }
 
-    /// Gives up the replicas and keeps only when values expire, for a [`VersionHistory`].
+    /// Consumes the replicas and returns their expiry times, to build a [`VersionHistory`].
     ///
     /// # Panics
     /// The replicas are a recorded history.
     pub fn into_expirations(self) -> Expirations {
         match self {
             Replicas::Live(live) => live.expirations,
-            Replicas::Past(_) => panic!("a recorded history is shared"),
+            Replicas::Past(_) => panic!("cannot move the expirations out of a recorded history"),
         }
     }
 
@@ -291,7 +336,8 @@ impl Replicas {
         self.live_mut().expirations.insert(key, version, expires);
     }
 
-    /// The last changes; `None` for a recorded history, which has all of them.
+    /// The recent changes of live replicas. `None` for a recorded history, which can look up any
+    /// time without them.
     #[inline]
     pub fn recent(&self) -> Option<&RecentChanges> {
         match self {
@@ -300,7 +346,8 @@ impl Replicas {
         }
     }
 
-    /// Like [`Replicas::recent`], to say how long changes are needed, or that some came late.
+    /// Like [`Replicas::recent`], for calls of [`RecentChanges::keep_for`] and
+    /// [`RecentChanges::note_late`].
     #[inline]
     pub fn recent_mut(&mut self) -> Option<&mut RecentChanges> {
         match self {
@@ -313,7 +360,7 @@ impl Replicas {
     fn live_mut(&mut self) -> &mut CurrentVersions {
         match self {
             Replicas::Live(live) => live,
-            Replicas::Past(_) => panic!("a recorded history is read-only"),
+            Replicas::Past(_) => panic!("cannot change a recorded history"),
         }
     }
 }
@@ -343,10 +390,10 @@ impl CurrentVersions {
 /// What a replica keeps of two versions of a key.
 #[derive(Clone, Debug)]
 enum JoinRule {
-    /// The one that comes later in the key's write order.
+    /// The version that comes later in the key's write order.
     Newest,
-    /// The one that was accepted last, even if it is older, as in a store that takes every change
-    /// that a stream delivers.
+    /// The version that the store accepted last, even if it is older. This models a store that
+    /// blindly applies every change that a change stream delivers.
     LastAccepted(Box<AcceptanceOrder>),
     /// A version that includes the writes of both.
     Merge(Box<StateTable>),
@@ -369,7 +416,8 @@ impl JoinRule {
 struct AcceptanceOrder {
     /// The number of changes accepted so far.
     count: u32,
-    /// For each key and number of a version: the value of `count` when it was accepted last.
+    /// For each key and version number: the value of `count` when the store last accepted that
+    /// version.
     positions: FxHashMap<(KeyId, u32), u32>,
 }
 
@@ -388,7 +436,8 @@ impl AcceptanceOrder {
         }
     }
 
-    /// `None`, which compares below all positions, for a version that was never accepted.
+    /// The position of a version in the order. `None` if it was never accepted; `None` compares
+    /// below all positions.
     fn position(&self, key: KeyId, version: Version) -> Option<u32> {
         self.positions.get(&(key, version.number())).copied()
     }

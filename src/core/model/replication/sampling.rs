@@ -15,7 +15,8 @@ pub(super) struct SelectionSampler {
 }
 
 impl SelectionSampler {
-    /// Whether the next candidate is chosen. Draws one number, even if the answer is certain.
+    /// Decides whether the next candidate is chosen. Always draws one random number, even if the
+    /// answer is certain.
     #[inline]
     pub(super) fn chooses_next(&mut self, rng: &mut Rng) -> bool {
         let is_chosen = rng.random_range(0..self.remaining) < self.needed;

@@ -51,7 +51,12 @@ impl Protocol for Single {
     }
 
     #[inline]
-    fn asked(&self, _: &Exchange, _: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+    fn for_each_read_target(
+        &self,
+        _: &Exchange,
+        _: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
         ask(ONLY_REPLICA);
         1
     }

@@ -1,6 +1,6 @@
 //! Central stores that a gateway at each location writes and reads directly, as in Workers KV. A
-//! write goes to all stores in parallel and waits for the first, for k or for all acknowledgements.
-//! It commits when the last of them reaches the gateway.
+//! write goes to all stores in parallel. It commits when the gateway has received enough
+//! acknowledgements: one, k or all, as [`Ack`] specifies.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -18,6 +18,9 @@ use super::replica_set::ReplicaSet;
 use crate::base::{KeyId, LocationIx, Probability, ReplicaIx, RngStream, Span, Time};
 use crate::dist::Dist;
 
+/// The first response answers a read, however many stores the read asks.
+const RESPONSES_PER_READ: u16 = 1;
+
 /// Central stores; the namespace's replicas are the stores.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -27,7 +30,8 @@ pub struct StoresSpec {
     /// Stores that a read contacts; default `race`.
     #[serde(default)]
     pub read: StoreRead,
-    /// Writes that stores miss without a fault, and their repair; default: stores miss no writes.
+    /// Makes stores miss some writes even without a fault, and says how they are repaired; default:
+    /// stores miss no writes.
     pub repair: Option<Repair>,
 }
 
@@ -62,8 +66,8 @@ pub struct Repair {
     pub missed: Probability,
     /// Delay after which a retry queue delivers a missed write.
     pub after: Option<Dist<Span>>,
-    /// Interval at which a crawler visits each key and delivers missed writes. Each key has its own
-    /// phase.
+    /// Interval at which a crawler visits each key and delivers missed writes. It visits each key
+    /// at a fixed, random offset within the interval.
     pub crawler: Option<Span>,
     /// Read repair: whether a read that finds different versions sends the newest one to the other
     /// stores; default false. Requires `read = "race"`.
@@ -74,27 +78,56 @@ pub struct Repair {
 impl Repair {
     /// Checks that missed writes are delivered in the end, and that read repair can work.
     fn check(&self, read: StoreRead, store_count: u16) -> Result<(), ConfigError> {
-        let problem = if self.crawler == Some(Span::ZERO) {
-            "`crawler` must be longer than 0s"
-        } else if self.after.is_none() && self.crawler.is_none() {
-            "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both"
-        } else if self.by_reads && read == StoreRead::Nearest {
-            "`by_reads` needs `read = \"race\"`; a read from one store finds no differences"
-        } else if self.by_reads && store_count > ReplicaSet::CAPACITY {
-            "`by_reads` supports at most 64 stores"
-        } else {
-            return Ok(());
-        };
+        if self.crawler == Some(Span::ZERO) {
+            let problem = "`crawler` must be longer than 0s";
+            return Err(ConfigError::new("repair", problem));
+        }
 
-        Err(ConfigError::new("repair", problem))
+        if self.after.is_none() && self.crawler.is_none() {
+            let problem =
+                "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.by_reads && read == StoreRead::Nearest {
+            let problem =
+                "`by_reads` needs `read = \"race\"`; a read from one store finds no differences";
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        if self.by_reads && store_count > ReplicaSet::CAPACITY {
+            let problem = format!(
+                "`by_reads` supports at most {} stores",
+                ReplicaSet::CAPACITY
+            );
+            return Err(ConfigError::new("repair", problem));
+        }
+
+        Ok(())
     }
+
+    /// Draws whether a store misses a write. The same write and store always give the same answer.
+    fn is_missed(&self, write: &Exchange, store: ReplicaIx) -> bool {
+        self.missed.occurs(store_stream(write, store).bits())
+    }
+
+    /// Draws the time after which the retry queue delivers a missed write; `None` without a queue.
+    fn queue_delay(&self, write: &Exchange, store: ReplicaIx) -> Option<Span> {
+        let after = self.after.as_ref()?;
+        Some(after.first_of(store_stream(write, store)))
+    }
+}
+
+/// The random stream for what happens to one write at one store.
+fn store_stream(write: &Exchange, store: ReplicaIx) -> RngStream {
+    write.rng_stream.substream(u64::from(store.0))
 }
 
 /// A checked set of central stores.
 #[derive(Clone, Debug)]
 pub struct Stores {
     /// The number of acknowledgements that a write waits for.
-    needed: u16,
+    needed_acks: u16,
     read: StoreRead,
     repair: Option<Repair>,
 }
@@ -102,7 +135,7 @@ pub struct Stores {
 impl Stores {
     pub(super) fn new(spec: &StoresSpec, placement: &Placement) -> Result<Stores, ConfigError> {
         let count = placement.count();
-        let needed = match spec.ack {
+        let needed_acks = match spec.ack {
             Ack::First => 1,
             Ack::All => count,
             Ack::K(k) if (1..=count).contains(&k) => k,
@@ -118,25 +151,26 @@ impl Stores {
         }
 
         Ok(Stores {
-            needed,
+            needed_acks,
             read: spec.read,
             repair: spec.repair.clone(),
         })
     }
 
     /// The number of acknowledgements that a write waits for.
-    pub(super) const fn awaited(&self) -> u16 {
-        self.needed
+    pub(super) const fn needed_acks(&self) -> u16 {
+        self.needed_acks
     }
 
     fn repairs_by_reads(&self) -> bool {
         self.repair.as_ref().is_some_and(|repair| repair.by_reads)
     }
 
-    /// Sends a write to all stores. A missed write and its repair are one message that leaves late.
+    /// Sends a write to all stores. If a store misses the write, the model sends no separate
+    /// repair: it delays the original message until the time of the repair.
     fn write(&self, write: &Exchange, context: &mut PolicyContext) {
         for store in context.placement.replicas() {
-            let extra_delay = self.repair_delay(write, store, context.now, context.rng_stream);
+            let extra_delay = self.repair_delay(write, store, context);
             context.effects.push(Effect::Send {
                 from: Participant::Coordinator,
                 to: Participant::Replica(store),
@@ -149,26 +183,18 @@ impl Stores {
 
     /// The time until the retry queue or the crawler, whichever is first, delivers a write that
     /// starts now. Zero if the store does not miss the write.
-    fn repair_delay(
-        &self,
-        write: &Exchange,
-        store: ReplicaIx,
-        now: Time,
-        namespace: RngStream,
-    ) -> Span {
+    fn repair_delay(&self, write: &Exchange, store: ReplicaIx, context: &PolicyContext) -> Span {
         let Some(repair) = &self.repair else {
             return Span::ZERO;
         };
-
-        let stream = write.rng_stream.substream(u64::from(store.0));
-        if !repair.missed.occurs(stream.bits()) {
+        if !repair.is_missed(write, store) {
             return Span::ZERO;
         }
 
-        let by_queue = repair.after.as_ref().map(|after| after.first_of(stream));
+        let by_queue = repair.queue_delay(write, store);
         let by_crawler = repair
             .crawler
-            .map(|every| time_to_next_visit(write.key, every, now, namespace));
+            .map(|every| time_to_next_visit(write.key, every, context.now, context.rng_stream));
 
         match (by_queue, by_crawler) {
             (Some(by_queue), Some(by_crawler)) => by_queue.min(by_crawler),
@@ -177,14 +203,15 @@ impl Stores {
         }
     }
 
-    /// Whether the propagation of a write is independent of its start time.
+    /// Whether the propagation of a write is independent of its start time. With a crawler it is
+    /// not, because the crawler visits a key at fixed times.
     pub(super) fn is_isolable(&self) -> bool {
         self.repair
             .as_ref()
             .is_none_or(|repair| repair.crawler.is_none())
     }
 
-    pub(super) fn isolated_write(
+    pub(super) fn compute_isolated_write(
         &self,
         exchange: &Exchange,
         placement: &Placement,
@@ -194,12 +221,16 @@ impl Stores {
         write.begin();
 
         for store in placement.replicas() {
-            // Without a crawler, neither the time nor the stream of the namespace matters.
-            let delay = self.repair_delay(exchange, store, Time::ZERO, exchange.rng_stream);
-            write.store(store, round_trip(store).delayed(delay));
+            let delay = match &self.repair {
+                Some(repair) if repair.is_missed(exchange, store) => repair
+                    .queue_delay(exchange, store)
+                    .expect("an isolable policy has no crawler, so it has a retry queue"),
+                _ => Span::ZERO,
+            };
+            write.store(store, round_trip(store).delayed_by(delay));
         }
 
-        write.commit(self.needed);
+        write.commit(self.needed_acks);
     }
 }
 
@@ -217,7 +248,12 @@ impl Protocol for Stores {
     }
 
     #[inline]
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
         match self.read {
             StoreRead::Race => {
                 for store in placement.replicas() {
@@ -227,13 +263,13 @@ impl Protocol for Stores {
             StoreRead::Nearest => ask(placement.nearest_to(read.coordinator)),
         }
 
-        1
+        RESPONSES_PER_READ
     }
 
     fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
         match exchange.kind {
             ExchangeKind::Read => {
-                self.asked(exchange, context.placement, |store| {
+                self.for_each_read_target(exchange, context.placement, |store| {
                     context.send_to(store, Message::Read);
                 });
             }
@@ -261,24 +297,32 @@ impl Protocol for Stores {
             } => {
                 exchange.add_response(by, version, read_at, &mut context.replicas);
 
-                if exchange.responses == 1 {
+                if exchange.responses == RESPONSES_PER_READ {
                     context.effects.push(Effect::Reply { version, read_at });
                 } else if self.repairs_by_reads() {
                     context.repair_outdated(exchange);
                     exchange.mark_repaired();
                 }
             }
-            // Nobody waits for the acknowledgement of a read repair.
-            _ if exchange.kind == ExchangeKind::Read => {}
-            _ => context.count_acknowledgement(exchange, self.needed),
+            Message::Stored { .. } => match exchange.kind {
+                ExchangeKind::Write => context.count_acknowledgement(exchange, self.needed_acks),
+                // Nobody waits for the acknowledgement of a read repair.
+                ExchangeKind::Read => {}
+            },
+            // Stores send no other messages, and this policy starts no timers.
+            _ => {}
         }
     }
 }
 
 /// The time until the crawler visits a key. Each key has its own fixed phase within the interval.
-fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace: RngStream) -> Span {
-    let stream = namespace.named("crawler").substream(u64::from(key.0));
+fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace_stream: RngStream) -> Span {
+    let stream = namespace_stream
+        .named("crawler")
+        .substream(u64::from(key.0));
     let phase = Span::from_nanos(stream.rng().random_range(0..every.as_nanos()));
 
+    // Visits are at `phase` + k × `every`. On a clock that is `phase` behind, they are at the
+    // starts of periods.
     now.before(phase).next_period(every).begins_in
 }

@@ -15,11 +15,13 @@ use crate::model::replication::placement::Placement;
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HintsSpec {
-    /// Timeout after which a replica without acknowledgement has missed a write; default 2s.
+    /// Timeout: a replica that has not acknowledged a write after this time counts as having missed
+    /// it; default 2s.
     #[serde(default = "defaults::seconds::<2>")]
     pub after: Span,
-    /// No hints are stored for a replica that the coordinator has known to be down for longer than
-    /// this, as `max_hint_window` in Cassandra; default unlimited.
+    /// Longest outage for which hints are stored, as `max_hint_window` in Cassandra; default
+    /// unlimited. A replica gets no more hints once the coordinator has known it to be down for
+    /// longer.
     pub window: Option<Span>,
     /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
     /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
@@ -59,8 +61,8 @@ impl HintsSpec {
         write.begun.since(down_since) <= window
     }
 
-    /// Schedules the next attempt of `holder` to deliver a hint to `home`. A hint is nothing but
-    /// this timer in the exchange of its write.
+    /// Schedules the next attempt of `holder` to deliver a hint to `home`. The model has no store
+    /// of hints: a hint is this timer, which keeps the exchange of the write alive.
     pub(super) fn schedule_delivery(
         &self,
         holder: Participant,
@@ -98,11 +100,11 @@ impl HintsSpec {
             });
         }
 
-        // Also after sending, because the message can be lost.
+        // Schedule another attempt even if the hint was just sent, because the message can be lost.
         self.schedule_delivery(holder, home, context);
     }
 
-    /// With a `rate`, hints keep the distance from one another that follows from it.
+    /// How a hint travels. With a `rate`, successive hints are at least 1 / `rate` apart.
     fn delivery(&self) -> Delivery {
         match self.rate {
             Some(rate) => Delivery::Paced(Span::from_nanos_f64(1e9 / rate.as_per_second())),

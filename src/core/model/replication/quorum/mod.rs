@@ -1,6 +1,10 @@
 //! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modelled
-//! by PBS (Bailis et al., VLDB 2012). A write commits when its W-th acknowledgement, counted as the
-//! scope defines, reaches the coordinator. Reads change replicas only through read repair.
+//! by PBS (Bailis et al., VLDB 2012). A write commits when W acknowledgements have reached the
+//! coordinator; [`Scope`] says which acknowledgements count. Reads change replicas only through
+//! read repair.
+//!
+//! The N replicas that store a key are its *home replicas*. In a sloppy quorum, a *stand-in* takes
+//! the place of a home replica that is down.
 
 mod hints;
 mod regions;
@@ -41,19 +45,19 @@ pub struct QuorumSizes {
 
 /// A [`Coordinator`] whose location has been looked up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum CoordinatorPlace {
+enum ResolvedCoordinator {
     Nearest,
     Local,
     At(LocationIx),
 }
 
-impl CoordinatorPlace {
+impl ResolvedCoordinator {
     fn new(spec: &Coordinator, find_location: FindLocation) -> Result<Self, ConfigError> {
         match spec {
-            Coordinator::Nearest => Ok(CoordinatorPlace::Nearest),
-            Coordinator::Local => Ok(CoordinatorPlace::Local),
+            Coordinator::Nearest => Ok(ResolvedCoordinator::Nearest),
+            Coordinator::Local => Ok(ResolvedCoordinator::Local),
             Coordinator::At(name) => match find_location(name) {
-                Some(location) => Ok(CoordinatorPlace::At(location)),
+                Some(location) => Ok(ResolvedCoordinator::At(location)),
                 None => Err(ConfigError::new(
                     "coordinator",
                     format!("unknown location `{name}`"),
@@ -69,7 +73,7 @@ pub struct Quorum {
     n: u16,
     r: u16,
     w: u16,
-    coordinator: CoordinatorPlace,
+    coordinator: ResolvedCoordinator,
     reads_to: ReadsTo,
     writes_to: WritesTo,
     /// `None` if the responses of all replicas count alike.
@@ -93,7 +97,7 @@ impl Quorum {
     ) -> Result<Quorum, ConfigError> {
         let replica_count = placement.count();
         spec.check_sloppy(replica_count)?;
-        let n = spec.copies(replica_count)?;
+        let n = spec.resolve_n(replica_count)?;
         // Regions are sets of replicas, so this limit is checked before they are built.
         spec.check_replica_count(replica_count)?;
 
@@ -112,7 +116,7 @@ impl Quorum {
             n,
             r: spec.r,
             w: spec.w,
-            coordinator: CoordinatorPlace::new(&spec.coordinator, find_location)?,
+            coordinator: ResolvedCoordinator::new(&spec.coordinator, find_location)?,
             reads_to: spec.reads_to,
             writes_to: spec.writes_to,
             regions,
@@ -128,8 +132,8 @@ impl Quorum {
     /// N, R and W of a quorum in its textbook form, for which formulas are known: each operation is
     /// coordinated where it enters, goes to all replicas, and has no other effects. `None` for all
     /// other quorums.
-    pub fn classical(&self) -> Option<QuorumSizes> {
-        let is_classical = self.coordinator == CoordinatorPlace::Local
+    pub fn classical_sizes(&self) -> Option<QuorumSizes> {
+        let is_classical = self.coordinator == ResolvedCoordinator::Local
             && self.reads_to == ReadsTo::All
             && self.writes_to == WritesTo::All
             && self.regions.is_none()
@@ -149,7 +153,7 @@ impl Quorum {
     }
 
     /// The number of acknowledgements that a write waits for.
-    pub(super) const fn awaited(&self) -> u16 {
+    pub(super) const fn needed_acks(&self) -> u16 {
         self.w
     }
 
@@ -158,13 +162,15 @@ impl Quorum {
         self.regions.is_none() && self.r + self.w > self.n
     }
 
-    /// Whether a read is one round of requests to home replicas, and nothing else before its reply.
+    /// Whether a read sends one round of requests to home replicas, and replies as soon as it has R
+    /// responses.
     fn has_plain_reads(&self) -> bool {
         self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy
     }
 
-    /// Whether reads can miss the writes that a replica never receives after a fault. Reads of a
-    /// strict quorum find each write at another replica.
+    /// Whether reads can stay stale after a fault, because nothing delivers the writes that a
+    /// replica has missed. A strict quorum is safe even without repair: each read finds the write
+    /// at another replica.
     pub(super) fn keeps_gaps(&self) -> bool {
         let repairs = self.hints.is_some()
             || self.anti_entropy.is_some()
@@ -188,8 +194,8 @@ impl Quorum {
         self.hints.is_some_and(|hints| hints.rate.is_some())
     }
 
-    /// Whether a write consists only of W acknowledgements from all replicas, and a read of one
-    /// round.
+    /// Whether every write goes to all replicas and waits for any W acknowledgements, and every
+    /// read takes one round.
     pub(super) fn is_isolable(&self) -> bool {
         self.has_plain_reads()
             && self.regions.is_none()
@@ -200,7 +206,7 @@ impl Quorum {
 
 /// Which replicas an operation contacts.
 impl Quorum {
-    /// The home replicas of a key. A sloppy quorum has the same ones for all keys.
+    /// The home replicas of a key. In a sloppy quorum, all keys have the same home replicas.
     #[inline]
     fn homes(&self, key: KeyId, placement: &Placement) -> Homes {
         if self.has_ring {
@@ -211,12 +217,13 @@ impl Quorum {
     }
 
     /// Whether a replica may store a key, as one of its homes or as a stand-in.
-    pub(super) fn stores(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
+    pub(super) fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         self.sloppy || self.homes(key, placement).contains(replica)
     }
 
-    /// The stand-in for a home replica of a sloppy quorum. The replicas after the first N stand in,
-    /// and are assigned to the home replicas in turn.
+    /// The stand-in for a home replica of a sloppy quorum. The replicas after the first N are the
+    /// stand-ins, assigned round-robin: with N = 3 of 5 replicas, the homes 0, 1 and 2 have the
+    /// stand-ins 3, 4 and 3.
     fn stand_in(&self, home: ReplicaIx, placement: &Placement) -> ReplicaIx {
         let stand_in_count = placement.count() - self.n;
         ReplicaIx(self.n + home.0 % stand_in_count)
@@ -241,12 +248,12 @@ impl Quorum {
     #[inline]
     fn region_of(&self, read: &Exchange, placement: &Placement) -> Option<ReplicaSet> {
         let regions = self.regions.as_ref()?;
-        Some(regions.around(read.coordinator, placement))
+        Some(regions.local_region(read.coordinator, placement))
     }
 
     /// The replicas that a read can ask, nearest first.
     #[inline]
-    fn readable(
+    fn readable_replicas(
         &self,
         read: &Exchange,
         placement: &Placement,
@@ -261,8 +268,8 @@ impl Quorum {
         })
     }
 
-    /// Chooses `needed` of the home replicas at random, all subsets equally likely. Replicas that
-    /// the coordinator knows to be down are chosen only if the others do not suffice.
+    /// Calls `choose` for `needed` random home replicas; all subsets are equally likely. Replicas
+    /// that the coordinator knows to be down are chosen only if too few replicas are up.
     fn choose_random_homes(
         &self,
         needed: u16,
@@ -299,7 +306,8 @@ impl Quorum {
 
     /// Whether the coordinator knows that too few replicas are available for an operation.
     pub(super) fn lacks_replicas(&self, exchange: &Exchange, placement: &Placement) -> bool {
-        // The count is separate, because a plain quorum can have more replicas than a set holds.
+        // `available.count()` would be too low if the namespace has more replicas than a
+        // `ReplicaSet` can hold, so `count` is kept separately.
         let mut available = ReplicaSet::EMPTY;
         let mut count = 0;
         let mut count_if_available = |home| {
@@ -314,7 +322,7 @@ impl Quorum {
         };
 
         if exchange.kind == ExchangeKind::Read {
-            let needed = self.asked(exchange, placement, count_if_available);
+            let needed = self.for_each_read_target(exchange, placement, count_if_available);
             return count < needed;
         }
 
@@ -334,7 +342,7 @@ impl Quorum {
 impl Quorum {
     fn read(&self, read: &Exchange, context: &mut PolicyContext) {
         let placement = context.placement;
-        self.asked(read, placement, |home| {
+        self.for_each_read_target(read, placement, |home| {
             let replica = self.home_or_stand_in(home, read, placement);
             context.send_to(replica, Message::Read);
         });
@@ -346,8 +354,9 @@ impl Quorum {
         }
     }
 
-    /// Sends a read that still waits to a replica not asked so far: the nearest one, or a random
-    /// one if reads go to random replicas.
+    /// Sends a read to one more replica, unless the read already has its R responses. Among the
+    /// replicas that it has not asked, this is the nearest, or a random replica with
+    /// [`ReadsTo::Random`].
     fn send_hedged_read(&self, read: &Exchange, context: &mut PolicyContext) {
         if read.responses >= self.r {
             return;
@@ -355,10 +364,10 @@ impl Quorum {
 
         let placement = context.placement;
         let mut asked = ReplicaSet::EMPTY;
-        self.asked(read, placement, |home| asked.insert(home));
+        self.for_each_read_target(read, placement, |home| asked.insert(home));
 
         let mut candidates = self
-            .readable(read, placement)
+            .readable_replicas(read, placement)
             .filter(|&home| !asked.contains(home))
             .map(|home| self.home_or_stand_in(home, read, placement))
             .filter(|&replica| !placement.is_known_down(read.coordinator, replica));
@@ -409,16 +418,19 @@ impl Quorum {
                     context.reply_collected(read);
                 }
             }
-            ReadRepair::Blocking if read.outdated().is_empty() => context.reply_collected(read),
+            ReadRepair::Blocking if read.outdated_replicas().is_empty() => {
+                context.reply_collected(read);
+            }
             ReadRepair::Blocking => context.repair_outdated(read),
         }
     }
 
-    /// Handles the acknowledgement of a read repair. The last one ends a blocking repair.
+    /// Handles the acknowledgement of a read repair. With blocking repair, the last acknowledgement
+    /// triggers the reply to the client.
     fn receive_repair_ack(&self, by: ReplicaIx, read: &mut Exchange, context: &mut PolicyContext) {
         read.up_to_date.insert(by);
 
-        if self.read_repair == ReadRepair::Blocking && read.outdated().is_empty() {
+        if self.read_repair == ReadRepair::Blocking && read.outdated_replicas().is_empty() {
             context.reply_collected(read);
         }
     }
@@ -434,7 +446,7 @@ impl Quorum {
                 context.send_to(home, Message::Store);
             });
         } else if let Some(regions) = &self.regions {
-            regions.send(write, context);
+            regions.send_write(write, context);
         } else {
             for home in self.homes(write.key, placement).iter() {
                 let replica = self.home_or_stand_in(home, write, placement);
@@ -505,7 +517,7 @@ impl Quorum {
         write: &Exchange,
         context: &mut PolicyContext,
     ) {
-        // Hints expire with the tombstones in them.
+        // The hint for a delete is dropped when the tombstone of that delete has expired.
         if let Some(contacts) = &self.anti_entropy
             && contacts.tombstone_has_expired(write, context.now)
         {
@@ -525,7 +537,7 @@ impl Quorum {
         })
     }
 
-    pub(super) fn isolated_write(
+    pub(super) fn compute_isolated_write(
         &self,
         placement: &Placement,
         write: &mut IsolatedWrite,
@@ -539,7 +551,7 @@ impl Quorum {
     }
 }
 
-/// Which of the steps above a message leads to.
+/// Dispatch of messages and timers to the methods above.
 impl Quorum {
     fn receive_at_replica(
         &self,
@@ -551,7 +563,7 @@ impl Quorum {
         if message == Message::Relay {
             context.serve(replica, Message::Store, exchange);
             if let Some(regions) = &self.regions {
-                regions.forward(replica, context);
+                regions.forward_write(replica, context);
             }
         } else {
             context.serve(replica, message, exchange);
@@ -594,7 +606,7 @@ impl Protocol for Quorum {
         };
 
         // To merge a write, its coordinator must be a replica that stores the key.
-        let merges = self.coordinator == CoordinatorPlace::Nearest
+        let merges = self.coordinator == ResolvedCoordinator::Nearest
             && self.writes_to == WritesTo::All
             && !self.has_ring;
 
@@ -615,14 +627,19 @@ impl Protocol for Quorum {
         placement: &Placement,
     ) -> LocationIx {
         match self.coordinator {
-            CoordinatorPlace::Nearest => placement.at[placement.nearest_to(location)],
-            CoordinatorPlace::Local => location,
-            CoordinatorPlace::At(fixed) => fixed,
+            ResolvedCoordinator::Nearest => placement.at[placement.nearest_to(location)],
+            ResolvedCoordinator::Local => location,
+            ResolvedCoordinator::At(fixed) => fixed,
         }
     }
 
     #[inline]
-    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+    fn for_each_read_target(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(ReplicaIx),
+    ) -> u16 {
         match (self.reads_to, self.region_of(read, placement)) {
             (ReadsTo::All, Some(region)) => {
                 for replica in region.iter() {
@@ -635,7 +652,10 @@ impl Protocol for Quorum {
                 }
             }
             (ReadsTo::Nearest, _) => {
-                for replica in self.readable(read, placement).take(usize::from(self.r)) {
+                for replica in self
+                    .readable_replicas(read, placement)
+                    .take(usize::from(self.r))
+                {
                     ask(replica);
                 }
             }

@@ -17,7 +17,7 @@ use crate::model::replication::replica_set::ReplicaSet;
 pub(super) struct Regions {
     /// The replicas of each region.
     members: Vec<ReplicaSet>,
-    /// Whether a write needs a quorum in each region, or only in that of its coordinator.
+    /// Whether a write needs a quorum in each region, or only in the coordinator's region.
     waits_for_each: bool,
 }
 
@@ -60,22 +60,27 @@ impl Regions {
         sizes.min().unwrap_or(0)
     }
 
-    /// The replicas in the region of a coordinator, which is that of its nearest replica.
-    pub(super) fn around(&self, coordinator: LocationIx, placement: &Placement) -> ReplicaSet {
-        self.containing(placement.nearest_to(coordinator))
+    /// The replicas in a coordinator's region. A coordinator belongs to the region of its nearest
+    /// replica.
+    pub(super) fn local_region(
+        &self,
+        coordinator: LocationIx,
+        placement: &Placement,
+    ) -> ReplicaSet {
+        self.region_of(placement.nearest_to(coordinator))
     }
 
-    fn containing(&self, replica: ReplicaIx) -> ReplicaSet {
+    fn region_of(&self, replica: ReplicaIx) -> ReplicaSet {
         let region = self.members.iter().find(|region| region.contains(replica));
         *region.expect("every replica is in a region")
     }
 
-    /// Sends a write to each replica in the region of the coordinator. In every other region, one
-    /// random replica that is not known to be down receives it and forwards it to the others, as in
-    /// Cassandra (`StorageProxy.pickReplica`).
-    pub(super) fn send(&self, write: &Exchange, context: &mut PolicyContext) {
+    /// Sends a write to each replica in the coordinator's region, and to one relay in every other
+    /// region, as in Cassandra (`StorageProxy.pickReplica`). The relay is a random replica that is
+    /// not known to be down.
+    pub(super) fn send_write(&self, write: &Exchange, context: &mut PolicyContext) {
         let placement = context.placement;
-        let local_region = self.around(write.coordinator, placement);
+        let local_region = self.local_region(write.coordinator, placement);
         let mut rng = write.rng_stream.named("relay").rng();
 
         for &region in &self.members {
@@ -98,9 +103,9 @@ impl Regions {
         }
     }
 
-    /// Forwards a write from the replica that has received it to the others in its region.
-    pub(super) fn forward(&self, relay: ReplicaIx, context: &mut PolicyContext) {
-        let mut others = self.containing(relay);
+    /// Forwards a write from a relay to the other replicas in its region.
+    pub(super) fn forward_write(&self, relay: ReplicaIx, context: &mut PolicyContext) {
+        let mut others = self.region_of(relay);
         others.remove(relay);
 
         for replica in others.iter() {
@@ -125,7 +130,7 @@ impl Regions {
         if self.waits_for_each {
             self.members.iter().copied().all(has_quorum_in)
         } else {
-            has_quorum_in(self.around(coordinator, placement))
+            has_quorum_in(self.local_region(coordinator, placement))
         }
     }
 }

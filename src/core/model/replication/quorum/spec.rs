@@ -13,10 +13,10 @@ use crate::stats::HedgeAfter;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuorumSpec {
-    /// N, the number of replicas that store each key; default all. Of more replicas, N successive
-    /// ones store a key, as on a ring: the first key begins at the first replica, the second key at
-    /// the second one. With `sloppy`, the first N store all keys, and the others stand in for those
-    /// that are down.
+    /// N, the number of replicas that store each key; default all. With more than N replicas, each
+    /// key is on N consecutive replicas of a ring: the first key starts at the first replica, the
+    /// second key at the second replica, and so on. With `sloppy`, the first N replicas store all
+    /// keys, and the remaining replicas stand in for replicas that are down.
     pub n: Option<u16>,
     /// R, the number of responses that a read waits for; 1 to N.
     pub r: u16,
@@ -112,15 +112,17 @@ pub enum ReadRepair {
     /// No repair.
     #[default]
     None,
-    /// Sends them the newest version, and responds to the client without waiting for them.
+    /// The read sends the newest version to these replicas, and responds to the client without
+    /// waiting for them.
     Asynchronous,
-    /// Responds to the client only after they have acknowledged the newest version.
+    /// The read responds to the client only after these replicas have acknowledged the newest
+    /// version.
     Blocking,
 }
 
 impl QuorumSpec {
-    /// Checks for what rules out a sloppy quorum whatever `n` is. This comes before any advice
-    /// about `n`, which could not be followed.
+    /// Rejects a sloppy quorum that no value of `n` could make valid. This check runs first, so
+    /// that the user gets no useless advice about `n`.
     pub(super) fn check_sloppy(&self, replica_count: u16) -> Result<(), ConfigError> {
         if !self.sloppy {
             return Ok(());
@@ -139,28 +141,34 @@ impl QuorumSpec {
         Ok(())
     }
 
-    /// N, the number of copies of each key, checked against the number of replicas.
-    pub(super) fn copies(&self, replica_count: u16) -> Result<u16, ConfigError> {
+    /// Returns N, the number of copies of each key, after checking it against the number of
+    /// replicas.
+    pub(super) fn resolve_n(&self, replica_count: u16) -> Result<u16, ConfigError> {
         let n = self.n.unwrap_or(replica_count);
 
-        let problem = if self.sloppy && !(1..replica_count).contains(&n) {
-            format!(
+        if self.sloppy && !(1..replica_count).contains(&n) {
+            let problem = format!(
                 "a sloppy quorum needs more than `n` replicas; the namespace has {replica_count}, \
                  so set `n` from 1 to {}",
                 replica_count - 1
-            )
-        } else if !(1..=replica_count).contains(&n) {
-            format!("`n` is {n}, but the namespace has {replica_count} replicas")
-        } else if n < replica_count && self.is_regional() {
-            format!(
+            );
+            return Err(ConfigError::new("n", problem));
+        }
+
+        if !(1..=replica_count).contains(&n) {
+            let problem = format!("`n` is {n}, but the namespace has {replica_count} replicas");
+            return Err(ConfigError::new("n", problem));
+        }
+
+        if n < replica_count && self.is_regional() {
+            let problem = format!(
                 "`scope` needs a copy on each replica; the namespace has {replica_count}, \
                  so remove `n`"
-            )
-        } else {
-            return Ok(n);
-        };
+            );
+            return Err(ConfigError::new("n", problem));
+        }
 
-        Err(ConfigError::new("n", problem))
+        Ok(n)
     }
 
     /// Whether responses count by region.
@@ -190,8 +198,11 @@ impl QuorumSpec {
             || self.is_regional();
 
         if needs_sets && replica_count > ReplicaSet::CAPACITY {
-            let problem = "read repair, hints, hedged reads, regions and sloppy quorums support at \
-                           most 64 replicas";
+            let problem = format!(
+                "read repair, hints, hedged reads, regions and sloppy quorums support at most {} \
+                 replicas",
+                ReplicaSet::CAPACITY
+            );
             return Err(ConfigError::new("n", problem));
         }
 
@@ -237,13 +248,14 @@ impl QuorumSpec {
         Ok(())
     }
 
-    /// Checks hedged reads. `readable` is the smallest number of replicas that a read can ask.
-    pub(super) fn check_hedge(&self, readable: u16) -> Result<(), ConfigError> {
+    /// Checks hedged reads. `readable_count` is the smallest number of replicas that a read can
+    /// ask.
+    pub(super) fn check_hedge(&self, readable_count: u16) -> Result<(), ConfigError> {
         let Some(hedge) = self.hedge else {
             return Ok(());
         };
 
-        if self.reads_to == ReadsTo::All || self.r >= readable {
+        if self.reads_to == ReadsTo::All || self.r >= readable_count {
             let problem = "`hedge` needs another replica to ask: set `reads_to` to \"nearest\" or \
                            \"random\", and `r` below the number of replicas";
             return Err(ConfigError::new("hedge", problem));
