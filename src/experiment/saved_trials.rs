@@ -152,7 +152,7 @@ pub fn matches_case(observations: &Observations, case: &Case) -> bool {
         events: 0,
         faults: Vec::new(),
     };
-    observations.fits(&empty, case.faults.len())
+    observations.is_compatible_with(&empty, case.faults.len())
 }
 
 /// The size limit of an uncompressed trial in bytes.

@@ -10,8 +10,9 @@ crate::named! {
         Throttled = "throttled",
         /// Another write changed the value between the read and the write of an update.
         Conflict = "conflict",
-        /// The site where the operation entered is down, and a write may still take effect. Or the
-        /// coordinator rejected the operation, because too few replicas were available.
+        /// The location where the operation entered is down; a write may still take effect in this
+        /// case. Or the coordinator rejected the operation, because too few replicas were
+        /// available.
         Unavailable = "unavailable",
         /// Rejected because the queue was full.
         Overloaded = "overloaded",

@@ -79,14 +79,17 @@ index!(
     KeyId(u32)
 );
 
-/// A version of a key: its number in the key's write order, and whether reading it returns "not
-/// found", because the write was a delete or because its value has expired. Versions of one key
-/// compare by this number; an expired one comes right after the same one with its value.
+/// A version of a key: its number in the key's write order, and a flag that says whether reading it
+/// returns "not found". The flag is set if the write was a delete, or if its value has expired.
+///
+/// Versions of one key compare by their number, then by the flag. So version 3 comes before the
+/// expired version 3, which comes before version 4.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
 pub struct Version(u32);
 
 impl Version {
-    /// The lowest bit, below the number. One word keeps the large arrays of versions small.
+    /// The flag for "not found" is the lowest bit, and the higher bits are the number. Packing both
+    /// into one word keeps the large arrays of versions small.
     const ABSENT: u32 = 1;
 
     /// The `number`-th write of the key; 0 is the initial state. `absent` marks a delete.

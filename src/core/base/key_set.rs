@@ -24,13 +24,13 @@ struct RankBlock {
 }
 
 impl KeySet {
-    /// The set of the keys below `count` for which `is_member` returns true.
-    pub fn new(count: usize, is_member: impl Fn(KeyId) -> bool) -> KeySet {
-        let mut blocks = Vec::with_capacity(count.div_ceil(KEYS_PER_BLOCK));
+    /// The set of the keys below `key_count` for which `is_member` returns true.
+    pub fn new(key_count: usize, is_member: impl Fn(KeyId) -> bool) -> KeySet {
+        let mut blocks = Vec::with_capacity(key_count.div_ceil(KEYS_PER_BLOCK));
         let mut members_before = 0;
 
-        for first in (0..count).step_by(KEYS_PER_BLOCK) {
-            let end = (first + KEYS_PER_BLOCK).min(count);
+        for first in (0..key_count).step_by(KEYS_PER_BLOCK) {
+            let end = (first + KEYS_PER_BLOCK).min(key_count);
             let mut members = 0;
             for key in first..end {
                 members |= u64::from(is_member(KeyId(key as u32))) << (key - first);

@@ -11,12 +11,12 @@ pub const FILE_BYTES: u64 = 64 << 20;
 /// Maximum length of a line in a trace, in bytes.
 pub const TRACE_LINE_BYTES: usize = 1 << 16;
 
-/// Maximum number of rows of a trace that are kept in memory, at 16 bytes each. Each trial reads
-/// longer traces again.
+/// Maximum number of rows of a trace that are kept in memory, at 16 bytes each. A longer trace is
+/// read from its file again in each trial.
 pub const COMPACT_TRACE_ROWS: usize = 1 << 24;
 
-/// Maximum length of a packed trace's text, as a multiple of the file's size. Texts up to
-/// [`FILE_BYTES`] are always accepted.
+/// Maximum length of a compressed trace after unpacking, as a multiple of the size of its file.
+/// Texts up to [`FILE_BYTES`] are always accepted.
 pub const TRACE_EXPANSION: u64 = 200;
 
 /// Maximum length of a chain of scenarios that extend each other.
@@ -31,22 +31,25 @@ pub const LOCATIONS: usize = 2_000;
 /// Maximum number of delays after which probes read.
 pub const DELAYS: usize = 1_000;
 
-/// Maximum number of links: 16 bits identify one of six legs of a link.
+/// Maximum number of `[network.link]` entries. Each link has six legs, and the legs of all links
+/// and of all other pairs of locations together must be numbered by a `u16`.
 pub const LINKS: usize = 1_000;
 
 /// Maximum number of location pairs set by links, summed over all links.
 pub const LINKED_PAIRS: usize = 20_000_000;
 
-/// Maximum number of pairs of a location with a replica or an upper cache, over all namespaces.
+/// Maximum number of pairs that consist of a location and a replica or upper cache, summed over all
+/// namespaces.
 pub const PAIRS: usize = 1_000_000;
 
 /// Maximum number of entries in any other list or table of a scenario.
 pub const ENTRIES: usize = 5_000;
 
-/// Maximum number of scenario values, over all cases, per case that `limits.cases` allows.
+/// Limits the memory of a sweep: all its cases together may have this many TOML values for each
+/// case that `limits.cases` allows.
 pub const VALUES_OF_A_CASE: usize = 1_000;
 
-/// The limit of a list or table of a scenario for which [`ENTRIES`] does not fit.
+/// A limit that replaces [`ENTRIES`] for one list or table of a scenario.
 #[derive(Clone, Copy, Debug)]
 pub struct ListLimit {
     /// The dotted path of the list or table; `*` matches any name.

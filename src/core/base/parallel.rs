@@ -55,7 +55,7 @@ mod threads {
         /// Starts no thread.
         ///
         /// # Errors
-        /// Never; the signature is that of other platforms.
+        /// Never. It returns a `Result` to have the same signature as on other platforms.
         pub fn new(_threads: usize) -> Result<Pool, ThreadError> {
             Ok(Pool)
         }

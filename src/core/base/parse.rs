@@ -49,7 +49,7 @@ impl Parse for Span {
             return Err(Problem::new(format!("`{text}` is negative")));
         }
 
-        // humantime would read months, which is hardly ever meant.
+        // humantime would read `5M` as five months, which is hardly ever what the user means.
         if text.ends_with('M') {
             let number = text.trim_end_matches('M').trim_end();
             let help =
@@ -325,7 +325,8 @@ impl<T: Parse> Visitor<'_> for QuantityVisitor<T> {
     }
 }
 
-/// Implements foreign traits by [`Parse`]; the orphan rule forbids a blanket implementation.
+/// Implements `Deserialize` and `JsonSchema` for a type that implements [`Parse`]. This is a macro
+/// because the orphan rule forbids a blanket implementation.
 macro_rules! impl_deserialize_and_schema {
     ($quantity:ident) => {
         impl<'de> Deserialize<'de> for $quantity {

@@ -7,7 +7,8 @@ const HELP_PREFIX: &str = "\nhelp: ";
 
 /// What is wrong with the user's input, and what to write instead.
 ///
-/// A problem has no position. The code that knows where the value stands adds one.
+/// A problem does not know where in the input the value stands. The caller that knows the position
+/// adds it.
 ///
 /// ```
 /// use edgelag_core::base::Problem;

@@ -7,8 +7,8 @@ use rand::TryRng;
 use rand::rand_core::utils;
 
 /// The random number generator: SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number
-/// generators, OOPSLA 2014). Most streams have only a few numbers, and this generator needs no
-/// preparation for the first one. Its results are the same on every machine.
+/// generators, OOPSLA 2014). Most streams yield only a few numbers, so seeding must be cheap, and
+/// for this generator it costs nothing. Its results are the same on every machine.
 #[derive(Clone, Debug)]
 pub struct Rng(u64);
 
@@ -44,13 +44,15 @@ impl RngStream {
         RngStream(mix(seed)).substream(u64::from(trial))
     }
 
-    /// The stream for a purpose, an entity or a sequence number below this node.
+    /// The child of this node with the given label. A label stands for a purpose, an entity or a
+    /// sequence number.
     #[must_use]
     pub const fn substream(self, label: u64) -> RngStream {
         RngStream(mix(self.0 ^ label.wrapping_add(1).wrapping_mul(STEP)))
     }
 
-    /// The stream for a name. Adding another name does not change existing draws.
+    /// The child of this node that is labelled by a name. Unlike an index, a name stays the same
+    /// when the scenario gains other entities, so their addition does not change existing draws.
     #[must_use]
     pub fn named(self, name: &str) -> RngStream {
         self.substream(fnv1a(name))

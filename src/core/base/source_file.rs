@@ -86,8 +86,8 @@ impl SourceFile {
         self.sha256_as_read.get().copied()
     }
 
-    /// Records the SHA-256 of a content that the caller has read to its end after
-    /// [`SourceFile::open`]. Only the first reading counts.
+    /// Sets [`SourceFile::sha256_as_read`], for callers that stream the file through
+    /// [`SourceFile::open`] and hash it on the way. A hash that is already set stays.
     pub fn record_read(&self, sha256: [u8; 32]) {
         self.sha256_as_read.get_or_init(|| sha256);
     }

@@ -1,4 +1,4 @@
-//! A value with its place in the text of a scenario.
+//! A value with its *span*: its range of bytes in the text of a scenario.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -6,15 +6,15 @@ use std::ops::Range;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
-/// Like [`toml::Spanned`], which has no JSON Schema. This one has the schema of its value.
+/// A wrapper of [`toml::Spanned`] that adds a JSON Schema, which is the schema of `T`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Deserialize, Serialize)]
 #[serde(transparent)]
 pub struct Spanned<T>(toml::Spanned<T>);
 
 impl<T> Spanned<T> {
     /// A value at these byte offsets.
-    pub fn new(place: Range<usize>, value: T) -> Spanned<T> {
-        Spanned(toml::Spanned::new(place, value))
+    pub fn new(span: Range<usize>, value: T) -> Spanned<T> {
+        Spanned(toml::Spanned::new(span, value))
     }
 
     /// The byte offsets of the value.
@@ -22,7 +22,7 @@ impl<T> Spanned<T> {
         self.0.span()
     }
 
-    /// The value without its place.
+    /// The value without its span.
     pub fn get_ref(&self) -> &T {
         self.0.get_ref()
     }

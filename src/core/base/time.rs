@@ -22,9 +22,9 @@ impl Time {
     /// The origin of the times in a scenario. It leaves room for a warm-up of [`Span::MAX`].
     pub const ZERO: Time = Time(Span::MAX.0);
 
-    /// [`Span::MAX`] after [`Time::ZERO`]. Operations with such long delays can still end later,
-    /// but periodic activity, such as contacts between replicas, stops here: later times saturate
-    /// and no longer distinguish its steps.
+    /// The instant [`Span::MAX`] after [`Time::ZERO`], at which periodic activity stops, such as
+    /// contacts between replicas. Later times saturate, so successive periods could get the same
+    /// time. Operations with very long delays can still end after this instant.
     pub const END: Time = Time(Time::ZERO.0 + Span::MAX.0);
 
     /// Later than every event: the infinity of simulated time.

@@ -12,18 +12,20 @@ use crate::model::workload::{ArrivalProcess, Mix, OpKind};
 pub struct ChangeStream {
     /// The namespace whose committed writes arrive.
     pub source: NamespaceIx,
-    /// Delay from a commit there until the change is sent here; 0 if `None`.
+    /// Delay from a commit in the source until its change is sent; 0 if `None`.
     pub lag: Option<Dist<Span>>,
-    /// Changes are collected for this time and then sent together; each at once if zero.
+    /// Changes are collected for this time and then sent together. If it is zero, each change is
+    /// sent at once.
     pub batch: Span,
     /// Whether changes of a key can overtake one another.
     pub unordered: bool,
-    /// Whether the receiving store takes changes that are older than what it has.
+    /// Whether the receiving store applies a change even if it already has a newer version of the
+    /// key.
     pub overwrites: bool,
 }
 
 impl ChangeStream {
-    /// When the change of a write is sent that commits at `committed`.
+    /// The time at which the stream sends the change of a write that commits at `committed`.
     ///
     /// `phase_stream` determines when batches are sent, so it must be the same for all changes.
     /// `lag_stream` determines the lag of this change.
@@ -66,8 +68,10 @@ impl Case {
 }
 
 impl Population {
-    /// Their writes as a namespace receives them over a stream of changes; `None` if they do not
-    /// write. The new population starts no operations itself; its rates are for predictions.
+    /// A population that stands for the writes of these clients as they arrive in `namespace` over
+    /// a stream of changes; `None` if these clients do not write.
+    ///
+    /// The new population starts no operations itself. Its rates serve only for predictions.
     pub fn as_changes_in(&self, namespace: NamespaceIx) -> Option<Population> {
         let streams: Vec<Stream> = self
             .streams
@@ -111,7 +115,8 @@ fn changes_of_stream(stream: &Stream) -> Stream {
 
 /// The mix of the changes that a mix of operations causes. An update arrives as a write.
 fn changes_of_mix(mix: &Mix) -> Mix {
-    // So many operations that whole numbers of them keep the shares.
+    // A mix is built from whole counts. With this many operations, rounding hardly changes the
+    // shares.
     const OPERATIONS: f64 = 1e9;
 
     let writes = (mix.share(OpKind::Write) + mix.share(OpKind::Update)) * OPERATIONS;

@@ -1,9 +1,12 @@
 //! What makes the operations of a case depend on one another, and so decides how a trial can be
 //! divided.
 //!
-//! There are two shortcuts. If nothing couples reads and writes, all writes can be simulated before
-//! all reads. If nothing couples keys, they can be simulated apart, on several threads. A feature
-//! that is missing here allows both, and gives wrong results if it does couple operations.
+//! The simulation has two shortcuts. If nothing couples reads and writes, all writes can be
+//! simulated before all reads. If nothing couples keys, groups of keys can be simulated apart, on
+//! several threads.
+//!
+//! Both shortcuts are taken unless a condition in this file forbids them. So a new feature that
+//! couples operations must be added here, or it silently gives wrong results.
 
 use super::{Case, Namespace, Population};
 use crate::base::LocationIx;
@@ -12,12 +15,12 @@ use crate::model::conflicts::ConflictsSpec;
 use crate::model::replication::{Coupling, ReadPath};
 use crate::model::workload::OpKind;
 
-/// Each group of keys draws all arrivals, about a tenth of the work, so more groups would gain
-/// little.
+/// Every group of keys has to draw the arrivals of all keys, which is about a tenth of the work of
+/// a trial. So more groups than this would gain little.
 const MAX_KEY_GROUPS: usize = 8;
 
-/// Each group has state for all keys, about 12 bytes each. This limits it to about 50 MB over all
-/// groups.
+/// Every group keeps about 12 bytes for each key of the case. Limiting the product of keys and
+/// groups to this number limits that state to about 50 MB.
 const MAX_KEYS_OF_ALL_GROUPS: usize = 4_000_000;
 
 impl Case {
@@ -47,8 +50,8 @@ impl Case {
             || self.writes_share_capacity()
     }
 
-    /// Whether requests for one key can evict others. Reads then cannot be simulated key by key.
-    /// For simplicity, this includes all local caches.
+    /// Whether a request for one key can remove other keys from a cache. If so, reads cannot be
+    /// simulated key by key. For simplicity, any local cache counts as such a cache.
     pub fn keys_interact(&self) -> bool {
         let purges_other_keys = self
             .namespaces
@@ -63,15 +66,15 @@ impl Case {
         purges_other_keys || has_local_caches || self.limits_caches()
     }
 
-    /// Whether a key can be simulated without the reads of all other keys. Their writes are still
-    /// simulated.
+    /// Whether one key can be simulated without the reads of all other keys. The writes of the
+    /// other keys are still simulated.
     pub fn keys_are_independent(&self) -> bool {
         if self.keys_interact() || self.couples_operations() {
             return false;
         }
 
-        // The write of an update begins after its read. If messages keep their order, it can then
-        // delay the writes of other keys.
+        // The write of an update begins when its read has returned. If messages keep their order,
+        // that write can delay the writes of other keys. So the read of one key affects other keys.
         let keeps_message_order = self
             .namespaces
             .iter()
@@ -103,7 +106,8 @@ impl Case {
         let fitting_in_memory = MAX_KEYS_OF_ALL_GROUPS / keys.max(1);
         let mut groups = threads.min(MAX_KEY_GROUPS).min(fitting_in_memory);
 
-        // Each group must be served at once by its share of the servers.
+        // The groups divide the servers of a location among them. Each group's share must be large
+        // enough that none of its requests waits.
         for site in self.sites.iter().flatten() {
             if let Some(station) = &site.station {
                 groups = groups.min(station.headroom() as usize);
@@ -113,7 +117,7 @@ impl Case {
         groups.max(1)
     }
 
-    /// Whether the operations on one key can change what happens to those on another.
+    /// Whether the operations on one key can change what happens to the operations on another key.
     fn couples_keys(&self) -> bool {
         let mut sites = self.sites.iter().flatten();
         let limits_bandwidth = sites.any(|site| site.bandwidth.is_some());
@@ -141,7 +145,7 @@ impl Population {
             || self.lists_keys()
     }
 
-    /// Whether their operations on one key depend on those on other keys.
+    /// Whether what these clients do with one key depends on their operations on other keys.
     fn couples_keys(&self) -> bool {
         self.acts_on_answers()
             || self.sessions.is_some()

@@ -27,11 +27,11 @@ pub enum GateOperator {
     Greater,
     /// `>=`
     GreaterOrEqual,
-    /// `==`: none of the observed events, or all of them.
+    /// `==`: demands that an event never occurred, or that it always occurred.
     Equal,
 }
 
-/// The location of a [`RowSelection`] that selects each location on its own.
+/// The value of [`RowSelection::location`] that selects one row for each location.
 pub const EACH_LOCATION: &str = "each";
 
 /// A filter for the rows of `summary.csv`.
@@ -41,8 +41,8 @@ pub struct RowSelection {
     pub metric: &'static Metric,
     /// The name of a namespace; all if `None`.
     pub namespace: Option<String>,
-    /// The name of a location; all together if `None`, each one on its own if it is
-    /// [`EACH_LOCATION`].
+    /// The name of a location. `None` selects the row for all locations together, and
+    /// [`EACH_LOCATION`] selects one row for each location.
     pub location: Option<String>,
     /// One of [`Metric::ops`]; all of them if `None`.
     pub op: Option<&'static str>,

@@ -1,4 +1,5 @@
-//! Which keys the clients of a namespace read together, if they choose them in different ways.
+//! The combined popularity of a namespace's keys, when its populations choose keys in different
+//! ways.
 
 use super::Case;
 use crate::base::{NamespaceIx, Span};
@@ -22,7 +23,7 @@ struct WeightedPopularity<'a> {
 }
 
 impl<'a> KeyMix<'a> {
-    /// The keys of reads, including those of updates.
+    /// The mix for the reads of a namespace, including the gets of updates.
     pub fn of_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
         // At first, the weights are operations per second.
         let mut components = Vec::new();
@@ -80,7 +81,8 @@ impl<'a> KeyMix<'a> {
     }
 }
 
-/// Reads and updates may share one popularity, which then remains one component.
+/// Adds `weight` to the component with this popularity, or appends a new component. Reads and
+/// updates may use the same popularity, and then share one component.
 fn add_weight<'a>(
     components: &mut Vec<WeightedPopularity<'a>>,
     popularity: &'a Popularity,

@@ -26,7 +26,8 @@ impl Case {
             .filter_map(|namespace| namespace.upper.as_ref())
     }
 
-    /// The upper caches of all namespaces at one location share its capacity.
+    /// Joins all locations whose upper caches stand at the same location, even if the caches belong
+    /// to different namespaces. Such caches share the capacity of that location.
     fn join_users_of_same_capacity(&self, partition: &mut LocationPartition) {
         let mut first_user_at = vec![None; self.locations.len()];
 
@@ -39,7 +40,7 @@ impl Case {
         }
     }
 
-    /// Whether the phase of reads has anything to report for a location.
+    /// Whether simulating the reads yields any measurements for a location.
     fn has_reports(&self, location: LocationIx) -> bool {
         let reads = self
             .namespaces
@@ -62,15 +63,15 @@ fn join_users_of_same_cache(partition: &mut LocationPartition, upper: &UpperTier
 
 /// Disjoint groups of locations, by their positions in the case.
 struct LocationPartition {
-    /// For each location, a label that it shares with the others in its group.
+    /// The label of each location. Locations are in the same group if they have the same label.
     labels: Vec<usize>,
 }
 
 impl LocationPartition {
     /// Each location in a group of its own.
-    fn new(locations: usize) -> LocationPartition {
+    fn new(location_count: usize) -> LocationPartition {
         LocationPartition {
-            labels: (0..locations).collect(),
+            labels: (0..location_count).collect(),
         }
     }
 
@@ -86,7 +87,8 @@ impl LocationPartition {
         }
     }
 
-    /// The locations with each label. Labels that are no longer in use have empty groups.
+    /// One group for each label, with the locations that have it. The group is empty if the label
+    /// is no longer in use.
     fn into_groups(self) -> Vec<Vec<LocationIx>> {
         let mut groups = vec![Vec::new(); self.labels.len()];
         for (location, label) in self.labels.into_iter().enumerate() {

@@ -1,8 +1,8 @@
 //! One case of a scenario, with all names resolved to indices. A [`Case`] has passed all checks, so
 //! simulating it cannot reveal an error in the scenario.
 //!
-//! This file has the case itself and general questions about it. Questions about one topic stand
-//! with that topic: `coupling.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`, `uncertainty.rs`.
+//! This file has the struct and its general methods. The methods for a single topic are in the file
+//! of that topic: `coupling.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`, `uncertainty.rs`.
 
 mod change_stream;
 mod coupling;
@@ -73,24 +73,29 @@ pub struct Case {
     /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is
     /// limited.
     pub capacities: Vec<Option<Capacity>>,
-    /// The `[site]` tables without effect at a location, for a warning.
+    /// The `[site]` tables that a later table replaces at some location. They are kept only to warn
+    /// the user.
     pub replaced_tables: Vec<ReplacedTable>,
     /// Conditions that the results must meet.
     pub gates: Vec<GateCondition>,
     /// What `edgelag solve` optimises, if anything.
     pub objective: Option<Objective>,
-    /// The case of each trial, if numbers of the scenario are uncertain. The case itself has their
-    /// middle values.
+    /// If some numbers of the scenario are uncertain, each trial simulates a case of its own, which
+    /// is stored here. This case has the middle values of the uncertain numbers.
     pub uncertainty: Uncertainty,
 }
 
 impl Case {
-    /// If writes are simulated before reads, a group of locations with more reads than this is
-    /// simulated in order of time, others key by key: keeping all reads would take too much memory.
+    /// The greatest number of reads that a group of locations may have to be simulated key by key.
+    ///
+    /// Going key by key requires all reads of the group in memory. A group with more reads is
+    /// simulated in order of time. The limit matters only if writes are simulated before reads.
     pub const MAX_READS_BY_KEY: f64 = (1 << 23) as f64;
 
-    /// Starts the clients when those of a case with the same namespaces start. Otherwise a shorter
-    /// TTL would omit the first writes, and the others would get lower version numbers.
+    /// Copies the start times of the clients from `reference`, which must have the same namespaces.
+    ///
+    /// This keeps the two cases comparable. A case with a shorter TTL would otherwise start later
+    /// and omit the first writes, so all remaining writes would get lower version numbers.
     #[must_use]
     pub fn starting_like(mut self, reference: &Case) -> Case {
         for (namespace, reference) in self.namespaces.iter_mut().zip(&reference.namespaces) {
@@ -170,8 +175,9 @@ impl Case {
             .sum()
     }
 
-    /// The number of a namespace's hottest keys, which are the first ones; 0 if its keys are alike,
-    /// or if traces or clients determine their popularity.
+    /// How many keys of a namespace count as hot. The hot keys have the lowest numbers.
+    ///
+    /// Returns 0 if all keys are equally popular, or if traces or clients determine the popularity.
     pub fn hot_keys(&self, namespace: NamespaceIx) -> u32 {
         let clients_choose_keys = self
             .clients(namespace)

@@ -74,7 +74,7 @@ impl Namespace {
         self.edge.iter().chain(upper_rules)
     }
 
-    /// The purge rules of those tiers that have any.
+    /// The purge rules of each tier that is purged.
     pub(super) fn purges(&self) -> impl Iterator<Item = &PurgeSpec> {
         self.tiers().filter_map(|rules| rules.purge.as_ref())
     }
@@ -127,8 +127,8 @@ impl CacheGroup {
     }
 }
 
-/// How a trial observes when writes become visible. It has three ways, none of which changes what
-/// clients see:
+/// How a trial observes when writes become visible. There are three methods, none of which changes
+/// what clients see:
 ///
 /// - *Probes* read a key at fixed delays after a commit.
 /// - *Isolated writes* are additional writes, each with one read.

@@ -17,15 +17,17 @@ pub struct Population {
     pub namespace: NamespaceIx,
     /// The locations where their operations enter.
     pub at: Vec<LocationIx>,
-    /// Arrivals: one stream for each location, and those of flash crowds.
+    /// Their arrivals: one stream for each location, and further streams for flash crowds.
     pub streams: Vec<Stream>,
     /// The trace that they replay, if any.
     pub trace: Option<Trace>,
     /// Mix of operations, without flash crowds.
     pub mix: Mix,
-    /// The keys that they read, if not by the popularity of the namespace.
+    /// How they choose the keys that they read. With `None`, they follow the popularity of the
+    /// namespace.
     pub read_keys: Option<Arc<PopulationKeys>>,
-    /// The keys that they write, update and delete, if not by the popularity of the namespace.
+    /// How they choose the keys that they write, update and delete. With `None`, they follow the
+    /// popularity of the namespace.
     pub write_keys: Option<Arc<PopulationKeys>>,
     /// Number of keys that each read requests at once.
     pub keys_per_read: u16,
@@ -67,8 +69,8 @@ impl Population {
         self.streams.iter().any(Stream::is_closed_loop)
     }
 
-    /// Whether their requests can time out, at the client or at a replica that lacks what their
-    /// token names.
+    /// Whether their requests can time out: either at the client, or while a replica waits for the
+    /// version that their session token demands.
     pub fn can_time_out(&self) -> bool {
         self.timeout.is_some() || self.token.is_some_and(|token| token.timeout.is_some())
     }
@@ -84,9 +86,9 @@ impl Population {
         self.timeout.is_some() || self.hedge.is_some() || has_retry_budget
     }
 
-    /// Whether something happens because the answer to a read reaches its client: a timer stops, a
-    /// session token changes, another read of the same request or the next operation of a closed
-    /// loop waits.
+    /// Whether the arrival of a read's answer at the client triggers anything. It may stop a timer,
+    /// change a session token, complete a request for several keys, or start the client's next
+    /// operation.
     pub fn acts_on_answers(&self) -> bool {
         self.depends_on_latency()
             || self.token.is_some()
@@ -144,7 +146,7 @@ impl Population {
     }
 }
 
-/// How a population chooses keys, if not by the popularity of its namespace.
+/// How a population chooses keys, if it does not follow the popularity of its namespace.
 #[derive(Clone, Debug)]
 pub struct PopulationKeys {
     /// How its operations are distributed over the keys.
@@ -152,8 +154,8 @@ pub struct PopulationKeys {
     /// The name of the random stream that shuffles the keys before they are ranked by popularity.
     /// `None` ranks them by number, as the namespace does.
     pub order: Option<&'static str>,
-    /// The keys of each location, if operations use mostly those. `popularity` then describes all
-    /// keys approximately.
+    /// Assigns keys to each location, if operations mostly use the keys of their own location.
+    /// `popularity` then only approximates the distribution over all keys.
     pub home: Option<HomeKeys>,
 }
 
@@ -193,12 +195,12 @@ impl Stream {
         matches!(self.process, ArrivalProcess::Closed { .. })
     }
 
-    /// Mean reads per second, without those of updates.
+    /// Mean reads per second, excluding the gets of updates.
     pub fn reads_per_second(&self) -> f64 {
         self.per_second * self.mix.share(OpKind::Read)
     }
 
-    /// Mean reads per second, including those of updates.
+    /// Mean reads per second, including the gets of updates.
     pub fn gets_per_second(&self) -> f64 {
         self.per_second * (self.mix.share(OpKind::Read) + self.mix.share(OpKind::Update))
     }

@@ -8,7 +8,8 @@ use crate::model::site::StationSpec;
 /// Servers, link and cache capacity of one location.
 #[derive(Clone, Debug)]
 pub struct Site {
-    /// Its servers; `None` if no request takes time.
+    /// Its servers and their queue, which queueing theory calls a *station*; `None` if no request
+    /// takes time.
     pub station: Option<StationSpec>,
     /// The link for values sent to clients; `None` if its bandwidth is unlimited.
     pub bandwidth: Option<Bandwidth>,
@@ -17,7 +18,7 @@ pub struct Site {
 }
 
 impl Site {
-    /// Whether another site has servers, a link or a cache capacity that this one does not set.
+    /// Whether `other` sets servers, a link or a cache capacity that this site leaves unset.
     pub fn lacks_keys_of(&self, other: &Site) -> bool {
         (self.station.is_none() && other.station.is_some())
             || (self.bandwidth.is_none() && other.bandwidth.is_some())
@@ -25,7 +26,7 @@ impl Site {
     }
 }
 
-/// A `[site]` table that a later one replaces at a location, perhaps by mistake.
+/// A `[site]` table that a later table replaces at a location, perhaps by mistake.
 #[derive(Clone, Debug)]
 pub struct ReplacedTable {
     /// A location that both tables name.

@@ -1,4 +1,4 @@
-//! Traces that clients replay, after their check.
+//! Traces that clients replay. Each trace was read and checked when the scenario was loaded.
 
 use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
@@ -17,28 +17,30 @@ use crate::model::workload::{
 pub struct Trace {
     /// The file, as the scenario names it.
     pub file: String,
-    /// Its keys, together with those of the namespace's other traces.
+    /// The keys of all traces of the namespace.
     pub keys: Arc<TraceKeys>,
     /// What the check found.
     pub counts: TraceCounts,
-    /// The locations from which rows without a location draw one.
+    /// The locations of the clients. A row that names no location is assigned one of them at
+    /// random.
     pub location_shares: Vec<LocationShare>,
     /// Names of the columns that have no meaning for edgelag.
     pub ignored_columns: Vec<String>,
     /// Its replayed rows; `None` if there are too many to keep them in memory.
     pub rows: Option<Arc<CompactRows>>,
-    /// If reads and writes coincide because their times are coarse: the resolution, in seconds.
+    /// The resolution of the file's times in seconds, if it is so coarse that reads and writes
+    /// coincide.
     pub coarse_seconds: Option<u64>,
     /// The file itself. Each trial reads it again, to check or to replay it.
     pub source: SourceFile,
     /// How its rows are parsed.
     pub reader: TraceReader,
-    /// The time of the file at which trials start.
+    /// The timestamp in the file that corresponds to the start of a trial.
     pub start: u64,
     /// The first row that cannot be replayed, with its line number and the problem.
     pub first_bad: Option<String>,
-    /// Why a trial could not replay the file as it was checked, if that happened. All clones share
-    /// it, so the command can report it after the trials.
+    /// Set if a trial finds that the file is gone or has changed since the check; the text is the
+    /// reason. All clones share it, so the command can report it after the trials.
     pub broken: Arc<OnceLock<String>>,
 }
 
@@ -71,12 +73,12 @@ impl Trace {
         }
     }
 
-    /// Records why the trace cannot be replayed as it was checked. Only the first reason is kept.
+    /// Records that the file is gone or has changed since the check. Only the first reason is kept.
     pub fn mark_broken(&self, reason: String) {
         self.broken.get_or_init(|| reason);
     }
 
-    /// Why the trace could not be replayed as it was checked when the scenario was loaded.
+    /// The reason given to [`Trace::mark_broken`]; `None` if the trace is intact.
     pub fn broken(&self) -> Option<&str> {
         self.broken.get().map(String::as_str)
     }
@@ -94,7 +96,7 @@ impl Trace {
         Some((at, spread))
     }
 
-    /// The time of the file at which trials start, for messages; `None` if it is 0.
+    /// Formats the timestamp at which trials start, for messages; `None` if it is 0.
     pub fn start(&self) -> Option<String> {
         if self.start == 0 {
             return None;
@@ -108,7 +110,7 @@ impl Trace {
     }
 }
 
-/// A location that a row without a location can draw.
+/// A location that can be drawn for a row that names none.
 #[derive(Clone, Copy, Debug)]
 pub struct LocationShare {
     /// A location of the clients that replay the trace.
@@ -117,8 +119,8 @@ pub struct LocationShare {
     pub cumulative: f64,
 }
 
-/// Why reads and writes of a trace have to be simulated together, in order of time. The messages
-/// continue the words "a trace".
+/// Why reads and writes of a trace have to be simulated together, in order of time. Each message
+/// completes the phrase "a trace …".
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum TraceCoupling {
     /// It is too long for the memory.
@@ -168,7 +170,8 @@ impl TraceCounts {
         self.with_ttl += u64::from(ttl > 0);
         self.with_expiry += u64::from(expires > 0);
 
-        // The row in two words. Rotations and shifts keep its fields from cancelling each other.
+        // Pack the row into two 64-bit words. Rotations and shifts keep its fields from cancelling
+        // each other.
         let location = location.map_or(u16::MAX, |location| location.0);
         let times = at.as_nanos() ^ ttl.rotate_left(17) ^ expires.rotate_left(34);
         let operation = (u64::from(key) << 20) ^ (u64::from(location) << 2) ^ row.kind as u64;
@@ -208,8 +211,9 @@ impl Case {
         traced_name.map_or_else(|| key.0.to_string(), Cow::into_owned)
     }
 
-    /// Whether a group of several locations replays reads of a trace. The trace then decides which
-    /// read comes first at the same instant, so the reads have to be simulated in its order.
+    /// Whether `group` has several locations, and one of them replays reads of a trace. The order
+    /// of the rows then decides between reads at the same instant, so the reads have to be
+    /// simulated in that order.
     pub fn replays_at_several(&self, group: &[LocationIx]) -> bool {
         if group.len() < 2 {
             return false;

@@ -19,7 +19,8 @@ pub struct EventRank {
 }
 
 impl EventRank {
-    /// A sequence number after those of all events without a rank.
+    /// The sequence number of an event with this rank. It is greater than the sequence number of
+    /// every event without a rank.
     pub(super) fn sequence(self) -> u64 {
         const RANKED: u64 = 1 << (SEQUENCE_BITS - 1);
 
@@ -35,7 +36,7 @@ const SLOT_BITS: u32 = 8;
 const PRIORITY_SHIFT: u32 = SEQUENCE_BITS + SLOT_BITS;
 const SLOT_MASK: u64 = (1 << SLOT_BITS) - 1;
 
-/// The position of an event among all others. Keys are unique because of the sequence number.
+/// The position of an event in the order of all events. The sequence number makes each key unique.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct EventKey {
     pub(super) at: Time,

@@ -1,8 +1,9 @@
 //! Pending events, earliest first. Ties are ordered by priority, then by insertion.
 //!
-//! The next few events are sorted. All others lie in buckets that are sorted when their time comes.
-//! Events move through memory sequentially, while a binary heap accesses it at random. A push and a
-//! pop together take 30 ns with a few dozen events and 78 ns with ten million (benches/README.md).
+//! Only the next few events are kept sorted, in a [`SortedWindow`]. All later events lie in the
+//! buckets of a [`RadixHeap`], and a bucket is sorted when its time comes. So events move through
+//! memory sequentially, whereas a binary heap would access memory at random. A push and a pop
+//! together take 30 ns with a few dozen events and 78 ns with ten million (benches/README.md).
 
 use super::key::{EventKey, EventRank, Priority};
 use super::radix_heap::RadixHeap;
@@ -102,8 +103,8 @@ impl<E: Copy> Pending<E> {
             return None;
         }
 
-        // An empty window is not refilled yet: events that are inserted before the next `pop` may
-        // still come before those in the heap.
+        // If the window is empty, only `pop` refills it. Events that are scheduled before that
+        // `pop` may still come before the events in the heap.
         let key = self.window.peek().or_else(|| self.heap.peek())?;
         Some((key.at, key.priority()))
     }
@@ -181,7 +182,7 @@ mod tests {
         }
     }
 
-    /// An event of the reference. The derived order is that in which events must leave the set.
+    /// An event in the reference set. Events must be popped in the derived order of this type.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
     struct ReferenceEvent {
         at: Time,

@@ -1,12 +1,18 @@
-//! Later events in coarse order: a radix heap with digits of six bits that hands over whole buckets
-//! instead of single events (R. K. Ahuja, K. Mehlhorn, J. B. Orlin, R. E. Tarjan: Faster algorithms
-//! for the shortest path problem, Journal of the ACM 37, 1990).
+//! Holds the events that are too far in the future for the sorted window. It is a radix heap with
+//! digits of six bits, which hands over whole buckets instead of single events (R. K. Ahuja, K.
+//! Mehlhorn, J. B. Orlin, R. E. Tarjan: Faster algorithms for the shortest path problem, Journal of
+//! the ACM 37, 1990).
 //!
-//! A key is read as a number of 22 digits: 11 for the time, above 11 for the order at that time.
-//! All events in the heap come after a key called the *anchor*. The *level* of an event is the
-//! highest position at which its digit differs from that of the anchor. Level and digit select its
-//! bucket. So all events of a bucket come before those of the next one, and near events lie in fine
-//! buckets and far ones in coarse buckets. As the anchor advances, events move only to lower
+//! A key is read as a number of 22 digits: the high 11 digits are the time, and the low 11 digits
+//! are the order among events at that time. All events in the heap come after a key called the
+//! *anchor*. The *level* of an event is the highest position at which its digit differs from the
+//! anchor's digit. The level, and the event's digit at that level, select its bucket.
+//!
+//! In decimal digits, with the anchor 4270: the key 4273 is in bucket 3 of level 0, the keys 4291
+//! and 4298 share bucket 9 of level 1, and 4650 is in bucket 6 of level 2.
+//!
+//! So all events of a bucket come before all events of the next bucket. Near events lie in narrow
+//! buckets, and far events in wide buckets. As the anchor advances, events move only to lower
 //! levels.
 
 use std::mem;
@@ -19,7 +25,8 @@ use crate::base::Time;
 const DIGIT_BITS: u32 = 6;
 const BUCKETS_PER_LEVEL: usize = 1 << DIGIT_BITS;
 
-/// The levels for [`EventKey::order`]. As many levels for the time lie above them.
+/// The number of levels for [`EventKey::order`], which are the low levels. The time has the same
+/// number of levels.
 const ORDER_LEVELS: u32 = u64::BITS.div_ceil(DIGIT_BITS);
 const LEVELS: usize = 2 * ORDER_LEVELS as usize;
 
@@ -58,7 +65,7 @@ impl<E> Default for RadixHeap<E> {
 }
 
 impl<E: Copy> RadixHeap<E> {
-    /// Events up to this key belong into the window; later ones into this heap.
+    /// Events up to and including this key belong in the window. Later events belong in this heap.
     pub(super) fn anchor(&self) -> EventKey {
         self.anchor
     }
@@ -82,6 +89,8 @@ impl<E: Copy> RadixHeap<E> {
         let position_in_chunk = bucket.len as usize % CHUNK_LEN;
 
         bucket.len += 1;
+
+        // This runs for most events. Unlike `min`, `<` is sure not to compute an `Ordering`.
         bucket.earliest = if key < bucket.earliest {
             key
         } else {
@@ -100,32 +109,43 @@ impl<E: Copy> RadixHeap<E> {
     }
 
     /// Moves the anchor back to make room for events that leave the window.
-    pub(super) fn lower_anchor(&mut self, anchor: EventKey) {
-        let changed_level = BucketId::of(self.anchor, anchor).level;
-        self.anchor = anchor;
+    pub(super) fn lower_anchor(&mut self, new_anchor: EventKey) {
+        let old_anchor = mem::replace(&mut self.anchor, new_anchor);
 
-        // Events below the highest digit that has changed are now in the wrong buckets. There are
-        // such events only if some with a lower priority number were inserted at the current
-        // instant.
+        // The highest level at which the two anchors differ.
+        let changed_level = BucketId::of(old_anchor, new_anchor).level;
+
+        // All events on levels below `changed_level` now differ from the anchor at `changed_level`,
+        // so they have to be pushed again. Usually there are no such events. They exist only if new
+        // events have overtaken pending events of the current instant, by having a lower priority
+        // number.
         while self.occupied_levels.trailing_zeros() < changed_level {
             self.drain_first_bucket(RadixHeap::push);
         }
     }
 
-    /// Moves the next events to the empty window: one bucket that fits, then further buckets while
-    /// the window is at most half full. The rest of the window stays free for new events.
+    /// Moves the next events to the window, which must be empty.
+    ///
+    /// The first bucket may fill the whole window. Further buckets follow only while the window
+    /// stays at most half full, so that it has room for new events.
     pub(super) fn refill(&mut self, window: &mut SortedWindow<E>) {
-        let mut max_len = WINDOW_CAPACITY;
+        let mut is_first_bucket = true;
         while !self.is_empty() {
             let id = self.first_bucket();
             let bucket = self.buckets[id.index()];
+            let max_len = if is_first_bucket {
+                WINDOW_CAPACITY
+            } else {
+                WINDOW_CAPACITY / 2
+            };
 
             if window.len() + bucket.len as usize <= max_len {
                 self.anchor = last_key_of_bucket(bucket.earliest, id.level);
                 self.drain_first_bucket(|_, key, event| window.append(key, event));
             } else if window.is_empty() {
-                // The bucket is too large. Its earliest event becomes the anchor, and the others
-                // spread over the finer buckets of lower levels.
+                // The bucket is too large for the window. Its earliest event moves to the window
+                // and becomes the anchor. Its other events spread over the narrower buckets of
+                // lower levels.
                 self.anchor = bucket.earliest.with_last_slot();
                 self.drain_first_bucket(|heap, key, event| {
                     if key <= heap.anchor {
@@ -138,7 +158,7 @@ impl<E: Copy> RadixHeap<E> {
                 break;
             }
 
-            max_len = WINDOW_CAPACITY / 2;
+            is_first_bucket = false;
         }
 
         // As long as there are few events, they all go straight to the window.

@@ -5,7 +5,8 @@ use super::key::EventKey;
 /// Maximum number of events in the window. An insertion moves about half as many keys.
 pub(super) const WINDOW_CAPACITY: usize = 64;
 
-// A byte numbers the slots, including one more that is in use just before the window is truncated.
+// Slot numbers are bytes. The window needs one slot more than its capacity, because it overflows by
+// one event before it is truncated.
 const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 
 /// A short sorted list of events. Events stay in their slots; only their keys move.
@@ -68,7 +69,8 @@ impl<E: Copy> SortedWindow<E> {
         keys[position] = new_key;
     }
 
-    /// Appends an event without sorting. Call [`SortedWindow::sort`] afterwards.
+    /// Appends an event without sorting, so that many events can be sorted at once. The window is
+    /// out of order until [`SortedWindow::sort`] has run.
     pub(super) fn append(&mut self, key: EventKey, event: E) {
         let slot = if let Some(slot) = self.free_slots.pop() {
             self.slots[usize::from(slot)] = event;
@@ -85,7 +87,7 @@ impl<E: Copy> SortedWindow<E> {
         self.keys.sort_unstable_by(|a, b| b.cmp(a));
     }
 
-    /// Keeps only the next `kept` events, and hands the later ones to `receive`.
+    /// Keeps only the next `kept` events, and hands all later events to `receive`.
     pub(super) fn truncate(&mut self, kept: usize, mut receive: impl FnMut(EventKey, E)) {
         let removed = self.keys.len() - kept;
         for key in self.keys.drain(..removed) {

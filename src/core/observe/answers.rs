@@ -19,7 +19,7 @@ merge_fields!(AnswerTally {
 });
 
 impl AnswerTally {
-    /// Counts several reads of the same kind. `stale` is their number, with the stale ones as hits.
+    /// Counts several reads of the same kind: `stale.of` reads, of which `stale.hits` were stale.
     #[inline]
     pub fn count(&mut self, kind: AnswerKind, stale: Fraction) {
         if kind.is_absent {

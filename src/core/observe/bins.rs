@@ -80,7 +80,8 @@ impl AgeBins {
         bins.map(|(bin, &fraction)| (middle_age(bin as f64), fraction))
     }
 
-    /// Like [`AgeBins::iter`] at half the resolution: all bins but the first in pairs.
+    /// Like [`AgeBins::iter`] at half the resolution. Bin 0 stays alone; bins 1 and 2 are merged,
+    /// then bins 3 and 4, and so on.
     pub fn pairs(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
         let first = (middle_age(0.0), self.bins[0]);
 
@@ -116,9 +117,9 @@ pub struct LogHistogram {
 
 merge_fields!(LogHistogram { counts });
 
-/// The longest duration of each step in nanoseconds, up to three years; the last step also counts
-/// all longer ones. The values are ends of buckets of [`Resolution::Fine`], so both histograms give
-/// the same counts.
+/// The longest duration of each step in nanoseconds, up to three years. The last step also counts
+/// all longer durations. Each bound is the end of a bucket of [`Resolution::Fine`], so a fine
+/// histogram has exactly the same count up to that bound.
 static STEP_BOUNDS: LazyLock<BinBounds> = LazyLock::new(|| {
     const STEPS_PER_DECADE: u32 = 5;
     // From 10^3 ns to 10^17 ns.
@@ -171,7 +172,7 @@ impl LogHistogram {
     }
 
     /// Whether the number of steps is valid.
-    pub(super) fn fits(&self) -> bool {
+    pub(super) fn is_valid(&self) -> bool {
         self.counts.len() <= STEP_BOUNDS.bounds.len()
     }
 }

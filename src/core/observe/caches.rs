@@ -47,7 +47,7 @@ impl TierTally {
 pub struct BoundedCacheTally {
     /// Bytes requested by measured requests, counted at the requesting location.
     pub asked_bytes: u64,
-    /// Those of them that were served from cache entries.
+    /// The part of `asked_bytes` that was served from cache entries.
     pub hit_bytes: u64,
     /// Evictions during the measured time.
     pub evictions: u64,

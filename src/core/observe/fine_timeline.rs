@@ -36,7 +36,7 @@ impl FineTimeline {
     }
 
     /// The fine slice that contains `time`; the last one for times after the horizon.
-    pub(super) fn at(&mut self, time: Time) -> &mut FineSlice {
+    pub(super) fn slice_at_mut(&mut self, time: Time) -> &mut FineSlice {
         let slice = time.as_nanos() / self.slice_width.as_nanos();
         let nanos_in_slice = time.as_nanos() % self.slice_width.as_nanos();
         let position_in_slice = nanos_in_slice / self.fine_width.as_nanos();
@@ -72,8 +72,8 @@ impl FineTimeline {
         sum
     }
 
-    /// Whether the slices match those of another trial.
-    pub(super) fn fits(&self, other: &FineTimeline) -> bool {
+    /// Whether `other` has the same slices, so that both timelines can be combined.
+    pub(super) fn is_compatible_with(&self, other: &FineTimeline) -> bool {
         self.slice_width == other.slice_width
             && self.fine_width == other.fine_width
             && self.fine_slices.len() == other.fine_slices.len()
@@ -87,9 +87,9 @@ pub struct FineSlice {
     pub answered: u64,
     /// Failed operations.
     pub failed: u64,
-    /// Failed reads among them.
+    /// The reads among the failed operations.
     pub failed_reads: u64,
-    /// Failed writes, updates and deletes among them.
+    /// The writes, updates and deletes among the failed operations.
     pub failed_writes: u64,
     /// Completed reads.
     pub answered_reads: u64,
@@ -97,7 +97,7 @@ pub struct FineSlice {
     pub written: u64,
     /// Completed reads and gets of updates.
     pub reads: u64,
-    /// Stale reads among them.
+    /// How many of `reads` were stale.
     pub stale: u64,
     /// The sum of the latencies of completed reads, in nanoseconds.
     pub waited: u64,
@@ -129,7 +129,7 @@ impl FineSlice {
 
         self.reads += 1;
         self.stale += u64::from(read.verdict.is_stale());
-        self.waited += read.waited();
+        self.waited += read.latency_nanos();
     }
 
     pub(super) fn count_write(&mut self) {
@@ -160,7 +160,7 @@ pub struct FaultPeriod {
 
 impl FaultPeriod {
     /// Whether it is valid in a case with this many faults.
-    pub(super) fn fits(&self, fault_count: usize) -> bool {
+    pub(super) fn is_valid_for(&self, fault_count: usize) -> bool {
         usize::from(self.fault) < fault_count && self.from <= self.until
     }
 }

@@ -1,5 +1,5 @@
-//! Successive hits of one edge cache, counted together. This is a faster way to the same counts as
-//! those of [`NamespaceTally::count_read`].
+//! Counts successive hits of one edge cache together. The result is the same as from calling
+//! [`NamespaceTally::count_read`] for each hit, but this is faster.
 
 use super::{AnswerKind, Fraction, NamespaceTally, VerdictTally};
 use crate::base::{LocationIx, Time};
@@ -39,7 +39,7 @@ impl<'a> HitTally<'a> {
             tally,
             location,
             warmup,
-            // A slice that has ended, so that the first read looks up its own.
+            // Pretend that the current slice has ended, so that the first read looks up its slice.
             slice: 0,
             slice_ends: Time::ZERO,
             stale_in_slice: Fraction::default(),
@@ -71,8 +71,7 @@ impl<'a> HitTally<'a> {
     fn count_measured(&mut self, invoked: Time, verdict: Verdict, cause: Option<Cause>) {
         self.verdicts.count(verdict, invoked);
 
-        if verdict.last_commit != Time::NEVER {
-            let age = invoked.since(verdict.last_commit);
+        if let Some(age) = verdict.time_since_last_commit(invoked) {
             let at_location = self.tally.location(self.location);
             at_location.by_age.count(age, cause.is_none());
         }
@@ -93,7 +92,7 @@ impl<'a> HitTally<'a> {
         }
     }
 
-    /// Adds the counts to those of the namespace.
+    /// Adds the counts to the tally of the namespace.
     #[inline]
     pub fn finish(mut self) {
         self.flush_slice();

@@ -38,8 +38,8 @@ pub struct LocationTally {
     pub sessions: SessionTally,
     /// Stale reads by cause, in the order of [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
-    /// Stale reads by the number of missed versions. Index 0 is unused; the last one also counts
-    /// all greater numbers.
+    /// Stale reads by the number of missed versions. Index 0 is unused. The index
+    /// [`MAX_VERSIONS_BEHIND`] also counts all greater numbers.
     by_missed_versions: Vec<u64>,
     /// Time by which stale reads were overdue.
     pub overdue: LogHistogram,
@@ -102,7 +102,8 @@ impl LocationTally {
         }
 
         let judged = self.op(OpKind::Read).judged;
-        judged.reads - judged.stale + stale
+        let fresh = judged.reads - judged.stale;
+        fresh + stale
     }
 
     /// The number of reads that missed at most this many versions.
@@ -132,8 +133,7 @@ impl LocationTally {
         if read.kind != OpKind::Read {
             return;
         }
-        if read.verdict.last_commit != Time::NEVER {
-            let age = read.invoked.since(read.verdict.last_commit);
+        if let Some(age) = read.verdict.time_since_last_commit(read.invoked) {
             self.by_age.count(age, !read.verdict.is_stale());
         }
         if let Some(cause) = read.cause {
@@ -172,8 +172,8 @@ impl LocationTally {
         self.probes[delay][origin as usize].count(is_fresh);
     }
 
-    /// Adds immediate answers to the latencies, here and in the `totals` over all locations. Call
-    /// once at the end of a trial.
+    /// Ends a trial: records the counted immediate answers as latencies of 0, both here and in the
+    /// `totals` over all locations.
     pub(super) fn finish(&mut self, totals: &mut LocationTally) {
         for (op, total) in self.ops.iter_mut().zip(&mut totals.ops) {
             let immediate = std::mem::take(&mut op.immediate);
@@ -182,8 +182,8 @@ impl LocationTally {
         }
     }
 
-    /// Adds the counts of another location, except latencies and propagation: the totals have a
-    /// finer resolution for these.
+    /// Adds the counts of another tally, but not its latencies and its propagation. This builds the
+    /// totals over all locations, which record those two separately, at a finer resolution.
     pub fn add_counts(&mut self, other: &LocationTally) {
         for (op, other) in self.ops.iter_mut().zip(&other.ops) {
             op.judged.merge(&other.judged);
@@ -209,11 +209,13 @@ impl LocationTally {
     }
 
     /// Whether the dimensions are valid for latencies of this resolution.
-    pub(super) fn fits(&self, resolution: Resolution) -> bool {
-        self.ops.iter().all(|op| op.latency.fits(resolution))
+    pub(super) fn is_valid_for(&self, resolution: Resolution) -> bool {
+        self.ops
+            .iter()
+            .all(|op| op.latency.is_valid_for(resolution))
             && self.by_missed_versions.len() <= MAX_VERSIONS_BEHIND + 1
-            && self.overdue.fits()
-            && self.propagation.fits()
+            && self.overdue.is_valid()
+            && self.propagation.is_valid()
     }
 }
 

@@ -1,8 +1,9 @@
-//! Adds up measurements: of the locations of a trial, or of parts of it that ran apart.
+//! Adds up measurements, either over the locations of a trial or over the parts of a trial that ran
+//! on different threads.
 
 use crate::stats::Histogram;
 
-/// Measurements to which others of the same kind can be added, in any order.
+/// Measurements that can be added up. The order of the additions does not matter.
 pub trait Merge {
     /// Adds the measurements of `other`.
     fn merge(&mut self, other: &Self);

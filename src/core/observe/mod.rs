@@ -2,11 +2,12 @@
 //! additions.
 //!
 //! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](crate::base::Time) are
-//! not counted at all. Those of the warm-up appear only in timelines; all later ones are
-//! *measured*.
+//! not counted at all. Operations that begin during the warm-up appear only in timelines. All later
+//! operations are *measured*: they appear in all counts.
 //!
-//! The `fits` methods check tallies that were read from a journal, which may be damaged or forged.
-//! Code that combines trials relies on equal dimensions.
+//! Code that combines trials relies on their tallies having equal dimensions. Tallies that were
+//! read from a journal may be damaged or forged, so the methods `is_valid…` and
+//! `is_compatible_with` check them first.
 
 mod answers;
 mod bins;
@@ -48,8 +49,9 @@ pub struct Observations {
     pub namespaces: Vec<NamespaceTally>,
     /// Per location: servers and link. Empty if no location has any.
     pub sites: Vec<Option<Box<SiteTally>>>,
-    /// Sum of hashes of each operation's answer and completion time. Runs that differ in any of
-    /// them differ here, independent of the order of execution.
+    /// The sum of one hash for each operation, over its answer and its completion time. It shows
+    /// whether two runs gave the same answers at the same times, in whatever order they simulated
+    /// them.
     pub fingerprint: u64,
     /// Started operations and received messages, including those of probes.
     pub events: u64,
@@ -60,8 +62,9 @@ pub struct Observations {
 impl Observations {
     /// The measurements in the format of `postcard`.
     ///
-    /// Callers could serialise them themselves, but the generic code would then be compiled in a
-    /// package that the profile `dev` does not optimise, and histograms have thousands of counts.
+    /// This function exists for speed. If callers used `postcard` themselves, its generic code
+    /// would be compiled in their package, which the profile `dev` does not optimise. That is slow
+    /// for histograms with thousands of counts.
     #[expect(
         clippy::missing_panics_doc,
         reason = "postcard accepts all these types, and a vector does not run full"
@@ -75,30 +78,33 @@ impl Observations {
         postcard::from_bytes(bytes).ok()
     }
 
-    /// Whether the dimensions match those of another trial of a case with `fault_count` faults, so
-    /// that both can be combined.
-    pub fn fits(&self, other: &Observations, fault_count: usize) -> bool {
+    /// Whether these measurements have the same dimensions as `other`, so that both can be
+    /// combined. `fault_count` is the number of faults in their case.
+    pub fn is_compatible_with(&self, other: &Observations, fault_count: usize) -> bool {
         if self.namespaces.len() != other.namespaces.len() || self.sites.len() != other.sites.len()
         {
             return false;
         }
 
         let mut namespaces = self.namespaces.iter().zip(&other.namespaces);
-        let namespaces_fit = namespaces.all(|(tally, other)| tally.fits(other));
+        let namespaces_are_valid = namespaces.all(|(tally, other)| tally.is_compatible_with(other));
 
         let mut sites = self.sites.iter().zip(&other.sites);
-        let sites_fit = sites.all(|pair| match pair {
-            (Some(site), Some(other)) => site.fits(other),
+        let sites_are_valid = sites.all(|pair| match pair {
+            (Some(site), Some(other)) => site.is_compatible_with(other),
             (None, None) => true,
             _ => false,
         });
 
-        let faults_fit = self.faults.iter().all(|period| period.fits(fault_count));
-        namespaces_fit && sites_fit && faults_fit
+        let faults_are_valid = self
+            .faults
+            .iter()
+            .all(|period| period.is_valid_for(fault_count));
+        namespaces_are_valid && sites_are_valid && faults_are_valid
     }
 
-    /// Adds the measurements of another part of the same trial. Its faults are the same, so they
-    /// are not added.
+    /// Adds the measurements of another part of the same trial. All parts have the same fault
+    /// periods, so `faults` stays as it is.
     pub fn add_part(&mut self, part: &Observations) {
         self.fingerprint = self.fingerprint.wrapping_add(part.fingerprint);
         self.events += part.events;

@@ -41,11 +41,11 @@ pub struct NamespaceTally {
     pub commits: u64,
     /// Writes with an older timestamp than a version that had already committed.
     pub outranked: Fraction,
-    /// Those of the committed writes that were lost with a disk before any other replica had them.
+    /// How many of `commits` were lost with a disk before any other replica had them.
     pub lost_writes: u64,
     /// Concurrent versions returned by reads (index 0) and by the gets of updates (index 1).
     pub siblings: [SiblingTally; 2],
-    /// The updates that the newest values include. It counts those of the warm-up, too.
+    /// How many committed updates the newest values include. Updates during the warm-up count, too.
     pub updates_kept: KeptUpdates,
     /// Purges sent after the warm-up, including lost ones, by tier: edge (0) and upper (1).
     pub purges: [u64; 2],
@@ -56,7 +56,7 @@ pub struct NamespaceTally {
     pub answered_bytes: u64,
     /// Bytes of values in answered writes. Counted only if there are prices.
     pub written_bytes: u64,
-    /// What large values add to the billed requests.
+    /// The additional requests that are billed because values are large.
     pub further_units: FurtherUnits,
     /// Bytes of all values at the start of the trial. Counted only if they have a price.
     pub stored_bytes: u64,
@@ -131,7 +131,7 @@ impl NamespaceTally {
         }
     }
 
-    /// Also counts in short slices of time.
+    /// Makes the tally count operations in a [`FineTimeline`] as well.
     pub fn enable_fine_timeline(&mut self) {
         self.fine_timeline = Some(Box::new(FineTimeline::new(self.timeline.width())));
     }
@@ -168,7 +168,7 @@ impl NamespaceTally {
             latencies.record(latency.as_nanos());
         }
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.at(read.invoked).count_read(read);
+            fine_timeline.slice_at_mut(read.invoked).count_read(read);
         }
         let at_location = self.location(location);
         at_location.timeline[slice].count_read(read);
@@ -196,11 +196,11 @@ impl NamespaceTally {
 
         // Retries and late operations continue after the horizon, which the last slice must not
         // contain.
-        if now < self.timeline.ends() {
-            self.timeline.at(now).origin += 1;
+        if now < self.timeline.end() {
+            self.timeline.slice_at_mut(now).origin += 1;
         }
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.at(now).origin += 1;
+            fine_timeline.slice_at_mut(now).origin += 1;
         }
     }
 
@@ -238,7 +238,7 @@ impl NamespaceTally {
         if let Some(fine_timeline) = &mut self.fine_timeline
             && list.invoked >= Time::ZERO
         {
-            fine_timeline.at(list.invoked).answered += 1;
+            fine_timeline.slice_at_mut(list.invoked).answered += 1;
         }
 
         if list.measured {
@@ -252,9 +252,9 @@ impl NamespaceTally {
             return;
         }
 
-        self.timeline.at(write.invoked).writes += 1;
+        self.timeline.slice_at_mut(write.invoked).writes += 1;
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.at(write.invoked).count_write();
+            fine_timeline.slice_at_mut(write.invoked).count_write();
         }
 
         if write.measured {
@@ -279,9 +279,9 @@ impl NamespaceTally {
             return;
         }
 
-        self.timeline.at(operation.invoked).failed += 1;
+        self.timeline.slice_at_mut(operation.invoked).failed += 1;
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            let slice = fine_timeline.at(operation.invoked);
+            let slice = fine_timeline.slice_at_mut(operation.invoked);
             slice.count_failure(operation.kind);
         }
 
@@ -334,38 +334,40 @@ impl NamespaceTally {
         self.timeline.finish(&self.all.timeline);
     }
 
-    /// Whether the dimensions match those of another trial, so that both can be combined.
-    pub(super) fn fits(&self, other: &NamespaceTally) -> bool {
+    /// Whether `other` has the same dimensions, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &NamespaceTally) -> bool {
         let location_count = other.locations.len();
 
         let mut locations = self.locations.iter().flatten();
-        let locations_fit = self.locations.len() == location_count
-            && locations.all(|tally| tally.fits(Resolution::Coarse));
-        let caches_fit = self
+        let locations_are_valid = self.locations.len() == location_count
+            && locations.all(|tally| tally.is_valid_for(Resolution::Coarse));
+        let caches_are_valid = self
             .bounded_caches
             .iter()
             .all(|caches| caches.len() <= location_count);
-        let fine_timelines_fit = match (&self.fine_timeline, &other.fine_timeline) {
-            (Some(timeline), Some(other)) => timeline.fits(other),
+        let fine_timelines_are_valid = match (&self.fine_timeline, &other.fine_timeline) {
+            (Some(timeline), Some(other)) => timeline.is_compatible_with(other),
             (None, None) => true,
             _ => false,
         };
 
-        locations_fit
-            && caches_fit
-            && fine_timelines_fit
-            && self.all.fits(Resolution::Fine)
-            && self.overdue.fits(Resolution::Fine)
-            && self.thresholds.later.fits(Resolution::Fine)
-            && self.propagation.fits()
-            && self.session_times.fits()
-            && self.spread.fits(location_count)
-            && self.timeline.fits(&other.timeline)
+        locations_are_valid
+            && caches_are_valid
+            && fine_timelines_are_valid
+            && self.all.is_valid_for(Resolution::Fine)
+            && self.overdue.is_valid_for(Resolution::Fine)
+            && self.thresholds.later.is_valid_for(Resolution::Fine)
+            && self.propagation.is_valid()
+            && self.session_times.is_valid()
+            && self.spread.is_valid_for(location_count)
+            && self.timeline.is_compatible_with(&other.timeline)
     }
 }
 
-/// Not inlined: the large counts pass through the stack, and frequent functions would otherwise
-/// reserve room for them on each call.
+/// Creates the empty tally of a location.
+///
+/// It is never inlined, because the large struct is built on the stack before it is boxed. Hot
+/// callers would otherwise reserve that stack space on each call.
 #[cold]
 #[inline(never)]
 fn new_location_tally() -> Box<LocationTally> {

@@ -40,7 +40,7 @@ pub struct CompletedRead {
 impl CompletedRead {
     /// What the read adds to sums of latencies, in nanoseconds.
     #[inline]
-    pub(super) fn waited(&self) -> u64 {
+    pub(super) fn latency_nanos(&self) -> u64 {
         self.latency.map_or(0, Span::as_nanos)
     }
 

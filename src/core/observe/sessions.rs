@@ -47,8 +47,8 @@ impl GuaranteeTally {
 /// By how much time session guarantees were violated, in nanoseconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SessionTimes {
-    /// For each stale read-back: the time from the answer to the write until its location returned
-    /// it.
+    /// For each stale read-back: the time from the answer to the write until reads at the location
+    /// of the read-back returned the written version.
     pub read_back_lag: Histogram,
     /// The size of the step back in time of each monotonic-read violation.
     pub step_back: Histogram,
@@ -61,7 +61,8 @@ merge_fields!(SessionTimes {
 
 impl SessionTimes {
     /// Whether the dimensions are valid.
-    pub(super) fn fits(&self) -> bool {
-        self.read_back_lag.fits(Resolution::Fine) && self.step_back.fits(Resolution::Fine)
+    pub(super) fn is_valid(&self) -> bool {
+        self.read_back_lag.is_valid_for(Resolution::Fine)
+            && self.step_back.is_valid_for(Resolution::Fine)
     }
 }

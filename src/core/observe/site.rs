@@ -32,7 +32,8 @@ pub struct SiteTally {
     horizon: Time,
 }
 
-// Only trials without queues have several parts, so the counts of queues need no merging.
+// A trial is divided into parts only if no request ever queues. So the counts of queues are 0 in
+// all parts, and need no merging.
 merge_fields!(SiteTally {
     busy,
     waits,
@@ -153,12 +154,12 @@ impl SiteTally {
         }
     }
 
-    /// Whether the slices match those of another trial.
-    pub(super) fn fits(&self, other: &SiteTally) -> bool {
+    /// Whether `other` has the same slices and measured time, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &SiteTally) -> bool {
         self.slice_width == other.slice_width
             && self.slices.len() == other.slices.len()
             && self.warmup == other.warmup
             && self.horizon == other.horizon
-            && self.waits.fits(Resolution::Fine)
+            && self.waits.is_valid_for(Resolution::Fine)
     }
 }

@@ -25,7 +25,7 @@ pub struct SpreadWrite {
     pub began: Time,
     /// Commit time.
     pub committed: Time,
-    /// Time from which each observed location serves it, in their order.
+    /// For each observed location, the time from which it serves the write.
     pub since: Vec<Time>,
 }
 
@@ -69,8 +69,8 @@ impl SpreadSample {
         writes
     }
 
-    /// Whether all writes come from one of this many locations.
-    pub(super) fn fits(&self, location_count: usize) -> bool {
+    /// Whether the location of each write exists in a case with this many locations.
+    pub(super) fn is_valid_for(&self, location_count: usize) -> bool {
         self.writes
             .iter()
             .all(|write| write.from.index() < location_count)

@@ -73,7 +73,7 @@ impl Timeline {
     }
 
     /// The end of the last slice.
-    pub(super) fn ends(&self) -> Time {
+    pub(super) fn end(&self) -> Time {
         Time::ZERO + Span::from_nanos(self.width.as_nanos() * SLICES as u64)
     }
 
@@ -84,7 +84,7 @@ impl Timeline {
 
     /// The slice that contains `time`; the last one for times after the horizon.
     #[inline]
-    pub fn at(&mut self, time: Time) -> &mut NamespaceSlice {
+    pub fn slice_at_mut(&mut self, time: Time) -> &mut NamespaceSlice {
         self.slice_mut(self.index(time))
     }
 
@@ -99,7 +99,8 @@ impl Timeline {
         (self.whole_slices_before(time) as usize).min(SLICES - 1)
     }
 
-    /// [`Timeline::index`], and the first later time at which the index may be another.
+    /// The [index](Timeline::index) of the slice that contains `time`, and the time up to which
+    /// that index is certain to stay the same.
     #[inline]
     pub(super) fn index_and_end(&self, time: Time) -> (usize, Time) {
         let before = self.whole_slices_before(time);
@@ -123,8 +124,10 @@ impl Timeline {
         quotient
     }
 
-    /// Adds immediate answers to the latencies at the end of a trial. They are those of all `reads`
-    /// whose latency has not been recorded.
+    /// Ends a trial: records the immediate answers as latencies of 0.
+    ///
+    /// Immediate answers are not counted here while the trial runs. Their number is the number of
+    /// `reads` in a slice minus the number of latencies that the slice has recorded.
     pub(super) fn finish(&mut self, reads: &[LocationSlice; SLICES]) {
         for (slice, reads) in self.slices.iter_mut().zip(reads) {
             let immediate = reads.stale.of - slice.latency.count();
@@ -132,14 +135,14 @@ impl Timeline {
         }
     }
 
-    /// Whether the slices match those of another trial.
-    pub(super) fn fits(&self, other: &Timeline) -> bool {
-        let latencies_fit = self
+    /// Whether `other` has the same slices, so that both timelines can be combined.
+    pub(super) fn is_compatible_with(&self, other: &Timeline) -> bool {
+        let latencies_are_valid = self
             .slices
             .iter()
-            .all(|slice| slice.latency.fits(Resolution::Coarse));
+            .all(|slice| slice.latency.is_valid_for(Resolution::Coarse));
 
-        latencies_fit && self.width == other.width && self.slices.len() == other.slices.len()
+        latencies_are_valid && self.width == other.width && self.slices.len() == other.slices.len()
     }
 }
 
@@ -183,7 +186,7 @@ merge_fields!(LocationSlice {
 impl LocationSlice {
     #[inline]
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
-        self.waited += u128::from(read.waited());
+        self.waited += u128::from(read.latency_nanos());
 
         if let Some(outcome) = read.edge_outcome() {
             self.edge.count(outcome == TierOutcome::Hit);
@@ -193,7 +196,8 @@ impl LocationSlice {
         }
     }
 
-    /// Counts reads that the edge cache answered immediately, of which some were `stale`.
+    /// Counts `stale.of` reads that the edge cache answered immediately, of which `stale.hits` were
+    /// stale.
     pub(super) fn count_hits(&mut self, stale: Fraction) {
         self.edge.hits += stale.of;
         self.edge.of += stale.of;

@@ -16,8 +16,8 @@ pub struct Thresholds {
     pub at_once: u64,
     /// The thresholds of all other reads in nanoseconds.
     pub later: Histogram,
-    /// How many of the other reads are fresh within each configured delay. The histogram cannot
-    /// give these counts exactly, because delays may lie inside its buckets.
+    /// For each configured delay, how many of the thresholds in `later` are at most that delay. The
+    /// histogram cannot give these counts exactly, because a delay may lie inside a bucket.
     later_within: Vec<u64>,
 }
 
@@ -49,7 +49,7 @@ impl Thresholds {
         self.later_within.get(delay).copied().unwrap_or(0)
     }
 
-    /// The thresholds of all reads; those that are fresh immediately count as zero.
+    /// The thresholds of all reads. A read that is fresh immediately has the threshold zero.
     pub fn all(&self) -> Histogram {
         let mut all = self.later.clone();
         all.record_times(0, self.at_once);
@@ -99,8 +99,11 @@ impl Propagation {
     }
 
     /// Whether the dimensions are valid.
-    pub(super) fn fits(&self) -> bool {
-        self.locations.fits(Resolution::Fine)
-            && self.shares.iter().all(|times| times.fits(Resolution::Fine))
+    pub(super) fn is_valid(&self) -> bool {
+        self.locations.is_valid_for(Resolution::Fine)
+            && self
+                .shares
+                .iter()
+                .all(|times| times.is_valid_for(Resolution::Fine))
     }
 }

@@ -10,9 +10,10 @@ const MAX_COUNT: u64 = 1 << 40;
 
 /// Relative width of the buckets.
 ///
-/// The buckets are those of an HDR histogram (Tene, HdrHistogram): each octave has the same number
-/// of buckets, so they are twice as wide as in the octave before. In the first octave and below it,
-/// buckets are 512 wide.
+/// The buckets are laid out as in an HDR histogram (Tene, HdrHistogram). An *octave* is the range
+/// from one power of two to the next. Each octave has the same number of buckets, so its buckets
+/// are twice as wide as the buckets of the octave before. No bucket is narrower than 512, so all
+/// small values lie in buckets of that width.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Resolution {
     /// Within 0.1 % of the value.
@@ -116,9 +117,9 @@ impl Buckets {
         self.counts.resize(len, 0);
     }
 
-    /// Whether the counts have this resolution, reach no further than `highest` needs, and are
-    /// plausible. Data read from a file may be invalid.
-    pub(super) fn fits(&self, resolution: Resolution, highest: u64) -> bool {
+    /// Checks data that was read from a file. The buckets must have this resolution, must end with
+    /// the octave of `highest` at the latest, and must have plausible counts.
+    pub(super) fn is_valid_for(&self, resolution: Resolution, highest: u64) -> bool {
         let max_len = resolution.buckets_to_end_of_octave(resolution.bucket(highest));
 
         self.resolution == resolution
@@ -141,20 +142,20 @@ impl Buckets {
         self.counts.iter().sum()
     }
 
-    /// The number of values in all buckets up to that of `value`.
-    pub(super) fn cumulative_count(&self, value: u64) -> u64 {
-        self.counts[..self.buckets_up_to(value)].iter().sum()
+    /// The number of values in the bucket that contains `threshold` and in all lower buckets.
+    pub(super) fn count_up_to(&self, threshold: u64) -> u64 {
+        self.counts[..self.buckets_up_to(threshold)].iter().sum()
     }
 
-    /// [`Buckets::cumulative_count`] for each of the ascending `values`, in one pass.
-    pub(super) fn cumulative_counts(&self, values: &[u64]) -> Vec<u64> {
-        debug_assert!(values.is_sorted());
+    /// [`Buckets::count_up_to`] for each of the ascending `thresholds`, in one pass.
+    pub(super) fn count_up_to_each(&self, thresholds: &[u64]) -> Vec<u64> {
+        debug_assert!(thresholds.is_sorted());
 
-        let mut totals = Vec::with_capacity(values.len());
+        let mut totals = Vec::with_capacity(thresholds.len());
         let mut total = 0;
         let mut start = 0;
-        for &value in values {
-            let end = self.buckets_up_to(value);
+        for &threshold in thresholds {
+            let end = self.buckets_up_to(threshold);
             total += self.counts[start..end].iter().sum::<u64>();
             totals.push(total);
             start = end;
@@ -162,9 +163,9 @@ impl Buckets {
         totals
     }
 
-    /// The number of stored buckets up to and including that of `value`.
-    fn buckets_up_to(&self, value: u64) -> usize {
-        (self.resolution.bucket(value) + 1).min(self.counts.len())
+    /// The number of stored buckets, up to and including the bucket that contains `threshold`.
+    fn buckets_up_to(&self, threshold: u64) -> usize {
+        (self.resolution.bucket(threshold) + 1).min(self.counts.len())
     }
 
     /// Moves the cursor forward to the bucket that contains the value of this rank, counted from 1;

@@ -84,7 +84,8 @@ impl KaplanMeierStep {
 /// Estimates the distribution function, with one step for each duration (Kaplan and Meier,
 /// Nonparametric estimation from incomplete observations, JASA 53, 1958).
 fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
-    // A duration censored at the time of another's end had not ended by then, so it sorts after it.
+    // If a censored and a complete duration have the same length, the censored duration comes
+    // second: it was still running when the other ended.
     let mut durations = durations.to_vec();
     durations.sort_by(|a, b| {
         let by_length = a.seconds().total_cmp(&b.seconds());
@@ -130,9 +131,11 @@ impl CensoredQuantile {
         self.interval_for_trials(self.trials, confidence)
     }
 
-    /// The interval for a given number of similar trials. Its ends are the times at which the exact
-    /// binomial limits of the ended share reach the quantile. The lower end is at most the last
-    /// observed time.
+    /// The confidence interval that this number of similar trials would give.
+    ///
+    /// At each time, the share of ended durations has exact binomial confidence limits. The
+    /// interval begins when the upper limit reaches the share of the quantile, or at the last
+    /// observed time if it never does. The interval ends when the lower limit reaches that share.
     pub(super) fn interval_for_trials(&self, trials: f64, confidence: f64) -> (f64, f64) {
         let tail = (1.0 - confidence) / 2.0;
 

@@ -45,7 +45,7 @@ impl Estimate {
 pub struct SampledEstimate {
     /// What reports show.
     pub estimate: Estimate,
-    /// What the interval of the estimate follows from.
+    /// The data from which the interval of the estimate is computed.
     pub variation: TrialVariation,
 }
 
@@ -58,7 +58,15 @@ impl SampledEstimate {
         }
     }
 
-    /// Subtracts a control variate with coefficient 1: what the values of the trials owe to chance.
+    /// Narrows the interval by subtracting a control variate with coefficient 1.
+    ///
+    /// `predictions` has a predicted value for each trial, which shares that trial's luck.
+    /// `expectations` has independent estimates of the long-run mean of such predictions. The
+    /// difference between the means of the two lists is due to chance, and is subtracted from the
+    /// estimate.
+    ///
+    /// Returns the estimate unchanged if the mean prediction is NaN, or differs from the estimate
+    /// by more than a tenth. Such a prediction leaves out something that matters.
     ///
     /// `predictions` predicts the value of each trial, and `expectations` has independent estimates
     /// of the prediction's expectation. Does nothing if the prediction is not a number, or off by
@@ -88,8 +96,8 @@ impl SampledEstimate {
         self
     }
 
-    /// Replaces the value by the mean of `values`, one for each trial. Does nothing if there are
-    /// none.
+    /// Replaces the value by the mean of `values`, one for each trial. Returns the estimate
+    /// unchanged if `values` is empty.
     #[must_use]
     pub fn with_values(mut self, values: &[f64]) -> SampledEstimate {
         let Some(mean) = sampled_mean(values) else {
@@ -104,8 +112,8 @@ impl SampledEstimate {
         self
     }
 
-    /// The same estimate in one of several analyses. Its interval and those of differences are
-    /// wider.
+    /// Widens the interval, because the estimate is looked at in each of several interim analyses.
+    /// The intervals of differences from this estimate become wider, too.
     #[must_use]
     pub fn with_interim_interval(mut self, analyses: InterimAnalyses) -> SampledEstimate {
         if analyses == InterimAnalyses::ONE {
@@ -196,8 +204,9 @@ pub(super) fn sampled_mean(values: &[f64]) -> Option<SampledEstimate> {
 
 /// Estimates a share between 0 and 1 from a pair (hits, n) for each trial; `None` if Σ n = 0.
 ///
-/// `chances` is the number of independent chances in all trials. A share of 0 or 1 gets the bound
-/// for events that never occurred in that many chances, not 0 ± 0.
+/// `chances` is the number of independent opportunities for a hit, over all trials. If the share is
+/// 0, its interval is not 0 ± 0: it reaches up to the highest rate at which that many chances could
+/// plausibly all miss. A share of 1 is treated likewise.
 pub fn sampled_share(trials: &[(u64, u64)], chances: u64) -> Option<SampledEstimate> {
     let trials: Vec<(f64, u64)> = trials.iter().map(|&(hits, n)| (hits as f64, n)).collect();
     let mut share = sampled_ratio(&trials)?;

@@ -26,10 +26,10 @@ pub enum HedgeAfter {
 #[derive(Clone, Copy, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum MeasuredSpec {
-    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. Clients
-    /// measure those of their population at their location, coordinators those of a quorum's reads.
-    /// Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM 56(2), 2013) use
-    /// 0.95, which adds about 5 % load.
+    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. A client
+    /// uses the latencies of its population at its location; a coordinator uses the latencies of
+    /// its quorum reads. Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM
+    /// 56(2), 2013) use 0.95, which adds about 5 % load.
     Quantile(Probability),
 }
 
@@ -50,7 +50,8 @@ impl HedgeAfter {
     }
 }
 
-/// Accepts a time in every form that [`Span`] accepts or has advice for, or a table.
+/// Accepts a time or a table. Bare numbers are passed on to [`Span`] as well, because its error
+/// advises which unit to add.
 struct HedgeAfterVisitor;
 
 impl<'de> Visitor<'de> for HedgeAfterVisitor {
@@ -101,7 +102,7 @@ impl JsonSchema for HedgeAfter {
 const MIN_READS: u64 = 100;
 
 /// Latencies of all reads answered so far, with a resolution of about 1 %. Each `Measurer`, such as
-/// a coordinator, knows only its own.
+/// a coordinator, has a separate histogram of the reads that it has measured.
 #[derive(Debug)]
 pub struct LatencyQuantiles<Measurer> {
     latencies: FxHashMap<Measurer, Histogram>,

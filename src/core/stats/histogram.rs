@@ -78,7 +78,7 @@ impl Histogram {
     ///
     /// # Panics
     ///
-    /// If the resolutions differ; see [`Histogram::fits`].
+    /// If the resolutions differ; see [`Histogram::is_valid_for`].
     pub fn merge(&mut self, other: &Histogram) {
         self.buckets.merge(&other.buckets);
         self.sum += other.sum;
@@ -86,10 +86,10 @@ impl Histogram {
         self.max = self.max.max(other.max);
     }
 
-    /// Whether it can be merged with others of this resolution. Data read from a file may be
-    /// invalid.
-    pub fn fits(&self, resolution: Resolution) -> bool {
-        self.buckets.fits(resolution, HIGHEST) && (self.has_extremes() || self.count() == 0)
+    /// Whether the histogram has this resolution and consistent contents, so that it can be merged.
+    /// A histogram that was read from a file may fail this check.
+    pub fn is_valid_for(&self, resolution: Resolution) -> bool {
+        self.buckets.is_valid_for(resolution, HIGHEST) && (self.has_extremes() || self.count() == 0)
     }
 
     fn has_extremes(&self) -> bool {
@@ -116,15 +116,19 @@ impl Histogram {
         self.has_extremes().then_some(self.min)
     }
 
-    /// The least value that at least `share` of the values do not exceed. Returns the middle of its
-    /// bucket, within the exact extremes; `None` if empty.
+    /// The least value that at least `share` of the values do not exceed; `None` if the histogram
+    /// is empty.
+    ///
+    /// The result is the middle of that value's bucket, clamped to the exact minimum and maximum.
+    /// In the first bucket, which holds the values below 512, it is always the minimum. So for the
+    /// values 0, 500, 500 and 500 every quantile is 0, although the maximum is 500.
     pub fn quantile(&self, share: f64) -> Option<u64> {
         let rank = (share * self.count() as f64).ceil() as u64;
         let bucket = self
             .buckets
             .advance_to_rank(rank, &mut RankCursor::default())?;
 
-        Some(self.middle(bucket))
+        Some(self.middle_value(bucket))
     }
 
     /// Quantiles at ascending shares, interpolated within buckets. They change with every value,
@@ -149,69 +153,71 @@ impl Histogram {
                 continue;
             };
 
-            let SmoothBucket { low, high, count } = self.smooth(bucket);
+            let SmoothBucket { low, high, count } = self.to_smooth_bucket(bucket);
             let rank_in_bucket = rank - cursor.values_before as f64;
             quantiles.push(low + (high - low) * rank_in_bucket / count);
         }
         quantiles
     }
 
-    /// The number of values at or below each of the ascending `values`, interpolated within
-    /// buckets.
-    pub fn smooth_counts(&self, values: &[f64]) -> Vec<f64> {
-        debug_assert!(values.is_sorted());
+    /// For each of the ascending `thresholds`, the number of values at or below it, interpolated
+    /// within buckets. This is the inverse of [`Histogram::smooth_quantiles`].
+    pub fn smooth_counts(&self, thresholds: &[f64]) -> Vec<f64> {
+        debug_assert!(thresholds.is_sorted());
 
-        let mut counts = Vec::with_capacity(values.len());
-        let mut remaining = values.iter().copied().peekable();
+        let mut counts = Vec::with_capacity(thresholds.len());
+        let mut remaining = thresholds.iter().copied().peekable();
         let mut in_earlier_buckets = 0.0;
         for bucket in self.buckets.non_empty() {
-            let SmoothBucket { low, high, count } = self.smooth(bucket);
-            while let Some(value) = remaining.next_if(|&value| value < high) {
-                let fraction = if value < low {
+            let SmoothBucket { low, high, count } = self.to_smooth_bucket(bucket);
+            while let Some(threshold) = remaining.next_if(|&threshold| threshold < high) {
+                let fraction = if threshold < low {
                     0.0
                 } else {
-                    (value - low) / (high - low)
+                    (threshold - low) / (high - low)
                 };
                 counts.push(in_earlier_buckets + fraction * count);
             }
             in_earlier_buckets += count;
         }
 
-        // The remaining values lie beyond the last bucket.
-        counts.resize(values.len(), in_earlier_buckets);
+        // The remaining thresholds lie beyond the last bucket.
+        counts.resize(thresholds.len(), in_earlier_buckets);
         counts
     }
 
-    /// The number of values in buckets up to that of `value`. This is exact if `value` is the last
-    /// one of its bucket; see [`Resolution::bucket_max`].
-    pub fn count_up_to(&self, value: u64) -> u64 {
-        self.buckets.cumulative_count(value)
+    /// The number of values at or below `threshold`.
+    ///
+    /// The whole bucket that contains `threshold` is counted. So the result is exact only if
+    /// `threshold` is the greatest value of its bucket; see [`Resolution::bucket_max`].
+    pub fn count_up_to(&self, threshold: u64) -> u64 {
+        self.buckets.count_up_to(threshold)
     }
 
-    /// [`Histogram::count_up_to`] for each of the ascending `values`, in one pass.
-    pub fn counts_up_to(&self, values: &[u64]) -> Vec<u64> {
-        self.buckets.cumulative_counts(values)
+    /// [`Histogram::count_up_to`] for each of the ascending `thresholds`, in one pass.
+    pub fn counts_up_to(&self, thresholds: &[u64]) -> Vec<u64> {
+        self.buckets.count_up_to_each(thresholds)
     }
 
     /// The non-empty buckets in ascending order, as pairs of middle value and count.
     pub fn buckets(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         self.buckets
             .non_empty()
-            .map(|bucket| (self.middle(bucket), bucket.count))
+            .map(|bucket| (self.middle_value(bucket), bucket.count))
     }
 
     /// The middle of a bucket, within the exact extremes. The first bucket counts as the minimum,
     /// because its values are usually exactly 0.
-    fn middle(&self, bucket: BucketCount) -> u64 {
+    fn middle_value(&self, bucket: BucketCount) -> u64 {
         if bucket.first == 0 {
             return self.min;
         }
         u64::midpoint(bucket.first, bucket.last).clamp(self.min, self.max)
     }
 
-    /// Narrows a bucket to the exact extremes. As in [`Histogram::middle`], the first bucket counts
-    /// as the minimum.
-    fn smooth(&self, bucket: BucketCount) -> SmoothBucket {
+    /// Narrows a bucket to the exact extremes. As in [`Histogram::middle_value`], the first bucket
+    /// counts as the minimum.
+    fn to_smooth_bucket(&self, bucket: BucketCount) -> SmoothBucket {
         let high = if bucket.first == 0 {
             self.min
         } else {
@@ -274,7 +280,7 @@ mod tests {
         }
     }
 
-    /// Also for values beyond the greatest one, and for several in one bucket.
+    /// The thresholds include some above the maximum, and several in one bucket.
     #[test]
     fn cumulative_counts_of_many_values_are_those_of_each() {
         let histogram = histogram_of(Resolution::Fine, (0..1000).map(|root| root * root * 1_000));

@@ -6,7 +6,7 @@ use super::CONFIDENCE;
 /// final.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct InterimAnalyses {
-    /// The analyses after the first one. Counting only these makes one analysis the default.
+    /// The number of analyses minus one, so that the derived default is a single analysis.
     further: u32,
 }
 

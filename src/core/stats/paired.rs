@@ -1,6 +1,6 @@
 //! Differences between two estimates from the same trials (common random numbers).
 
-use super::sample_size::additional_trials;
+use super::sample_size::additional_trials_for_half_width;
 use super::{CONFIDENCE, InterimAnalyses, SampledEstimate, TrialVariation};
 use crate::base::math::hypot;
 
@@ -33,10 +33,11 @@ pub enum Outcomes {
 /// interval (Law, Simulation Modeling and Analysis, 5th ed., §10.2.1, the paired-t interval). This
 /// holds for ratios of sums and for means over trials; variation common to both cancels.
 ///
-/// A share of 0 or 1 may in truth lie as far away as its bound. That distance and the half-width
-/// are combined as the root of the sum of squares (Newcombe, Interval estimation for the difference
-/// between independent proportions, Statistics in Medicine 17, 1998, method 10). If the `outcomes`
-/// are identical, events that neither variant has seen do not count as a difference.
+/// If an observed share is 0 or 1, the true share may be as far away as the bound for events that
+/// never occurred. That distance and the half-width are combined as the root of the sum of squares
+/// (Newcombe, Interval estimation for the difference between independent proportions, Statistics in
+/// Medicine 17, 1998, method 10). If the `outcomes` are identical, events that neither variant has
+/// seen do not count as a difference.
 pub fn difference(a: &SampledEstimate, b: &SampledEstimate, outcomes: Outcomes) -> Difference {
     // Two infinite quantiles are equal, but subtracting them gives no number.
     let value = if a.estimate.value == b.estimate.value {
@@ -117,9 +118,12 @@ fn paired_deviations(a: &[f64], b: &[f64]) -> Option<Vec<f64>> {
     Some(a.iter().zip(b).map(|(a, b)| b - a).collect())
 }
 
-/// For quantiles of censored durations, which have no value per trial: from the smallest to the
-/// largest difference that both intervals allow. This is conservative, because trials are not
-/// paired. `None` for other estimates.
+/// The interval of the difference between two quantiles of censored durations; `None` for other
+/// estimates.
+///
+/// Such quantiles have no value per trial, so their trials cannot be paired. The interval reaches
+/// from the smallest to the largest difference that the two separate intervals allow, which is
+/// conservative.
 fn unpaired_interval(
     a: &SampledEstimate,
     b: &SampledEstimate,
@@ -143,7 +147,7 @@ fn trials_until_significant(
     let deviations = paired_deviations(&a.variation.deviations, &b.variation.deviations)?;
     let chances = zero_event_chances(a, b);
 
-    additional_trials(
+    additional_trials_for_half_width(
         distance,
         a.estimate.trials,
         &deviations,
@@ -152,8 +156,9 @@ fn trials_until_significant(
     )
 }
 
-/// The independent chances of each share of 0 or 1 whose true value may lie nearer to the other
-/// estimate.
+/// The numbers of independent chances behind the lower estimate if it is a share of 0, and behind
+/// the upper estimate if it is a share of 1. Only in these two cases does the bound for events that
+/// never occurred reach towards the other estimate.
 fn zero_event_chances(a: &SampledEstimate, b: &SampledEstimate) -> Vec<u64> {
     let (lower, upper) = if a.estimate.value < b.estimate.value {
         (a, b)

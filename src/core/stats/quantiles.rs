@@ -14,7 +14,7 @@ const MIN_TAIL_VALUES: f64 = 10.0;
 /// If a trial has too few values, returns the quantile of all values together, without an interval.
 /// The result is empty if there are no values.
 pub fn sampled_quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<SampledEstimate> {
-    let Some(pooled) = pool(trials) else {
+    let Some(pooled) = merge_trials(trials) else {
         return Vec::new();
     };
     let total_values = pooled.count();
@@ -64,7 +64,7 @@ fn column(rows: &[Vec<f64>], index: usize) -> Vec<f64> {
 /// 47, 1952): the share of values up to the quantile is estimated as a ratio over trials, and the
 /// ends of its interval are converted back to values.
 pub fn pooled_quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<Estimate> {
-    let Some(pooled) = pool(trials) else {
+    let Some(pooled) = merge_trials(trials) else {
         return Vec::new();
     };
     let total_values = pooled.count();
@@ -77,7 +77,7 @@ pub fn pooled_quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<Estimate> 
         let value = quantiles[index];
         let mut estimate = Estimate::without_interval(value, trials.len(), total_values);
         if let Some(half_width) = half_widths[index] {
-            // The interval begins as a point; its two ends widen it below.
+            // The interval starts as a single point. The next loop widens it to its two ends.
             estimate.interval = Some((value, value));
             ends.push(IntervalEnd {
                 estimate: index,
@@ -110,21 +110,22 @@ struct IntervalEnd {
     share: f64,
 }
 
-/// For each of the ascending `limits`, the half-width of the interval of the share of values up to
-/// it; `None` if the trials do not allow one.
-fn half_widths_of_shares(trials: &[&Histogram], limits: &[f64]) -> Vec<Option<f64>> {
+/// Estimates the share of the values up to each of the ascending `thresholds`. Returns the
+/// half-width of each share's interval, or `None` where the trials do not allow an interval.
+fn half_widths_of_shares(trials: &[&Histogram], thresholds: &[f64]) -> Vec<Option<f64>> {
     let totals: Vec<u64> = trials.iter().map(|trial| trial.count()).collect();
     let counts_by_trial: Vec<Vec<f64>> = trials
         .iter()
-        .map(|trial| trial.smooth_counts(limits))
+        .map(|trial| trial.smooth_counts(thresholds))
         .collect();
 
-    (0..limits.len())
-        .map(|limit| half_width_of_share(&column(&counts_by_trial, limit), &totals))
+    (0..thresholds.len())
+        .map(|index| half_width_of_share(&column(&counts_by_trial, index), &totals))
         .collect()
 }
 
-/// The half-width of the interval of Σ `counts` / Σ `totals`, from one of each for each trial.
+/// The half-width of the interval of Σ `counts` / Σ `totals`. Both lists have one entry for each
+/// trial.
 fn half_width_of_share(counts: &[f64], totals: &[u64]) -> Option<f64> {
     let trials: Vec<(f64, u64)> = zip(counts.iter().copied(), totals.iter().copied()).collect();
     let share = ratio(&trials)?;
@@ -134,7 +135,7 @@ fn half_width_of_share(counts: &[f64], totals: &[u64]) -> Option<f64> {
 }
 
 /// The merged values of all trials; `None` if there are none.
-fn pool(trials: &[&Histogram]) -> Option<Histogram> {
+fn merge_trials(trials: &[&Histogram]) -> Option<Histogram> {
     let (&first, others) = trials.split_first()?;
 
     let mut pooled = first.clone();

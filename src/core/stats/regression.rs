@@ -1,4 +1,5 @@
-//! How much of the variation between trials follows from what each trial was given.
+//! Attributes the variation between trials to inputs that differ from trial to trial, such as the
+//! uncertain numbers of a scenario.
 
 use super::CONFIDENCE;
 use super::sampling_distributions::student_t;
@@ -15,14 +16,15 @@ pub struct ExplainedShare {
 /// The share of the variance of `deviations` that each input explains, the largest first. Each
 /// input has one value for each trial. Inputs without a significant share are left out.
 ///
-/// By forward selection (Draper and Smith, Applied Regression Analysis, 3rd ed., §15.2) among the
-/// inputs and their squares, so effects may be curved. Each addition must be significant at 95 %,
-/// with Bonferroni's correction for the choice. Joint effects of several inputs are not included.
+/// The method is forward selection (Draper and Smith, Applied Regression Analysis, 3rd ed., §15.2).
+/// The candidate terms are the inputs and their squares, so effects may be curved. Each added term
+/// must be significant at 95 %, with Bonferroni's correction for the number of candidates. Joint
+/// effects of several inputs are not included.
 pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<ExplainedShare> {
     let mut candidates = candidate_terms(inputs);
     let confidence = 1.0 - (1.0 - CONFIDENCE) / candidates.len().max(1) as f64;
 
-    let mut residuals = centred(deviations);
+    let mut residuals = subtract_mean(deviations);
     let total_squares = dot(&residuals, &residuals);
     let mut shares: Vec<ExplainedShare> = (0..inputs.len())
         .map(|input| ExplainedShare { input, share: 0.0 })
@@ -86,7 +88,7 @@ impl Term {
 fn candidate_terms(inputs: &[Vec<f64>]) -> Vec<Term> {
     let mut terms = Vec::with_capacity(2 * inputs.len());
     for (input, values) in inputs.iter().enumerate() {
-        let linear = centred(values);
+        let linear = subtract_mean(values);
         let squares: Vec<f64> = linear.iter().map(|value| value * value).collect();
 
         terms.push(Term {
@@ -95,7 +97,7 @@ fn candidate_terms(inputs: &[Vec<f64>]) -> Vec<Term> {
         });
         terms.push(Term {
             input,
-            values: centred(&squares),
+            values: subtract_mean(&squares),
         });
     }
     terms
@@ -127,7 +129,7 @@ fn is_significant(
     explained > 0.0 && explained * degrees_of_freedom as f64 > t * t * unexplained
 }
 
-fn centred(values: &[f64]) -> Vec<f64> {
+fn subtract_mean(values: &[f64]) -> Vec<f64> {
     let mean = values.iter().sum::<f64>() / values.len() as f64;
     values.iter().map(|value| value - mean).collect()
 }

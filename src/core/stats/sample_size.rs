@@ -17,7 +17,7 @@ pub fn additional_trials_needed(
     let confidence = variation.analyses.adjust(CONFIDENCE);
 
     if let Some(quantile) = &variation.censored {
-        return additional_trials_until(f64::from(estimate.trials), |total_trials| {
+        return search_additional_trials(f64::from(estimate.trials), |total_trials| {
             let (low, high) = quantile.interval_for_trials(total_trials, confidence);
             bound < low || high < bound
         });
@@ -29,7 +29,7 @@ pub fn additional_trials_needed(
     } else {
         &[]
     };
-    additional_trials(
+    additional_trials_for_half_width(
         (estimate.value - bound).abs(),
         estimate.trials,
         &variation.deviations,
@@ -38,11 +38,11 @@ pub fn additional_trials_needed(
     )
 }
 
-/// The number of additional trials at which the half-width of a mean, t(N) · s / √N, combined with
-/// the bounds of events that never occurred, falls below `distance`.
+/// How many more trials are needed until the half-width of an interval falls below `distance`. That
+/// half-width combines Student's t(N) · s / √N with the bounds of events that never occurred.
 ///
 /// `zero_event_chances` has, for each such event, its number of chances in the `trials` so far.
-pub(super) fn additional_trials(
+pub(super) fn additional_trials_for_half_width(
     distance: f64,
     trials: u32,
     deviations: &[f64],
@@ -53,7 +53,7 @@ pub(super) fn additional_trials(
         return None;
     }
     if zero_event_chances.is_empty() {
-        return additional_trials_of_a_mean(distance, deviations, confidence);
+        return solve_additional_trials_of_mean(distance, deviations, confidence);
     }
 
     let trials = f64::from(trials);
@@ -63,7 +63,7 @@ pub(super) fn additional_trials(
         standard_error(deviations) * trials.sqrt()
     };
 
-    additional_trials_until(trials, |total_trials| {
+    search_additional_trials(trials, |total_trials| {
         let mut half_width = if standard_deviation == 0.0 {
             0.0
         } else {
@@ -79,7 +79,11 @@ pub(super) fn additional_trials(
 }
 
 /// Solves N = (t(N) · s / `distance`)² by fixed-point iteration, and subtracts the trials so far.
-fn additional_trials_of_a_mean(distance: f64, deviations: &[f64], confidence: f64) -> Option<u64> {
+fn solve_additional_trials_of_mean(
+    distance: f64,
+    deviations: &[f64],
+    confidence: f64,
+) -> Option<u64> {
     /// t decreases slowly with N, so a few steps suffice. They alternate around the result.
     const ITERATIONS: u32 = 8;
 
@@ -112,7 +116,7 @@ fn t_quantile(trials: f64, confidence: f64) -> f64 {
 
 /// The minimum number of additional trials until `is_sufficient` holds for their total; `None` if
 /// a billion trials are not enough.
-fn additional_trials_until(trials: f64, is_sufficient: impl Fn(f64) -> bool) -> Option<u64> {
+fn search_additional_trials(trials: f64, is_sufficient: impl Fn(f64) -> bool) -> Option<u64> {
     const MAX_TRIALS: f64 = 1e9;
 
     // Double until the answer is enclosed, then bisect.

@@ -35,7 +35,8 @@ fn beta_fraction(a: f64, b: f64, x: f64) -> f64 {
     let odd_term = |m: f64| -(a + m) * (a + b + m) * x / ((a + 2.0 * m) * (a + 2.0 * m + 1.0));
     let even_term = |m: f64| m * (b - m) * x / ((a + 2.0 * m - 1.0) * (a + 2.0 * m));
 
-    // Numerators and denominators would overflow, so only the ratios of successive ones are kept.
+    // The numerators and denominators of the convergents would overflow. So only the ratio of each
+    // to its predecessor is kept.
     let mut numerator_ratio = 1.0;
     let mut denominator_ratio = 0.0;
     let mut fraction = 1.0;

@@ -7,9 +7,10 @@ use crate::base::math::{hypot, pow};
 /// The variation of trials around an estimate. It determines the interval at any confidence.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct TrialVariation {
-    /// First-order contribution of each trial to the estimate's error, in trial order. The mean is
-    /// 0, and the variance of the estimate is that of the mean. Empty if the estimate does not
-    /// consist of one value per trial.
+    /// First-order contribution of each trial to the estimate's error, in trial order. For a plain
+    /// mean, it is the value of the trial minus the mean. The deviations add up to 0, and their
+    /// standard error is the standard error of the estimate. Empty if the estimate does not consist
+    /// of one value per trial.
     pub deviations: Vec<f64>,
     /// Deviations of independent estimates of a control variate's expectation; see
     /// [`SampledEstimate::with_control`](super::SampledEstimate::with_control).
@@ -40,7 +41,8 @@ impl TrialVariation {
         (error > 0.0).then_some(error)
     }
 
-    /// The interval around `value`, which is not negative; `None` if the trials do not allow one.
+    /// The confidence interval around `value`; `None` if the trials do not allow one. No measured
+    /// quantity is negative, so the interval is cut off at 0.
     pub(super) fn interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
         let adjusted_confidence = self.analyses.adjust(confidence);
         if let Some(quantile) = &self.censored {

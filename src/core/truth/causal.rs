@@ -12,7 +12,7 @@ use crate::base::{KeyId, Time};
 
 /// Commit times of all writes so far, by key and coordinating replica.
 pub struct CausalLedger {
-    replicas: usize,
+    replica_count: usize,
     /// For each written key, one entry for each replica.
     histories: WrittenKeys<Box<[ReplicaWrites]>>,
 }
@@ -27,18 +27,18 @@ struct ReplicaWrites {
 
 impl CausalLedger {
     /// Creates a ledger for these numbers of keys and replicas, without writes.
-    pub fn new(keys: usize, replicas: usize) -> CausalLedger {
+    pub fn new(key_count: usize, replica_count: usize) -> CausalLedger {
         CausalLedger {
-            replicas,
-            histories: WrittenKeys::new(keys),
+            replica_count,
+            histories: WrittenKeys::new(key_count),
         }
     }
 
     /// Registers the next write that `replica` coordinates.
     pub fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
-        let history = self
-            .histories
-            .get_or_insert_with(key, || vec![ReplicaWrites::default(); self.replicas].into());
+        let history = self.histories.get_or_insert_with(key, || {
+            vec![ReplicaWrites::default(); self.replica_count].into()
+        });
 
         let writes = &mut history[replica];
         writes.log.push_pending();
@@ -111,7 +111,8 @@ impl ReplicaWrites {
     }
 }
 
-/// The later of two commit times, where [`Time::NEVER`] means that there is no commit.
+/// The later of two values of [`Verdict::last_commit`]. A plain `max` would be wrong, because
+/// [`Time::NEVER`] means that there is no commit.
 fn later_commit(a: Time, b: Time) -> Time {
     match (a, b) {
         (Time::NEVER, only) | (only, Time::NEVER) => only,
@@ -130,8 +131,8 @@ mod tests {
         Time::ZERO + Span::from_nanos(nanos)
     }
 
-    /// Two replicas: the writes of the first commit at 10 and 30, that of the second at 20. At 35,
-    /// a read with (1, 0) misses two commits, the first at 20. Reads with (2, 0) or (1, 1) miss
+    /// The writes of replica 0 commit at 10 and 30, and the write of replica 1 commits at 20. At
+    /// 35, a read with (1, 0) misses two commits, the first at 20. Reads with (2, 0) or (1, 1) miss
     /// one. At 15 only the first write counts.
     #[test]
     fn committed_writes_that_are_not_included_are_missed() {

@@ -16,8 +16,8 @@ pub enum AnswerSource {
     Fetched,
     /// From an expired cache entry, because the fetch failed.
     StaleIfError,
-    /// From an entry of a local cache. If the value was already stale when it was stored there,
-    /// this is the cause.
+    /// From an entry of a local cache. If the value was already stale when the local cache stored
+    /// it, the field holds the cause of that staleness.
     Local(Option<Cause>),
 }
 
@@ -72,9 +72,12 @@ impl Cause {
 
 /// The cause of a stale read whose first missed commit was at `missed`.
 ///
-/// It is the place that held the value at that time, or the edge cache if a purge has removed the
-/// value from the upper cache since. `source` is how the request was answered where it entered the
-/// system. Replicas count as behind, even if the write is lost.
+/// The blame goes to the replica or cache that held the returned value at the time `missed`. There
+/// is one exception: if that was the upper cache, and a purge has removed the value from there
+/// since, the edge cache is blamed.
+///
+/// `source` is how the request was answered where it entered the system. This function never
+/// returns [`Cause::LostWrite`]: a replica that has lost a write counts as behind.
 pub fn cause(source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
     if missed <= snapshot.read_at {
         return Cause::ReplicaBehind;
@@ -100,7 +103,8 @@ pub fn cause(source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
         AnswerSource::StaleIfError => Cause::StaleIfError,
         AnswerSource::Coalesced => Cause::Coalesced,
         AnswerSource::Revalidating => Cause::Revalidating,
-        // Its own fetch can only be too old if it has joined another one on the way.
+        // A request's own fetch returns such an old value only if it was coalesced with an earlier
+        // fetch further up.
         AnswerSource::Fetched => unless_negative(Cause::Coalesced),
         AnswerSource::Hit => unless_negative(Cause::EdgeCache),
     }

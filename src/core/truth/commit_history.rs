@@ -11,7 +11,8 @@ use crate::base::{KeyId, KeySet, Time, Version};
 #[derive(Debug)]
 pub struct CommitHistory {
     written: Arc<KeySet>,
-    /// For each written key, where its commits start; then the length of `commits`.
+    /// For each written key, the index of its first commit. A last entry holds the length of
+    /// `commits`.
     starts: Vec<u32>,
     /// By key, and within a key by version.
     commits: Vec<Commit>,
@@ -59,8 +60,8 @@ pub struct CommitReader {
 struct KeyCursor {
     /// Where the commits of the key start. A copy, so that one memory access loads both fields.
     start: u32,
-    /// The number of versions up to the newest one that had committed at the last read. The next
-    /// search starts here.
+    /// The rank of the newest version that had committed at the last read. The next search starts
+    /// here.
     newest: u32,
 }
 
@@ -75,7 +76,8 @@ impl CommitReader {
         CommitReader { history, cursors }
     }
 
-    /// Returns to the beginning of the history. This changes no verdict, only their speed.
+    /// Returns to the beginning of the history. This changes no verdict; it only speeds up the
+    /// searches for early reads.
     pub fn restart(&mut self) {
         for cursor in &mut self.cursors {
             cursor.newest = 0;
@@ -97,21 +99,23 @@ impl CommitReader {
         verdict
     }
 
-    /// Judges a series of reads of `key` from `from` on, in order of time, that return `version`
-    /// immediately.
+    /// Prepares to judge a series of reads of `key` that all return `version` immediately. The
+    /// reads must come in order of time, at `from` or later.
     #[inline]
     pub fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
         let Some(index) = self.history.written.rank(key) else {
-            return Hits::new(&[], 0, 0, from);
+            return Hits::OF_UNWRITTEN_KEY;
         };
 
         let guess = self.cursors[index].newest as usize;
         Hits::new(self.commits(index), guess, version.number() as usize, from)
     }
 
-    /// Loads the data for judging a key into the processor's cache, and returns an arbitrary part
-    /// of it. No branch depends on the loaded value, so the processor can load the data of many
-    /// keys in parallel.
+    /// Loads the data for judging a key into the processor's cache.
+    ///
+    /// The result has no meaning; the caller uses it only to keep the compiler from removing the
+    /// load. No branch depends on the loaded value, so the processor can load the data of many keys
+    /// in parallel.
     pub fn prefetch(&self, key: KeyId) -> u64 {
         let cursor = self.cursors[self.history.written.rank_or_zero(key)];
         let commits = &self.history.commits;

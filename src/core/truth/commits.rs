@@ -4,9 +4,12 @@ use crate::base::Time;
 
 /// The commit of one version of a key. In a list of commits, the n-th version has index n − 1.
 ///
-/// Versions may commit out of order, so their commit times are not sorted. The two other fields
-/// are, which allows a binary search. A time that is not known yet is [`Time::NEVER`]: it compares
-/// as later than all others, so searches need no special case.
+/// Versions may commit out of order, so a list of commits is not sorted by `at`. It is sorted by
+/// `suffix_min` and by `prefix_max`, which allows binary searches. For example, if three versions
+/// commit at 30, 10 and 20, their `suffix_min` is 10, 10, 20 and their `prefix_max` is 30, 30, 30.
+///
+/// A time that is not known yet is [`Time::NEVER`]. It compares as later than every other time, so
+/// searches need no special case.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Commit {
     /// When this version committed.

@@ -14,9 +14,9 @@ pub struct Ledger {
 
 impl Ledger {
     /// Creates a ledger for this number of keys, without writes.
-    pub fn new(keys: usize) -> Ledger {
+    pub fn new(key_count: usize) -> Ledger {
         Ledger {
-            histories: WrittenKeys::new(keys),
+            histories: WrittenKeys::new(key_count),
         }
     }
 
@@ -28,8 +28,10 @@ impl Ledger {
         Version::new(history.log.commits().len() as u32, absent)
     }
 
-    /// Issues a version ordered by timestamp. Among equal timestamps, the first one issued comes
-    /// first. A key gets all its versions from either this method or [`Ledger::issue`].
+    /// Issues a version whose number is the timestamp `stamp`. If the key already has that number,
+    /// the version gets the next free number. `absent` marks a delete.
+    ///
+    /// A key must get all its versions from this method, or all from [`Ledger::issue`].
     pub fn issue_stamped(&mut self, key: KeyId, stamp: u32, absent: bool) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         Version::new(history.insert_stamped(stamp), absent)
@@ -121,7 +123,8 @@ impl Ledger {
 /// The writes of one key.
 #[derive(Debug, Default)]
 struct KeyHistory {
-    /// The ascending version numbers if these are timestamps; empty if they are 1, 2, 3, ….
+    /// The numbers of the versions in ascending order, if they are timestamps. If the versions are
+    /// simply numbered 1, 2, 3, …, the list stays empty.
     stamps: Vec<u32>,
     log: CommitLog,
     /// The rank of the newest committed version.

@@ -75,7 +75,7 @@ pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> 
         is_complete: true,
     };
 
-    let (mut operations, key_count) = compact(history);
+    let (mut operations, key_count) = to_compact_ops(history);
     let mut keys = vec![KeyRecord::default(); key_count];
     mark_operations_behind(&mut operations, &mut keys);
     if !keys.iter().any(|key| key.has_operation_behind) {
@@ -110,8 +110,9 @@ struct CompactOp {
     is_behind: bool,
 }
 
-/// The operations in order of their start, and the number of their keys.
-fn compact(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
+/// Converts the history to compact operations in order of their start. Also returns the number of
+/// distinct keys.
+fn to_compact_ops(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
     let mut key_numbers = FxHashMap::default();
     let mut operations = Vec::with_capacity(history.len());
     for (index, operation) in (0..).zip(history) {
@@ -131,8 +132,8 @@ fn compact(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
     (operations, key_numbers.len())
 }
 
-/// Marks the operations that are behind others, and their keys. `operations` must be in order of
-/// their start.
+/// Sets [`CompactOp::is_behind`] and [`KeyRecord::has_operation_behind`]. `operations` must be in
+/// order of their start.
 fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) {
     let mut highest_ranks = vec![0; keys.len()];
 
@@ -173,18 +174,23 @@ fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Ve
 /// What the sessions have done with one key.
 #[derive(Clone, Debug, Default)]
 struct KeyRecord {
-    /// Whether any operation on the key is behind others. If not, the other fields stay empty.
+    /// Whether [`CompactOp::is_behind`] holds for any operation on the key. If not, no operation on
+    /// the key can violate a guarantee, and the other fields stay empty.
     has_operation_behind: bool,
     /// The highest rank that the session being checked has read so far.
     highest_read: u32,
     /// The highest rank that the session being checked has written so far.
     highest_written: u32,
-    /// Of all sessions. In order of `ended` after [`KeyRecord::prepare_for_search`].
+    /// The dependencies on this key from all sessions. [`KeyRecord::prepare_for_search`] sorts them
+    /// by `ended`.
     dependencies: Vec<Dependency>,
 }
 
-/// A completed operation that raised the highest rank that its session had read or written of a
-/// key. A client that sees a later write of that session must not read a lower rank.
+/// An operation on which the later writes of its session depend.
+///
+/// For example, Alice reads version 5 of key x, and then writes key y. Her read is a dependency of
+/// her write: once Bob has read that write, he must not read version 4 of x. Only operations that
+/// raise their session's highest read or written rank of a key are recorded.
 #[derive(Clone, Copy, Debug)]
 struct Dependency {
     ended: Time,
@@ -195,7 +201,8 @@ struct Dependency {
     /// The highest rank among the key's dependencies up to this one. It ascends, which allows a
     /// binary search.
     highest_so_far: u32,
-    /// What a read of a lower rank violates.
+    /// The guarantee that another client violates if it sees a dependent write and then reads a
+    /// lower rank.
     guarantee: Guarantee,
 }
 
@@ -253,8 +260,9 @@ impl KeyRecord {
         }
     }
 
-    /// Compares a read with the dependencies of the writes that its client has seen. These had
-    /// completed when the read began. Returns the number of comparisons.
+    /// Compares a read with the dependencies of the writes that its client has seen. Only
+    /// dependencies that had completed when the read began count. Returns the number of
+    /// comparisons.
     fn check_dependencies(
         &self,
         read: &CompactOp,
@@ -411,7 +419,7 @@ impl InFlight {
 struct SeenWrites {
     /// For each session, the number of its operations up to and including the last seen write.
     prefix_lengths: Vec<u32>,
-    /// The sessions with a seen write, so that clearing need not visit all others.
+    /// The sessions with a seen write, so that clearing need not visit every session.
     sessions: Vec<u32>,
 }
 

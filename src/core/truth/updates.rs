@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{KeyId, LocationIx, Version};
 
-/// Finds the lost updates of a namespace. It knows all writes, and for updates also the version
-/// that they build on.
+/// Finds the lost updates of a namespace. It records every write, and for each update also its
+/// *base*: the version that the update has read.
 #[derive(Debug, Default)]
 pub struct Updates {
     /// For each key, its writes in the order of their versions.
@@ -71,7 +71,7 @@ impl Updates {
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return conflict;
         };
-        let Some(index) = position(writes, version) else {
+        let Some(index) = index_of_version(writes, version) else {
             return conflict;
         };
 
@@ -80,7 +80,8 @@ impl Updates {
         } else {
             WriteState::WarmUp
         };
-        // Versions may commit out of order, so a later update may have passed over this write.
+        // Versions may commit out of order. So an update with a higher version may have committed
+        // already, without having read this write.
         let is_overwritten = writes[index + 1..]
             .iter()
             .any(|later| later.has_committed() && later.base.is_some_and(|base| base < version));
@@ -89,7 +90,8 @@ impl Updates {
             conflict.is_update = true;
             conflict.has_outdated_base = is_overwritten || writes[index].is_outranked;
 
-            // The update overwrites the committed versions between its base and itself.
+            // The update has not read the committed versions between its base and its own version,
+            // and overwrites them.
             for earlier in writes[..index].iter_mut().rev() {
                 if earlier.version <= base {
                     break;
@@ -119,7 +121,7 @@ impl Updates {
             while let Some(index) = ancestor {
                 let write = &writes[index];
                 kept.included += u64::from(write.is_committed_update());
-                ancestor = write.base.and_then(|base| position(writes, base));
+                ancestor = write.base.and_then(|base| index_of_version(writes, base));
             }
         }
         kept
@@ -171,7 +173,7 @@ impl IssuedWrite {
 }
 
 /// The index of the write with this version; `None` for the initial value.
-fn position(writes: &[IssuedWrite], version: Version) -> Option<usize> {
+fn index_of_version(writes: &[IssuedWrite], version: Version) -> Option<usize> {
     writes
         .binary_search_by_key(&version, |write| write.version)
         .ok()

@@ -1,7 +1,7 @@
 //! The verdict on a read: how it compares with the commits of its key.
 //!
-//! Versions are given by their rank here: the number of the key's versions up to and including
-//! them. The initial value has rank 0.
+//! This module identifies a version by its *rank*, which is its position among the versions of its
+//! key. The initial value has rank 0, and the first write has rank 1.
 
 use super::commits::{Commit, partition_point_near};
 use crate::base::{Span, Time};
@@ -36,9 +36,10 @@ impl Verdict {
         self.behind > 0
     }
 
-    /// The verdict on a read that returned a value which expires at `expires`. If the value had
-    /// expired when the read began and had not been overwritten before, the read missed its expiry,
-    /// like a delete.
+    /// Adjusts the verdict for a returned value that expires at `expires`.
+    ///
+    /// An expiry counts like a delete. The read has missed it if the value had expired when the
+    /// read began, unless a newer version had replaced the value before it expired.
     #[must_use]
     pub fn with_expiry(mut self, expires: Time, invoked: Time) -> Verdict {
         if expires <= invoked && expires < self.first_missed && !self.ahead {
@@ -51,6 +52,16 @@ impl Verdict {
     /// Time from the commit of the first missed version to the start of the read.
     pub fn overdue(&self, invoked: Time) -> Span {
         invoked.since(self.first_missed)
+    }
+
+    /// Time from [`Verdict::last_commit`] to the start of the read; `None` if no version had
+    /// committed by then.
+    #[inline]
+    pub fn time_since_last_commit(&self, invoked: Time) -> Option<Span> {
+        if self.last_commit == Time::NEVER {
+            return None;
+        }
+        Some(invoked.since(self.last_commit))
     }
 }
 
@@ -77,7 +88,8 @@ pub(super) fn judge(
         return verdict;
     }
 
-    // Usually all but the last few of the newer versions had committed, and need no counting.
+    // A search finds the prefix of the newer versions in which all had committed. Only the versions
+    // after that prefix, usually few, have to be counted one by one.
     let newer = &commits[returned..newest];
     let complete = partition_point_near(newer, newer.len(), |commit| commit.prefix_max <= invoked);
     verdict.behind = (complete + count_committed(&newer[complete..], invoked)) as u32;
@@ -117,6 +129,14 @@ pub struct Hits<'a> {
 }
 
 impl<'a> Hits<'a> {
+    /// Judges reads of a key that was never written. All of them are fresh.
+    pub(super) const OF_UNWRITTEN_KEY: Hits<'a> = Hits {
+        commits: &[],
+        returned: 0,
+        newest: 0,
+        complete: 0,
+    };
+
     /// Prepares for reads from the time `from` on. `guess` is as in [`newest_committed`].
     pub(super) fn new(
         commits: &'a [Commit],

@@ -6,8 +6,8 @@ use crate::base::KeyId;
 
 /// A value for each key that has been written.
 ///
-/// A namespace may have millions of keys of which few are written. Each of the others takes four
-/// bytes here, and a lookup needs no hashing.
+/// A namespace may have millions of keys of which few are written. A key that was never written
+/// takes only four bytes here, and a lookup needs no hashing.
 pub(super) struct WrittenKeys<T> {
     /// For each key, the position of its value, counted from 1.
     positions: Vec<Option<NonZeroU32>>,
@@ -15,10 +15,10 @@ pub(super) struct WrittenKeys<T> {
 }
 
 impl<T> WrittenKeys<T> {
-    /// An empty map for the keys below `keys`.
-    pub(super) fn new(keys: usize) -> WrittenKeys<T> {
+    /// An empty map for the keys numbered from 0 to `key_count` − 1.
+    pub(super) fn new(key_count: usize) -> WrittenKeys<T> {
         WrittenKeys {
-            positions: vec![None; keys],
+            positions: vec![None; key_count],
             values: Vec::new(),
         }
     }

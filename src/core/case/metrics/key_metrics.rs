@@ -1,5 +1,5 @@
-//! The key metrics: those in the first table and in comparisons. Gates know them by these names,
-//! too.
+//! The key metrics, which appear in the first table of a report and in comparisons. Gates can refer
+//! to them by these names, too.
 
 /// A statistic of a metric that is important enough for a name in plain words.
 #[derive(Clone, Copy, Debug)]

@@ -19,9 +19,11 @@ pub enum Better {
     Neither,
 }
 
-/// The independent events behind a share. One event often decides the outcome of many operations.
-/// So the upper bound of a share without any observed case depends on the number of the events, not
-/// of operations.
+/// The kind of event that counts as independent for a share.
+///
+/// One event often decides the outcome of many operations: a single slow write can cause a thousand
+/// stale reads. So if a share is 0 in all trials, its upper confidence bound depends on the number
+/// of these events, not on the number of operations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Independent {
     /// Trials, as for every mean and percentile.
@@ -36,18 +38,21 @@ pub enum Independent {
     WritesOrOperations,
 }
 
-/// The failed operations that a metric ignores. A system that fails can look better in it than one
-/// that works, so comparisons then give no verdict.
+/// Which failed operations a metric ignores.
+///
+/// A system that fails can look better in such a metric than a system that works. So comparisons
+/// give no verdict when such failures occur.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IgnoredFailures {
     /// None: the metric counts failures.
     None,
-    /// Those of its own operation: latency covers only answered ones.
+    /// Failures of the operation that it measures. For example, latency covers only answered
+    /// operations.
     SameOperation,
-    /// Those of any operation: reads are fresher if writes fail. Failures of other operations
-    /// matter only if the variant that fails has the better value.
+    /// Failures of any operation. For example, reads are fresher if writes fail. Failures of other
+    /// operations matter only if the variant that fails has the better value.
     AnyOperation,
-    /// Those of a rare operation: they hardly change a share of all operations.
+    /// Failures of a rare operation, which hardly change a share of all operations.
     RareOperation,
 }
 
@@ -75,8 +80,8 @@ pub struct Metric {
     pub ignored_failures: IgnoredFailures,
 }
 
-/// The name of an operation, a metric and a statistic in tables, such as `read latency p99`. A
-/// rate, and what concerns all operations, need no word.
+/// Joins an operation, a metric and a statistic to a name for tables, such as `read latency p99`.
+/// The operation `*` and the statistic `rate` are left out.
 pub fn name_in_tables(op_metric_stat: &[&'static str; 3]) -> String {
     let mut words = op_metric_stat.to_vec();
     words.retain(|&word| word != "*" && word != "rate");

@@ -1,7 +1,8 @@
 //! The table of all metrics.
 //!
-//! Each entry starts with a function that says where the metric is reported, and takes its name,
-//! unit, statistics and operations. Methods then set what differs from the defaults.
+//! Each entry starts with a constructor, which takes the metric's name, unit, statistics and
+//! operations. The name of the constructor says where the metric is reported. Methods then set what
+//! differs from the defaults.
 
 use super::Independent::{Fetches, Operations, Trials, Writes, WritesOrOperations};
 use super::{Better, IgnoredFailures, Independent, Metric};
@@ -32,7 +33,7 @@ const LIST: &[&str] = &["list"];
 const READ_OR_WRITE: &[&str] = &["read", "write"];
 const SITE: &[&str] = &["*"];
 
-/// For costs, the column of operations has the item of the bill.
+/// In the rows of costs, the column for the operation holds the item of the bill instead.
 const COST_PARTS: &[&str] = &[
     "*",
     CostItem::Reads.name(),
@@ -113,7 +114,7 @@ const fn of_anomalies(
     ops: &'static [&'static str],
 ) -> Metric {
     all_and_each_location(name, unit, stats, ops)
-        .counts(Writes)
+        .independent_events(Writes)
         .less_is_better()
 }
 
@@ -125,7 +126,7 @@ const fn of_failures(
     ops: &'static [&'static str],
 ) -> Metric {
     all_and_each_location(name, unit, stats, ops)
-        .counts(Operations)
+        .independent_events(Operations)
         .ignores(IgnoredFailures::None)
         .less_is_better()
 }
@@ -154,7 +155,7 @@ impl Metric {
     }
 
     /// Sets the independent events behind a share.
-    const fn counts(self, independent: Independent) -> Metric {
+    const fn independent_events(self, independent: Independent) -> Metric {
         Metric {
             independent,
             ..self
@@ -213,13 +214,13 @@ macro_rules! metrics {
 metrics! {
     Useful = all_and_each_location("useful", "1", RATE, SITE)
         .means("Share of all operations that were answered in time and, if they are reads, fresh")
-        .counts(WritesOrOperations)
+        .independent_events(WritesOrOperations)
         .ignores(IgnoredFailures::RareOperation)
         .more_is_better(),
 
     Availability = all_and_each_location("availability", "1", RATE, ANY)
         .means("Share of operations that were answered")
-        .counts(Operations)
+        .independent_events(Operations)
         .ignores(IgnoredFailures::None)
         .more_is_better(),
 
@@ -246,7 +247,7 @@ metrics! {
 
     Hedges = all_and_each_location("hedges", "1", MEAN, ANY)
         .means("Mean number of hedged requests per operation")
-        .counts(Operations),
+        .independent_events(Operations),
 
     Operations = all_and_each_location("operations", "1/s", RATE, ANY)
         .means("Answered operations per second"),
@@ -259,21 +260,21 @@ metrics! {
 
     HotKeysStaleRate = all_locations_only("hot_keys_stale_rate", "1", RATE, READ)
         .means("Stale rate of the hottest 1 % of the keys")
-        .counts(Writes)
+        .independent_events(Writes)
         .less_is_better(),
 
     OtherKeysStaleRate = all_locations_only("other_keys_stale_rate", "1", RATE, READ)
         .means("Stale rate of all keys except the hottest 1 %")
-        .counts(Writes)
+        .independent_events(Writes)
         .less_is_better(),
 
     NotFound = all_locations_only("not_found", "1", RATE, READ)
         .means("Share of answered reads that found no value")
-        .counts(Writes),
+        .independent_events(Writes),
 
     AheadRate = all_and_each_location("ahead_rate", "1", RATE, READING_OR_LISTING)
         .means("Share of answered reads that returned a write before it had committed")
-        .counts(Writes),
+        .independent_events(Writes),
 
     Behind = all_and_each_location("behind", "1", MEAN, READING_OR_LISTING)
         .means("Mean number of committed versions that a read is behind")
@@ -323,21 +324,21 @@ metrics! {
 
     LocalHitRatio = all_and_each_location("local_hit_ratio", "1", RATE, READ)
         .means("Share of reads that local caches answered, in front of the edge caches")
-        .counts(Fetches)
+        .independent_events(Fetches)
         .more_is_better(),
 
     HitRatio = all_and_each_location("hit_ratio", "1", RATE, READ)
         .means("Share of requests to edge caches that were answered from an entry")
-        .counts(Fetches)
+        .independent_events(Fetches)
         .more_is_better(),
 
     CoalescedRatio = all_and_each_location("coalesced_ratio", "1", RATE, READ)
         .means("Share of requests to edge caches that were coalesced with a fetch in progress")
-        .counts(Fetches),
+        .independent_events(Fetches),
 
     UpperHitRatio = all_and_each_location("upper_hit_ratio", "1", RATE, READ)
         .means("Share of requests to the upper tier that were answered from an entry")
-        .counts(Fetches)
+        .independent_events(Fetches)
         .more_is_better(),
 
     OriginRequests = all_and_each_location("origin_requests", "1/s", RATE, READ)
@@ -418,7 +419,7 @@ metrics! {
             "Share of followed writes that some location would still not serve at the end of the \
              trial"
         )
-        .counts(Writes)
+        .independent_events(Writes)
         .less_is_better(),
 
     Siblings = all_locations_only("siblings", "1", &["mean", "rate", "max"], READING)
@@ -426,7 +427,7 @@ metrics! {
             "Number of versions that a read returned; `rate` is the share of reads that returned \
              several"
         )
-        .counts(Writes)
+        .independent_events(Writes)
         .less_is_better(),
 
     EdgePurges = all_locations_only("edge_purges", "1/s", RATE, WRITE)
@@ -440,7 +441,7 @@ metrics! {
             "Final value of a counter as a share of its correct value, if each committed update \
              adds 1"
         )
-        .counts(Writes)
+        .independent_events(Writes)
         .more_is_better(),
 
     OutrankedWrites = all_locations_only("outranked_writes", "1", RATE, WRITE)
@@ -448,7 +449,7 @@ metrics! {
             "Share of writes with a lower timestamp than a version that had committed before they \
              arrived"
         )
-        .counts(Writes)
+        .independent_events(Writes)
         .less_is_better(),
 
     LostWrites = all_locations_only("lost_writes", "1", RATE, WRITE)
@@ -463,7 +464,7 @@ metrics! {
             "Probability that a read that starts at the time of a commit returns that version or \
              a newer one"
         )
-        .counts(Writes)
+        .independent_events(Writes)
         .more_is_better(),
 
     TVisibility = all_locations_only("t_visibility", "s", THRESHOLDS, READ)
@@ -476,12 +477,12 @@ metrics! {
 
     ByteHitRatio = all_and_each_location("byte_hit_ratio", "1", RATE, READ)
         .means("Share of the bytes requested from edge caches that were answered from entries")
-        .counts(Fetches)
+        .independent_events(Fetches)
         .more_is_better(),
 
     UpperByteHitRatio = all_and_each_location("upper_byte_hit_ratio", "1", RATE, READ)
         .means("Share of the bytes requested from the upper tier that were answered from entries")
-        .counts(Fetches)
+        .independent_events(Fetches)
         .more_is_better(),
 
     Evictions = all_and_each_location("evictions", "1/s", RATE, SITE)
