@@ -55,7 +55,7 @@ impl Queue {
     fn schedule(&mut self, rate: f64, event: Event) {
         let unit = standard_exponential(&mut self.rng);
         self.pending
-            .after(Span::from_nanos_f64(1e9 * unit / rate), Priority(0), event);
+            .schedule_after(Span::from_nanos_f64(1e9 * unit / rate), Priority(0), event);
     }
 
     fn run(mut self) -> Queue {

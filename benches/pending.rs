@@ -46,7 +46,7 @@ impl Delays {
 fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
     let due = pending.peek();
     let event = *pending.pop().expect("as many are put in as taken out");
-    pending.after(delays.next(), Priority(0), event);
+    pending.schedule_after(delays.next(), Priority(0), event);
     due.is_some()
 }
 
@@ -55,7 +55,7 @@ fn hold_at(bencher: Bencher, size: usize) {
     let mut delays = Delays::new(RngStream::of_trial(1, 0).rng());
     let mut pending = Pending::default();
     for number in 0..size {
-        pending.after(delays.next(), Priority(0), [number as u64; 3]);
+        pending.schedule_after(delays.next(), Priority(0), [number as u64; 3]);
     }
     // After some operations per event, the remaining times reach their steady distribution.
     for _ in 0..2 * size {

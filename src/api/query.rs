@@ -23,8 +23,8 @@ pub struct Query<'r> {
 
 impl<'r> Query<'r> {
     pub(super) fn new(results: &'r Results, metric: Metric) -> Query<'r> {
-        let metric =
-            edgelag_core::case::Metric::named(metric.name()).expect("all metrics are in the table");
+        let metric = edgelag_core::case::Metric::from_name(metric.name())
+            .expect("all metrics are in the table");
         let op = metric.ops.first().copied().filter(|op| *op == "*");
         let rows = RowSelection {
             metric,

@@ -190,7 +190,7 @@ fn shortened(case: &Case, share: f64) -> Case {
     shortened.warmup = Time::ZERO + part(case.warmup.since(Time::ZERO));
     shortened.horizon = Time::ZERO + part(case.horizon.since(Time::ZERO));
     for namespace in &mut shortened.namespaces {
-        namespace.begins = Time::ZERO.before(part(Time::ZERO.since(namespace.begins)));
+        namespace.begins = Time::ZERO.earlier_by(part(Time::ZERO.since(namespace.begins)));
     }
     shortened
 }

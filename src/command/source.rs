@@ -413,7 +413,7 @@ pub(super) fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
         .iter()
         .flat_map(|case| &case.populations)
         .filter_map(|it| it.trace.as_ref());
-    match traces.find_map(|trace| Some((trace, trace.broken()?))) {
+    match traces.find_map(|trace| Some((trace, trace.broken_reason()?))) {
         None => Ok(()),
         Some((trace, reason)) => {
             let action = format!("replaying {}", escape(&trace.file));

@@ -71,7 +71,7 @@ impl DifferenceVerdict {
 
 /// The better direction of a metric.
 pub fn better(metric: &str) -> Better {
-    Metric::named(metric).map_or(Better::Neither, |metric| metric.better)
+    Metric::from_name(metric).map_or(Better::Neither, |metric| metric.better)
 }
 
 /// Keeps only the trials that all variants have finished, because only these can be paired.

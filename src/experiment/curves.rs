@@ -289,7 +289,9 @@ fn overdue(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePo
 /// For each point of the grid, the number of values up to it and of all values, for each trial.
 fn counts_on_grid(trials: &[&Histogram]) -> Vec<(u64, Vec<(u64, u64)>)> {
     let grid = grid(trials);
-    let by_trial = per_trial(trials, |trial| (trial.counts_up_to(&grid), trial.count()));
+    let by_trial = per_trial(trials, |trial| {
+        (trial.count_up_to_each(&grid), trial.count())
+    });
     let at = |(index, &nanos)| {
         (
             nanos,
@@ -309,7 +311,7 @@ fn overdue_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> 
             let reads = tally.op(OpKind::Read).judged.reads;
             (reads - (tally.overdue.count() - up_to), reads)
         });
-        let at = step.map_or(0.0, |step| LogHistogram::at(step).as_secs_f64());
+        let at = step.map_or(0.0, |step| LogHistogram::upper_bound(step).as_secs_f64());
         point(at, sample.share("stale_rate", &counts))
     };
     // Only fresh reads are counted at 0.
@@ -399,7 +401,7 @@ fn propagation_of_location(
             (it.propagation.count_up_to(step), it.propagation.count())
         });
         point(
-            LogHistogram::at(step).as_secs_f64(),
+            LogHistogram::upper_bound(step).as_secs_f64(),
             sample.share("propagation_unfinished", &counts),
         )
     };

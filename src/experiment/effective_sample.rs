@@ -114,7 +114,7 @@ impl EffectiveSample {
     ) -> Option<SampledEstimate> {
         let total = counts.iter().map(|&(_, total)| total).sum::<u64>() as f64;
         let independent =
-            Metric::named(metric).map_or(Independent::Trials, |metric| metric.independent);
+            Metric::from_name(metric).map_or(Independent::Trials, |metric| metric.independent);
         // `as` saturates, so infinity becomes the greatest integer.
         sampled_share(counts, self.count(independent, total) as u64)
     }

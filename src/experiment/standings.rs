@@ -52,7 +52,7 @@ impl Results {
             .curves
             .iter()
             .any(|curves| !failing.contains(&curves.case));
-        let ignored = Metric::named(key[1]).map(|metric| metric.ignored_failures);
+        let ignored = Metric::from_name(key[1]).map(|metric| metric.ignored_failures);
         let is_distorted = |low: &Row| match ignored {
             Some(IgnoredFailures::None) => false,
             Some(IgnoredFailures::SameOperation) => low.op == key[0],

@@ -33,7 +33,7 @@ impl Validated {
     pub fn new(measured: Observation, predicted: Estimate) -> Validated {
         /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
         const WIDER: f64 = 2.1;
-        let unit = Metric::named(measured.metric).map_or("s", |metric| metric.unit);
+        let unit = Metric::from_name(measured.metric).map_or("s", |metric| metric.unit);
         let tolerance = match (unit, measured.metric) {
             ("1", _) => 0.005,
             ("s", "latency") => (0.05 * predicted.value).max(0.001),

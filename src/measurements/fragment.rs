@@ -101,7 +101,7 @@ pub fn location(name: &str, places: &Places) -> String {
 }
 
 pub(crate) fn time(nanos: f64) -> String {
-    Span::from_nanos_f64(nanos).rounded(4)
+    Span::from_nanos_f64(nanos).format_rounded(4)
 }
 
 /// A string in TOML, always in double quotes like the rest of the file.

@@ -14,7 +14,7 @@ mod verify;
 mod visibility;
 
 use distribution::Distribution;
-use edgelag_core::base::measured_nanos as nanos;
+use edgelag_core::base::parse_measured_nanos as nanos;
 use fragment::{time, visible};
 use histograms::Histograms;
 use requests::{Request, Requests, operation};

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::edit::switched_off;
-use edgelag_core::base::words::{quoted, trimmed};
+use edgelag_core::base::words::{format_trimmed, quoted};
 use edgelag_core::base::{Rate, Span};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{Document, Node, Table};
@@ -332,5 +332,5 @@ impl Choice {
 
 /// A number without rounding errors.
 fn short(number: f64) -> String {
-    trimmed(number, 6)
+    format_trimmed(number, 6)
 }

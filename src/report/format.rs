@@ -1,7 +1,7 @@
 //! Number formats for tables and text.
 
 use edgelag_core::base::math::{log10, power_of_ten};
-use edgelag_core::base::words::trimmed;
+use edgelag_core::base::words::format_trimmed;
 use edgelag_core::stats::Estimate;
 
 /// For CSV: nine significant digits, `.` as decimal point, no exponent, independent of the locale.
@@ -82,7 +82,7 @@ pub(super) fn percent(value: f64) -> String {
     match value {
         v if v > 0.999 && v < 1.0 => {
             let decimals = 1 - log10((1.0 - v) * 100.0).floor() as i32;
-            format!("{} %", trimmed(v * 100.0, decimals as usize))
+            format!("{} %", format_trimmed(v * 100.0, decimals as usize))
         }
         v => format!("{} %", short(v * 100.0)),
     }
@@ -98,7 +98,7 @@ pub(super) fn short(value: f64) -> String {
     match value.abs() {
         0.0 => "0".to_owned(),
         v if v < 9.95e-5 => format!("{value:.1e}"),
-        v if v < 1e-3 => trimmed(value, 5),
+        v if v < 1e-3 => format_trimmed(value, 5),
         _ => three_digits(value),
     }
 }
@@ -222,7 +222,7 @@ fn join_with_common_unit(a: &str, b: &str, join: fn(&str, &str) -> String) -> St
 }
 
 fn three_digits(value: f64) -> String {
-    trimmed(
+    format_trimmed(
         value,
         (2 - log10(value.abs().max(1e-9)).floor() as i32).clamp(0, 6) as usize,
     )

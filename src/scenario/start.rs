@@ -35,7 +35,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
         .map(|index| lead_time(case, index, start))
         .collect();
     for (namespace, lead) in case.namespaces.iter_mut().zip(leads) {
-        namespace.begins = Time::ZERO.before(lead);
+        namespace.begins = Time::ZERO.earlier_by(lead);
     }
 
     // A change stream feeds one namespace with the writes of another. So the source must begin no

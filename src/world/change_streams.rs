@@ -58,7 +58,7 @@ impl World<'_> {
             coordinator: at,
             rng_stream,
         } = write;
-        for (to, _) in self.context.trial.case.fed_by(source) {
+        for (to, _) in self.context.trial.case.receivers_of_changes(source) {
             let expires = self.namespaces[source].expiry(key, version);
             let ledger = self.namespaces[to].ledger();
             let version = ledger.issue_stamped(key, version.number(), version.is_absent());
@@ -117,7 +117,7 @@ impl World<'_> {
             coordinator: from,
             ..
         } = write;
-        for (to, stream) in self.context.trial.case.fed_by(source) {
+        for (to, stream) in self.context.trial.case.receivers_of_changes(source) {
             let rng_stream = self.change_of(to, write.rng_stream);
             let phase = Purpose::ChangeBatch.of(self.namespaces[to].stream);
             let due = stream.sent_at(write.at, phase, Purpose::ChangeLag.of(rng_stream));

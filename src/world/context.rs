@@ -63,13 +63,13 @@ impl<'a> Context<'a> {
     /// Schedules an event at a time.
     #[inline]
     pub(crate) fn at(&mut self, at: Time, turn: Priority, event: Event) {
-        self.pending.at(at, turn, event);
+        self.pending.schedule_at(at, turn, event);
     }
 
     /// Schedules an event `delay` from now.
     #[inline]
     pub(crate) fn after(&mut self, delay: Span, turn: Priority, event: Event) {
-        self.pending.after(delay, turn, event);
+        self.pending.schedule_after(delay, turn, event);
     }
 
     /// Adds the answer to an operation to the fingerprint.

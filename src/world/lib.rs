@@ -153,7 +153,7 @@ impl<'a> World<'a> {
             self.stations.check_limit()?;
             let case = self.context.trial.case;
             let progress = self.context.now().since(case.begins()).as_secs_f64()
-                / case.simulated().as_secs_f64();
+                / case.simulated_span().as_secs_f64();
             let progress = progress.min(1.0);
             if !on_progress(progress - reported) {
                 return Err(TrialError::Cancelled);

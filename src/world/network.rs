@@ -153,7 +153,7 @@ impl Context<'_> {
         };
         for (at, window) in (0..).zip(&faults.windows) {
             let mut schedule =
-                |time, phase| pending.at(time, priority::WRITE, Event::Fault(at, phase));
+                |time, phase| pending.schedule_at(time, priority::WRITE, Event::Fault(at, phase));
             schedule(window.from, FaultPhase::Begins);
             if window.detected < window.until {
                 schedule(window.detected, FaultPhase::Detected);

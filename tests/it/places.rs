@@ -13,7 +13,7 @@ use tables::{Row, Tables};
 
 /// The steps of curves of single locations: five per decade from one microsecond on.
 fn is_step(seconds: f64) -> bool {
-    (0..70).any(|step| LogHistogram::at(step).as_secs_f64() == seconds)
+    (0..70).any(|step| LogHistogram::upper_bound(step).as_secs_f64() == seconds)
 }
 
 /// The value of a step curve at `at`; 0 before its first point.

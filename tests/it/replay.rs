@@ -521,9 +521,9 @@ fn a_trace_that_changes_is_an_error() {
             .trace
             .as_ref()
             .expect("it is replayed");
-        assert_eq!(trace.broken(), None);
+        assert_eq!(trace.broken_reason(), None);
         record_trial(&scenario.cases[0], 0).expect("nothing waits");
-        assert!(trace.broken().is_some(), "{later}");
+        assert!(trace.broken_reason().is_some(), "{later}");
     }
 }
 

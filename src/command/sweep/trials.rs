@@ -261,7 +261,7 @@ pub(super) fn simulate(
             .populations
             .iter()
             .filter_map(|clients| clients.trace.as_ref());
-        if traces.all(|trace| trace.broken().is_none()) {
+        if traces.all(|trace| trace.broken_reason().is_none()) {
             save(job, &encode_entry(header, job, &observations));
         }
     };

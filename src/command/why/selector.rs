@@ -87,7 +87,7 @@ fn start_time(
                     Some(trace) => {
                         let (seconds, file) =
                             (trace.recorded_seconds(case.horizon), escape(&trace.file));
-                        let start = trace.start().unwrap_or_else(|| "0 s".to_owned());
+                        let start = trace.describe_start().unwrap_or_else(|| "0 s".to_owned());
                         format!("the trial covers only {seconds} s of {file}, from {start}")
                     }
                     None if traces.is_empty() => problem,

@@ -40,7 +40,7 @@ fn start_of_trace(case: &Case) -> String {
         .populations
         .iter()
         .filter_map(|clients| clients.trace.as_ref());
-    let start = traces.find_map(|trace| Some((trace.start()?, escape(&trace.file))));
+    let start = traces.find_map(|trace| Some((trace.describe_start()?, escape(&trace.file))));
     start.map_or_else(String::new, |(start, file)| {
         format!("0 s is {start} in {file}\n")
     })

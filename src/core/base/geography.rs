@@ -115,7 +115,7 @@ impl Area {
 
     /// The area with this name, in upper or lower case, with spaces or hyphens: `Europe`,
     /// `north-america`.
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         let name = name.replace('-', " ");
         Self::ALL
             .into_iter()

@@ -23,7 +23,7 @@ pub mod words;
 pub use failure::Failure;
 pub use id::{KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
 pub use key_set::KeySet;
-pub use parse::measured_nanos;
+pub use parse::parse_measured_nanos;
 pub use problem::Problem;
 pub use quantity::{Bandwidth, Bytes, Probability, Quantity, Rate, format_memory};
 pub use rng_stream::{Rng, RngStream};

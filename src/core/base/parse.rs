@@ -94,7 +94,7 @@ fn parse_duration(text: &str) -> Option<Duration> {
 /// `1,2 s`; `None` if the text is no such time, or negative.
 ///
 /// `default_unit` is the unit of a bare number, in nanoseconds.
-pub fn measured_nanos(text: &str, default_unit: f64) -> Option<f64> {
+pub fn parse_measured_nanos(text: &str, default_unit: f64) -> Option<f64> {
     let text = text.trim();
     let number_end = text
         .find(|c: char| !c.is_ascii_digit() && !".,-+".contains(c))

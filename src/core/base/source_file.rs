@@ -88,7 +88,7 @@ impl SourceFile {
 
     /// Sets [`SourceFile::sha256_as_read`], for callers that stream the file through
     /// [`SourceFile::open`] and hash it on the way. A hash that is already set stays.
-    pub fn record_read(&self, sha256: [u8; 32]) {
+    pub fn record_sha256(&self, sha256: [u8; 32]) {
         self.sha256_as_read.get_or_init(|| sha256);
     }
 

@@ -101,7 +101,7 @@ impl Time {
 
     /// The instant `span` before `self`, at least [`Time::MIN`].
     #[must_use]
-    pub const fn before(self, span: Span) -> Time {
+    pub const fn earlier_by(self, span: Span) -> Time {
         Time(self.0.saturating_sub(span.0))
     }
 }
@@ -183,7 +183,7 @@ impl Span {
     ///
     /// # Panics
     /// `digits` is 0.
-    pub fn rounded(self, digits: usize) -> String {
+    pub fn format_rounded(self, digits: usize) -> String {
         // Scientific notation rounds to significant digits.
         let scientific = format!("{:.decimals$e}", self.0 as f64, decimals = digits - 1);
         let nanos: f64 = scientific.parse().expect("a formatted float can be parsed");

@@ -25,7 +25,7 @@ pub fn quoted(key: &str) -> String {
 }
 
 /// A number with at most this many decimals, without trailing zeros: `2.5`, not `2.500`.
-pub fn trimmed(value: f64, decimals: usize) -> String {
+pub fn format_trimmed(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
     if text.contains('.') {
         text.trim_end_matches('0').trim_end_matches('.').to_owned()

@@ -53,7 +53,7 @@ impl ChangeStream {
 
 impl Case {
     /// The namespaces that receive the changes of `source`, each with its stream.
-    pub fn fed_by(
+    pub fn receivers_of_changes(
         &self,
         source: NamespaceIx,
     ) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {

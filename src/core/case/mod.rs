@@ -97,7 +97,7 @@ impl Case {
     /// This keeps the two cases comparable. A case with a shorter TTL would otherwise start later
     /// and omit the first writes, so all remaining writes would get lower version numbers.
     #[must_use]
-    pub fn starting_like(mut self, reference: &Case) -> Case {
+    pub fn with_start_times_of(mut self, reference: &Case) -> Case {
         for (namespace, reference) in self.namespaces.iter_mut().zip(&reference.namespaces) {
             namespace.begins = reference.begins;
         }
@@ -111,7 +111,7 @@ impl Case {
     }
 
     /// How long clients start operations in a trial, including the unreported time before zero.
-    pub fn simulated(&self) -> Span {
+    pub fn simulated_span(&self) -> Span {
         self.horizon.since(self.begins())
     }
 

@@ -79,7 +79,7 @@ impl Trace {
     }
 
     /// The reason given to [`Trace::mark_broken`]; `None` if the trace is intact.
-    pub fn broken(&self) -> Option<&str> {
+    pub fn broken_reason(&self) -> Option<&str> {
         self.broken.get().map(String::as_str)
     }
 
@@ -97,7 +97,7 @@ impl Trace {
     }
 
     /// Formats the timestamp at which trials start, for messages; `None` if it is 0.
-    pub fn start(&self) -> Option<String> {
+    pub fn describe_start(&self) -> Option<String> {
         if self.start == 0 {
             return None;
         }
@@ -161,7 +161,13 @@ pub struct TraceCounts {
 impl TraceCounts {
     /// Counts a replayed row.
     #[inline]
-    pub fn replayed(&mut self, at: Time, location: Option<LocationIx>, key: u32, row: &TraceRow) {
+    pub fn count_replayed_row(
+        &mut self,
+        at: Time,
+        location: Option<LocationIx>,
+        key: u32,
+        row: &TraceRow,
+    ) {
         let ttl = row.ttl.map_or(0, Span::as_nanos);
         let expires = row.expires.map_or(0, Span::as_nanos);
 

@@ -52,19 +52,19 @@ impl<E: Copy> Pending<E> {
     }
 
     /// Schedules `event` after `delay`.
-    pub fn after(&mut self, delay: Span, priority: Priority, event: E) {
-        self.at(self.now + delay, priority, event);
+    pub fn schedule_after(&mut self, delay: Span, priority: Priority, event: E) {
+        self.schedule_at(self.now + delay, priority, event);
     }
 
     /// Schedules `event` at `at`, or now if `at` has passed.
-    pub fn at(&mut self, at: Time, priority: Priority, event: E) {
+    pub fn schedule_at(&mut self, at: Time, priority: Priority, event: E) {
         self.last_sequence += 1;
         self.insert(at, priority, self.last_sequence, event);
     }
 
     /// Schedules `event` after all unranked events of its priority at that instant. Ranked events
     /// come in the order of their ranks, no matter which was scheduled first.
-    pub fn at_ranked(&mut self, at: Time, priority: Priority, rank: EventRank, event: E) {
+    pub fn schedule_ranked(&mut self, at: Time, priority: Priority, rank: EventRank, event: E) {
         self.insert(at, priority, rank.sequence(), event);
     }
 
@@ -146,14 +146,14 @@ mod tests {
         let mut pending = Pending::default();
         let at = Time::ZERO + Span::from_nanos(5);
         for event in 0..1000 {
-            pending.at(at, Priority(3), event);
+            pending.schedule_at(at, Priority(3), event);
         }
         assert_eq!(pending.pop(), Some(&0));
 
         // More events than the window holds, so the anchor moves back beyond the last emptied
         // bucket.
         for event in 1000..2000 {
-            pending.after(Span::ZERO, Priority(1), event);
+            pending.schedule_after(Span::ZERO, Priority(1), event);
         }
         assert_eq!(pending.peek(), Some((at, Priority(1))));
 
@@ -168,7 +168,7 @@ mod tests {
         for round in 0..3 {
             for event in 0..500 {
                 let at = Time::ZERO + Span::from_nanos(event % 7 * 1_000_000);
-                pending.at(at, Priority(0), event + round);
+                pending.schedule_at(at, Priority(0), event + round);
             }
             assert_eq!(pending.len, 500);
             assert_eq!(pending.peek(), Some((Time::ZERO, Priority(0))));
@@ -206,7 +206,7 @@ mod tests {
                 priority,
                 number: self.inserted,
             });
-            self.pending.at(at, priority, self.inserted);
+            self.pending.schedule_at(at, priority, self.inserted);
         }
 
         fn check_next(&self) {

@@ -163,7 +163,7 @@ impl LogHistogram {
 
     /// The longest duration of a step. Returns zero for the first step, although it contains all
     /// durations below 512 ns.
-    pub fn at(step: usize) -> Span {
+    pub fn upper_bound(step: usize) -> Span {
         if step == 0 {
             Span::ZERO
         } else {
@@ -257,9 +257,9 @@ mod tests {
             assert_eq!(histogram.count_up_to(step), expected, "{step}");
         }
 
-        assert_eq!(LogHistogram::at(0), Span::ZERO);
-        assert_eq!(LogHistogram::at(1), Span::from_nanos(1_023));
-        assert_eq!(LogHistogram::at(6), Span::from_nanos(10_239));
+        assert_eq!(LogHistogram::upper_bound(0), Span::ZERO);
+        assert_eq!(LogHistogram::upper_bound(1), Span::from_nanos(1_023));
+        assert_eq!(LogHistogram::upper_bound(6), Span::from_nanos(10_239));
     }
 
     /// By hand: bins 1 and 2 contain the ages from 1 ms to 10^(1/4) ms.

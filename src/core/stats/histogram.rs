@@ -195,7 +195,7 @@ impl Histogram {
     }
 
     /// [`Histogram::count_up_to`] for each of the ascending `thresholds`, in one pass.
-    pub fn counts_up_to(&self, thresholds: &[u64]) -> Vec<u64> {
+    pub fn count_up_to_each(&self, thresholds: &[u64]) -> Vec<u64> {
         self.buckets.count_up_to_each(thresholds)
     }
 
@@ -287,7 +287,7 @@ mod tests {
         let values = [0, 1, 511, 512, 5_000, 70_000_000, 70_000_001, 1 << 40];
 
         let expected = values.map(|value| histogram.count_up_to(value));
-        assert_eq!(histogram.counts_up_to(&values), expected);
+        assert_eq!(histogram.count_up_to_each(&values), expected);
     }
 
     #[test]

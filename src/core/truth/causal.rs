@@ -77,7 +77,10 @@ impl CausalLedger {
 
     /// Counts the committed updates that the final values include. `final_writes` returns, for a
     /// key, the number of writes of each replica in its final value.
-    pub fn kept(&self, mut final_writes: impl FnMut(KeyId) -> Vec<u32>) -> KeptUpdates {
+    pub fn count_kept_updates(
+        &self,
+        mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
+    ) -> KeptUpdates {
         let mut kept = KeptUpdates::default();
         for (key, history) in self.histories.iter() {
             for (writes, included) in history.iter().zip(final_writes(key)) {
@@ -162,7 +165,10 @@ mod tests {
         let of_another_key = ledger.judge(KeyId(1), &[0, 0], at(35), at(35));
         assert_eq!(of_another_key, Verdict::UNWRITTEN);
 
-        assert_eq!(ledger.kept(|_| vec![2, 0]).as_fraction(), (1, 2));
+        assert_eq!(
+            ledger.count_kept_updates(|_| vec![2, 0]).as_fraction(),
+            (1, 2)
+        );
     }
 
     /// The second write of a replica commits at 10, the first at 20. At 15 a read with both is

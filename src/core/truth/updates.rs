@@ -110,7 +110,7 @@ impl Updates {
     }
 
     /// Counts the committed updates that the newest values include.
-    pub fn kept(&self) -> KeptUpdates {
+    pub fn count_kept_updates(&self) -> KeptUpdates {
         let mut kept = KeptUpdates::default();
         for writes in self.writes_by_key.values() {
             let committed = writes.iter().filter(|write| write.is_committed_update());
@@ -230,7 +230,7 @@ mod tests {
                 }
             );
         }
-        assert_eq!(updates.kept().as_fraction(), (2, 2));
+        assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
     /// A slow clock gives an update the version 1 after version 2 has committed.
@@ -281,7 +281,7 @@ mod tests {
 
         updates.commit(KEY, version(1), true);
         updates.commit(KEY, version(3), true);
-        assert_eq!(updates.kept().as_fraction(), (2, 2));
+        assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
     /// Version 1 commits during the warm-up and is overwritten later, so it is not counted as a

@@ -56,7 +56,7 @@ impl Compared {
     /// Marks the row with the most frequent failures that distort it: those at its location, or
     /// those everywhere.
     fn mark(&mut self, here: &[Unanswered], everywhere: &[Unanswered]) {
-        let Some(metric) = Metric::named(self.a.metric) else {
+        let Some(metric) = Metric::from_name(self.a.metric) else {
             return;
         };
         let is_relevant = |it: &&Unanswered| {

@@ -178,7 +178,7 @@ fn period(
     last: Time,
 ) -> (Time, Time, bool) {
     let length = last.since(write.begun).max(MIN_LENGTH);
-    let (earliest, latest) = (write.begun.before(length), last + length);
+    let (earliest, latest) = (write.begun.earlier_by(length), last + length);
     let at_reader = |record: &&&Record| {
         !record.writes()
             && record.failure.is_none()
@@ -201,7 +201,7 @@ fn period(
     let after = after.filter(|&ended| ended <= latest);
     let until = after.unwrap_or(last);
     let margin = Span::from_nanos(until.since(from).as_nanos() / MARGIN);
-    (from.before(margin), until + margin, after.is_some())
+    (from.earlier_by(margin), until + margin, after.is_some())
 }
 
 /// The length of a story without stale reads: one second, so that its messages are seen.

@@ -166,7 +166,7 @@ impl ChangeTester<'_> {
         let case = single_case
             .load_with(settings, files)
             .ok()?
-            .starting_like(self.context.case);
+            .with_start_times_of(self.context.case);
         if !(self.on_progress)(0.0) {
             return None;
         }

@@ -158,6 +158,6 @@ fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
     } else {
         1.0
     };
-    let of_time = until.since(case.begins()).as_secs_f64() / case.simulated().as_secs_f64();
+    let of_time = until.since(case.begins()).as_secs_f64() / case.simulated_span().as_secs_f64();
     case.operations() * of_reads * of_time.min(1.0) <= (operations * MAX_SHARE).max(MIN_OPERATIONS)
 }

@@ -3,7 +3,7 @@
 use super::figure::Unit;
 use crate::format::{amount, percent, seconds};
 use edgelag_core::base::math::{log10, power_of_ten};
-use edgelag_core::base::words::trimmed;
+use edgelag_core::base::words::format_trimmed;
 
 pub(super) const TIMES: [(f64, &str); 7] = [
     (86_400.0, "d"),
@@ -100,7 +100,7 @@ fn digits(number: f64) -> String {
     }
     let magnitude = log10(number.abs()).floor();
     let text = if (-7.0..12.0).contains(&magnitude) {
-        trimmed(number, (11.0 - magnitude) as usize)
+        format_trimmed(number, (11.0 - magnitude) as usize)
     } else {
         let rounded: f64 = format!("{number:.3e}").parse().unwrap_or(number);
         format!("{rounded:e}")

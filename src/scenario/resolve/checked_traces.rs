@@ -182,7 +182,7 @@ fn read_trace(
         }
     }
     tally.flush_pending(keys);
-    source.record_read(rows.sha256());
+    source.record_sha256(rows.sha256());
 
     check_rows(&rows, &tally, request)?;
 
@@ -260,7 +260,7 @@ impl RowTally {
             } = *row;
             let at = at.expect("rows before the start of a trial are never pending");
 
-            self.counts.replayed(at, location, key.0, row);
+            self.counts.count_replayed_row(at, location, key.0, row);
             self.replayed.push(ReplayedRow {
                 at,
                 location,

@@ -251,7 +251,7 @@ impl<'a> LocationTable<'a> {
             "edges" => Some(LocationGroup::Edges),
             "replicas" => Some(LocationGroup::Replicas),
             _ if self.own.contains_key(name) => None,
-            _ => Area::named(name).map(LocationGroup::Region),
+            _ => Area::from_name(name).map(LocationGroup::Region),
         }
     }
 

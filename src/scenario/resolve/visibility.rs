@@ -93,7 +93,7 @@ impl VisibilityContext<'_> {
             isolated_writes,
             readers,
             followed_share,
-            follow_until: self.horizon.before(lifetime).max(Time::ZERO),
+            follow_until: self.horizon.earlier_by(lifetime).max(Time::ZERO),
         }
     }
 

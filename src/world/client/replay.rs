@@ -201,7 +201,8 @@ impl FileReplay {
                 trace.mark_broken(CHANGED.to_owned());
                 return None;
             };
-            self.counts.replayed(at, row.location, key.0, &row);
+            self.counts
+                .count_replayed_row(at, row.location, key.0, &row);
             let TraceRow {
                 location,
                 kind,

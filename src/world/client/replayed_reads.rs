@@ -28,7 +28,7 @@ impl ReplayedReads {
         let trace = clients
             .trace
             .as_ref()
-            .filter(|trace| trace.broken().is_none())?;
+            .filter(|trace| trace.broken_reason().is_none())?;
         let rows = trace
             .rows
             .clone()

@@ -60,7 +60,7 @@ impl World<'_> {
         };
         self.context
             .pending
-            .at_ranked(decides, priority::READ_ANSWER, rank, event);
+            .schedule_ranked(decides, priority::READ_ANSWER, rank, event);
         true
     }
 }

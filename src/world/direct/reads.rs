@@ -135,7 +135,7 @@ impl World<'_> {
         };
         self.context
             .pending
-            .at_ranked(at, priority::READ_ANSWER, rank, event);
+            .schedule_ranked(at, priority::READ_ANSWER, rank, event);
         true
     }
 

@@ -67,7 +67,7 @@ impl NamespaceState<'_> {
         else {
             return None;
         };
-        Some(ledger.kept(|key| {
+        Some(ledger.count_kept_updates(|key| {
             let join = replicas.join_of_all(key);
             replicas.included(join).to_vec()
         }))

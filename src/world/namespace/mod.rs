@@ -355,7 +355,7 @@ impl<'a> NamespaceState<'a> {
     /// Returns the measurements at the end of the trial.
     pub(crate) fn into_tally(mut self) -> NamespaceTally {
         if let Some(updates) = &self.updates {
-            self.tally.updates_kept = updates.kept();
+            self.tally.updates_kept = updates.count_kept_updates();
         }
         if let Some(kept) = self.count_kept_updates() {
             self.tally.updates_kept = kept;

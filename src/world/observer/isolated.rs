@@ -29,7 +29,7 @@ pub(crate) fn share_of_traffic(case: &Case) -> f64 {
         .populations
         .iter()
         .map(Population::operations_per_second);
-    let operations = rates.sum::<f64>() * case.simulated().as_secs_f64();
+    let operations = rates.sum::<f64>() * case.simulated_span().as_secs_f64();
     let pairs = case
         .namespaces
         .iter()

@@ -49,7 +49,7 @@ pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead>
         question: Some(question),
         ..Observers::idle(case)
     }));
-    world.context.pending.at(
+    world.context.pending.schedule_at(
         at,
         priority::OBSERVER,
         Event::Observer(ObserverEvent::AskQuestion),

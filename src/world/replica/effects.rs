@@ -199,7 +199,7 @@ impl World<'_> {
                     number: running.rank,
                     part: 1 + voter.0 as u8,
                 };
-                self.context.pending.at_ranked(at, turn, rank, event);
+                self.context.pending.schedule_ranked(at, turn, rank, event);
             }
             _ => self.context.at(at, turn, event),
         }

@@ -335,7 +335,7 @@ impl World<'_> {
                     number: rank,
                     part: 0,
                 };
-                self.context.pending.at_ranked(
+                self.context.pending.schedule_ranked(
                     at,
                     priority::READ_ANSWER,
                     rank,

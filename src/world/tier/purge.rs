@@ -227,7 +227,7 @@ impl NamespaceState<'_> {
                     caches,
                     key: write.key,
                 };
-                pending.at(
+                pending.schedule_at(
                     message.arrives(trial) + fault_delay,
                     priority::PURGE,
                     Event::PurgeAtCaches(purge),

@@ -242,7 +242,7 @@ impl Trial<'_> {
             return;
         };
         let ends = self.initial_expiry(id, rules, key, rules.mean_ttl_of(entry.snapshot.version));
-        if (now..entry.expires).contains(&ends) && now < ends.before(rules.refresh_ahead) {
+        if (now..entry.expires).contains(&ends) && now < ends.earlier_by(rules.refresh_ahead) {
             cache.set_expiry(key, ends);
         }
     }

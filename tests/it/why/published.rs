@@ -306,7 +306,7 @@ fn holds(text: &str, why: &Why, read: &Explanation, trialled: &ChangeResult) {
             .find(|case| case.label == *label)
             .expect("the case is one of them"),
     };
-    let case = &case.clone().starting_like(why.trial_context.case);
+    let case = &case.clone().with_start_times_of(why.trial_context.case);
     let (_, history) = record_trial(case, why.trial_context.trial).expect("nothing waits");
     let was = &read.facts.read;
     // Compares by name, because a change may add or remove locations.

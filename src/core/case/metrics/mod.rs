@@ -90,7 +90,7 @@ pub fn name_in_tables(op_metric_stat: &[&'static str; 3]) -> String {
 
 impl Metric {
     /// The metric with this name in `summary.csv`, if there is one.
-    pub fn named(name: &str) -> Option<&'static Metric> {
+    pub fn from_name(name: &str) -> Option<&'static Metric> {
         METRICS.iter().find(|metric| metric.name == name)
     }
 

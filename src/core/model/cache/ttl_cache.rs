@@ -50,7 +50,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             return Lookup::Miss;
         };
 
-        if now < entry.expires.before(rules.refresh_ahead) {
+        if now < entry.expires.earlier_by(rules.refresh_ahead) {
             Lookup::Hit(entry.snapshot)
         } else if now < entry.expires {
             Lookup::HitRefresh(entry.snapshot)

@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 
 use csv::StringRecord;
 
-use crate::base::{Quantity, Span, measured_nanos};
+use crate::base::{Quantity, Span, parse_measured_nanos};
 use crate::dist::{Dist, PercentileKey, Percentiles};
 
 /// Round-trip times by the names of both locations.
@@ -250,7 +250,7 @@ impl PairTable {
             return None;
         }
 
-        let mut nanos = measured_nanos(text, column.unit_nanos)?;
+        let mut nanos = parse_measured_nanos(text, column.unit_nanos)?;
         if self.layout.is_one_way {
             nanos *= 2.0;
         }
@@ -410,7 +410,7 @@ impl ColumnTitle {
     /// is not a unit.
     fn unit_nanos(&self) -> Option<f64> {
         let unit = self.words.last()?;
-        measured_nanos(&format!("1{unit}"), MILLISECOND)
+        parse_measured_nanos(&format!("1{unit}"), MILLISECOND)
     }
 
     /// The share of the first percentile that the title names, such as 0.99 for `p99`.

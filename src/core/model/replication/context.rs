@@ -38,7 +38,7 @@ impl PolicyContext<'_> {
 
     /// The newest version of a key that any replica had `age` ago.
     pub(super) fn newest_at_age(&self, key: KeyId, age: Span) -> Version {
-        self.replicas.newest_at(key, self.now.before(age))
+        self.replicas.newest_at(key, self.now.earlier_by(age))
     }
 
     /// Whether a replica has the version of an exchange, or one that covers it.

@@ -136,7 +136,7 @@ impl Propagator {
                 for follower in followers {
                     let phase = poll_phase(follower, every, context.rng_stream);
                     // On a clock that is `phase` behind, polls are at the starts of periods.
-                    let poll = context.now.before(phase).next_period(every);
+                    let poll = context.now.earlier_by(phase).next_period(every);
                     let batch = Delivery::Batched((poll.number + 1) as u32);
                     send_write(follower, poll.begins_in, batch, context);
                 }

@@ -324,5 +324,5 @@ fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace_stream: RngS
 
     // Visits are at `phase` + k × `every`. On a clock that is `phase` behind, they are at the
     // starts of periods.
-    now.before(phase).next_period(every).begins_in
+    now.earlier_by(phase).next_period(every).begins_in
 }

@@ -324,7 +324,7 @@ mod tests {
         let keys = parse(LATEST);
         let later = Time::ZERO + millis(6_500);
 
-        for now in [later, later.before(millis(10_000))] {
+        for now in [later, later.earlier_by(millis(10_000))] {
             let shares = sampled_shares(&keys, now);
             for key in (0..10).map(KeyId) {
                 assert_close(shares[key], keys.popularity().share(key, now));

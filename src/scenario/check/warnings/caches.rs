@@ -17,7 +17,7 @@ use edgelag_core::model::site::ServiceKind;
 ///
 /// The load of this queue is estimated from means.
 pub(crate) fn unshared_fetches(case: &Case) -> Vec<Warning> {
-    let delays = MeanDelays::new(&case.network, case.simulated());
+    let delays = MeanDelays::new(&case.network, case.simulated_span());
 
     let mut warnings = Vec::new();
     for clients in &case.populations {

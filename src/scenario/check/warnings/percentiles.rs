@@ -101,5 +101,5 @@ impl PercentileTable {
 
 /// The time with two significant digits.
 fn rounded_time(nanos: f64) -> String {
-    Span::from_nanos_f64(nanos).rounded(2)
+    Span::from_nanos_f64(nanos).format_rounded(2)
 }

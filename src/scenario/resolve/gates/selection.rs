@@ -119,7 +119,7 @@ fn unknown_label_error(key: Lexeme) -> GateError {
 }
 
 fn find_metric(name: Lexeme) -> Result<&'static Metric, GateError> {
-    if let Some(metric) = Metric::named(name.text) {
+    if let Some(metric) = Metric::from_name(name.text) {
         return Ok(metric);
     }
 
@@ -278,7 +278,7 @@ pub(super) fn display_name_error(text: &str) -> Option<GateError> {
         return None;
     }
     let [op, metric, stat] = row_with_display_name(&words.join(" ").to_lowercase())?;
-    let metric = Metric::named(metric)?;
+    let metric = Metric::from_name(metric)?;
 
     let mut selection = metric.name.to_owned();
     if op != "*" && metric.ops.len() != 1 {

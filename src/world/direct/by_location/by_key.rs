@@ -22,7 +22,7 @@ const PREFETCHED_TOGETHER: usize = 64;
 /// Whether reads can be simulated key by key: keys do not influence one another, and there are at
 /// most `max_reads`.
 pub(crate) fn fits(trial: &Trial, arrival_streams: &[ArrivalStream], max_reads: f64) -> bool {
-    let seconds = trial.case.simulated().as_secs_f64();
+    let seconds = trial.case.simulated_span().as_secs_f64();
     let rate = |arrivals: &ArrivalStream| arrivals.stream(trial).reads_per_second();
     let keys = |namespace: &Namespace| namespace.catalogue.count() as u64;
     !trial.case.keys_interact()

@@ -52,7 +52,7 @@ impl<'a> Access<'a> {
     /// time.
     #[inline]
     pub(crate) fn invoked(self, read: &DrawnRead) -> Time {
-        read.at.before(self.up(read.rng_stream))
+        read.at.earlier_by(self.up(read.rng_stream))
     }
 
     /// When an answer reaches the client that the location sends at `served`.

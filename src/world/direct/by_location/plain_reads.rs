@@ -135,9 +135,9 @@ impl<'a> GroupReads<'a> {
         };
         match cache.look_up(key, first.at, rules) {
             Lookup::Hit(snapshot) => {
-                let until = cache
-                    .entry(key)
-                    .map_or(Time::MIN, |entry| entry.expires.before(rules.refresh_ahead));
+                let until = cache.entry(key).map_or(Time::MIN, |entry| {
+                    entry.expires.earlier_by(rules.refresh_ahead)
+                });
                 let next_event = self.world.context.pending.peek();
                 self.serve_hits(read_key, snapshot, reads, |read| {
                     read.at < until
