@@ -1,4 +1,4 @@
-//! The published results. The program must reproduce them exactly.
+//! The published results. On Linux on x86-64, the program must reproduce them exactly.
 //!
 //! `results/published/` has what people read: the answer, `summary.csv`, and the charts that the
 //! guide shows. `goldens/` beside this file has a fingerprint of every other file of each run.

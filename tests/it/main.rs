@@ -61,6 +61,8 @@ mod cost;
 mod coverage;
 /// Error messages.
 mod diagnostics;
+/// Random draws.
+mod distributions;
 /// Links and pages of the documentation.
 mod docs;
 /// Equality of results between executions.
@@ -85,8 +87,6 @@ mod lessons;
 mod library;
 /// Groups and regions in lists of locations.
 mod location_groups;
-/// Mathematical functions and random numbers.
-mod mathematics;
 /// Predicted memory.
 mod memory;
 /// Replicas that merge writes.

@@ -1,346 +1,320 @@
-//! Checked distributions and their sampling.
-
-mod blocks;
+//! Checked distributions and their sampling. The algorithms are those of `rand_distr`.
 
 use std::marker::PhantomData;
 
 use rand::RngExt;
+use rand_distr::weighted::WeightedIndex;
+use rand_distr::{
+    Distribution, Exp1, Gamma, LogNormal, Normal, Pareto, StandardNormal, Uniform, Weibull,
+};
 
-use super::gamma::Gamma;
 use super::percentiles::{Percentiles, interpolate};
 use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
-use super::ziggurat::{normal_point, standard_exponential, standard_normal};
-use crate::base::math::{exp, ln};
-use crate::base::{Quantity, Rng, RngStream};
+use crate::base::math::ln;
+use crate::base::{Problem, Quantity, Rng, RngStream};
+
+/// Sample size for estimated means and medians; estimates need no more precision.
+const ESTIMATE_DRAWS: usize = 1_000;
+/// Why the constructors of `rand_distr` cannot fail: our ranges are narrower than theirs.
+const CHECKED: &str = "the parameters were checked";
+
+/// Draws from the exponential distribution with mean 1.
+#[inline]
+pub fn standard_exponential(rng: &mut Rng) -> f64 {
+    Exp1.sample(rng)
+}
+
+/// Draws from the normal distribution with mean 0 and standard deviation 1.
+#[inline]
+pub fn standard_normal(rng: &mut Rng) -> f64 {
+    StandardNormal.sample(rng)
+}
 
 /// A checked distribution of a quantity. Samples are never negative.
 #[derive(Clone, Debug)]
 pub struct Dist<Q> {
-    values: Shifted,
+    sampler: Sampler,
     quantity: PhantomData<Q>,
 }
-
-/// A distribution in the base unit, moved by a constant.
-#[derive(Clone, Debug)]
-struct Shifted {
-    by: f64,
-    shape: Shape,
-}
-
-/// Parameters in the base unit (nanoseconds, bytes).
-#[derive(Clone, Debug)]
-enum Shape {
-    Constant(f64),
-    Uniform { min: f64, width: f64 },
-    Exponential { mean: f64 },
-    Normal { mean: f64, sd: f64 },
-    Lognormal { log_median: f64, sigma: f64 },
-    Gamma { mean: f64, unit: Gamma },
-    Weibull { scale: f64, shape: f64 },
-    Pareto { min: f64, shape: f64 },
-    Mixture(Mixture),
-    Quantiles(Vec<(f64, f64)>),
-    Percentiles(Percentiles),
-    Half(Box<Shifted>),
-}
-
-/// Parts, each with the total share of itself and all previous ones.
-#[derive(Clone, Debug)]
-struct Mixture(Vec<(f64, Shifted)>);
-
-impl Mixture {
-    /// Draws a value from a part that is chosen by weight. Mixtures have few parts, and the first
-    /// one is usually the most frequent, so a search from there is fastest.
-    #[inline]
-    fn draw(&self, rng: &mut Rng) -> f64 {
-        let point = rng.random::<f64>();
-        let index = self
-            .0
-            .iter()
-            .position(|&(up_to_here, _)| point < up_to_here);
-        self.0[index.unwrap_or(self.0.len() - 1)].1.draw(rng)
-    }
-}
-
-/// Sample size for estimated means and medians; estimates need no more precision.
-const DRAWS: u32 = 1_000;
 
 impl<Q: Quantity> Dist<Q> {
     /// Checks the parameters of a distribution.
     ///
     /// # Errors
     /// A parameter is out of range; the message gives the valid range.
-    pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, String> {
-        Ok(Dist {
-            values: values(spec)?,
-            quantity: PhantomData,
-        })
+    pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, Problem> {
+        let family = match spec {
+            DistSpec::Constant(value) => Family::Constant(value.to_base()),
+            DistSpec::Uniform { min, max } => Family::uniform(min.to_base(), max.to_base())?,
+            DistSpec::Exponential { mean } => Family::Exponential {
+                mean: mean.to_base(),
+            },
+            DistSpec::Normal { mean, sd } => {
+                Family::TruncatedNormal(Normal::new(mean.to_base(), sd.to_base()).expect(CHECKED))
+            }
+            DistSpec::Lognormal { median, sigma } => Family::lognormal(median.to_base(), sigma)?,
+            DistSpec::Gamma { shape, mean } => Family::gamma(mean.to_base(), shape)?,
+            DistSpec::Weibull { shape, scale } => Family::weibull(scale.to_base(), shape)?,
+            DistSpec::Pareto { min, shape } => Family::pareto(min.to_base(), shape)?,
+            DistSpec::Mixture(parts) => Family::mixture(parts)?,
+            DistSpec::Quantiles(points) => Family::quantiles(&points)?,
+            DistSpec::Shifted { by, mut rest } => {
+                rest.sampler.shift += by.to_base();
+                return Ok(*rest);
+            }
+        };
+        Ok(Dist::of_family(family))
     }
 
     /// The distribution through the given percentiles, in the base unit.
     pub fn through(percentiles: Percentiles) -> Dist<Q> {
-        Dist {
-            values: Shape::Percentiles(percentiles).into(),
-            quantity: PhantomData,
-        }
+        Dist::of_family(Family::Percentiles(percentiles))
     }
 
     /// The distribution that always returns `value`.
     pub fn constant(value: Q) -> Dist<Q> {
-        Dist {
-            values: Shape::Constant(value.to_base()).into(),
-            quantity: PhantomData,
-        }
+        Dist::of_family(Family::Constant(value.to_base()))
     }
 
     /// Half of each value, such as the time that one of two equal messages takes.
+    #[must_use]
     pub fn halved(&self) -> Dist<Q> {
+        Dist::of_family(Family::Half(Box::new(self.sampler.clone())))
+    }
+
+    fn of_family(family: Family) -> Dist<Q> {
         Dist {
-            values: Shape::Half(Box::new(self.values.clone())).into(),
+            sampler: Sampler { shift: 0.0, family },
             quantity: PhantomData,
         }
     }
 
     /// Whether this is the result of [`Dist::halved`].
     pub fn is_half(&self) -> bool {
-        matches!(self.values.shape, Shape::Half(_))
+        matches!(self.sampler.family, Family::Half(_))
     }
 
     /// Draws one value.
     #[inline]
     pub fn sample(&self, rng: &mut Rng) -> Q {
-        Q::from_base(self.values.draw(rng))
+        Q::from_base(self.sampler.sample(rng))
     }
 
-    /// Draws the first value of a stream, as [`Dist::sample`] does. Most delays are log-normal and
-    /// need one random number; this case takes half the time without the code for the others.
-    #[inline(never)]
+    /// Draws the first value of a stream.
+    #[inline]
     pub fn first_of(&self, rng_stream: RngStream) -> Q {
-        if let Shifted {
-            by,
-            shape: Shape::Lognormal { log_median, sigma },
-        } = &self.values
-            && let Ok(normal) = normal_point(&mut rng_stream.rng())
-        {
-            return Q::from_base(by + exp(log_median + sigma * normal));
-        }
-        self.first_of_any(rng_stream)
-    }
-
-    #[inline(never)]
-    fn first_of_any(&self, rng_stream: RngStream) -> Q {
         self.sample(&mut rng_stream.rng())
     }
 
-    /// Estimates the mean in the base unit, with values clamped to `max`. Uses its own random
-    /// stream.
+    /// Fills `values` with draws in the base unit, which are not rounded.
+    pub fn sample_each(&self, rng: &mut Rng, values: &mut [f64]) {
+        values.fill_with(|| self.sampler.sample(rng));
+    }
+
+    /// Estimates the mean in the base unit, with values clamped to `max`.
     pub fn clamped_mean(&self, max: Q) -> f64 {
-        let mut rng = RngStream::of_trial(0, 0).rng();
-        let draws = (0..DRAWS).map(|_| self.values.draw(&mut rng).min(max.to_base()));
-        draws.sum::<f64>() / f64::from(DRAWS)
+        let sample = self.fixed_sample();
+        let sum: f64 = sample.iter().map(|value| value.min(max.to_base())).sum();
+        sum / sample.len() as f64
     }
 
     /// Estimates the length-biased mean, `E[X²] / E[X]`, in the base unit, with values clamped to
     /// `max`: the mean length of the interval that contains a random instant.
     pub fn length_biased_mean(&self, max: Q) -> f64 {
-        let mut rng = RngStream::of_trial(0, 0).rng();
-        let draws = (0..DRAWS).map(|_| self.values.draw(&mut rng).min(max.to_base()));
-        let (sum, squares) = draws.fold((0.0, 0.0), |(sum, squares), x| (sum + x, squares + x * x));
-        if sum > 0.0 { squares / sum } else { 0.0 }
+        let mut sum = 0.0;
+        let mut sum_of_squares = 0.0;
+        for value in self.fixed_sample() {
+            let clamped = value.min(max.to_base());
+            sum += clamped;
+            sum_of_squares += clamped * clamped;
+        }
+
+        if sum > 0.0 { sum_of_squares / sum } else { 0.0 }
     }
 
-    /// Estimates the median. Uses its own random stream.
+    /// Estimates the median.
     pub fn median(&self) -> Q {
-        let mut rng = RngStream::of_trial(0, 0).rng();
-        let mut draws: Vec<f64> = (0..DRAWS).map(|_| self.values.draw(&mut rng)).collect();
-        draws.sort_unstable_by(f64::total_cmp);
-        Q::from_base(draws[draws.len() / 2])
+        let mut sample = self.fixed_sample();
+        sample.sort_unstable_by(f64::total_cmp);
+        Q::from_base(sample[sample.len() / 2])
+    }
+
+    /// Draws for estimates. They have their own random stream, so an estimate depends on no seed
+    /// and changes no draw of a trial.
+    fn fixed_sample(&self) -> Vec<f64> {
+        let mut sample = vec![0.0; ESTIMATE_DRAWS];
+        self.sample_each(&mut RngStream::of_trial(0, 0).rng(), &mut sample);
+        sample
     }
 
     /// The value of a constant distribution, otherwise `None`.
     pub fn as_constant(&self) -> Option<Q> {
-        match self.values {
-            Shifted {
-                by,
-                shape: Shape::Constant(value),
-            } => Some(Q::from_base(by + value)),
+        match self.sampler.family {
+            Family::Constant(value) => Some(Q::from_base(self.sampler.shift + value)),
             _ => None,
         }
     }
 
     /// The mean of an exponential distribution in the base unit, otherwise `None`.
     pub fn exponential_mean(&self) -> Option<f64> {
-        match self.values {
-            Shifted {
-                by: 0.0,
-                shape: Shape::Exponential { mean },
-            } => Some(mean),
+        match self.sampler.family {
+            Family::Exponential { mean } if self.sampler.shift == 0.0 => Some(mean),
             _ => None,
         }
     }
 }
 
-impl From<Shape> for Shifted {
-    fn from(shape: Shape) -> Shifted {
-        Shifted { by: 0.0, shape }
-    }
+/// A distribution in the base unit (nanoseconds, bytes): a constant plus a random part.
+#[derive(Clone, Debug)]
+struct Sampler {
+    shift: f64,
+    family: Family,
 }
 
-impl Shifted {
-    #[inline]
-    fn draw(&self, rng: &mut Rng) -> f64 {
-        self.by + self.shape.draw(rng)
-    }
-}
-
-impl Shape {
-    /// Draws one value. The most frequent distributions are inlined.
-    #[inline]
-    fn draw(&self, rng: &mut Rng) -> f64 {
-        match self {
-            Shape::Constant(value) => *value,
-            Shape::Exponential { mean } => mean * standard_exponential(rng),
-            Shape::Lognormal { log_median, sigma } => {
-                exp(log_median + sigma * standard_normal(rng))
-            }
-            // The logarithm of X / min is exponential with mean 1 / shape.
-            Shape::Pareto { min, shape } => min * exp(standard_exponential(rng) / shape),
-            _ => self.draw_other(rng),
-        }
-    }
-
-    fn draw_other(&self, rng: &mut Rng) -> f64 {
-        match self {
-            Shape::Uniform { min, width } => min + width * rng.random::<f64>(),
-            Shape::Normal { mean, sd } => loop {
-                let value = mean + sd * standard_normal(rng);
+impl Sampler {
+    fn sample(&self, rng: &mut Rng) -> f64 {
+        let random = match &self.family {
+            Family::Constant(value) => *value,
+            Family::Uniform(uniform) => uniform.sample(rng),
+            Family::Exponential { mean } => mean * standard_exponential(rng),
+            Family::TruncatedNormal(normal) => loop {
+                let value = normal.sample(rng);
                 if value >= 0.0 {
                     break value;
                 }
             },
-            Shape::Gamma { mean, unit } => mean * unit.sample(rng),
-            // (X / scale)^shape is exponential with mean 1.
-            Shape::Weibull { scale, shape } => scale * exp(ln(standard_exponential(rng)) / shape),
-            Shape::Mixture(parts) => parts.draw(rng),
-            Shape::Quantiles(points) => interpolate(points, rng.random()),
-            Shape::Percentiles(percentiles) => percentiles.at_score(standard_normal(rng)),
-            Shape::Half(whole) => whole.draw(rng) / 2.0,
-            Shape::Constant(_)
-            | Shape::Exponential { .. }
-            | Shape::Lognormal { .. }
-            | Shape::Pareto { .. } => self.draw(rng),
-        }
+            Family::Lognormal(lognormal) => lognormal.sample(rng),
+            Family::Gamma(gamma) => gamma.sample(rng),
+            Family::Weibull(weibull) => weibull.sample(rng),
+            Family::Pareto(pareto) => pareto.sample(rng),
+            Family::Mixture { choice, parts } => parts[choice.sample(rng)].sample(rng),
+            Family::Quantiles(points) => interpolate(points, rng.random()),
+            Family::Percentiles(percentiles) => percentiles.at_score(standard_normal(rng)),
+            Family::Half(whole) => whole.sample(rng) / 2.0,
+        };
+        self.shift + random
     }
 }
 
-fn values<Q: Quantity>(spec: DistSpec<Q>) -> Result<Shifted, String> {
-    let shape = match spec {
-        DistSpec::Constant(value) => Shape::Constant(value.to_base()),
-        DistSpec::Uniform { min, max } => {
-            let (min, max) = (min.to_base(), max.to_base());
-            if max < min {
-                return Err("`max` is less than `min`".to_owned());
-            }
-            Shape::Uniform {
-                min,
-                width: max - min,
-            }
+/// The random part of a distribution.
+///
+/// A scenario may give 0 as a median, mean, scale or minimum. `rand_distr` refuses that, so the
+/// constructors below return the constant 0 instead.
+#[derive(Clone, Debug)]
+enum Family {
+    Constant(f64),
+    Uniform(Uniform<f64>),
+    Exponential {
+        mean: f64,
+    },
+    /// Negative values are drawn again. The mean is not negative, so at most every second one is.
+    TruncatedNormal(Normal<f64>),
+    Lognormal(LogNormal<f64>),
+    Gamma(Gamma<f64>),
+    Weibull(Weibull<f64>),
+    Pareto(Pareto<f64>),
+    Mixture {
+        choice: WeightedIndex<f64>,
+        parts: Vec<Sampler>,
+    },
+    /// Shares of samples from 0 to 1, each with the value that they do not exceed.
+    Quantiles(Vec<(f64, f64)>),
+    Percentiles(Percentiles),
+    Half(Box<Sampler>),
+}
+
+impl Family {
+    fn uniform(min: f64, max: f64) -> Result<Family, Problem> {
+        if max < min {
+            return Err(Problem::new("`max` is less than `min`"));
         }
-        DistSpec::Exponential { mean } => Shape::Exponential {
-            mean: mean.to_base(),
-        },
-        DistSpec::Normal { mean, sd } => Shape::Normal {
-            mean: mean.to_base(),
-            sd: sd.to_base(),
-        },
-        DistSpec::Lognormal { median, sigma } => lognormal(median.to_base(), sigma)?,
-        DistSpec::Gamma { shape, mean } => {
-            let unit = Gamma::new(positive("shape", shape)?);
-            match mean.to_base() {
-                0.0 => Shape::Constant(0.0),
-                mean => Shape::Gamma { mean, unit },
-            }
-        }
-        DistSpec::Weibull { shape, scale } => match scale.to_base() {
-            0.0 => Shape::Constant(0.0),
-            scale => Shape::Weibull {
-                scale,
-                shape: positive("shape", shape)?,
-            },
-        },
-        DistSpec::Pareto { min, shape } => Shape::Pareto {
-            min: min.to_base(),
-            shape: positive("shape", shape)?,
-        },
-        DistSpec::Shifted { by, rest } => {
-            let Shifted { by: more, shape } = rest.values;
-            return Ok(Shifted {
-                by: by.to_base() + more,
-                shape,
-            });
-        }
-        DistSpec::Mixture(parts) => mixture(parts)?,
-        DistSpec::Quantiles(points) => quantiles(&points)?,
-    };
-    Ok(shape.into())
-}
-
-fn lognormal(median: f64, sigma: f64) -> Result<Shape, String> {
-    if !(0.0..=10.0).contains(&sigma) {
-        return Err(format!("`sigma` is {sigma}; it must lie between 0 and 10"));
-    }
-    Ok(match median {
-        0.0 => Shape::Constant(0.0),
-        median => Shape::Lognormal {
-            log_median: ln(median),
-            sigma,
-        },
-    })
-}
-
-fn mixture<Q: Quantity>(parts: Vec<WeightedSpec<Q>>) -> Result<Shape, String> {
-    if parts.is_empty() {
-        return Err("a mixture needs at least one part".to_owned());
-    }
-    let weights: Vec<f64> = parts
-        .iter()
-        .map(|part| positive("weight", part.weight))
-        .collect::<Result<_, _>>()?;
-    let total: f64 = weights.iter().sum();
-    let mut sum = 0.0;
-    let parts = parts.into_iter().zip(weights).map(|(part, weight)| {
-        sum += weight;
-        (sum / total, part.of.values)
-    });
-    Ok(Shape::Mixture(Mixture(parts.collect())))
-}
-
-fn quantiles<Q: Quantity>(points: &[QuantileSpec<Q>]) -> Result<Shape, String> {
-    let points: Vec<(f64, f64)> = points
-        .iter()
-        .map(|p| (p.at.as_f64(), p.value.to_base()))
-        .collect();
-    let is_increasing = points
-        .windows(2)
-        .all(|w| w[0].0 < w[1].0 && w[0].1 <= w[1].1);
-    let is_complete = points.len() >= 2 && points[0].0 == 0.0 && points[points.len() - 1].0 == 1.0;
-    if !is_increasing || !is_complete {
-        return Err(
-            "quantiles must increase from `at = 0` to `at = 1`, and `value` must not decrease"
-                .to_owned(),
-        );
-    }
-    Ok(Shape::Quantiles(points))
-}
-
-fn positive(name: &str, value: f64) -> Result<f64, String> {
-    if (1e-6..=1e6).contains(&value) {
-        Ok(value)
-    } else {
-        Err(format!(
-            "`{name}` is {value}; it must lie between 0.000001 and 1,000,000"
+        Ok(Family::Uniform(
+            Uniform::new_inclusive(min, max).expect(CHECKED),
         ))
     }
+
+    fn lognormal(median: f64, sigma: f64) -> Result<Family, Problem> {
+        if !(0.0..=10.0).contains(&sigma) {
+            return Err(Problem::new(format!(
+                "`sigma` is {sigma}; it must lie between 0 and 10"
+            )));
+        }
+        if median == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        Ok(Family::Lognormal(
+            LogNormal::new(ln(median), sigma).expect(CHECKED),
+        ))
+    }
+
+    fn gamma(mean: f64, shape: f64) -> Result<Family, Problem> {
+        check_positive("shape", shape)?;
+        if mean == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        Ok(Family::Gamma(
+            Gamma::new(shape, mean / shape).expect(CHECKED),
+        ))
+    }
+
+    fn weibull(scale: f64, shape: f64) -> Result<Family, Problem> {
+        check_positive("shape", shape)?;
+        if scale == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        Ok(Family::Weibull(Weibull::new(scale, shape).expect(CHECKED)))
+    }
+
+    fn pareto(min: f64, shape: f64) -> Result<Family, Problem> {
+        check_positive("shape", shape)?;
+        if min == 0.0 {
+            return Ok(Family::Constant(0.0));
+        }
+        Ok(Family::Pareto(Pareto::new(min, shape).expect(CHECKED)))
+    }
+
+    fn mixture<Q>(parts: Vec<WeightedSpec<Q>>) -> Result<Family, Problem> {
+        if parts.is_empty() {
+            return Err(Problem::new("a mixture needs at least one part"));
+        }
+        for part in &parts {
+            check_positive("weight", part.weight)?;
+        }
+
+        let weights = parts.iter().map(|part| part.weight);
+        Ok(Family::Mixture {
+            choice: WeightedIndex::new(weights).expect(CHECKED),
+            parts: parts.into_iter().map(|part| part.of.sampler).collect(),
+        })
+    }
+
+    fn quantiles<Q: Quantity>(quantiles: &[QuantileSpec<Q>]) -> Result<Family, Problem> {
+        let points: Vec<(f64, f64)> = quantiles
+            .iter()
+            .map(|quantile| (quantile.at.as_f64(), quantile.value.to_base()))
+            .collect();
+
+        let is_increasing = points.is_sorted_by(|(share, value), (next_share, next_value)| {
+            share < next_share && value <= next_value
+        });
+        let is_complete = matches!(points[..], [(0.0, _), .., (1.0, _)]);
+        if !is_increasing || !is_complete {
+            return Err(Problem::new(
+                "quantiles must increase from `at = 0` to `at = 1`, and `value` must not decrease",
+            ));
+        }
+        Ok(Family::Quantiles(points))
+    }
+}
+
+/// Checks a shape or a weight.
+fn check_positive(name: &str, value: f64) -> Result<(), Problem> {
+    if !(1e-6..=1e6).contains(&value) {
+        return Err(Problem::new(format!(
+            "`{name}` is {value}; it must lie between 0.000001 and 1,000,000"
+        )));
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -380,6 +354,38 @@ mod tests {
             DistSpec::Quantiles(Vec::new()),
         ] {
             assert!(Dist::new(spec.clone()).is_err(), "{spec:?}");
+        }
+    }
+
+    /// Every value that passes our checks must be accepted by `rand_distr`, which would otherwise
+    /// cause a panic.
+    #[test]
+    fn parameters_at_their_limits_can_be_sampled() {
+        let mut specs = Vec::new();
+        for size in [Span::ZERO, Span::from_nanos(1), Span::MAX] {
+            for min in [Span::ZERO, size] {
+                specs.push(DistSpec::Uniform { min, max: size });
+                specs.push(DistSpec::Normal {
+                    mean: min,
+                    sd: size,
+                });
+            }
+            for sigma in [0.0, 10.0] {
+                specs.push(DistSpec::Lognormal {
+                    median: size,
+                    sigma,
+                });
+            }
+            for shape in [1e-6, 1.0, 1e6] {
+                specs.push(DistSpec::Gamma { shape, mean: size });
+                specs.push(DistSpec::Weibull { shape, scale: size });
+                specs.push(DistSpec::Pareto { min: size, shape });
+            }
+        }
+
+        for spec in specs {
+            let sample = Dist::new(spec.clone()).unwrap().fixed_sample();
+            assert!(sample.iter().all(|&value| value >= 0.0), "{spec:?}");
         }
     }
 }

@@ -2,13 +2,11 @@
 
 use std::ops::Range;
 
-use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::math::ln;
 use crate::base::{LocationIx, NamespaceIx, Probability, Rate, ReplicaIx, RngStream, Span, Time};
-use crate::dist::Dist;
+use crate::dist::{Dist, standard_exponential};
 
 /// A fault that occurs once or repeatedly.
 #[derive(Clone, Debug)]
@@ -113,7 +111,7 @@ fn draw_periods(
     let mut periods = Vec::new();
     let mut inactive_since = Time::ZERO;
     loop {
-        let gap_seconds = -ln(1.0 - rng.random::<f64>()) / per_second;
+        let gap_seconds = standard_exponential(&mut rng) / per_second;
         let start = inactive_since + Span::from_nanos_f64(gap_seconds * 1e9);
         if start >= horizon {
             return periods;

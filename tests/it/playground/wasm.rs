@@ -50,8 +50,9 @@ fn ask_wasm(requests: &[Value]) -> Vec<Value> {
         .collect()
 }
 
-/// All tables of scenarios with quorums, caches, faults, variants and different clients. The
-/// mathematics is the same on every platform, so the bytes are, too.
+/// All tables of scenarios with quorums, caches, faults, variants and different clients. The last
+/// digits of `exp` may differ between the platforms, but draws are rounded to nanoseconds, which
+/// nearly always hides that.
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
 fn before_release_the_engine_for_browsers_gives_the_same_results() {

@@ -3,6 +3,7 @@
 //! for all keys.
 
 use rand::RngExt;
+use rand_distr::Poisson;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -11,7 +12,6 @@ use super::exchange::Exchange;
 use super::homes::Homes;
 use super::sampling::SelectionSampler;
 use crate::base::{ReplicaIx, RngStream, Span, Time, defaults};
-use crate::dist::poisson;
 
 /// Periodic contacts between replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -215,13 +215,14 @@ impl PeriodContacts {
         let period_start = Time::of_period(period, spec.every);
         let period_nanos = spec.every.as_nanos();
         let replicas = (0..replica_count).map(ReplicaIx);
+        let poisson_rounds = Poisson::new(1.0_f64).expect("the mean is positive");
 
         for initiator in replicas.clone() {
             let label = u64::from(initiator.0);
             let mut rng = stream.substream(period as u64).substream(label).rng();
 
             let rounds = match spec.timing {
-                Timing::Poisson => poisson(1.0, &mut rng),
+                Timing::Poisson => rng.sample(poisson_rounds) as u64,
                 Timing::Spread | Timing::InStep => 1,
             };
             for _ in 0..rounds {

@@ -6,7 +6,7 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::math::{cos_of_turns, sin};
+use crate::base::math::{cos, sin};
 use crate::base::{Probability, Problem, Rng, Span, Time};
 use crate::dist::standard_exponential;
 
@@ -178,7 +178,7 @@ impl DailyVariation {
         let local_time = self.local_start + now.as_secs_f64();
         match &self.curve {
             DailyCurve::Sine { amplitude, peak } => {
-                1.0 + amplitude * cos_of_turns((local_time - peak) / DAY)
+                1.0 + amplitude * cos(TAU * (local_time - peak) / DAY)
             }
             DailyCurve::Hourly(factors) => {
                 // Before time zero, rounding can make the remainder exactly 24.

@@ -1,0 +1,26 @@
+//! Mathematical functions, from the crate `libm`. It has those that the standard library lacks,
+//! such as [`erfc`] and [`ln_gamma`].
+
+pub use libm::{
+    asin, cos, erfc, exp, exp2, expm1 as exp_m1, hypot, lgamma as ln_gamma, log as ln,
+    log1p as ln_1p, log2, log10, pow, sin,
+};
+
+/// 10^k; exactly the nearest number for k from −22 to 22.
+pub fn power_of_ten(k: i32) -> f64 {
+    let power = pow(10.0, f64::from(k.abs()));
+    if k < 0 { 1.0 / power } else { power }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The parser of the standard library rounds correctly.
+    #[test]
+    fn powers_of_ten_are_the_nearest_numbers() {
+        for k in -22..=22 {
+            assert_eq!(power_of_ten(k), format!("1e{k}").parse::<f64>().unwrap());
+        }
+    }
+}
