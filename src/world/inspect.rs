@@ -8,7 +8,7 @@ use crate::session::history::History;
 use crate::trace::{KeyTrace, OperationEnd, RequestTrace, Tracer};
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{KeyId, NamespaceIx, Time, Version};
+use edgelag_core::base::{KeyId, NamespaceIx, Version};
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
 

@@ -5,7 +5,7 @@ use crate::event::{Event, ExchangeId, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Time, Version};
+use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Version};
 use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind, Message, Participant};
 
 /// Time between two requests for missed writes, while older writes are still on their way.

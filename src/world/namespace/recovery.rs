@@ -3,7 +3,7 @@
 
 use crate::context::Context;
 use crate::namespace::NamespaceState;
-use edgelag_core::base::{KeyId, ReplicaIx, Span, Time, Version};
+use edgelag_core::base::{KeyId, ReplicaIx, Span, Version};
 use edgelag_core::model::replication::{Election, ReplicaSet};
 
 impl NamespaceState<'_> {
