@@ -163,30 +163,51 @@ fn a_law_with_two_humps_survives_calibration_and_simulation() {
     }
 }
 
-/// Near the limit of a store, waits depend on the whole distribution. Expected are those of a queue
-/// in which each request takes the server that is free first and needs the time of any sample.
-#[test]
-fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
-    let samples = samples(100_000);
-    let mut rng = RngStream::of_trial(6, 0).rng();
-    let (mut now, mut free) = (0.0, [0.0f64; 2]);
-    let latency = |_| {
+/// Sorted latencies in seconds of one trial of a queue with two servers and 58 requests a second.
+/// Each request takes the server that is free first, and needs the time of any sample.
+fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
+    let mut rng = RngStream::of_trial(6, trial).rng();
+    let mut now = 0.0;
+    let mut free_at = [0.0f64; 2];
+    let mut latencies = Vec::new();
+    while now < 1000.0 {
         now -= math::ln(1.0 - rng.random::<f64>()) / 58.0;
-        let server = usize::from(free[1] < free[0]);
-        free[server] =
-            free[server].max(now) + samples[rng.random_range(0..samples.len())] as f64 / 1e9;
-        free[server] - now
-    };
-    let mut latencies: Vec<f64> = (0..1_000_000).map(latency).collect();
+        let server = usize::from(free_at[1] < free_at[0]);
+        let service = samples[rng.random_range(0..samples.len())] as f64 / 1e9;
+        free_at[server] = free_at[server].max(now) + service;
+        latencies.push(free_at[server] - now);
+    }
+
     latencies.sort_unstable_by(f64::total_cmp);
+    latencies
+}
+
+/// Near the limit of a store, waits depend on the whole distribution. Expected are those of a plain
+/// simulation of the queue, averaged over trials of the same length.
+///
+/// Whether a trial draws the longest samples decides its p99, which varies by about 40 %. With 60
+/// trials on each side, the ratio of the means varies by 7 %.
+#[test]
+#[ignore = "slow: 8 s"]
+fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
+    const TRIALS: u32 = 60;
+    let samples = samples(100_000);
+    let trials: Vec<Vec<f64>> = (0..TRIALS)
+        .map(|trial| latencies_at_two_servers(&samples, trial))
+        .collect();
+
     let busy = STORE
         .replace("250/s", "58/s")
-        .replace("trials = 4", "trials = 10")
+        .replace("trials = 4", &format!("trials = {TRIALS}"))
         + "[site.store]\nservers = 2\n";
     let simulated = simulated("pgbench.log", &log(&samples), &busy);
-    // Between runs of this length, p50 varies by 1 %, and p99 by 10 %.
-    for (stat, at, tolerance) in [("p50", 500_000, 0.05), ("p99", 990_000, 0.2)] {
-        let (simulated, expected) = (simulated(stat), latencies[at] * 1e3);
+
+    for (stat, percent, tolerance) in [("p50", 50, 0.05), ("p99", 99, 0.2)] {
+        let percentiles = trials
+            .iter()
+            .map(|trial| trial[trial.len() * percent / 100]);
+        let expected = 1e3 * percentiles.sum::<f64>() / f64::from(TRIALS);
+        let simulated = simulated(stat);
         assert!(
             (simulated / expected - 1.0).abs() < tolerance,
             "{stat}: {simulated} ms for {expected} ms"
