@@ -11,13 +11,14 @@ tools/wasm/build.sh "$@"
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 cargo test --release --workspace --all-features -- --include-ignored
-target=${CARGO_TARGET_DIR:-target}
-tools/python/check.sh "$target/release/edgelag" "$target/wheel-tools" --engines
+target=$(realpath "${CARGO_TARGET_DIR:-target}")
+export EDGELAG=$target/release/edgelag
+tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
 
 # This tests the versions for the Node.js in PATH. Repeat it with Node.js 20, or with 22 or later.
-tools/npm/test/integrations/run.sh "$target/release/edgelag"
+tools/npm/test/integrations/run.sh "$EDGELAG"
 
 tools/validation/install.sh redis-server nginx-light postgresql
 python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
-tools/validation/validate.py --short
-tools/validation/as_user.py redis-replica postgres nginx-ttl
+tools/validation/validate.py --edgelag "$EDGELAG" --short
+tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl

@@ -88,7 +88,7 @@ fn intervals_of_rates_contain_the_true_value() {
 /// have wider intervals.
 #[test]
 #[ignore = "slow: 18 s"]
-fn before_release_intervals_of_differences_contain_the_true_value() {
+fn intervals_of_differences_contain_the_true_value() {
     let text = r#"
         trials = 10
         warmup = "600s"
@@ -178,7 +178,7 @@ fn before_release_intervals_of_differences_contain_the_true_value() {
 /// ms.
 #[test]
 #[ignore = "slow: 9 s"]
-fn before_release_intervals_of_percentiles_contain_the_true_value() {
+fn intervals_of_percentiles_contain_the_true_value() {
     let text = scenario()
         .trials(10)
         .times("0s", "3000s")

@@ -77,7 +77,7 @@ fn failure(context: &Context) -> Part {
 /// verdict on each operation matches the definitions exactly.
 #[test]
 #[ignore = "slow: 15 s"]
-fn before_release_the_program_agrees_with_a_naive_checker_on_every_operation() {
+fn the_program_agrees_with_a_naive_checker_on_every_operation() {
     let mut stale = 0;
     let mut unknown = 0;
     let mut violations = [0; GUARANTEES.len()];

@@ -228,19 +228,19 @@ fn lnkd_ssd() {
 
 #[test]
 #[ignore = "slow: 24 s"]
-fn before_release_lnkd_disk() {
+fn lnkd_disk() {
     holds("\"lnkd-disk\"", LNKD_DISK, 2e6, &[]);
 }
 
 #[test]
 #[ignore = "slow: 7 s"]
-fn before_release_ymmr() {
+fn ymmr() {
     holds("\"ymmr\"", YMMR, 1e6, &[]);
 }
 
 #[test]
 #[ignore = "slow: 10 s"]
-fn before_release_wan() {
+fn wan() {
     holds("\"wan-1\",\"wan-2\",\"wan-3\"", WAN, 1e6, &[]);
 }
 

@@ -64,7 +64,7 @@ fn caches_of_four_keys_match_exact_hit_ratios() {
 /// Entry C2-public: 500 of 10,000 keys; Che's approximation of LRU within 0.003.
 #[test]
 #[ignore = "slow: 7 s"]
-fn before_release_large_caches_match_known_hit_ratios() {
+fn large_caches_match_known_hit_ratios() {
     let lru = run(&scenario(10_000, 0.8, 500, "lru"));
     agrees_but_for(
         "Che",

@@ -45,7 +45,7 @@ fn concurrent_updates_are_lost_in_an_open_loop() {
 /// of the latency, and timeouts of the get and of the put do not include it.
 #[test]
 #[ignore = "slow: 6 s"]
-fn before_release_updates_are_lost_while_clients_think() {
+fn updates_are_lost_while_clients_think() {
     let found = run(r#"
         seed = 8
         trials = 20

@@ -150,7 +150,7 @@ fn additions_win_over_concurrent_removals() {
 /// is read twice, so monotonic reads hold.
 #[test]
 #[ignore = "slow: 11 s"]
-fn before_release_users_miss_their_writes_at_another_replica() {
+fn users_miss_their_writes_at_another_replica() {
     let mix = "{ write = 1 }, sessions = { users = 100, read_back = { at = 'right', \
                after.exponential.mean = '1s' } }";
     let text = two("counter", mix, "{ read = 1 }")

@@ -10,7 +10,7 @@ use edgelag_world::Execution;
 /// B8).
 #[test]
 #[ignore = "slow: 6 s"]
-fn before_release_a_pulling_backup_is_stale_for_half_its_period() {
+fn a_pulling_backup_is_stale_for_half_its_period() {
     for fan_out in [r#"{ pull = "30s" }"#, r#"{ snapshot = "30s" }"#] {
         let text = scenario()
             .seed(3)
@@ -72,7 +72,7 @@ fn later(estimate: Estimate, by: f64) -> Estimate {
 /// pushes to one other node, or each node exchanges with one other.
 #[test]
 #[ignore = "slow: 25 s"]
-fn before_release_gossip_in_rounds_matches_its_markov_chain() {
+fn gossip_in_rounds_matches_its_markov_chain() {
     for (n, direction, rounds) in [
         (16, "push", 7.413_810_082_576_357),
         (64, "push", 11.158_119_112_619_346),
@@ -90,7 +90,7 @@ fn before_release_gossip_in_rounds_matches_its_markov_chain() {
 /// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds (entry G1).
 #[test]
 #[ignore = "slow: 22 s"]
-fn before_release_independent_gossip_takes_harmonic_time() {
+fn independent_gossip_takes_harmonic_time() {
     for (n, seconds) in [(16, 6.221_679_362_304_363), (64, 9.308_773_497_920_729)] {
         let found = gossip(
             n,

@@ -40,7 +40,7 @@ fn by_key(more: &str) -> Finding {
 /// p = 0. Each write sends one message, to the only location with readers.
 #[test]
 #[ignore = "slow: 15 s"]
-fn before_release_reads_are_stale_until_a_purge_by_key_arrives() {
+fn reads_are_stale_until_a_purge_by_key_arrives() {
     for lease in ["", ", lease = true"] {
         let found = by_key(lease);
         agrees(
@@ -67,7 +67,7 @@ fn before_release_reads_are_stale_until_a_purge_by_key_arrives() {
 /// late first write.
 #[test]
 #[ignore = "slow: 12 s"]
-fn before_release_lost_purges_leave_stale_entries() {
+fn lost_purges_leave_stale_entries() {
     let found = by_key(", loss = '10%'");
     agrees(
         "stale",
@@ -89,7 +89,7 @@ fn before_release_lost_purges_leave_stale_entries() {
 /// τ)δ)).
 #[test]
 #[ignore = "slow: 12 s"]
-fn before_release_a_purge_by_tag_drops_keys_that_were_not_written() {
+fn a_purge_by_tag_drops_keys_that_were_not_written() {
     let text = purged(
         "40000s",
         "by.tags = 3, delay.constant = '750ms'",

@@ -105,7 +105,7 @@ fn servers_without_a_queue_match_erlang_b() {
 /// (entry D3).
 #[test]
 #[ignore = "slow: 10 s"]
-fn before_release_mean_waits_match_pollaczek_khinchine() {
+fn mean_waits_match_pollaczek_khinchine() {
     // Two exponentials, each with half of the load; the squared coefficient of variation is 4.
     let p = 0.5 * (1.0 + 0.6f64.sqrt());
     let two = format!(

@@ -89,7 +89,7 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
 /// The 3rd of 5 by the same formulas, for writes.
 #[test]
 #[ignore = "slow: 9 s"]
-fn before_release_the_third_of_five_exponential() {
+fn the_third_of_five_exponential() {
     let network = r#"legs = { write_request = "0s", write_ack.exponential.mean = "10ms" }"#;
     let found = run(&quorum(5, 1, 3, network, "write", 4_000_000));
     let percentiles = [

@@ -52,7 +52,7 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
 /// write once a second, the user once a minute.
 #[test]
 #[ignore = "slow: 8 s"]
-fn before_release_a_user_misses_its_own_write_at_random_quorums() {
+fn a_user_misses_its_own_write_at_random_quorums() {
     for (n, r, w, further, expected) in [(3, 1, 1, 2, 0.296_296_296_296_296_3), (5, 2, 2, 0, 0.3)] {
         let sessions =
             format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
@@ -75,7 +75,7 @@ fn before_release_a_user_misses_its_own_write_at_random_quorums() {
 /// ratio of write and read rates).
 #[test]
 #[ignore = "slow: 7 s"]
-fn before_release_monotonic_reads_fail_at_random_quorums() {
+fn monotonic_reads_fail_at_random_quorums() {
     let text = random_quorums(3, 1, 1)
         .times("0s", "120000s")
         .clients(

@@ -97,7 +97,7 @@ fn lag(found: &Finding, known: &[f64]) {
 /// with λ = 0.5, μ = 0.05, T = 60.
 #[test]
 #[ignore = "slow: 24 s"]
-fn before_release_a_long_ttl_makes_two_thirds_of_the_reads_stale() {
+fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
     instant_fetch(
         "8000000s",
         "60s",
@@ -130,7 +130,7 @@ fn before_release_a_long_ttl_makes_two_thirds_of_the_reads_stale() {
 /// λ = 10, μ = 1, T = 1.
 #[test]
 #[ignore = "slow: 13 s"]
-fn before_release_a_short_ttl_makes_one_third_of_the_reads_stale() {
+fn a_short_ttl_makes_one_third_of_the_reads_stale() {
     instant_fetch(
         "60000s",
         "1s",
@@ -248,7 +248,7 @@ fn stale_reads_of_zipf_keys_add_up() {
 /// Poisson number of versions with mean μδ and are stale with probability 1 − exp(−μδ).
 #[test]
 #[ignore = "slow: 9 s"]
-fn before_release_a_backup_lacks_the_writes_of_its_delay() {
+fn a_backup_lacks_the_writes_of_its_delay() {
     let text = scenario()
         .seed(20)
         .times("100s", "2700000s")

@@ -21,7 +21,7 @@ fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
 /// Bounded Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
 #[test]
 #[ignore = "slow: 12 s"]
-fn before_release_random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
+fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
     let found = reads_and_writes(3, 1, 1);
     agrees(
         "stale",
@@ -43,7 +43,7 @@ fn before_release_random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
 /// N = 5, R = W = 2.
 #[test]
 #[ignore = "slow: 16 s"]
-fn before_release_random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
+fn random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
     let found = reads_and_writes(5, 2, 2);
     agrees("stale", found.read("stale_rate", "rate"), 0.3);
     let known = [
@@ -131,7 +131,7 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
 
 #[test]
 #[ignore = "slow: 10 s"]
-fn before_release_slow_writes_to_one_of_three() {
+fn slow_writes_to_one_of_three() {
     let known = [
         (0.0, 0.580_440_955_983_159_4),
         (1.0, 0.525_204_695_934_126),
@@ -146,7 +146,7 @@ fn before_release_slow_writes_to_one_of_three() {
 
 #[test]
 #[ignore = "slow: 9 s"]
-fn before_release_fast_writes_to_one_of_three() {
+fn fast_writes_to_one_of_three() {
     let known = [
         (0.0, 0.057_053_273_984_490_93),
         (1.0, 0.001_044_967_163_719_948_1),
@@ -161,7 +161,7 @@ fn before_release_fast_writes_to_one_of_three() {
 
 #[test]
 #[ignore = "slow: 12 s"]
-fn before_release_reads_of_two_of_three() {
+fn reads_of_two_of_three() {
     let known = [
         (0.0, 0.242_697_560_293_628_3),
         (1.0, 0.198_703_956_309_391_2),
@@ -176,7 +176,7 @@ fn before_release_reads_of_two_of_three() {
 
 #[test]
 #[ignore = "slow: 6 s"]
-fn before_release_writes_to_two_of_three() {
+fn writes_to_two_of_three() {
     let known = [
         (0.0, 0.286_779_128_450_177_56),
         (1.0, 0.259_488_486_133_461_4),
@@ -192,7 +192,7 @@ fn before_release_writes_to_two_of_three() {
 /// The first setting with probes, which send real reads.
 #[test]
 #[ignore = "slow: 9 s"]
-fn before_release_probes_agree_with_thresholds() {
+fn probes_agree_with_thresholds() {
     let found = wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
     for (seconds, share) in [
         (0.0, 0.580_440_955_983_159_4),
@@ -226,7 +226,7 @@ fn a_remote_cache_hides_a_new_write() {
 /// the density of 0.05 per ms, 0.00707.
 #[test]
 #[ignore = "slow: 9 s"]
-fn before_release_intervals_of_t_visibility_have_the_expected_width() {
+fn intervals_of_t_visibility_have_the_expected_width() {
     let found = wars(1, 1, "10ms", 2_000_000, "delays = []");
     let median = millis(found.read("t_visibility", "p50"));
     agrees_in_resolution("t at 50 %", median, 1.491_801);
@@ -244,7 +244,7 @@ fn before_release_intervals_of_t_visibility_have_the_expected_width() {
 /// The 99th percentile of the latter is −20 ln(1 − 0.99^(1/10)).
 #[test]
 #[ignore = "slow: 14 s"]
-fn before_release_a_broadcast_ends_at_the_slowest_of_ten_backups() {
+fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
     let backups = names("b", 10);
     let text = scenario()
         .seed(20)

@@ -34,7 +34,7 @@ fn availability<const N: usize>(
 /// or seven on average.
 #[test]
 #[ignore = "slow: 6 s"]
-fn before_release_intervals_of_availability_with_random_faults() {
+fn intervals_of_availability_with_random_faults() {
     const MEAN: f64 = 20.0;
     let stores = [("rare", 20_000.0), ("some", 5_000.0), ("often", 1_500.0)];
     let mut text = r#"

@@ -334,7 +334,7 @@ fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
 
 #[test]
 #[ignore = "slow: 18 s"]
-fn before_release_five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
+fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
     assert_naive_verdicts(560);
 }
 

@@ -397,7 +397,7 @@ fn assert_explanations_hold(
 
 #[test]
 #[ignore = "slow: 8 s"]
-fn before_release_user_preferences() {
+fn user_preferences() {
     // Without the limits of the service, all changes are tested.
     let settings = ["horizon=9min", "namespace.kv.limits=off"];
     assert_explanations_hold(&text("user-preferences"), &settings, 1, &|_| true);
@@ -415,7 +415,7 @@ fn quorum_n_r_w() {
 /// consistent ones have no stale reads, nor has `etcd-serializable` in this trial.
 #[test]
 #[ignore = "slow: 31 s"]
-fn before_release_policies_side_by_side() {
+fn policies_side_by_side() {
     let some = [
         "alibaba-esa",
         "tao",

@@ -19,9 +19,8 @@ const config :Workerd.Config = (services = [
     modules = [(name = "worker.js", esModule = embed "worker.js"), (name = "calls.js", esModule = embed "calls.js")],
     compatibilityDate = "2025-10-01", bindings = [(name = "KV", kvNamespace = "kv")]))]);`;
 
-const skip = spawnSync("workerd", ["--version"]).status !== 0 && "workerd is not installed";
-
-test("a namespace has the results and errors of workerd's binding", { skip }, async (t) => {
+test("a namespace has the results and errors of workerd's binding", async (t) => {
+  assert.equal(spawnSync("workerd", ["--version"]).status, 0, "this test needs workerd in PATH");
   const { url, stop } = await startServer();
   const cwd = fs.mkdtempSync(path.join(tmpdir(), "edgelag-"));
   t.after(() => (fs.rmSync(cwd, { recursive: true }), stop()));

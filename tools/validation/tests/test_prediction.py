@@ -10,7 +10,6 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 EDGELAG = pathlib.Path(os.environ.get("EDGELAG", ROOT / "target/release/edgelag"))
 
 
-@unittest.skipUnless(EDGELAG.exists(), f"no program {EDGELAG}")
 class Prediction(unittest.TestCase):
     def test_reads_are_judged_as_by_edgelag(self):
         own_writes = {"client.readers.mix": "{ read = 0.9, write = 0.1 }"}
