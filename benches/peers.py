@@ -31,7 +31,7 @@ WORK = ROOT / "benches/peers"
 PEERS = ROOT / "target/peers"
 PYTHON = PEERS / "bin/python"
 PACKAGES = ["libcachesim==0.3.5", "numpy>=2", "simpy==4.1.2"]
-EDGELAG = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "dist/edgelag"
+EDGELAG = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "release/edgelag"
 RUNS = int(os.environ.get("RUNS", "5"))
 
 # Numbers of operations. They match the scenarios.
