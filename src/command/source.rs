@@ -18,7 +18,7 @@ use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
 use edgelag_measurements::toml_string;
 use edgelag_report::{InputContent, ScenarioInput};
-use edgelag_scenario::text::{Failure as ScenarioErrors, escape};
+use edgelag_scenario::text::{LoadError, escape};
 use edgelag_scenario::{
     Files, Scenario, Setting, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
     merged_toml_with_sources, presets,
@@ -159,7 +159,7 @@ impl Loaded {
     /// failed.
     pub(super) fn new(
         name: String,
-        loaded: Result<Scenario, ScenarioErrors>,
+        loaded: Result<Scenario, LoadError>,
         is_io_failure: bool,
     ) -> Result<Loaded, CliError> {
         let scenario = loaded.map_err(|errors| to_error(&errors, is_io_failure))?;
@@ -185,7 +185,7 @@ impl Loaded {
     }
 }
 
-fn to_error(errors: &ScenarioErrors, is_io_failure: bool) -> CliError {
+fn to_error(errors: &LoadError, is_io_failure: bool) -> CliError {
     let kind = if is_io_failure {
         CliError::Io
     } else {

@@ -7,7 +7,7 @@ use super::controls::Control;
 use super::named_controls::all_controls;
 use edgelag_core::case::Case;
 use edgelag_scenario::Scenario;
-use edgelag_scenario::text::{Diagnostic, Failure, SourceMap};
+use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
 
 /// What is known of a scenario before it runs.
 #[derive(Debug, Serialize)]
@@ -46,7 +46,7 @@ pub(super) struct TextError {
 ///
 /// # Errors
 /// All errors in its text.
-pub(super) fn load(scenario: &ScenarioText) -> Result<Scenario, Failure> {
+pub(super) fn load(scenario: &ScenarioText) -> Result<Scenario, LoadError> {
     edgelag_scenario::load(&scenario.file(), scenario.text.as_bytes(), &[], &|name| {
         scenario.open(name)
     })
@@ -55,7 +55,7 @@ pub(super) fn load(scenario: &ScenarioText) -> Result<Scenario, Failure> {
 pub(super) fn check(scenario: &ScenarioText) -> Checked {
     match load(scenario) {
         Ok(loaded) => Checked::Valid(Box::new(overview(&loaded, &scenario.text))),
-        Err(Failure {
+        Err(LoadError {
             sources,
             diagnostics,
         }) => {

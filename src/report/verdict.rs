@@ -1,6 +1,8 @@
 //! The answer in a few sentences: how stale reads are, how long they take, and why; of several
 //! cases, the best ones.
 
+use itertools::Itertools;
+
 use super::cost::has_traffic;
 use super::format::{dollars, format_estimate, formatter, percent, seconds};
 use super::key_metrics::latency;
@@ -366,8 +368,7 @@ fn unavailable(report: &Report, namespace: &str) -> Vec<String> {
             .into_iter()
             .filter(|row| row.namespace == namespace)
     };
-    let mut seen = std::collections::BTreeSet::new();
-    let cases = all().filter(|low| seen.insert(&low.case));
+    let cases = all().unique_by(|low| &low.case);
     let fails_reads = |row: &&Row| all().any(|low| low.case == row.case && low.op == "read");
     let (unranked, mut partly_ranked): (Vec<&Row>, Vec<&Row>) = cases.partition(fails_reads);
     partly_ranked.retain(|row| !report.is_beyond_limits(&row.case, namespace));

@@ -24,7 +24,7 @@ mix = { read = 0.9, write = 0.1 }
 sessions = { users = 5 }
 "#;
 
-fn load(text: &str, settings: &[&str]) -> Result<scenario::Scenario, scenario::text::Failure> {
+fn load(text: &str, settings: &[&str]) -> Result<scenario::Scenario, scenario::text::LoadError> {
     let settings: Vec<_> = settings
         .iter()
         .map(|&setting| Setting::new("test", setting))

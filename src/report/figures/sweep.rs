@@ -1,8 +1,7 @@
 //! Key figures against the swept parameter, with the gates' bounds.
 
-use std::collections::BTreeSet;
-
 use indexmap::IndexMap;
+use itertools::Itertools;
 
 use super::{axis, curve, figure, lines};
 use crate::Report;
@@ -150,10 +149,7 @@ fn worst_rows<'r>(report: &'r Report, gate: &str) -> Vec<&'r Row> {
 pub(super) fn distinct_gates<'r>(
     results: impl Iterator<Item = &'r GateResult>,
 ) -> Vec<&'r GateResult> {
-    let mut seen = BTreeSet::new();
-    results
-        .filter(|result| seen.insert(&result.gate.text))
-        .collect()
+    results.unique_by(|result| &result.gate.text).collect()
 }
 
 /// A gate's text without the comparison, such as `stale_rate` for `stale_rate < 1%`.

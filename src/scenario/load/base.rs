@@ -7,7 +7,7 @@ use edgelag_core::base::limits::EXTENDS_DEPTH;
 
 use super::PLAY;
 use crate::presets::{preset_named, suggest_preset};
-use crate::text::{Diagnostic, Document, Failure, Files, Node, quoted};
+use crate::text::{Diagnostic, Document, Files, LoadError, Node, quoted};
 
 /// Distinguishes the name of a preset from a path.
 pub(super) const PRESET_PREFIX: &str = "preset:";
@@ -69,7 +69,7 @@ pub(super) fn parse_with_bases(
     name: &str,
     bytes: &[u8],
     files: &Files,
-) -> Result<Document, Failure> {
+) -> Result<Document, LoadError> {
     let document = Document::from_bytes(name, bytes)?;
     resolve_extends(document, files, Chain::starting_at_file(name))
 }
@@ -82,7 +82,7 @@ fn resolve_extends(
     mut document: Document,
     files: &Files,
     chain: Chain,
-) -> Result<Document, Failure> {
+) -> Result<Document, LoadError> {
     let Some(extends) = document.take("extends") else {
         return Ok(document);
     };
@@ -130,7 +130,7 @@ pub(super) fn read_base(
     document: &Document,
     files: &Files,
     mut chain: Chain,
-) -> Result<Document, Failure> {
+) -> Result<Document, LoadError> {
     let fail =
         |problem| document.failure(Diagnostic::from_problem(problem, reference.place.clone()));
 

@@ -14,7 +14,7 @@ use crate::check::size_limits::check_counts;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, Table};
+use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Table};
 
 /// The advice for scenarios that cannot be compared as they are.
 pub(super) const COMPARE_ON_HELP: &str =
@@ -38,7 +38,7 @@ pub(super) fn add_variant_help(errors: Diagnostics, name: &str) -> Diagnostics {
 pub(super) fn resolve_variants(
     drafts: Vec<VariantDraft>,
     policies: &CustomPolicies,
-) -> Result<Scenario, Failure> {
+) -> Result<Scenario, LoadError> {
     let mut variants = Vec::new();
     for draft in drafts {
         variants.push(ParsedVariant::parse(draft)?);
@@ -90,7 +90,7 @@ fn shared_value<T: PartialEq>(mut values: impl Iterator<Item = T>) -> Option<T> 
 fn resolve_cases(
     variants: &mut [ParsedVariant],
     policies: &CustomPolicies,
-) -> Result<Vec<Case>, Failure> {
+) -> Result<Vec<Case>, LoadError> {
     let first = &variants[0];
     let seed = first.seed();
     let trials = first.trials();
@@ -134,7 +134,7 @@ struct ParsedVariant<'a> {
 }
 
 impl<'a> ParsedVariant<'a> {
-    fn parse(draft: VariantDraft<'a>) -> Result<Self, Failure> {
+    fn parse(draft: VariantDraft<'a>) -> Result<Self, LoadError> {
         let VariantDraft {
             name,
             mut document,
@@ -165,7 +165,7 @@ impl<'a> ParsedVariant<'a> {
 
     /// Overrides the seed and the number of trials. The document is changed, too, so that running
     /// the text of the variant reproduces its results.
-    fn set_seed_and_trials(&mut self, seed: u64, trials: u32) -> Result<(), Failure> {
+    fn set_seed_and_trials(&mut self, seed: u64, trials: u32) -> Result<(), LoadError> {
         const ORIGIN: &str = "the first variant";
 
         if self.seed() == seed && self.trials() == trials {

@@ -14,13 +14,13 @@ use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;
 use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, Entry, Failure, Files, Node, TEXT_START, Value};
+use crate::text::{Diagnostic, Document, Entry, Files, LoadError, Node, TEXT_START, Value};
 
 /// The most differences that an error lists.
 const MAX_LISTED: usize = 6;
 
 /// Checks that all scenarios have the workload of the first one.
-pub(super) fn check_equal_workloads(drafts: &[VariantDraft]) -> Result<(), Failure> {
+pub(super) fn check_equal_workloads(drafts: &[VariantDraft]) -> Result<(), LoadError> {
     let Some((baseline, variants)) = drafts.split_first() else {
         return Ok(());
     };

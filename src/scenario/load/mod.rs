@@ -31,7 +31,7 @@ use crate::offered_load::set_mean_busy;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files};
+use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError};
 use base::{CHOICES, parse_with_bases};
 use comparison::VariantDraft;
 use content::FileHashes;
@@ -110,7 +110,7 @@ pub fn load(
     bytes: &[u8],
     settings: &[Setting],
     files: &Files,
-) -> Result<Scenario, Failure> {
+) -> Result<Scenario, LoadError> {
     load_with_policies(name, bytes, settings, files, &CustomPolicies::new())
 }
 
@@ -124,7 +124,7 @@ pub fn load_with_policies(
     settings: &[Setting],
     files: &Files,
     policies: &CustomPolicies,
-) -> Result<Scenario, Failure> {
+) -> Result<Scenario, LoadError> {
     let mut document = parse_with_bases(name, bytes, files)?;
     let settings = settings::apply_comparison_settings(&mut document, settings)?;
     let play = play::take_play_settings(&mut document)?;
@@ -178,7 +178,7 @@ pub fn load_side_by_side(
     texts: &[SourceText],
     settings: &[Setting],
     allowed: Workloads,
-) -> Result<Scenario, Failure> {
+) -> Result<Scenario, LoadError> {
     let mut drafts = Vec::new();
     for text in texts {
         let mut document = parse_with_bases(text.path, text.bytes, text.files)?;

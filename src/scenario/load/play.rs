@@ -5,7 +5,7 @@ use super::base::CHOICES;
 use super::misspelt_tables::TableNames;
 use super::sweep::{SweptKey, WrittenAxis, read_axes};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, Node, SourceRange, TEXT_START};
+use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Node, SourceRange, TEXT_START};
 
 /// Maximum number of values of all settings. The scenario is deserialized once for each.
 const MAX_VALUES: u64 = 100;
@@ -23,7 +23,7 @@ pub struct PlaySetting {
 
 /// Removes the table `play` from a scenario, checks it, and returns its settings. Later stages
 /// never see the table, so it cannot change results.
-pub(super) fn take_play_settings(document: &mut Document) -> Result<Vec<PlaySetting>, Failure> {
+pub(super) fn take_play_settings(document: &mut Document) -> Result<Vec<PlaySetting>, LoadError> {
     match document.take(PLAY) {
         Some(table) if !table.is_off() => {
             read_settings(&table, document).map_err(|errors| document.failure(errors))

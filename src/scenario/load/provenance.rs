@@ -4,7 +4,7 @@ use super::base::parse_with_bases;
 use super::settings::{Setting, apply_comparison_settings, apply_settings};
 use super::{COMPARE, VARIANTS, systems, variants};
 use crate::text::{
-    Document, Failure, Files, Located, Node, SourceMap, SourceRange, line_number, quoted,
+    Document, Files, LoadError, Located, Node, SourceMap, SourceRange, line_number, quoted,
 };
 
 /// The width to which assignments are padded, so that the comments after them line up.
@@ -21,7 +21,7 @@ pub fn merged_toml_with_sources(
     bytes: &[u8],
     settings: &[Setting],
     files: &Files,
-) -> Result<String, Failure> {
+) -> Result<String, LoadError> {
     let mut document = parse_with_bases(name, bytes, files)?;
     let settings = apply_comparison_settings(&mut document, settings)?;
 

@@ -3,7 +3,7 @@
 use super::base::CHOICES;
 use super::misspelt_tables::TableNames;
 use super::{COMPARE, VARIANTS};
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, split_assignment};
+use crate::text::{Diagnostic, Diagnostics, Document, LoadError, split_assignment};
 
 /// An assignment that overrides a value of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl Setting {
 pub(super) fn apply_comparison_settings(
     document: &mut Document,
     settings: &[Setting],
-) -> Result<Vec<Setting>, Failure> {
+) -> Result<Vec<Setting>, LoadError> {
     let (comparison_settings, remaining): (Vec<Setting>, Vec<Setting>) = settings
         .iter()
         .cloned()
@@ -53,14 +53,17 @@ pub(super) fn apply_comparison_settings(
 
 /// Applies settings in their order, and checks that they name existing namespaces, clients, faults
 /// and sites.
-pub(super) fn apply_settings(document: &mut Document, settings: &[Setting]) -> Result<(), Failure> {
+pub(super) fn apply_settings(
+    document: &mut Document,
+    settings: &[Setting],
+) -> Result<(), LoadError> {
     let names_before = TableNames::of(document);
 
     let mut errors = Vec::new();
     for Setting { origin, assignment } in settings {
         let Some((path, value)) = split_assignment(assignment) else {
             let error = Diagnostic::unlabelled("expected `key.path=value`", 0..assignment.len());
-            return Err(Failure::in_text(origin, assignment, error));
+            return Err(LoadError::in_text(origin, assignment, error));
         };
         if let Err(more) = document.apply_assignment(path, value, origin, CHOICES) {
             errors.extend(more);

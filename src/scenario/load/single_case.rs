@@ -7,7 +7,7 @@ use super::base::CHOICES;
 use super::settings::Setting;
 use super::sweep::{Sweep, SweepPoint};
 use super::{SWEEP, Scenario, VARIANTS, Variant, load};
-use crate::text::{Document, Failure, Files, quoted, split_assignment};
+use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
 /// A single case: the text of its scenario, and the settings that select this case.
 #[derive(Clone, Debug)]
@@ -78,7 +78,7 @@ impl SingleCase {
     ///
     /// # Errors
     /// All errors of the resulting scenario.
-    pub fn load_with(&self, assignments: &[String], files: &Files) -> Result<Case, Failure> {
+    pub fn load_with(&self, assignments: &[String], files: &Files) -> Result<Case, LoadError> {
         let all_assignments = self.settings.iter().chain(assignments);
         let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
 

@@ -1,7 +1,7 @@
 //! Separates the system of a preset or a scenario from its workload.
 
 use super::workloads::{SYSTEM_KEYS, TOKEN_KEY, any_namespace_has, namespace_paths, quoted_keys};
-use crate::text::{Diagnostic, Document, Entry, Failure, Node, SourceRange, Table, Value};
+use crate::text::{Diagnostic, Document, Entry, LoadError, Node, SourceRange, Table, Value};
 
 /// The table with the delay of each kind of message. It belongs to the system rather than to the
 /// network of the workload, because these delays include the processing time of the system.
@@ -31,7 +31,7 @@ pub(super) fn extract_system(
     name: &str,
     workload: &Document,
     notes: &mut Vec<String>,
-) -> Result<Document, Failure> {
+) -> Result<Document, LoadError> {
     if base.get("fault").is_some() || any_namespace_has(&base, "outages") {
         notes.push(format!(
             "`{name}` runs without its own faults: the scenario defines them"

@@ -12,7 +12,7 @@ use super::settings::{Setting, apply_settings};
 use super::system_parts::{extract_system, remove_system};
 use super::workloads::any_namespace_has;
 use super::{COMPARE, Scenario, VARIANTS};
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, Node, Value, check_name};
+use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Node, Value, check_name};
 
 /// The systems to compare.
 #[derive(Debug, Deserialize)]
@@ -28,7 +28,7 @@ pub(super) fn load_on_systems(
     settings: &[Setting],
     files: &Files,
     policies: &CustomPolicies,
-) -> Result<Scenario, Failure> {
+) -> Result<Scenario, LoadError> {
     let mut notes = Vec::new();
     let drafts = draft_each_system(document, settings, files, &mut notes)?;
 
@@ -46,7 +46,7 @@ pub(super) fn draft_each_system<'f>(
     settings: &[Setting],
     files: &'f Files<'f>,
     notes: &mut Vec<String>,
-) -> Result<Vec<VariantDraft<'f>>, Failure> {
+) -> Result<Vec<VariantDraft<'f>>, LoadError> {
     let mut workload = document.clone();
     let systems = take_systems(&mut workload).map_err(|errors| document.failure(errors))?;
 
@@ -168,7 +168,7 @@ fn read_system(
     system: &Spanned<String>,
     workload: &Document,
     files: &Files,
-) -> Result<Document, Failure> {
+) -> Result<Document, LoadError> {
     let written = system.get_ref();
     let is_bare_name = !is_scenario_file(written) && !written.starts_with(PRESET_PREFIX);
     let prefix = if is_bare_name { PRESET_PREFIX } else { "" };

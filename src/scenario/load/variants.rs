@@ -15,7 +15,7 @@ use super::workloads::{SYSTEM_KEYS, namespace_paths};
 use super::{Scenario, VARIANTS, read_limits};
 use crate::check::size_limits::check_total_size;
 use crate::text::{
-    Diagnostic, Diagnostics, Document, Entry, Failure, Files, Node, SimilarNames, SourceRange,
+    Diagnostic, Diagnostics, Document, Entry, Files, LoadError, Node, SimilarNames, SourceRange,
     Table, check_name,
 };
 
@@ -31,7 +31,7 @@ pub(super) fn load_variants(
     settings: &[Setting],
     files: &Files,
     policies: &CustomPolicies,
-) -> Result<Scenario, Failure> {
+) -> Result<Scenario, LoadError> {
     let mut warnings = Vec::new();
     let drafts = draft_each_variant(document, settings, files, &mut warnings)?;
     warnings.extend(equal_variant_warnings(&drafts));
@@ -51,7 +51,7 @@ pub(super) fn draft_each_variant<'f>(
     settings: &[Setting],
     files: &'f Files<'f>,
     warnings: &mut Vec<String>,
-) -> Result<Vec<VariantDraft<'f>>, Failure> {
+) -> Result<Vec<VariantDraft<'f>>, LoadError> {
     let mut scenario = document.clone();
     let variants = scenario
         .take(VARIANTS)
@@ -161,7 +161,7 @@ fn apply_variant(
     variant: &Entry,
     files: &Files,
     warnings: &mut Vec<String>,
-) -> Result<Document, Failure> {
+) -> Result<Document, LoadError> {
     let name = &variant.key;
     let mut edits = variant.node.as_table().cloned().unwrap_or_default();
     let mut document = scenario.clone();

@@ -9,7 +9,7 @@ use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
 use super::path::{self, find_unquoted, parse_path};
 use super::question::question;
 use super::recovery;
-use super::source::{Failure, SourceMap, check_text, decode};
+use super::source::{LoadError, SourceMap, check_text, decode};
 use super::syntax::{parse_document, parse_value};
 use super::tree::{Entry, Node, Table, Value};
 
@@ -31,7 +31,7 @@ impl Document {
     ///
     /// # Errors
     /// The bytes are not UTF-8; otherwise as for [`Document::parse`].
-    pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, Failure> {
+    pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         Self::parse(name, decode(name, bytes)?)
     }
 
@@ -39,12 +39,12 @@ impl Document {
     ///
     /// # Errors
     /// The text is too long, contains control characters, is not TOML, or has no keys.
-    pub fn parse(name: &str, text: &str) -> Result<Self, Failure> {
-        let root = parse_document(text).map_err(|errors| Failure::in_text(name, text, errors))?;
+    pub fn parse(name: &str, text: &str) -> Result<Self, LoadError> {
+        let root = parse_document(text).map_err(|errors| LoadError::in_text(name, text, errors))?;
         if root.as_table().is_some_and(Table::is_empty) {
             let help = "run `edgelag new` to create one";
             let error = Diagnostic::new_with_help("the scenario is empty", TEXT_START, help);
-            return Err(Failure::in_text(name, text, error));
+            return Err(LoadError::in_text(name, text, error));
         }
 
         Ok(Self {
@@ -61,14 +61,14 @@ impl Document {
     ///
     /// # Errors
     /// As for [`Document::from_bytes`].
-    pub fn from_private_bytes(name: &str, bytes: &[u8]) -> Result<Self, Failure> {
+    pub fn from_private_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         match Self::from_bytes(name, bytes) {
             Ok(document) if document.table("namespace").is_some() => Ok(document),
             Ok(document) => Ok(Self {
                 sources: redact(name, &document.sources),
                 ..document
             }),
-            Err(failure) => Err(Failure {
+            Err(failure) => Err(LoadError {
                 sources: redact(name, &failure.sources),
                 ..failure
             }),
@@ -81,8 +81,8 @@ impl Document {
     }
 
     /// Joins errors in this document with its texts, so that they can be shown.
-    pub(crate) fn failure(&self, diagnostics: impl Into<Diagnostics>) -> Failure {
-        Failure {
+    pub(crate) fn failure(&self, diagnostics: impl Into<Diagnostics>) -> LoadError {
+        LoadError {
             sources: self.sources.clone(),
             diagnostics: diagnostics.into(),
         }

@@ -37,5 +37,5 @@ pub(crate) use name::SimilarNames;
 pub use name::{check_name, escape, is_hidden, quoted};
 pub(crate) use path::parse_path;
 pub(crate) use source::line_number;
-pub use source::{Failure, Files, Located, SourceMap};
+pub use source::{Files, LoadError, Located, SourceMap};
 pub use tree::{Entry, Node, Table, Value};

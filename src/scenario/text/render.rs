@@ -7,7 +7,7 @@ use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Origin, Render
 
 use super::diagnostic::{Diagnostic, Label};
 use super::name::{escape, push_escaped};
-use super::source::{Failure, Located, SourceMap, line_number};
+use super::source::{LoadError, Located, SourceMap, line_number};
 
 /// Maximum length of a message, label or help line, in characters.
 const TEXT_LIMIT: usize = 300;
@@ -15,7 +15,7 @@ const TEXT_LIMIT: usize = 300;
 /// Maximum number of errors that are shown.
 const MAX_RENDERED: usize = 20;
 
-impl Failure {
+impl LoadError {
     /// Formats the errors in colour, with source lines cut to the width of the terminal, if it is
     /// known. [`Display`](fmt::Display) formats them without colours.
     pub fn render_for_terminal(&self, width: Option<usize>) -> String {
@@ -43,13 +43,13 @@ impl Failure {
     }
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for LoadError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.render(&Renderer::plain()))
     }
 }
 
-impl std::error::Error for Failure {}
+impl std::error::Error for LoadError {}
 
 fn render_diagnostic(diagnostic: &Diagnostic, sources: &SourceMap, renderer: &Renderer) -> String {
     let title = Level::ERROR.primary_title(escape_and_shorten(&diagnostic.message));

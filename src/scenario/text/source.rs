@@ -107,14 +107,14 @@ pub(crate) fn line_number(text: &str, offset: usize) -> usize {
 
 /// Errors together with the texts that they refer to, for use without a document.
 #[derive(Clone, Debug)]
-pub struct Failure {
+pub struct LoadError {
     /// The texts in which the places of the errors lie.
     pub sources: SourceMap,
     /// What is wrong; at least one error.
     pub diagnostics: Diagnostics,
 }
 
-impl Failure {
+impl LoadError {
     /// Errors whose places are relative to the start of a single text.
     pub fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
         Self {
@@ -126,18 +126,18 @@ impl Failure {
 
 /// Decodes the bytes of a file as UTF-8, without the byte order mark. Rejects texts that are too
 /// long or contain control characters other than line ends and tabs.
-pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, Failure> {
+pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, LoadError> {
     const BYTE_ORDER_MARK: char = '\u{feff}';
 
     if bytes.len() > SCENARIO_BYTES {
         // The error needs no excerpt, so the oversized text is not kept.
-        return Err(Failure::in_text(name, "", too_long_error(bytes.len())));
+        return Err(LoadError::in_text(name, "", too_long_error(bytes.len())));
     }
 
     let text = str::from_utf8(bytes)
         .map_err(|error| invalid_utf8_error(name, bytes, error.valid_up_to()))?;
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
-    check_text(text).map_err(|error| Failure::in_text(name, text, error))?;
+    check_text(text).map_err(|error| LoadError::in_text(name, text, error))?;
     Ok(text)
 }
 
@@ -148,7 +148,7 @@ fn too_long_error(length: usize) -> Diagnostic {
 }
 
 /// The error for the invalid byte at `offset`.
-fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> Failure {
+fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> LoadError {
     let byte = bytes[offset];
     let message = format!("byte 0x{byte:02X} at offset {offset} is not valid UTF-8");
 
@@ -158,7 +158,7 @@ fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> Failure {
 
     let error =
         Diagnostic::new(message, place, "invalid UTF-8").with_help("save the file as UTF-8");
-    Failure::in_text(name, &shown, error)
+    LoadError::in_text(name, &shown, error)
 }
 
 /// Rejects texts that are too long or contain control characters.
