@@ -107,12 +107,12 @@ impl EffectiveSample {
     }
 
     /// Estimates the share of a metric from the hits and the total of each trial.
-    pub(super) fn sampled_share(
+    pub(super) fn sampled_share<N: Copy + Into<u128>>(
         &self,
         metric: &str,
-        counts: &[(u64, u64)],
+        counts: &[(N, N)],
     ) -> Option<SampledEstimate> {
-        let total = counts.iter().map(|&(_, total)| total).sum::<u64>() as f64;
+        let total = counts.iter().map(|&(_, total)| total.into()).sum::<u128>() as f64;
         let independent =
             Metric::from_name(metric).map_or(Independent::Trials, |metric| metric.independent);
         // `as` saturates, so infinity becomes the greatest integer.

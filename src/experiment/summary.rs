@@ -259,7 +259,12 @@ impl SummaryTable<'_> {
     }
 
     /// Adds a share from the hits and the total of each trial.
-    fn share(&mut self, op: &'static str, metric: &'static str, counts: &[(u64, u64)]) {
+    fn share<N: Copy + Into<u128>>(
+        &mut self,
+        op: &'static str,
+        metric: &'static str,
+        counts: &[(N, N)],
+    ) {
         self.add(
             op,
             metric,

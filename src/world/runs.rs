@@ -212,7 +212,7 @@ fn measure_storage(trial: &Trial, observations: &mut Observations) {
             let keys = (0..catalogue.count() as u32).map(KeyId);
             let existing = keys.filter(|&key| catalogue.exists(key, stream));
             tally.stored_bytes = existing
-                .map(|key| catalogue.size(key, stream).as_u64())
+                .map(|key| u128::from(catalogue.size(key, stream).as_u64()))
                 .sum();
         }
     }

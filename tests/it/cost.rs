@@ -108,6 +108,35 @@ fn costs_match_a_calculation_by_hand() {
     }
 }
 
+/// By hand: a value of 10^9 GB never fits into the cache, so the 10,000 reads of a trial fetch
+/// 10^13 GB, and a month has 2,592 times as much. Three replicas store 3,000 such values each. Of
+/// the Pareto sizes, one in 42 has the greatest size, which is 1.8 · 10^10 GB.
+#[test]
+fn sums_of_huge_sizes_do_not_overflow() {
+    let summary = |size: &str| {
+        let own = OWN
+            .replace("size.constant = '1MB'", size)
+            .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
+        let site = "[site.all]\nat = 'here'\nservice.replica_read = '1ms'\ncache.bytes = '1MB'\n";
+        let scenario = load(&in_step(&format!("{own}{site}")));
+        experiment::summarise(&run(&scenario, Execution::General))
+    };
+
+    let constant = summary("size.constant = '1000000000GB'");
+    for (part, expected) in [
+        ("origin_bytes", 2_592e13 * 0.01),
+        ("egress", 2_592e13 * 0.09),
+        ("storage", 9e12 * 0.02),
+    ] {
+        let found = cost(&constant, "own", part);
+        assert!((found / expected - 1.0).abs() < 1e-3, "{part}: {found}");
+    }
+
+    let pareto = summary("size.pareto = { shape = 0.1, min = '1kB' }");
+    let found = cost(&pareto, "own", "storage");
+    assert!(found > 10.0 * 1.8e10 * 3.0 * 0.02, "{found}");
+}
+
 /// Hits count as egress too: eleven reads of 1 MB per second are 11 GB in 1,000 s, and 2,592 times
 /// as much in a month.
 #[test]

@@ -46,15 +46,15 @@ impl TierTally {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct BoundedCacheTally {
     /// Bytes requested by measured requests, counted at the requesting location.
-    pub asked_bytes: u64,
+    pub asked_bytes: u128,
     /// The part of `asked_bytes` that was served from cache entries.
-    pub hit_bytes: u64,
+    pub hit_bytes: u128,
     /// Evictions during the measured time.
     pub evictions: u64,
     /// Entries at the end of the trial, including expired ones.
     pub entries: u64,
     /// Bytes of the values of these entries.
-    pub bytes: u64,
+    pub bytes: u128,
 }
 
 merge_fields!(BoundedCacheTally {
@@ -68,9 +68,9 @@ merge_fields!(BoundedCacheTally {
 impl BoundedCacheTally {
     /// Counts a measured request for this many bytes.
     pub fn count(&mut self, bytes: u64, is_hit: bool) {
-        self.asked_bytes += bytes;
+        self.asked_bytes += u128::from(bytes);
         if is_hit {
-            self.hit_bytes += bytes;
+            self.hit_bytes += u128::from(bytes);
         }
     }
 }

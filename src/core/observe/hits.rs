@@ -102,7 +102,8 @@ impl<'a> HitTally<'a> {
             of: self.verdicts.reads,
         };
         self.tally.answers.count(self.kind, stale);
-        self.tally.answered_bytes += self.verdicts.reads * self.bytes_per_answer;
+        self.tally.answered_bytes +=
+            u128::from(self.verdicts.reads) * u128::from(self.bytes_per_answer);
 
         let at_location = self.tally.location(self.location);
         at_location.count_immediate_hits(self.verdicts);

@@ -33,7 +33,7 @@ pub struct LocationTally {
     /// Reads forwarded to the replicas.
     pub origin_requests: u64,
     /// Bytes returned by these reads.
-    pub origin_bytes: u64,
+    pub origin_bytes: u128,
     /// Operations of users with sessions.
     pub sessions: SessionTally,
     /// Stale reads by cause, in the order of [`Cause::ALL`].

@@ -53,13 +53,15 @@ pub struct NamespaceTally {
     pub bounded_caches: [Vec<BoundedCacheTally>; 2],
     /// Bytes of values in answers to reads and gets of updates after the warm-up. Counted only if
     /// they have a price.
-    pub answered_bytes: u64,
+    ///
+    /// Like all sums of bytes, it has 128 bits, because a single value can have `u64::MAX` bytes.
+    pub answered_bytes: u128,
     /// Bytes of values in answered writes. Counted only if there are prices.
-    pub written_bytes: u64,
+    pub written_bytes: u128,
     /// The additional requests that are billed because values are large.
     pub further_units: FurtherUnits,
     /// Bytes of all values at the start of the trial. Counted only if they have a price.
-    pub stored_bytes: u64,
+    pub stored_bytes: u128,
     /// Counts in short slices of time; present if the case has faults.
     pub fine_timeline: Option<Box<FineTimeline>>,
 }
@@ -98,11 +100,11 @@ merge_fields!(KeptUpdates {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct FurtherUnits {
     /// Of reads that reached the replicas.
-    pub origin_requests: u64,
+    pub origin_requests: u128,
     /// Of writes and updates.
-    pub writes: u64,
+    pub writes: u128,
     /// Of deletes.
-    pub deletes: u64,
+    pub deletes: u128,
 }
 
 merge_fields!(FurtherUnits {

@@ -23,7 +23,7 @@ pub struct SiteTally {
     /// Requests rejected because the queue was full.
     pub refused: u64,
     /// Bytes of values sent to other locations and to clients.
-    pub egress: u64,
+    pub egress: u128,
     /// Slices over time, including the warm-up.
     slices: Vec<SiteSlice>,
     #[serde(with = "nanos")]
@@ -115,14 +115,14 @@ impl SiteTally {
     /// Counts the bytes of a value that is sent at this time.
     pub fn count_egress(&mut self, bytes: u64, sent: Time) {
         if self.is_measured(sent) {
-            self.egress += bytes;
+            self.egress += u128::from(bytes);
         }
     }
 
     /// Undoes [`SiteTally::count_egress`] for a value that was counted in advance, but not sent.
     pub fn retract_egress(&mut self, bytes: u64, sent: Time) {
         if self.is_measured(sent) {
-            self.egress -= bytes;
+            self.egress -= u128::from(bytes);
         }
     }
 

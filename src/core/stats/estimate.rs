@@ -13,7 +13,7 @@ pub struct Estimate {
     pub interval: Option<(f64, f64)>,
     /// The number of trials on which the estimate rests.
     pub trials: u32,
-    /// The number of operations, writes or other items in all these trials.
+    /// The number of operations, writes or other items in all these trials, at most `u64::MAX`.
     pub n: u64,
 }
 
@@ -162,8 +162,13 @@ fn mean(values: &[f64]) -> f64 {
 /// Analysis, 5th ed., §9.4: the ratio estimator). If each trial has the same n, this is the mean of
 /// the trials' ratios with the classical interval.
 pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
+    wide_ratio(trials)
+}
+
+/// [`sampled_ratio`] for an n of up to 128 bits.
+fn wide_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<SampledEstimate> {
     let total_y: f64 = trials.iter().map(|&(y, _)| y).sum();
-    let total_n: u64 = trials.iter().map(|&(_, n)| n).sum();
+    let total_n: u128 = trials.iter().map(|&(_, n)| n.into()).sum();
     if total_n == 0 {
         return None;
     }
@@ -172,7 +177,7 @@ pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
     let mean_n = total_n as f64 / trials.len() as f64;
     let deviations = trials
         .iter()
-        .map(|&(y, n)| (y - ratio * n as f64) / mean_n)
+        .map(|&(y, n)| (y - ratio * n.into() as f64) / mean_n)
         .collect();
     let variation = TrialVariation {
         deviations,
@@ -183,7 +188,7 @@ pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
         value: ratio,
         interval: variation.interval(ratio, CONFIDENCE),
         trials: trials.len() as u32,
-        n: total_n,
+        n: u64::try_from(total_n).unwrap_or(u64::MAX),
     };
     Some(SampledEstimate {
         estimate,
@@ -207,9 +212,15 @@ pub(super) fn sampled_mean(values: &[f64]) -> Option<SampledEstimate> {
 /// `chances` is the number of independent opportunities for a hit, over all trials. If the share is
 /// 0, its interval is not 0 ± 0: it reaches up to the highest rate at which that many chances could
 /// plausibly all miss. A share of 1 is treated likewise.
-pub fn sampled_share(trials: &[(u64, u64)], chances: u64) -> Option<SampledEstimate> {
-    let trials: Vec<(f64, u64)> = trials.iter().map(|&(hits, n)| (hits as f64, n)).collect();
-    let mut share = sampled_ratio(&trials)?;
+pub fn sampled_share<N: Copy + Into<u128>>(
+    trials: &[(N, N)],
+    chances: u64,
+) -> Option<SampledEstimate> {
+    let trials: Vec<(f64, N)> = trials
+        .iter()
+        .map(|&(hits, n)| (hits.into() as f64, n))
+        .collect();
+    let mut share = wide_ratio(&trials)?;
 
     share.variation.independent_chances = Some(chances.clamp(1, share.estimate.n));
     share.update_interval();

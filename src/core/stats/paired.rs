@@ -193,7 +193,7 @@ mod tests {
 
     /// No event in 20 chances over two trials.
     fn never() -> SampledEstimate {
-        sampled_share(&[(0, 10), (0, 10)], 20).unwrap()
+        sampled_share(&[(0_u64, 10), (0, 10)], 20).unwrap()
     }
 
     /// By hand: differences 1, 2, 3, 2, 2 have mean 2 and standard deviation √(2/4) = 0.70711; with
@@ -247,7 +247,7 @@ mod tests {
         assert!((low + 0.1391).abs() < 1e-4, "{low}");
         assert!((high - 0.1391).abs() < 1e-4, "{high}");
 
-        let always = sampled_share(&[(10, 10), (10, 10)], 20).unwrap();
+        let always = sampled_share(&[(10_u64, 10), (10, 10)], 20).unwrap();
         let (low, high) = difference(&never(), &always, MayDiffer).interval.unwrap();
         assert!((low - (1.0 - 0.1967)).abs() < 1e-4, "{low}");
         assert_eq!(high, 1.0);
@@ -257,7 +257,7 @@ mod tests {
     /// below 5 % from ln 0.05 / ln 0.95 = 58.4 chances on, or 5.8 trials: four more.
     #[test]
     fn an_event_seen_on_one_side_only_needs_more_trials() {
-        let rare = sampled_share(&[(5, 100), (5, 100)], 200).unwrap();
+        let rare = sampled_share(&[(5_u64, 100), (5, 100)], 200).unwrap();
 
         let result = difference(&never(), &rare, MayDiffer);
         let (low, high) = result.interval.unwrap();

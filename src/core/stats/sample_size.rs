@@ -164,7 +164,7 @@ mod tests {
     /// ln 0.05 / ln 0.99 = 298.07 chances, or 29.8 trials.
     #[test]
     fn an_event_that_never_occurred_needs_more_chances() {
-        let never = sampled_share(&[(0, 10), (0, 10)], 20).unwrap();
+        let never = sampled_share(&[(0_u64, 10), (0, 10)], 20).unwrap();
 
         assert_eq!(trials_to_exclude(&never, 0.01), Some(28));
         assert_eq!(trials_to_exclude(&never, 0.0), None);

@@ -65,8 +65,14 @@ impl SummaryTable<'_> {
 }
 
 /// Converts the counts of trials to a rate per second; n is the sum of the counts.
-pub(super) fn per_second(counts: &[u64], seconds: f64) -> Option<SampledEstimate> {
-    let mut sampled = sampled_ratio(&per_trial(counts, |&count| (count as f64 / seconds, 1)))?;
-    sampled.estimate.n = counts.iter().sum();
+pub(super) fn per_second<N: Copy + Into<u128>>(
+    counts: &[N],
+    seconds: f64,
+) -> Option<SampledEstimate> {
+    let mut sampled = sampled_ratio(&per_trial(counts, |&count| {
+        (count.into() as f64 / seconds, 1)
+    }))?;
+    let total: u128 = counts.iter().map(|&count| count.into()).sum();
+    sampled.estimate.n = u64::try_from(total).unwrap_or(u64::MAX);
     Some(sampled)
 }

@@ -49,10 +49,16 @@ impl SummaryTable<'_> {
             "1/s",
             per_second(&evictions, self.seconds),
         );
-        let mean = |of: fn(&BoundedCacheTally) -> u64| {
+        let mean = |of: fn(&BoundedCacheTally) -> u128| {
             sampled_ratio(&per_trial(caches, |it| (of(it) as f64, 1)))
         };
-        self.add(ANY, ENTRIES[tier], "mean", "1", mean(|cache| cache.entries));
+        self.add(
+            ANY,
+            ENTRIES[tier],
+            "mean",
+            "1",
+            mean(|cache| cache.entries.into()),
+        );
         self.add(ANY, BYTES[tier], "mean", "B", mean(|cache| cache.bytes));
     }
 }

@@ -66,21 +66,25 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
         return Bill::new();
     };
     let all = &tally.all;
-    let answered = |kind| all.op(kind).latency.count();
+    let answered = |kind| u128::from(all.op(kind).latency.count());
     let further = tally.further_units;
     let quantity = |part| match part {
-        CostItem::Reads => all.op(OpKind::Read).judged.reads + all.op(OpKind::Update).judged.reads,
+        CostItem::Reads => {
+            u128::from(all.op(OpKind::Read).judged.reads + all.op(OpKind::Update).judged.reads)
+        }
         // Changes from another namespace; deletes are billed like writes.
-        CostItem::Writes if namespace.change_stream.is_some() => tally.commits + further.writes,
+        CostItem::Writes if namespace.change_stream.is_some() => {
+            u128::from(tally.commits) + further.writes
+        }
         CostItem::Writes => answered(OpKind::Write) + answered(OpKind::Update) + further.writes,
         CostItem::Deletes => answered(OpKind::Delete) + further.deletes,
         CostItem::Lists => answered(OpKind::List),
-        CostItem::OriginRequests => all.origin_requests + further.origin_requests,
+        CostItem::OriginRequests => u128::from(all.origin_requests) + further.origin_requests,
         CostItem::OriginBytes => all.origin_bytes,
         CostItem::Egress => tally.answered_bytes,
         CostItem::Transfer => tally.written_bytes * other_locations(namespace),
         CostItem::Storage => tally.stored_bytes,
-        CostItem::Replicas => u64::from(namespace.placement.count()),
+        CostItem::Replicas => u128::from(namespace.placement.count()),
         CostItem::Base => 1,
     };
     let in_month = |part| match part {
@@ -102,10 +106,10 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
 }
 
 /// To how many locations a written value is sent, besides the first one that stores it.
-fn other_locations(namespace: &Namespace) -> u64 {
+fn other_locations(namespace: &Namespace) -> u128 {
     let locations: BTreeSet<_> = namespace.placement.at.iter().collect();
     let copies = usize::from(namespace.policy.copies_per_key(&namespace.placement));
-    locations.len().min(copies).saturating_sub(1) as u64
+    locations.len().min(copies).saturating_sub(1) as u128
 }
 
 /// The rows of the total and of each part.

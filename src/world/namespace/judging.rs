@@ -74,7 +74,7 @@ impl NamespaceState<'_> {
                 .count_siblings(kind, self.replicas.siblings(snapshot.version));
         }
         if measured {
-            self.tally.answered_bytes += self.bytes_answered(key, snapshot);
+            self.tally.answered_bytes += u128::from(self.bytes_answered(key, snapshot));
         }
         let verdict = self.verdict(key, snapshot.version, invoked, at);
         if measured && kind == OpKind::Read {
@@ -172,10 +172,10 @@ impl NamespaceState<'_> {
     ) {
         if answer.failure.is_none() && !answer.version.is_absent() {
             let bytes = self.size(key).as_u64();
-            self.tally.location(location).origin_bytes += bytes;
+            self.tally.location(location).origin_bytes += u128::from(bytes);
             if let Some(price) = &self.spec.price {
                 self.tally.further_units.origin_requests +=
-                    price.further_units(CostItem::OriginRequests, bytes);
+                    u128::from(price.further_units(CostItem::OriginRequests, bytes));
             }
         }
     }
@@ -187,10 +187,12 @@ impl NamespaceState<'_> {
         };
         let bytes = self.size(key).as_u64();
         if is_delete {
-            self.tally.further_units.deletes += price.further_units(CostItem::Deletes, bytes);
+            self.tally.further_units.deletes +=
+                u128::from(price.further_units(CostItem::Deletes, bytes));
         } else {
-            self.tally.further_units.writes += price.further_units(CostItem::Writes, bytes);
-            self.tally.written_bytes += bytes;
+            self.tally.further_units.writes +=
+                u128::from(price.further_units(CostItem::Writes, bytes));
+            self.tally.written_bytes += u128::from(bytes);
         }
     }
 }

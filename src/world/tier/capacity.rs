@@ -338,7 +338,7 @@ impl Tiers {
                         .tally
                         .bounded_cache(tier, LocationIx::from_position(at));
                     tally.entries += 1;
-                    tally.bytes += bytes;
+                    tally.bytes += u128::from(bytes);
                 }
             }
         }

@@ -110,14 +110,14 @@ fn namespaces_share_the_capacity_of_a_location() {
             experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it applies");
         for trial in &outcomes[0].trials {
             for (tier, locations) in [(0, 3), (1, 1)] {
-                let bytes = |at: usize| -> Vec<u64> {
+                let bytes = |at: usize| -> Vec<u128> {
                     let rooms = trial
                         .namespaces
                         .iter()
                         .filter_map(|space| space.bounded_caches[tier].get(at));
                     rooms.map(|room| room.bytes).collect()
                 };
-                let full: Vec<u64> = (0..outcomes[0].case.locations.len())
+                let full: Vec<u128> = (0..outcomes[0].case.locations.len())
                     .map(|at| bytes(at).iter().sum())
                     .filter(|&bytes| bytes > 0)
                     .collect();

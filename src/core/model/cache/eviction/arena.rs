@@ -104,7 +104,7 @@ impl Arena {
 
     /// Whether an object of this weight fits into the free space.
     pub(crate) fn fits(&self, weight: u64) -> bool {
-        self.used_weight + weight <= self.limit
+        u128::from(self.used_weight) + u128::from(weight) <= u128::from(self.limit)
     }
 
     /// All cached objects, in arbitrary order.

@@ -92,7 +92,7 @@ impl S3Fifo {
             return;
         }
 
-        while self.ghosts.weight() + weight > self.ghosts_limit {
+        while self.ghosts.weight() > self.ghosts_limit - weight {
             let oldest = self.ghosts.oldest().expect("the queue exceeds its limit");
             self.remove(arena, oldest);
         }
