@@ -29,7 +29,7 @@ mix = { read = 0.8, write = 0.2 }
 "#;
 const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
 const SOLVE: &str = "[solve]\nminimise = 'stale_rate{op=\"read\"}'\n";
-const VARIANTS: &str = "[variant.a]\n[variant.b]\nseed = 1\n";
+const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n";
 
 type FolderContents = BTreeMap<String, Vec<u8>>;
 
@@ -49,10 +49,7 @@ impl TestFolder {
         write("run.toml", SCENARIO.to_owned());
         write("sweep.toml", format!("{SCENARIO}{SWEEP}"));
         write("solve.toml", format!("{SCENARIO}{SWEEP}{SOLVE}"));
-        write(
-            "compare.toml",
-            format!("{SCENARIO}{}", VARIANTS.replace("seed = 1\n", "")),
-        );
+        write("compare.toml", format!("{SCENARIO}{VARIANTS}"));
         folder
     }
 

@@ -7,6 +7,7 @@
 //! `docs/update.py`, commit that alone, and state the cause in the CHANGELOG.
 
 use std::fs;
+use std::path::Path;
 
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -46,7 +47,10 @@ fn assert_reproduced(command: &str, scenario: &str) {
         }
 
         let text = folder.text(&format!("out/{name}"));
-        if name.ends_with(".svg") {
+        if Path::new(&name)
+            .extension()
+            .is_some_and(|kind| kind == "svg")
+        {
             pictures::assert_clear_chart(&format!("{scenario}/{name}"), &text);
         }
 

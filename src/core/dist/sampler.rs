@@ -49,9 +49,7 @@ impl<Q: Quantity> Dist<Q> {
             DistSpec::Exponential { mean } => Family::Exponential {
                 mean: mean.to_base(),
             },
-            DistSpec::Normal { mean, sd } => {
-                Family::TruncatedNormal(Normal::new(mean.to_base(), sd.to_base()).expect(CHECKED))
-            }
+            DistSpec::Normal { mean, sd } => Family::normal(mean.to_base(), sd.to_base()),
             DistSpec::Lognormal { median, sigma } => Family::lognormal(median.to_base(), sigma)?,
             DistSpec::Gamma { shape, mean } => Family::gamma(mean.to_base(), shape)?,
             DistSpec::Weibull { shape, scale } => Family::weibull(scale.to_base(), shape)?,
@@ -231,6 +229,10 @@ impl Family {
         Ok(Family::Uniform(
             Uniform::new_inclusive(min, max).expect(CHECKED),
         ))
+    }
+
+    fn normal(mean: f64, sd: f64) -> Family {
+        Family::TruncatedNormal(Normal::new(mean, sd).expect(CHECKED))
     }
 
     fn lognormal(median: f64, sigma: f64) -> Result<Family, Problem> {

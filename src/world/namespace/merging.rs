@@ -110,7 +110,7 @@ mod tests {
 
     use crate::trial::Trial;
     use crate::{Part, World};
-    use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time};
+    use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream};
     use edgelag_core::model::conflicts::ConflictsSpec;
     use edgelag_core::model::replication::ReadPath;
     use edgelag_scenario::{Scenario, load};
