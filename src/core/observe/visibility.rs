@@ -43,10 +43,10 @@ impl Thresholds {
         }
     }
 
-    /// The number of reads that are not fresh immediately but within a configured delay, given by
-    /// its index.
-    pub fn later_within(&self, delay: usize) -> u64 {
-        self.later_within.get(delay).copied().unwrap_or(0)
+    /// The number of reads that are not fresh immediately but within a configured delay.
+    /// `delay_index` is its position in the `delays` of `record`.
+    pub fn later_within(&self, delay_index: usize) -> u64 {
+        self.later_within.get(delay_index).copied().unwrap_or(0)
     }
 
     /// The thresholds of all reads. A read that is fresh immediately has the threshold zero.
@@ -98,7 +98,7 @@ impl Propagation {
         }
     }
 
-    /// Whether the dimensions are valid.
+    /// Whether all histograms are valid for the fine resolution.
     pub(super) fn is_valid(&self) -> bool {
         self.locations.is_valid_for(Resolution::Fine)
             && self

@@ -51,9 +51,9 @@ impl Sites {
             let names_group = names_group(spec, locations);
 
             for &at in &table_locations {
-                // No warning is needed if this table names the location directly and sets all keys
-                // of the earlier table again. The author then clearly means to replace the earlier
-                // table.
+                // Replacing an earlier table is probably a mistake if this table names a group,
+                // which may include the location unnoticed, or if it drops the servers, the link or
+                // the cache capacity that the earlier table has set.
                 if let Some(earlier) = &by_location[at]
                     && let Some(earlier_name) = last_table_names[at]
                     && (names_group || site.lacks_keys_of(earlier))
@@ -109,6 +109,7 @@ fn empty_if_all_none<T>(by_location: Vec<Option<T>>) -> Vec<Option<T>> {
     }
 }
 
+/// Whether the `at` of a table contains a group of locations, such as `edges`.
 fn names_group(spec: &SiteSpec, locations: &LocationTable) -> bool {
     let names = spec.at.get_ref().list(spec.at.span());
     names.iter().any(|name| locations.is_group(name.get_ref()))
@@ -125,12 +126,16 @@ fn resolve_used_locations(
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<LocationIx> {
     let errors_before = errors.len();
+
+    // Resolving appends each location that the case does not use yet to `locations`. So the unused
+    // ones are those from index `used_count` on, and `truncate` below removes them again.
     let used_count = locations.count();
     let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = locations
         .resolve(&spec.at, errors)
         .into_iter()
         .partition(|location| location.index() < used_count);
 
+    // If resolving has already reported an error for these names, a second one would be noise.
     if let Some(&first_unused) = unused.first()
         && errors.len() == errors_before
         && (used.is_empty() || !names_group(spec, locations))
@@ -181,11 +186,11 @@ fn resolve_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagno
 /// `None` if no kind of request takes time.
 fn resolve_servers(spec: &SiteSpec) -> Option<StationSpec> {
     let service = spec.service.value()?;
-    let mean_service = ServiceKind::ALL.map(|kind| {
+    let mean_seconds = ServiceKind::ALL.map(|kind| {
         let mean_nanos = service.of(kind)?.clamped_mean(Span::MAX);
         Some(mean_nanos / 1e9)
     });
-    if mean_service.iter().all(Option::is_none) {
+    if mean_seconds.iter().all(Option::is_none) {
         return None;
     }
 
@@ -194,7 +199,7 @@ fn resolve_servers(spec: &SiteSpec) -> Option<StationSpec> {
         service: service.clone(),
         // The load is unknown until the case is complete. `set_mean_busy` then estimates it.
         mean_busy: 0.0,
-        mean_service,
+        mean_service: mean_seconds,
         queue: spec.queue.value().copied(),
     })
 }
@@ -268,6 +273,7 @@ pub(super) fn check_services(
         if service.get_ref().of(kind).is_none() {
             continue;
         }
+        // What the locations lack for this kind of request to occur, if anything.
         let missing = match kind {
             ServiceKind::Hit | ServiceKind::Fill if !any_cache => "cache",
             ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite if !any_replica => "replica",

@@ -191,6 +191,8 @@ struct KnownPair {
 }
 
 impl PairTable {
+    /// Adds the values of a row. In a list, they are the percentiles of one pair. In a matrix, each
+    /// belongs to a different pair, whose destination is the header of its column.
     fn add_row(&mut self, record: &StringRecord) -> Result<(), MatrixError> {
         let line = line_of(record.position());
         if record.len() > self.headers.len() {
@@ -229,9 +231,10 @@ impl PairTable {
                 }
             };
 
+            // A pair may come up again only on the same line, and with another percentile.
             let percentiles = &mut self.pairs[known.index].percentiles;
-            let has_percentile = percentiles.iter().any(|&(share, _)| share == column.share);
-            if known.line != line || has_percentile {
+            let is_repeated = percentiles.iter().any(|&(share, _)| share == column.share);
+            if known.line != line || is_repeated {
                 let reason = format!("duplicate pair: {from} to {to}");
                 return Err(MatrixError::at_line(line, reason));
             }
@@ -304,6 +307,7 @@ impl TableLayout {
         let titles: Vec<ColumnTitle> = headers.iter().map(ColumnTitle::new).collect();
         let find = |words: &[&str]| titles.iter().position(|title| title.has_any(words));
 
+        // `owd` is "one-way delay". Titles are split at hyphens, so `way` matches `one-way`.
         let is_one_way = find(&["owd", "oneway", "way"]).is_some();
         let mut from = find(&["from", "source", "src", "origin"]);
         let mut to = find(&["to", "destination", "dest", "dst", "target"]);
@@ -317,12 +321,14 @@ impl TableLayout {
         }
 
         match (from, to) {
+            // A list, with one pair in each row.
             (Some(from), Some(to)) => Ok(TableLayout {
                 from,
                 to: Some(to),
                 values: value_columns_of_list(&titles, from, to)?,
                 is_one_way,
             }),
+            // A matrix. Its origins are in the first column, whatever the title of that column.
             (_, None) if is_matrix(&titles) => Ok(TableLayout {
                 from: 0,
                 to: None,
@@ -410,6 +416,7 @@ impl ColumnTitle {
     /// is not a unit.
     fn unit_nanos(&self) -> Option<f64> {
         let unit = self.words.last()?;
+        // The length of a unit is the time "one of it", such as `1ms`.
         parse_measured_nanos(&format!("1{unit}"), MILLISECOND)
     }
 

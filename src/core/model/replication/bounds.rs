@@ -93,6 +93,8 @@ impl Bounds {
         } else if self.waits == WhoWaits::Nobody && !is_at_leader {
             context.effects.push(Effect::Redirect { to: leader });
         } else {
+            // With `WhoWaits::Nobody`, the read is already at the leader's location, so a redirect
+            // would take it nowhere. It waits too.
             context.await_version(replica, required);
         }
     }
@@ -117,6 +119,7 @@ impl Bounds {
 
     /// The oldest version of a key that is within both bounds, if the leader has `newest`.
     fn oldest_allowed(self, newest: Version, key: KeyId, context: &PolicyContext) -> Version {
+        // `false` means "not absent", which is the older of the two versions with this number.
         let by_versions = self
             .versions
             .map(|versions| Version::new(newest.number().saturating_sub(versions), false));

@@ -177,6 +177,8 @@ impl Contacts {
         period: i64,
         namespace_stream: RngStream,
     ) -> &[Contact] {
+        // On a miss, try the other remembered period. If that misses too, the swap has put the
+        // less recently used one into `last_used`, where it is overwritten.
         if self.last_used.period != Some(period) {
             std::mem::swap(&mut self.last_used, &mut self.used_before);
         }
@@ -218,19 +220,26 @@ impl PeriodContacts {
         let poisson_rounds = Poisson::new(1.0_f64).expect("the mean is positive");
 
         for initiator in replicas.clone() {
-            let label = u64::from(initiator.0);
-            let mut rng = stream.substream(period as u64).substream(label).rng();
+            let initiator_label = u64::from(initiator.0);
+            let mut period_rng = stream
+                .substream(period as u64)
+                .substream(initiator_label)
+                .rng();
 
+            // In one round, the initiator contacts `fan_out` random partners at the same instant.
             let rounds = match spec.timing {
-                Timing::Poisson => rng.sample(poisson_rounds) as u64,
+                Timing::Poisson => period_rng.sample(poisson_rounds) as u64,
                 Timing::Spread | Timing::InStep => 1,
             };
             for _ in 0..rounds {
                 let offset_nanos = match spec.timing {
                     Timing::InStep => 0,
                     // This stream does not depend on the period, so the offset is fixed.
-                    Timing::Spread => stream.substream(label).rng().random_range(0..period_nanos),
-                    Timing::Poisson => rng.random_range(0..period_nanos),
+                    Timing::Spread => stream
+                        .substream(initiator_label)
+                        .rng()
+                        .random_range(0..period_nanos),
+                    Timing::Poisson => period_rng.random_range(0..period_nanos),
                 };
                 let at = period_start + Span::from_nanos(offset_nanos);
 
@@ -239,7 +248,7 @@ impl PeriodContacts {
                     remaining: replica_count - 1,
                 };
                 for partner in replicas.clone().filter(|&other| other != initiator) {
-                    if sampler.chooses_next(&mut rng) {
+                    if sampler.chooses_next(&mut period_rng) {
                         self.contacts.push(Contact {
                             at,
                             initiator,

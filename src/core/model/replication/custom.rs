@@ -145,13 +145,14 @@ impl Custom {
         })
     }
 
+    /// Sends a read to the replicas that the policy names, and notes how many must respond.
     fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
         let needed = self.for_each_read_target(read, context.placement, |replica| {
             context.send_to(replica, Message::Read);
         });
 
         // The policy could give a different number if it were asked again, so the exchange
-        // remembers it. `Exchange::pulls` explains why this field is used.
+        // remembers it. A custom policy never pulls, so `pulls` is free to hold the number.
         read.pulls = needed;
     }
 
@@ -274,7 +275,8 @@ impl Protocol for Custom {
             return;
         }
 
-        // The client already has its answer.
+        // From here on, the message has arrived at the coordinator.
+        // It ignores responses that come after the client has its answer.
         if exchange.has_enough {
             return;
         }

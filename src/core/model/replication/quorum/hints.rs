@@ -56,7 +56,8 @@ impl HintsSpec {
             return true;
         };
 
-        // For a replica that is not known to be down, this is `NEVER`, and the difference is zero.
+        // For a replica that is not known to be down, this is `NEVER`. `since` then saturates at
+        // zero, which is within any window.
         let down_since = placement.down_since(write.coordinator, home);
         write.begun.since(down_since) <= window
     }
@@ -89,6 +90,8 @@ impl HintsSpec {
         }
 
         let is_known_down = context.placement.is_known_down(write.coordinator, home);
+        // Despite its name, a write's `up_to_date` has the replicas to which a `Store` is still in
+        // transit, or in whose queue one waits.
         let is_in_transit = write.up_to_date.contains(home);
         if !is_known_down && !is_in_transit {
             context.effects.push(Effect::Send {
