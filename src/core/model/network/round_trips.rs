@@ -137,8 +137,7 @@ pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixErr
         layout: TableLayout::detect(headers)?,
         headers: headers.clone(),
         allows_decimal_comma: delimiter != b',',
-        pairs: Vec::new(),
-        known_pairs: BTreeMap::new(),
+        pairs: PairList::default(),
     };
 
     for record in reader.records() {
@@ -147,10 +146,10 @@ pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixErr
         table.add_row(&record)?;
     }
 
-    if table.pairs.is_empty() {
+    if table.pairs.list.is_empty() {
         return Err(MatrixError::Empty);
     }
-    Ok(table.pairs)
+    Ok(table.pairs.list)
 }
 
 fn detect_delimiter(bytes: &[u8]) -> u8 {
@@ -177,9 +176,15 @@ struct PairTable {
     headers: StringRecord,
     layout: TableLayout,
     allows_decimal_comma: bool,
-    pairs: Vec<MeasuredPair>,
+    pairs: PairList,
+}
+
+/// The pairs of locations in the order in which they first appear.
+#[derive(Default)]
+struct PairList {
+    list: Vec<MeasuredPair>,
     /// By the names of both locations.
-    known_pairs: BTreeMap<(String, String), KnownPair>,
+    known: BTreeMap<(String, String), KnownPair>,
 }
 
 #[derive(Clone, Copy)]
@@ -188,6 +193,46 @@ struct KnownPair {
     index: usize,
     /// The line on which the pair first appeared. All its values must be on this line.
     line: u64,
+}
+
+impl PairList {
+    /// Adds a share and its round-trip time to a pair. A pair may come up again only on the same
+    /// line, and with another share.
+    fn add_percentile(
+        &mut self,
+        from: &str,
+        to: &str,
+        percentile: (f64, f64),
+        line: u64,
+    ) -> Result<(), MatrixError> {
+        let known = self.find_or_add(from, to, line);
+        let percentiles = &mut self.list[known.index].percentiles;
+
+        let (share, _) = percentile;
+        let is_repeated = percentiles.iter().any(|&(other, _)| other == share);
+        if known.line != line || is_repeated {
+            let reason = format!("duplicate pair: {from} to {to}");
+            return Err(MatrixError::at_line(line, reason));
+        }
+
+        percentiles.push(percentile);
+        Ok(())
+    }
+
+    fn find_or_add(&mut self, from: &str, to: &str, line: u64) -> KnownPair {
+        match self.known.entry((from.to_owned(), to.to_owned())) {
+            Entry::Occupied(entry) => *entry.get(),
+            Entry::Vacant(entry) => {
+                let index = self.list.len();
+                self.list.push(MeasuredPair {
+                    from: from.to_owned(),
+                    to: to.to_owned(),
+                    percentiles: Vec::new(),
+                });
+                *entry.insert(KnownPair { index, line })
+            }
+        }
+    }
 }
 
 impl PairTable {
@@ -218,27 +263,8 @@ impl PairTable {
                 Some(to) => location_name(record, to, "to")?,
                 None => &self.headers[column.index],
             };
-            let known = match self.known_pairs.entry((from.to_owned(), to.to_owned())) {
-                Entry::Occupied(entry) => *entry.get(),
-                Entry::Vacant(entry) => {
-                    let index = self.pairs.len();
-                    self.pairs.push(MeasuredPair {
-                        from: from.to_owned(),
-                        to: to.to_owned(),
-                        percentiles: Vec::new(),
-                    });
-                    *entry.insert(KnownPair { index, line })
-                }
-            };
-
-            // A pair may come up again only on the same line, and with another percentile.
-            let percentiles = &mut self.pairs[known.index].percentiles;
-            let is_repeated = percentiles.iter().any(|&(share, _)| share == column.share);
-            if known.line != line || is_repeated {
-                let reason = format!("duplicate pair: {from} to {to}");
-                return Err(MatrixError::at_line(line, reason));
-            }
-            percentiles.push((column.share, nanos));
+            let percentile = (column.share, nanos);
+            self.pairs.add_percentile(from, to, percentile, line)?;
         }
         Ok(())
     }
@@ -305,22 +331,9 @@ impl TableLayout {
     /// Guesses the layout from the words in the headers, which differ from provider to provider.
     fn detect(headers: &StringRecord) -> Result<TableLayout, MatrixError> {
         let titles: Vec<ColumnTitle> = headers.iter().map(ColumnTitle::new).collect();
-        let find = |words: &[&str]| titles.iter().position(|title| title.has_any(words));
+        let is_one_way = titles.iter().any(ColumnTitle::names_one_way);
 
-        // `owd` is "one-way delay". Titles are split at hyphens, so `way` matches `one-way`.
-        let is_one_way = find(&["owd", "oneway", "way"]).is_some();
-        let mut from = find(&["from", "source", "src", "origin"]);
-        let mut to = find(&["to", "destination", "dest", "dst", "target"]);
-        if to == from {
-            // A title such as `from/to` is the corner of a matrix.
-            to = None;
-        }
-        if from.is_none() && to.is_none() && begins_with_pair(&titles) {
-            from = Some(0);
-            to = Some(1);
-        }
-
-        match (from, to) {
+        match find_location_columns(&titles) {
             // A list, with one pair in each row.
             (Some(from), Some(to)) => Ok(TableLayout {
                 from,
@@ -338,6 +351,20 @@ impl TableLayout {
             (Some(_), None) => Err(MatrixError::Column("to")),
             (None, _) => Err(MatrixError::Column("from")),
         }
+    }
+}
+
+/// The columns of the origin and of the destination, as far as the titles name them.
+fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize>) {
+    let find = |words: &[&str]| titles.iter().position(|title| title.has_any(words));
+    let from = find(&["from", "source", "src", "origin"]);
+    let to = find(&["to", "destination", "dest", "dst", "target"]);
+
+    match (from, to) {
+        (None, None) if begins_with_pair(titles) => (Some(0), Some(1)),
+        // A title such as `from/to` is the corner of a matrix.
+        _ if from == to => (from, None),
+        _ => (from, to),
     }
 }
 
@@ -406,6 +433,11 @@ impl ColumnTitle {
         self.words
             .iter()
             .any(|word| wanted.contains(&word.as_str()))
+    }
+
+    /// Whether the title says `one-way`, or `owd` for "one-way delay".
+    fn names_one_way(&self) -> bool {
+        self.has_any(&["owd", "oneway", "way"])
     }
 
     fn names_a_time(&self) -> bool {

@@ -11,7 +11,7 @@ use super::config::ConfigError;
 use super::exchange::Exchange;
 use super::homes::Homes;
 use super::sampling::SelectionSampler;
-use crate::base::{ReplicaIx, RngStream, Span, Time, defaults};
+use crate::base::{ReplicaIx, Rng, RngStream, Span, Time, defaults};
 
 /// Periodic contacts between replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -84,6 +84,29 @@ impl ContactsSpec {
         }
 
         Ok(())
+    }
+
+    /// Draws how often a replica starts contacts in one period: once, or once on average.
+    fn draw_rounds(&self, period_rng: &mut Rng) -> u64 {
+        match self.timing {
+            Timing::Spread | Timing::InStep => 1,
+            Timing::Poisson => {
+                let rounds = Poisson::new(1.0_f64).expect("the mean is positive");
+                period_rng.sample(rounds) as u64
+            }
+        }
+    }
+
+    /// Draws the time from the start of a period to a round of contacts. `initiator_stream` is the
+    /// same in all periods, so it gives a replica its fixed offset.
+    fn draw_offset(&self, initiator_stream: RngStream, period_rng: &mut Rng) -> Span {
+        let period_nanos = self.every.as_nanos();
+        let nanos = match self.timing {
+            Timing::InStep => 0,
+            Timing::Spread => initiator_stream.rng().random_range(0..period_nanos),
+            Timing::Poisson => period_rng.random_range(0..period_nanos),
+        };
+        Span::from_nanos(nanos)
     }
 
     /// Whether replicas drop tombstones, and so can take a deleted value back.
@@ -215,40 +238,21 @@ impl PeriodContacts {
 
         let stream = namespace_stream.named("contacts");
         let period_start = Time::of_period(period, spec.every);
-        let period_nanos = spec.every.as_nanos();
-        let replicas = (0..replica_count).map(ReplicaIx);
-        let poisson_rounds = Poisson::new(1.0_f64).expect("the mean is positive");
 
-        for initiator in replicas.clone() {
-            let initiator_label = u64::from(initiator.0);
-            let mut period_rng = stream
-                .substream(period as u64)
-                .substream(initiator_label)
-                .rng();
+        for initiator in (0..replica_count).map(ReplicaIx) {
+            let label = u64::from(initiator.0);
+            let mut period_rng = stream.substream(period as u64).substream(label).rng();
+            let initiator_stream = stream.substream(label);
 
             // In one round, the initiator contacts `fan_out` random partners at the same instant.
-            let rounds = match spec.timing {
-                Timing::Poisson => period_rng.sample(poisson_rounds) as u64,
-                Timing::Spread | Timing::InStep => 1,
-            };
-            for _ in 0..rounds {
-                let offset_nanos = match spec.timing {
-                    Timing::InStep => 0,
-                    // This stream does not depend on the period, so the offset is fixed.
-                    Timing::Spread => stream
-                        .substream(initiator_label)
-                        .rng()
-                        .random_range(0..period_nanos),
-                    Timing::Poisson => period_rng.random_range(0..period_nanos),
-                };
-                let at = period_start + Span::from_nanos(offset_nanos);
-
+            for _ in 0..spec.draw_rounds(&mut period_rng) {
+                let at = period_start + spec.draw_offset(initiator_stream, &mut period_rng);
                 let mut sampler = SelectionSampler {
                     needed: spec.fan_out,
                     remaining: replica_count - 1,
                 };
-                for partner in replicas.clone().filter(|&other| other != initiator) {
-                    if sampler.chooses_next(&mut period_rng) {
+                for partner in (0..replica_count).map(ReplicaIx) {
+                    if partner != initiator && sampler.chooses_next(&mut period_rng) {
                         self.contacts.push(Contact {
                             at,
                             initiator,

@@ -152,8 +152,8 @@ impl Custom {
         });
 
         // The policy could give a different number if it were asked again, so the exchange
-        // remembers it. A custom policy never pulls, so `pulls` is free to hold the number.
-        read.pulls = needed;
+        // remembers it.
+        read.set_needed_responses(needed);
     }
 
     /// Sends a write from `sender` to each replica for which the policy names this sender.
@@ -289,8 +289,7 @@ impl Protocol for Custom {
             } => {
                 exchange.add_response(by, version, read_at, &mut context.replicas);
 
-                // `Custom::read` has stored the number of needed responses in this field.
-                let needed = exchange.pulls;
+                let needed = exchange.needed_responses();
                 if exchange.responses >= needed {
                     exchange.has_enough = true;
                     context.reply_collected(exchange);

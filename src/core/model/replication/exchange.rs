@@ -22,7 +22,7 @@ pub enum ExchangeKind {
 pub struct Exchange {
     /// The only key that the exchange reads or writes.
     pub key: KeyId,
-    /// Determines the meaning of `version` and `up_to_date`.
+    /// Determines the meaning of `version` and `needs_no_store`.
     pub kind: ExchangeKind,
     /// The location of [`Participant::Coordinator`], with or without a replica.
     pub coordinator: LocationIx,
@@ -50,7 +50,7 @@ pub struct Exchange {
     ///
     /// - In a read: the replicas that have returned the newest version so far, or were repaired.
     /// - In a write: the replicas for which such a message is in transit or waits in their queue.
-    pub up_to_date: ReplicaSet,
+    pub needs_no_store: ReplicaSet,
 }
 
 impl Exchange {
@@ -73,8 +73,17 @@ impl Exchange {
             read_at: Time::NEVER,
             begun: Time::ZERO,
             responded: ReplicaSet::EMPTY,
-            up_to_date: ReplicaSet::EMPTY,
+            needs_no_store: ReplicaSet::EMPTY,
         }
+    }
+
+    /// The number of responses that a read of a custom policy waits for. It is kept in `pulls`.
+    pub(super) fn needed_responses(&self) -> u16 {
+        self.pulls
+    }
+
+    pub(super) fn set_needed_responses(&mut self, needed: u16) {
+        self.pulls = needed;
     }
 
     /// Records that a message to a participant was sent.
@@ -82,7 +91,7 @@ impl Exchange {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_add(1);
         } else if let Some(replica) = self.receiver_of_write(to, message) {
-            self.up_to_date.insert(replica);
+            self.needs_no_store.insert(replica);
         }
     }
 
@@ -91,7 +100,7 @@ impl Exchange {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_sub(1);
         } else if let Some(replica) = self.receiver_of_write(to, message) {
-            self.up_to_date.remove(replica);
+            self.needs_no_store.remove(replica);
         }
     }
 
@@ -126,10 +135,10 @@ impl Exchange {
         // If the result has changed, all earlier responses were outdated.
         if is_first || joined != self.version {
             self.version = joined;
-            self.up_to_date = ReplicaSet::EMPTY;
+            self.needs_no_store = ReplicaSet::EMPTY;
         }
         if version == self.version {
-            self.up_to_date.insert(by);
+            self.needs_no_store.insert(by);
         }
 
         self.responded.insert(by);
@@ -139,11 +148,11 @@ impl Exchange {
 
     /// The replicas that have answered a read with an outdated version, and are not repaired yet.
     pub(super) fn outdated_replicas(&self) -> ReplicaSet {
-        self.responded.difference(self.up_to_date)
+        self.responded.difference(self.needs_no_store)
     }
 
     /// Treats all outdated replicas as repaired, so that later responses do not repair them again.
     pub(super) fn mark_repaired(&mut self) {
-        self.up_to_date = self.up_to_date.union(self.responded);
+        self.needs_no_store = self.needs_no_store.union(self.responded);
     }
 }

@@ -90,9 +90,7 @@ impl HintsSpec {
         }
 
         let is_known_down = context.placement.is_known_down(write.coordinator, home);
-        // Despite its name, a write's `up_to_date` has the replicas to which a `Store` is still in
-        // transit, or in whose queue one waits.
-        let is_in_transit = write.up_to_date.contains(home);
+        let is_in_transit = write.needs_no_store.contains(home);
         if !is_known_down && !is_in_transit {
             context.effects.push(Effect::Send {
                 from: holder,

@@ -428,7 +428,7 @@ impl Quorum {
     /// Handles the acknowledgement of a read repair. With blocking repair, the last acknowledgement
     /// triggers the reply to the client.
     fn receive_repair_ack(&self, by: ReplicaIx, read: &mut Exchange, context: &mut PolicyContext) {
-        read.up_to_date.insert(by);
+        read.needs_no_store.insert(by);
 
         if self.read_repair == ReadRepair::Blocking && read.outdated_replicas().is_empty() {
             context.reply_collected(read);
