@@ -437,7 +437,11 @@ impl ColumnTitle {
 
     /// Whether the title says `one-way`, or `owd` for "one-way delay".
     fn names_one_way(&self) -> bool {
-        self.has_any(&["owd", "oneway", "way"])
+        let has_one_way = self
+            .words
+            .windows(2)
+            .any(|pair| pair == ["one", "way"] || pair == ["1", "way"]);
+        has_one_way || self.has_any(&["owd", "oneway"])
     }
 
     fn names_a_time(&self) -> bool {
@@ -447,7 +451,14 @@ impl ColumnTitle {
     /// The unit that the last word names, in nanoseconds: 1e6 for `rtt_ms`. `None` if the last word
     /// is not a unit.
     fn unit_nanos(&self) -> Option<f64> {
+        // No round trip is measured in minutes: `min` is the minimum, and `m` may be anything.
+        const UNITS: [&str; 8] = ["ns", "us", "µs", "μs", "ms", "s", "sec", "seconds"];
+
         let unit = self.words.last()?;
+        if !UNITS.contains(&unit.as_str()) {
+            return None;
+        }
+
         // The length of a unit is the time "one of it", such as `1ms`.
         parse_measured_nanos(&format!("1{unit}"), MILLISECOND)
     }
@@ -492,5 +503,22 @@ mod tests {
             message("rtt_ms,from,to\n5,FRA,SIN\n7,FRA\n"),
             "line 3: the row ends before the column `to`"
         );
+    }
+
+    /// Each table says that the round trip takes 80 ms.
+    #[test]
+    fn other_words_in_titles_do_not_scale_the_values() {
+        for (title, value) in [
+            ("rtt", "80"),
+            ("rtt_s", "0.08"),
+            ("one-way latency", "40"),
+            ("two-way latency", "80"),
+            ("rtt_min", "80"),
+            ("RTT 2024", "80"),
+        ] {
+            let table = format!("from,to,{title}\nFRA,IAD,{value}\n");
+            let pairs = parse_measured_pairs(table.as_bytes()).unwrap();
+            assert_eq!(pairs[0].percentiles, [(MEDIAN, 80e6)], "{title}");
+        }
     }
 }
