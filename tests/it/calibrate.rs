@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use edgelag_core::base::{RngStream, Span, math};
 use edgelag_core::dist::{Dist, DistSpec, WeightedSpec};
 use rand::RngExt;
+use rand::seq::SliceRandom;
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -71,6 +72,17 @@ fn samples(count: usize) -> Vec<u64> {
     (0..count)
         .map(|_| law.sample(&mut rng).as_nanos())
         .collect()
+}
+
+/// The quantiles of the law in the middle of `count` equal shares, in nanoseconds and in a random
+/// order. Unlike [`samples`], they have exactly the tail of the law.
+fn stratified_samples(count: u32) -> Vec<u64> {
+    let mut samples: Vec<u64> = (0..count)
+        .map(|index| law_quantile((f64::from(index) + 0.5) / f64::from(count)))
+        .map(|millis| (millis * 1e6) as u64)
+        .collect();
+    samples.shuffle(&mut RngStream::of_trial(5, 0).rng());
+    samples
 }
 
 /// A log of pgbench with one transaction each 10 ms.
@@ -185,13 +197,13 @@ fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
 /// Near the limit of a store, waits depend on the whole distribution. Expected are those of a plain
 /// simulation of the queue, averaged over trials of the same length.
 ///
-/// Whether a trial draws the longest samples decides its p99, which varies by about 40 %. With 60
-/// trials on each side, the ratio of the means varies by 7 %.
+/// The few longest samples decide the p99 of a trial. So the samples are not left to chance, and
+/// each side averages 60 trials.
 #[test]
 #[ignore = "slow: 8 s"]
 fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     const TRIALS: u32 = 60;
-    let samples = samples(100_000);
+    let samples = stratified_samples(100_000);
     let trials: Vec<Vec<f64>> = (0..TRIALS)
         .map(|trial| latencies_at_two_servers(&samples, trial))
         .collect();

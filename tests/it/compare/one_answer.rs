@@ -113,7 +113,7 @@ fn assert_one_answer(sample: &Sample) -> bool {
     let page = folder.text("out/report.html");
     let places = answer
         .iter()
-        .map(|line| page.find(&line.replace('<', "&lt;")));
+        .map(|line| page.find(&line.replace('<', "&lt;").replace('>', "&gt;")));
     let places: Vec<usize> = places
         .map(|place| place.unwrap_or_else(|| panic!("the page lacks a part of {answer:#?}")))
         .collect();
