@@ -226,10 +226,16 @@ fn lnkd_ssd() {
     holds("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
 }
 
+/// The tail of this fit is so heavy that two million writes leave a standard error of 1.3 % at
+/// p99.9. Ten million keep chance well within the tolerance of 3 %.
 #[test]
-#[ignore = "slow: 24 s"]
+#[ignore = "slow: 60 s"]
 fn lnkd_disk() {
-    holds("\"lnkd-disk\"", LNKD_DISK, 2e6, &[]);
+    let isolated_writes = format!(
+        "namespace.pbs.visibility.isolated_writes={}",
+        10_000_000 / TRIALS
+    );
+    holds("\"lnkd-disk\"", LNKD_DISK, 2e6, &[&isolated_writes]);
 }
 
 #[test]
