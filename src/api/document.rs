@@ -72,7 +72,7 @@ impl<'a> ResultsDocument<'a> {
             seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
             trials: first.map(|run| run.trials),
             variants,
-            estimates: report.summary.rows.iter().map(Estimate::from).collect(),
+            estimates: report.summary.rows().map(Estimate::from).collect(),
             comparison: differences.map(Iterator::collect),
             solve: report.solved.map(SolveEntry::from),
             gates: report.gates.iter().map(Gate::from).collect(),
@@ -127,12 +127,12 @@ impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
             a, b, difference, ..
         } = row;
         DifferenceEntry {
-            namespace: &a.namespace,
-            location: &a.location,
-            op: a.op,
-            metric: a.metric,
-            stat: a.stat,
-            unit: a.unit,
+            namespace: a.scope().namespace_or_star(),
+            location: a.scope().location_or_star(),
+            op: a.op().name(),
+            metric: a.metric().name(),
+            stat: a.stat().name(),
+            unit: a.unit().name(),
             a: &a.case,
             b: &b.case,
             value_a: a.estimate.value,

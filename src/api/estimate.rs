@@ -5,6 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use edgelag_core::case::Measure;
 use edgelag_core::stats;
 use edgelag_experiment::Row;
 use edgelag_report::with_unit;
@@ -40,6 +41,9 @@ pub struct Estimate {
     pub trials: u32,
     /// Number of operations, writes or other items behind it.
     pub n: u64,
+    /// The typed form of `op`, `metric` and `stat`, which selects the format.
+    #[serde(skip)]
+    measure: Measure,
 }
 
 impl Estimate {
@@ -59,17 +63,18 @@ impl From<&Row> for Estimate {
         } = row.estimate;
         Estimate {
             case: row.case.clone(),
-            namespace: row.namespace.clone(),
-            location: row.location.clone(),
-            op: row.op,
-            metric: row.metric,
-            stat: row.stat,
-            unit: row.unit,
+            namespace: row.scope().namespace_or_star().to_owned(),
+            location: row.scope().location_or_star().to_owned(),
+            op: row.op().name(),
+            metric: row.metric().name(),
+            stat: row.stat().name(),
+            unit: row.unit().name(),
             value,
             ci_lo: interval.map(|(lo, _)| lo),
             ci_hi: interval.map(|(_, hi)| hi),
             trials,
             n,
+            measure: row.measure(),
         }
     }
 }
@@ -85,6 +90,10 @@ impl fmt::Display for Estimate {
             trials,
             n,
         };
-        formatter.pad(&with_unit(&estimate, self.unit, self.stat))
+        formatter.pad(&with_unit(
+            &estimate,
+            self.measure.unit(),
+            self.measure.stat,
+        ))
     }
 }

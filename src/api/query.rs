@@ -1,8 +1,8 @@
 //! Queries for estimates.
 
 use super::{CostPart, Error, Estimate, Metric, Op, Results, Stat};
-use edgelag_core::case::RowSelection;
-use edgelag_experiment::Row;
+use edgelag_core::case::{OpLabel, RowSelection};
+use edgelag_experiment::{CaseSummary, Row};
 
 /// Reads a cell of a row.
 type Cell = fn(&Row) -> &str;
@@ -23,15 +23,13 @@ pub struct Query<'r> {
 
 impl<'r> Query<'r> {
     pub(super) fn new(results: &'r Results, metric: Metric) -> Query<'r> {
-        let metric = edgelag_core::case::Metric::from_name(metric.name())
-            .expect("all metrics are in the table");
-        let op = metric.ops.first().copied().filter(|op| *op == "*");
+        let metric = metric.definition();
         let rows = RowSelection {
             metric,
             namespace: None,
             location: None,
-            op,
-            stat: "",
+            op: metric.default_op(),
+            stat: metric.default_stat(None),
         };
         Query {
             results,
@@ -49,13 +47,13 @@ impl<'r> Query<'r> {
 
     /// Selects an operation.
     pub fn op(mut self, op: Op) -> Self {
-        self.rows.op = Some(op.name());
+        self.rows.op = Some(OpLabel::Op(op));
         self
     }
 
     /// Selects a part of [`Metric::Cost`].
     pub fn part(mut self, part: CostPart) -> Self {
-        self.rows.op = Some(part.name());
+        self.rows.op = Some(OpLabel::Cost(part));
         self
     }
 
@@ -99,16 +97,23 @@ impl<'r> Query<'r> {
     }
 
     fn matches(&self) -> Vec<&'r Row> {
-        let rows = self.results.summary().selected(&self.selection());
-        rows.into_iter()
-            .filter(|row| self.case.as_ref().is_none_or(|case| row.case == *case))
+        let summary = self.results.summary();
+        let cases: Vec<&CaseSummary> = match &self.case {
+            Some(label) => summary.case(label).into_iter().collect(),
+            None => summary.cases().iter().collect(),
+        };
+
+        let selection = self.selection();
+        cases
+            .into_iter()
+            .flat_map(|case| case.selected(&selection))
             .collect()
     }
 
     fn selection(&self) -> RowSelection {
         let first = self.rows.metric.default_stat(self.rows.location.as_deref());
         RowSelection {
-            stat: self.stat.map_or(first, Stat::name),
+            stat: self.stat.unwrap_or(first),
             ..self.rows.clone()
         }
     }
@@ -122,19 +127,17 @@ impl<'r> Query<'r> {
             op,
             stat,
         } = self.selection();
-        let rows = || {
-            self.results
-                .summary()
-                .rows
-                .iter()
-                .filter(|row| row.metric == metric.name)
-        };
+        let rows = || self.results.summary().of_metric(metric.id);
         let criteria: [(&str, Option<&str>, Cell); 5] = [
             ("case", self.case.as_deref(), |row| &row.case),
-            ("namespace", namespace.as_deref(), |row| &row.namespace),
-            ("location", location.as_deref(), |row| &row.location),
-            ("operation", op, |row| row.op),
-            ("statistic", Some(stat), |row| row.stat),
+            ("namespace", namespace.as_deref(), |row| {
+                row.scope().namespace_or_star()
+            }),
+            ("location", location.as_deref(), |row| {
+                row.scope().location_or_star()
+            }),
+            ("operation", op.map(OpLabel::name), |row| row.op().name()),
+            ("statistic", Some(stat.name()), |row| row.stat().name()),
         ];
         let name = metric.name;
         if rows().next().is_none() {
@@ -154,9 +157,9 @@ impl<'r> Query<'r> {
     fn several_matches_message(&self, matches: &[&Row]) -> String {
         let varying: [(&str, Cell); 4] = [
             ("in_case", |row| &row.case),
-            ("in_namespace", |row| &row.namespace),
-            ("at", |row| &row.location),
-            ("op", |row| row.op),
+            ("in_namespace", |row| row.scope().namespace_or_star()),
+            ("at", |row| row.scope().location_or_star()),
+            ("op", |row| row.op().name()),
         ];
         let varying = varying
             .into_iter()

@@ -69,7 +69,7 @@ impl Results {
 
     /// All estimates, in the order of `summary.csv`.
     pub fn estimates(&self) -> impl Iterator<Item = Estimate> + '_ {
-        self.summary().rows.iter().map(Estimate::from)
+        self.summary().rows().map(Estimate::from)
     }
 
     /// The names of the cases: points of a sweep or variants. A single case has an empty name.
@@ -154,7 +154,7 @@ impl fmt::Debug for Results {
         let mut output = formatter.debug_struct("Results");
         output
             .field("scenario", &self.name)
-            .field("estimates", &self.summary().rows.len())
+            .field("estimates", &self.summary().rows().count())
             .finish_non_exhaustive()
     }
 }

@@ -19,6 +19,7 @@ use super::folder::write_named;
 use super::new::create;
 use super::output::{display_path, print, print_message};
 use super::signals::Signals;
+use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::stats::Estimate;
 use edgelag_measurements::{History, Visibility, visibility};
 use edgelag_report::with_unit;
@@ -244,8 +245,8 @@ fn summary((location, reads): (&String, &Visibility)) -> String {
                 trials: 1,
                 n: 1,
             },
-            "s",
-            "",
+            MetricUnit::Seconds,
+            Stat::Mean,
         )
     };
     let [p50, p95, p99] = [0.5, 0.95, 0.99].map(|share| match reads.delay(share) {
@@ -254,9 +255,9 @@ fn summary((location, reads): (&String, &Visibility)) -> String {
         (low, f64::INFINITY) => format!("> {}", time(low)),
         (low, high) => format!("{} to {}", time(low), time(high)),
     });
-    let stale = reads
-        .stale()
-        .map_or_else(String::new, |share| with_unit(&share, "1", "rate"));
+    let stale = reads.stale().map_or_else(String::new, |share| {
+        with_unit(&share, MetricUnit::Number, Stat::Rate)
+    });
     format!(
         "{location}\n  stale reads        {stale}\n  read p50           {}\n  write visible p50  \
          {p50}\n  write visible p95  {p95}\n  write visible p99  {p99}\n",

@@ -17,7 +17,7 @@ pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usi
     let (report, width) = (&bundle.report(), results_width());
     let table = match report.solved {
         Some(solved) => solution(solved, width),
-        None if report.summary.rows.is_empty() => String::new(),
+        None if report.summary.is_empty() => String::new(),
         None => overview(report, width),
     };
     let mut further = reasons(report);

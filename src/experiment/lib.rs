@@ -1,62 +1,56 @@
 //! Runs many trials in parallel and computes estimates with confidence intervals.
+//!
+//! Each module uses only those before it in `tests/it/tidy/order.rs`.
 
-mod adjacent_faults;
-mod compare;
 mod curves;
-mod effective_sample;
-mod fault_intervals;
-mod fault_phases;
-mod gates;
-mod leaders;
-mod levers;
+mod decision;
+mod faults;
 mod map;
-mod per_trial;
 mod precision;
 pub mod recording;
-mod recovery;
 mod results;
 mod run;
-mod saved_trials;
-mod solve;
+mod scope;
 mod standings;
 mod summary;
-mod system_limits;
 mod theory;
-mod uncertainty;
+mod trials;
 mod validation;
 pub mod why;
 
-pub use compare::{
-    Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, better,
-    compare, keep_common_trials,
-};
 pub use curves::{
-    CausePoint, CurvePoint, Curves, SpreadPoint, TimelinePoint, VisibilityPoint, curves,
+    CausePoint, CurvePoint, Curves, SpreadPoint, TimelineMetric, TimelinePoint, VisibilityPoint,
+    curves,
+};
+pub use decision::compare::{
+    Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, compare,
+    keep_common_trials,
+};
+pub use decision::gates::{GateResult, GateVerdict, overall_verdict};
+pub use decision::leaders::{
+    Leaders, are_same_latency, beats, highest, leaders, low_availabilities,
+};
+pub use decision::levers::{Lever, axes_without_effect, nearest_lever};
+pub use decision::solve::{
+    Point, PointStatus, Regret, Search, SearchResult, Solution, distance_to_gates,
 };
 pub use edgelag_measurements::Observation;
-pub use fault_intervals::{FAULT_LABELS, FaultInterval, fault_label};
-pub use fault_phases::FaultPhase;
-use gates::evaluate_gates;
-pub use gates::{GateResult, GateVerdict, is_selected, overall_verdict};
-pub use leaders::{Leaders, are_same_latency, beats, highest, leaders, low_availabilities};
-pub use levers::{Lever, axes_without_effect, nearest_lever};
+pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};
+pub use faults::phases::FaultPhase;
+pub use faults::recovery::{Recovery, RecoveryMetric};
 pub use map::{Link, Map, MapLocation, Usage, maps};
-pub use precision::{MAX_ANALYSES, is_precise};
-pub use recovery::Recovery;
-pub use results::{CaseRun, Results, summarise};
-pub use run::{
-    CaseTrials, OnTrialFinished, Order, Plan, RunError, TrialId, each_trial, run, run_plan,
-};
-pub use saved_trials::{
-    CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case,
-};
-pub use solve::{Point, PointStatus, Regret, Search, SearchResult, Solution, distance_to_gates};
+pub use precision::is_precise;
+pub use results::{CaseRun, Results};
+pub use run::{OnTrialFinished, Order, run, run_plan};
+pub use scope::Scope;
 pub use standings::StalePeak;
 pub use summary::{
-    EVERY_NAMESPACE, EVERYWHERE, FailureMetrics, Row, SiteTimeline, Summary, summarise_overall,
+    BeyondLimits, CaseSummary, FailureMetrics, Row, RowKey, Sensitivity, ServerTimeline, Summary,
+    TrialRows, summarise, summarise_overall,
 };
-pub use system_limits::BeyondLimits;
 pub use theory::{Formula, TheoryRow, beside_theory};
-pub use uncertainty::Sensitivity;
-use uncertainty::sensitivities;
+pub use trials::{
+    CaseId, CaseTrials, JournalHeader, MAX_ANALYSES, MAX_SHARDS, Plan, RunError, StoredFile,
+    TrialId, decode, each_trial, encode, matches_case,
+};
 pub use validation::{Validated, overall as overall_validation, predict};

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use super::CaseTrials;
-use super::fault_intervals::{FaultInterval, fault_intervals};
-use super::fault_phases::{FaultPhase, fault_phases};
-use super::recovery::{Recovery, recoveries};
+use crate::faults::intervals::{FaultInterval, fault_intervals};
+use crate::faults::phases::{FaultPhase, fault_phases};
+use crate::faults::recovery::{Recovery, recoveries};
+use crate::trials::CaseTrials;
 use edgelag_core::base::geography::Coordinates;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time};
 use edgelag_core::case::{Case, Namespace, Population};

@@ -1,37 +1,46 @@
-//! Adds trials until estimates are as precise as requested.
+//! Whether estimates are as precise as requested, so that a run needs no more trials.
 
-use super::gates::selected;
-use super::summary::rows_for_gates;
-use super::{CaseTrials, EVERYWHERE, Row};
-use edgelag_core::case::Precision;
+use crate::summary::{CaseSummary, Row};
+use crate::trials::CaseTrials;
+use edgelag_core::case::{Measure, Precision};
+use edgelag_core::stats::Estimate;
 
-/// How often a run with a precision analyses its trials at most. Their number doubles in between.
-pub const MAX_ANALYSES: u32 = 5;
-
-/// The headline figures: operation, metric and statistic.
-const HEADLINES: [[&str; 3]; 3] = [
-    ["read", "stale_rate", "rate"],
-    ["read", "latency", "p50"],
-    ["read", "latency", "p99"],
-];
+/// What a precision applies to if it names no metric.
+const HEADLINES: [Measure; 3] = [Measure::STALE_READS, Measure::READ_P50, Measure::READ_P99];
 
 /// Whether there are intervals, and all are as narrow as requested. Headline figures without an
 /// interval need a longer horizon, not more trials, and are ignored, as are relative widths of 0.
 pub fn is_precise(precision: &Precision, outcome: &CaseTrials) -> bool {
-    let rows = rows_for_gates(outcome);
-    let is_headline = |row: &&Row| {
-        let has_interval = row.location == EVERYWHERE && row.estimate.interval.is_some();
-        has_interval && HEADLINES.contains(&[row.op, row.metric, row.stat])
+    let summary = CaseSummary::for_gates(outcome);
+    let rows = match &precision.rows {
+        Some(selection) => summary.selected(selection),
+        None => headlines_with_interval(&summary),
     };
-    let wanted = match &precision.rows {
-        Some(selection) => selected(selection, &rows),
-        None => rows.iter().filter(is_headline).collect(),
+
+    !rows.is_empty() && rows.iter().all(|row| is_narrow(&row.estimate, precision))
+}
+
+fn headlines_with_interval(summary: &CaseSummary) -> Vec<&Row> {
+    HEADLINES
+        .into_iter()
+        .flat_map(|measure| summary.overall(measure))
+        .filter(|row| row.estimate.interval.is_some())
+        .collect()
+}
+
+fn is_narrow(estimate: &Estimate, precision: &Precision) -> bool {
+    let allowed = if precision.is_relative {
+        precision.half_width * estimate.value
+    } else {
+        precision.half_width
     };
-    !wanted.is_empty()
-        && wanted.iter().map(|row| row.estimate).all(|estimate| {
-            let value = estimate.value;
-            let allowed = precision.half_width * if precision.is_relative { value } else { 1.0 };
-            let is_narrow = |(lo, hi): (f64, f64)| (hi - value).max(value - lo) <= allowed;
-            allowed == 0.0 || estimate.interval.is_some_and(is_narrow)
-        })
+    if allowed == 0.0 {
+        return true;
+    }
+
+    let Some((low, high)) = estimate.interval else {
+        return false;
+    };
+    let wider_side = (high - estimate.value).max(estimate.value - low);
+    wider_side <= allowed
 }

@@ -3,10 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use super::{
-    Curves, EVERYWHERE, GateVerdict, Leaders, Results, Row, better, leaders, low_availabilities,
-};
-use edgelag_core::case::{Better, IgnoredFailures, Metric};
+use crate::curves::{Curves, TimelineMetric};
+use crate::decision::gates::GateVerdict;
+use crate::decision::leaders::{Leaders, leaders, low_availabilities};
+use crate::results::Results;
+use crate::summary::Row;
+use edgelag_core::case::{Better, IgnoredFailures, Measure};
 use edgelag_core::stats::Estimate;
 
 /// The mean utilisation of servers that cannot keep up, apart from rounding and the first moments.
@@ -23,26 +25,19 @@ pub struct StalePeak<'r> {
     pub case: Option<&'r str>,
 }
 
-impl Row {
-    /// Whether the row has the operation, metric and statistic `key`, over all locations.
-    pub fn is_of(&self, key: [&str; 3]) -> bool {
-        self.location == EVERYWHERE && [self.op, self.metric, self.stat] == key
-    }
-}
-
 impl Results {
-    /// Ranks the comparable cases of a namespace by a metric (operation, name and statistic).
-    pub fn ranking(&self, namespace: &str, key: [&str; 3]) -> Option<Leaders<'_>> {
-        let mut rows = self.comparable(key);
-        rows.retain(|row| row.namespace == namespace);
+    /// Ranks the comparable cases of a namespace by a measure.
+    pub fn ranking(&self, namespace: &str, measure: Measure) -> Option<Leaders<'_>> {
+        let mut rows = self.comparable(measure);
+        rows.retain(|row| row.namespace() == Some(namespace));
         leaders(&rows)
     }
 
     /// The estimates of a metric that can be ranked. Leaves out cases with many failures that the
     /// metric ignores, systems beyond their published limits, closed loops among open ones, those
     /// whose servers cannot keep up, and those that fail a gate, unless all do.
-    pub fn comparable(&self, key: [&str; 3]) -> Vec<&Row> {
-        let (unavailable, saturated) = (low_availabilities(&self.summary), self.saturated());
+    pub fn comparable(&self, measure: Measure) -> Vec<&Row> {
+        let saturated = self.saturated();
         let failed = self
             .gates
             .iter()
@@ -52,41 +47,37 @@ impl Results {
             .curves
             .iter()
             .any(|curves| !failing.contains(&curves.case));
-        let ignored = Metric::from_name(key[1]).map(|metric| metric.ignored_failures);
+        let ignored = measure.definition().ignored_failures;
         let is_distorted = |low: &Row| match ignored {
-            Some(IgnoredFailures::None) => false,
-            Some(IgnoredFailures::SameOperation) => low.op == key[0],
+            IgnoredFailures::None => false,
+            IgnoredFailures::SameOperation => low.op() == measure.op,
             _ => true,
         };
         let is_available = |row: &&Row| {
-            let is_own = |low: &&&Row| (&low.case, &low.namespace) == (&row.case, &row.namespace);
+            let unavailable = low_availabilities(self.summary.case(&row.case));
             !unavailable
                 .iter()
-                .filter(is_own)
-                .any(|low| is_distorted(low))
-                && !self.is_beyond_limits(&row.case, &row.namespace)
+                .any(|low| low.namespace() == row.namespace() && is_distorted(low))
+                && !row
+                    .namespace()
+                    .is_some_and(|name| self.is_beyond_limits(&row.case, name))
                 && !self.is_closed_among_open(&row.case)
                 && !saturated.iter().any(|full| full.case == row.case)
                 && (!any_passes || !failing.contains(&row.case))
         };
-        self.summary
-            .rows
-            .iter()
-            .filter(|row| row.is_of(key))
-            .filter(is_available)
-            .collect()
+        self.summary.overall(measure).filter(is_available).collect()
     }
 
     /// The place of each comparable estimate of a metric: 1 for the best and 0 for the worst, with
     /// equal steps between distinct values. Values that `write` writes alike are equal. Empty if
     /// all are equal or neither direction is better.
-    pub fn places(&self, key: [&str; 3], write: impl Fn(f64) -> String) -> Vec<(&Row, f64)> {
-        let mut rows = self.comparable(key);
+    pub fn places(&self, measure: Measure, write: impl Fn(f64) -> String) -> Vec<(&Row, f64)> {
+        let mut rows = self.comparable(measure);
         rows.sort_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
         let mut groups: Vec<&[&Row]> = rows
             .chunk_by(|a, b| write(a.estimate.value) == write(b.estimate.value))
             .collect();
-        match better(key[1]) {
+        match measure.definition().better {
             Better::Lower if groups.len() > 1 => groups.reverse(),
             Better::Higher if groups.len() > 1 => {}
             _ => return Vec::new(),
@@ -100,20 +91,19 @@ impl Results {
 
     /// The servers that cannot keep up with their requests: the first location of each case.
     pub fn saturated(&self) -> Vec<&Row> {
-        let rows = self.summary.rows.iter();
-        let mut full: Vec<&Row> = rows
-            .filter(|row| row.metric == "utilisation" && row.estimate.value >= FULL)
-            .collect();
+        let rows = self.summary.of_measure(Measure::UTILISATION);
+        let mut full: Vec<&Row> = rows.filter(|row| row.estimate.value >= FULL).collect();
         full.dedup_by(|a, b| a.case == b.case);
         full
     }
 
     /// Whether a case exceeds a published limit in this namespace.
     pub fn is_beyond_limits(&self, case: &str, namespace: &str) -> bool {
-        self.summary
-            .beyond_limits
-            .iter()
-            .any(|beyond| (&*beyond.case, &*beyond.namespace) == (case, namespace))
+        self.summary.case(case).is_some_and(|case| {
+            case.beyond_limits
+                .iter()
+                .any(|beyond| beyond.namespace == namespace)
+        })
     }
 
     /// Whether the case is a closed loop with faults, and others are open. It asks less during a
@@ -139,8 +129,9 @@ impl Results {
             .curves
             .iter()
             .flat_map(|curves| curves.timeline.iter().map(move |point| (curves, point)));
-        let stale =
-            points.filter(|(_, point)| point.metric == "stale_rate" && point.from >= measured_from);
+        let stale = points.filter(|(_, point)| {
+            point.metric == TimelineMetric::StaleRate && point.from >= measured_from
+        });
         let stale: Vec<(&Curves, f64, Estimate)> = stale
             .map(|(curves, point)| (curves, f64::midpoint(point.from, point.to), point.estimate))
             .collect();

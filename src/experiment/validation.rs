@@ -2,10 +2,11 @@
 
 use serde::Serialize;
 
-use super::summary::{FailureMetrics, summarise_case};
-use super::{CaseTrials, EVERYWHERE, GateVerdict};
+use crate::decision::gates::GateVerdict;
+use crate::summary::{CaseSummary, FailureMetrics};
+use crate::trials::CaseTrials;
 use edgelag_core::base::math::hypot;
-use edgelag_core::case::Metric;
+use edgelag_core::case::{Metric, MetricName, MetricUnit};
 use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, Histogram, pooled_quantiles};
@@ -19,7 +20,7 @@ pub struct Validated {
     /// The predicted value.
     pub predicted: Estimate,
     /// The unit of both, as in `edgelag metrics`.
-    pub unit: &'static str,
+    pub unit: MetricUnit,
     /// Whether they agree; inconclusive if there are too few samples.
     pub verdict: GateVerdict,
 }
@@ -33,12 +34,13 @@ impl Validated {
     pub fn new(measured: Observation, predicted: Estimate) -> Validated {
         /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
         const WIDER: f64 = 2.1;
-        let unit = Metric::from_name(measured.metric).map_or("s", |metric| metric.unit);
+        let unit =
+            Metric::from_name(measured.metric).map_or(MetricUnit::Seconds, |metric| metric.unit);
         let tolerance = match (unit, measured.metric) {
-            ("1", _) => 0.005,
-            ("s", "latency") => (0.05 * predicted.value).max(0.001),
+            (MetricUnit::Number, _) => 0.005,
+            (MetricUnit::Seconds, "latency") => (0.05 * predicted.value).max(0.001),
             // Time passes between two reads.
-            ("s", _) => (0.05 * predicted.value).max(0.05),
+            (MetricUnit::Seconds, _) => (0.05 * predicted.value).max(0.05),
             _ => 0.05 * predicted.value,
         };
         let (own, difference) = (
@@ -90,23 +92,15 @@ impl Validated {
 
 /// Predicts a measured value; `None` if the simulation does not have it.
 pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
-    let rows = summarise_case(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
+    let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
     move |measured| {
-        let location = if measured.location.is_empty() {
-            EVERYWHERE
-        } else {
-            &measured.location
-        };
-        let key = (
-            location,
-            measured.operation,
-            measured.metric,
-            &measured.stat[..],
-        );
-        let row = rows
-            .iter()
-            .find(|row| (&row.location[..], row.op, row.metric, row.stat) == key);
-        let row = row.filter(|row| row.estimate.interval.is_some() || row.metric != "latency");
+        let location = Some(measured.location.as_str()).filter(|name| !name.is_empty());
+        let names = [measured.operation, measured.metric, &measured.stat];
+        let metric = Metric::from_name(measured.metric)?.id;
+        let row = summary
+            .of_metric(metric)
+            .find(|row| row.location() == location && row.measure().names() == names)
+            .filter(|row| row.estimate.interval.is_some() || metric != MetricName::Latency);
         row.map_or_else(|| latency(outcome, measured), |row| Some(row.estimate))
     }
 }

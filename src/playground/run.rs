@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::ScenarioText;
 use edgelag_api as api;
 use edgelag_api::{Estimate, Gate, Options};
-use edgelag_experiment::{EVERYWHERE, TheoryRow};
+use edgelag_experiment::TheoryRow;
 
 /// What to run.
 #[derive(Debug, Deserialize)]
@@ -50,12 +50,12 @@ impl FormulaValue {
     fn of(known: &TheoryRow) -> FormulaValue {
         let row = &known.simulated;
         FormulaValue {
-            namespace: row.namespace.clone(),
-            location: row.location.clone(),
-            op: row.op,
-            metric: row.metric,
-            stat: row.stat,
-            unit: row.unit,
+            namespace: row.scope().namespace_or_star().to_owned(),
+            location: row.scope().location_or_star().to_owned(),
+            op: row.op().name(),
+            metric: row.metric().name(),
+            stat: row.stat().name(),
+            unit: row.unit().name(),
             value: known.theory,
             expression: known.formula.expression,
             symbols: known.formula.symbols,
@@ -80,8 +80,10 @@ pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<
     }
     Ok(Answer {
         estimates: results
-            .estimates()
-            .filter(|estimate| estimate.location == EVERYWHERE)
+            .summary()
+            .rows()
+            .filter(|row| row.is_overall())
+            .map(Estimate::from)
             .collect(),
         gates: results.gates().collect(),
         files,

@@ -1,7 +1,8 @@
 //! The files of a results folder.
 
-use super::parts::page_parts;
-use super::{PAGE, PageContent, Report, ResultFile, ScenarioInput, why};
+use crate::answer::parts::page_parts;
+use crate::why;
+use crate::{PAGE, PageContent, Report, ResultFile, ScenarioInput};
 use edgelag_core::base::parallel;
 use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Comparison, Results, SearchResult};

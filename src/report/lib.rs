@@ -1,72 +1,37 @@
 //! Creates the result files: tables, charts and the report page. Charts are drawn from the rows of
 //! the tables.
 
-mod beyond_limits;
+mod answer;
 mod bundle;
-mod colours;
-mod columns;
-mod comparison;
-mod cost;
-mod csv_table;
-mod details;
-mod fault_phases;
-mod format;
-mod gates;
-mod grid;
-mod history;
-mod junit;
-mod key_metrics;
-mod live_metrics;
-mod manifest;
-mod map;
-mod markdown;
-mod overview;
+pub mod charts;
+mod files;
 mod page;
-mod parts;
-mod read_backs;
-mod recovery;
-mod scenario_input;
-mod server_load;
-mod shell;
-mod solve;
-mod split_median;
-mod sweep;
-mod tables;
-mod uncertainty;
+mod text;
 mod validation;
-mod verdict;
 mod verification;
-mod visibility_note;
-
-pub mod chart;
-mod comparison_chart;
-mod comparison_heat;
-mod drawn;
-mod figures;
-mod tradeoff;
 pub mod why;
 
+pub use answer::comparison::verdict_cell;
+pub use answer::details::{every_difference, every_estimate};
+pub use answer::junit::junit;
+pub use answer::live_metrics::live_metrics;
+pub use answer::markdown::markdown;
+pub use answer::overview::overview;
+pub use answer::parts::{Part, details, reasons, sentences};
+pub use answer::solve::{point_reason, solution};
 pub use bundle::Bundle;
-pub use columns::{Column, TABLES, TableFile};
-pub use comparison::verdict_cell;
-pub use details::{every_difference, every_estimate};
-pub use drawn::HAS_PNG;
-pub use format::with_unit;
-pub use grid::HIGHLIGHT;
-pub use history::{WriteEnd, write_history};
-pub use junit::junit;
-pub use live_metrics::live_metrics;
-pub use manifest::manifest_json;
-pub use markdown::markdown;
-pub use overview::overview;
+pub use charts::drawn::HAS_PNG;
+pub use files::columns::{Column, TABLES, TableFile};
+pub use files::history::{WriteEnd, write_history};
+pub use files::manifest::manifest_json;
+pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{
     COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash,
     embedded, head, page_sources, world_script,
 };
-pub use parts::{Part, details, reasons, sentences};
-pub use scenario_input::{InputContent, ScenarioInput};
-pub use shell::{seed_and_trials, shell_quote};
-pub use solve::{point_reason, solution};
+pub use text::format::with_unit;
+pub use text::grid::HIGHLIGHT;
+pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{measured_name, validation, validation_chart, validation_json};
 pub use verification::Verification;
 
@@ -81,7 +46,7 @@ pub type ResultFile = (String, Vec<u8>);
 pub fn is_result(name: &str) -> bool {
     name == PAGE
         || TABLES.iter().any(|table| table.name == name)
-        || figures::is_chart(name)
+        || charts::is_chart(name)
         || why::is_ours(name)
 }
 
@@ -119,8 +84,10 @@ impl std::ops::Deref for Report<'_> {
 impl Report<'_> {
     /// All tables and charts, in the order of writing, and a part of the page for each chart.
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<Part>) {
-        let ((charts, parts), tables) =
-            parallel::join(|| drawn::charts(self, with_png), || tables::tables(self));
+        let ((charts, parts), tables) = parallel::join(
+            || charts::drawn::charts(self, with_png),
+            || files::tables::tables(self),
+        );
         (tables.into_iter().chain(charts).collect(), parts)
     }
 }

@@ -10,7 +10,9 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 use serde_json::json;
 
-use super::chart::{Bar, Event, EventShape, Freshness, LocationLine, SpaceTime, space_time_svg};
+use crate::charts::engine::{
+    Bar, Event, EventShape, Freshness, LocationLine, SpaceTime, space_time_svg,
+};
 
 /// Longer witnesses help nobody; only JSON has all their operations.
 const MAX_OPERATIONS: usize = 30;

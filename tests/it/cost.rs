@@ -5,6 +5,7 @@ mod mistakes;
 mod systems;
 
 use edgelag_core::base::RngStream;
+use edgelag_core::case::MetricName;
 use edgelag_core::model::price::{CostItem, ItemPrice, PriceSpec};
 use edgelag_experiment::{self as experiment, CaseTrials, Summary};
 use edgelag_scenario::Scenario;
@@ -13,14 +14,14 @@ use rand::RngExt;
 
 use crate::edgelag::Folder;
 use crate::generator::{Sample, Scenarios};
-use crate::lab::{load, load_with};
+use crate::lab::{FindByName, all_rows, load, load_with};
 
 fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
     experiment::run(&scenario.cases, 2, execution, &|_| true).expect("it applies")
 }
 
 fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
-    let found = summary.find("", namespace, part, "cost", "per_month");
+    let found = summary.find(namespace, part, "cost", "per_month");
     found
         .unwrap_or_else(|| panic!("{namespace} has no {part}"))
         .value
@@ -99,7 +100,7 @@ fn costs_match_a_calculation_by_hand() {
             );
         }
         let whole = summary
-            .find("", "*", "*", "cost", "per_month")
+            .find("*", "*", "cost", "per_month")
             .expect("it is there");
         assert_eq!(
             (whole.interval, whole.trials),
@@ -227,7 +228,7 @@ fn the_interval_follows_from_the_costs_of_trials() {
     let half = 2.776_445 * deviation / 5f64.sqrt();
     let summary = experiment::summarise(&outcomes);
     let found = summary
-        .find("", "listed", "reads", "cost", "per_month")
+        .find("listed", "reads", "cost", "per_month")
         .expect("it is there");
     let (lo, hi) = found.interval.expect("five trials have one");
     assert!(
@@ -293,8 +294,8 @@ fn executions_give_the_same_cost() {
                 }
             }
 
-            let mut bill = experiment::summarise(&outcomes).rows;
-            bill.retain(|row| row.metric == "cost");
+            let mut bill = all_rows(&outcomes);
+            bill.retain(|row| row.metric() == MetricName::Cost);
             bills.push(bill);
         }
         assert_eq!(bills[0], bills[1]);

@@ -6,13 +6,14 @@
 mod seldom;
 
 use edgelag_core::base::LocationIx;
+use edgelag_core::case::Measure;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
 use edgelag_core::stats::{Estimate, Histogram, quantiles};
 use edgelag_experiment::{self as experiment, Order, Plan, Summary};
 use edgelag_world::Execution;
 
-use crate::lab::load_with;
+use crate::lab::{FindByName, all_rows, load_with, measure};
 use crate::scenario_text::{ScenarioText, scenario};
 
 const SEEDS: u32 = 400;
@@ -70,7 +71,7 @@ fn behind_a_ttl(horizon: &str, writes: &str) -> ScenarioText {
 fn intervals_of_rates_contain_the_true_value() {
     let figures = |summary: &Summary| {
         ["stale_rate", "hit_ratio"]
-            .map(|metric| summary.find("", "kv", "read", metric, "rate").unwrap())
+            .map(|metric| summary.find("kv", "read", metric, "rate").unwrap())
     };
     let [stale, hits] = held(
         &behind_a_ttl("3600s", "0.05/s").text(),
@@ -140,8 +141,8 @@ fn intervals_of_differences_contain_the_true_value() {
         let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
         for (at, (namespace, metric, stat, truth)) in wanted.into_iter().enumerate() {
             let of_it = |row: &&experiment::Compared| {
-                (row.a.namespace.as_str(), row.a.metric, row.a.stat) == (namespace, metric, stat)
-                    && (row.a.op, row.a.location.as_str()) == ("read", experiment::EVERYWHERE)
+                *row.a.scope() == experiment::Scope::of_namespace(namespace)
+                    && row.a.measure() == measure("read", metric, stat)
             };
             let row = comparison.rows.iter().find(of_it).expect("it was measured");
             let (lo, hi) = row
@@ -188,7 +189,7 @@ fn intervals_of_percentiles_contain_the_true_value() {
         .visibility("")
         .readers("here", "1/s");
     let figures = |summary: &Summary| {
-        ["mean", "p50", "p99"].map(|stat| summary.find("", "kv", "read", "latency", stat).unwrap())
+        ["mean", "p50", "p99"].map(|stat| summary.find("kv", "read", "latency", stat).unwrap())
     };
     let truth = [0.01, 0.01 * std::f64::consts::LN_2, 0.01 * 100f64.ln()];
     let [mean, median, p99] = held(&text.text(), figures, truth);
@@ -230,7 +231,7 @@ fn percentiles_do_not_depend_on_the_luck_of_a_trials_network() {
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
         .expect("two threads start");
     let p99 = experiment::summarise(&outcomes)
-        .find("", "kv", "read", "latency", "p99")
+        .find("kv", "read", "latency", "p99")
         .unwrap();
     let ((lo, hi), truth) = (p99.interval.unwrap(), typical * factor);
     assert!(
@@ -273,11 +274,9 @@ fn before_release_intervals_of_percentiles_hold_over_many_networks() {
             let scenario = load_with(&text, &settings);
             let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
                 .expect("two threads start");
-            let rows = experiment::summarise(&outcomes).rows;
-            let is_p99 = |row: &&experiment::Row| {
-                (row.location.as_str(), row.op, row.metric, row.stat)
-                    == ("*", "read", "latency", "p99")
-            };
+            let rows = all_rows(&outcomes);
+            let is_p99 =
+                |row: &&experiment::Row| row.is_overall() && row.measure() == Measure::READ_P99;
             found.push(
                 rows.iter()
                     .find(is_p99)
@@ -339,7 +338,7 @@ fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run()
         let outcomes = experiment::run_plan(plan, Order::Cases, 2, &|_| true, &|_| {})
             .expect("two threads start");
         let stale = experiment::summarise(&outcomes)
-            .find("", "kv", "read", "stale_rate", "rate")
+            .find("kv", "read", "stale_rate", "rate")
             .unwrap();
         let (lo, hi) = stale.interval.expect("four trials have an interval");
         assert!(hi - lo <= 0.04, "{lo} to {hi}");

@@ -297,9 +297,9 @@ fn gates_can_name_every_row_of_a_summary() {
                 } else {
                     metric.at_locations
                 };
-                metric.unit == cell("unit")
-                    && stats.contains(&cell("stat"))
-                    && metric.ops.contains(&cell("op"))
+                metric.unit.name() == cell("unit")
+                    && stats.iter().any(|stat| stat.name() == cell("stat"))
+                    && metric.ops.iter().any(|op| op.name() == cell("op"))
             });
             if !is_told {
                 wrong.insert(["metric", "op", "stat", "unit"].map(cell).join(" "));

@@ -1,10 +1,11 @@
 //! Runs scenarios through the library and compares results with expected values.
 
+use edgelag_core::case::{Measure, Metric, MetricName, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
 use edgelag_core::stats;
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Summary};
+use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
 use edgelag_scenario::{self as scenario, Scenario, Setting};
 use edgelag_world::Execution;
 
@@ -82,8 +83,59 @@ pub(crate) fn trial(text: &str) -> Observations {
 pub(crate) fn rows(text: &str) -> Vec<Row> {
     let scenario = load(text);
     match experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true) {
-        Ok(outcomes) => experiment::summarise(&outcomes).rows,
+        Ok(outcomes) => all_rows(&outcomes),
         Err(error) => panic!("{error}\n{text}"),
+    }
+}
+
+/// The estimates of all cases.
+pub(crate) fn all_rows(outcomes: &[CaseTrials]) -> Vec<Row> {
+    experiment::summarise(outcomes).rows().cloned().collect()
+}
+
+/// The metric with this name. Fails the test if there is none.
+#[track_caller]
+pub(crate) fn metric_named(name: &str) -> MetricName {
+    let Some(metric) = Metric::from_name(name) else {
+        panic!("there is no metric `{name}`");
+    };
+    metric.id
+}
+
+/// The measure with these names in `summary.csv`. Fails the test if there is none.
+#[track_caller]
+pub(crate) fn measure(op: &str, metric: &str, stat: &str) -> Measure {
+    let metric = metric_named(metric);
+    let Some(&op) = metric
+        .definition()
+        .ops
+        .iter()
+        .find(|known| known.name() == op)
+    else {
+        panic!("`{metric}` has no operation `{op}`");
+    };
+    let Some(stat) = Stat::from_name(stat) else {
+        panic!("there is no statistic `{stat}`");
+    };
+    Measure { op, metric, stat }
+}
+
+/// Finds estimates by their names in `summary.csv`.
+pub(crate) trait FindByName {
+    /// The estimate of the only case over all locations. Fails the test if the names are no
+    /// [`measure`].
+    fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str) -> Option<Estimate>;
+}
+
+impl FindByName for Summary {
+    #[track_caller]
+    fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str) -> Option<Estimate> {
+        let scope = match namespace {
+            "*" => Scope::ALL,
+            name => Scope::of_namespace(name),
+        };
+        let row = self.get("", &scope, measure(op, metric, stat))?;
+        Some(row.estimate)
     }
 }
 
@@ -141,18 +193,19 @@ impl Finding {
 
     pub(crate) fn figure(&self, op: &str, metric: &str, stat: &str) -> Estimate {
         self.summary
-            .find(&self.label, &self.curves.namespace, op, metric, stat)
+            .get(&self.label, &self.curves.scope(), measure(op, metric, stat))
             .unwrap_or_else(|| panic!("no row {op} {metric} {stat}"))
+            .estimate
     }
 
     /// A statistic of a location's servers or link.
     pub(crate) fn site(&self, location: &str, metric: &str, stat: &str) -> Estimate {
-        let key = ("*", location, metric, stat);
-        let rows = &self.summary.rows;
-        let found = rows
-            .iter()
-            .find(|row| (&*row.namespace, &*row.location, row.metric, row.stat) == key);
-        found
+        self.summary
+            .get(
+                &self.label,
+                &Scope::ALL.at(location),
+                measure("*", metric, stat),
+            )
             .unwrap_or_else(|| panic!("no row {location} {metric} {stat}"))
             .estimate
     }

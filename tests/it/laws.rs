@@ -14,7 +14,7 @@ use edgelag_report::Bundle;
 use crate::generator::part::{all, fields, millis, one_of, set};
 use crate::generator::policy::{self, Mode, ReadFrom};
 use crate::generator::{ALL_OPERATIONS, Feature, READS_AND_WRITES, Sample, Scenarios};
-use crate::lab::count_stale;
+use crate::lab::{FindByName, count_stale};
 
 /// All files of a run with this number of threads.
 #[track_caller]
@@ -311,7 +311,7 @@ fn the_curve_of_missed_versions_starts_at_the_fresh_reads() {
     cached().mixes(&[READS_AND_WRITES]).check(20, |sample| {
         let outcomes = sample.run(1);
         let stale = experiment::summarise(&outcomes)
-            .find("", "kv", "read", "stale_rate", "rate")
+            .find("kv", "read", "stale_rate", "rate")
             .expect("there are reads")
             .value;
 
@@ -329,10 +329,10 @@ fn assert_same_rows(first: &Sample, second: &Sample, is_compared: fn(&Row) -> bo
     let sorted_rows = |sample: &Sample| {
         let mut rows = sample.rows();
         rows.retain(is_compared);
-        rows.sort_by(|a, b| a.location.cmp(&b.location));
+        rows.sort_by(|a, b| a.location().cmp(&b.location()));
         for row in &mut rows {
             // A control variate without any deviation is as good as none.
-            row.spread.control.retain(|&deviation| deviation != 0.0);
+            row.variation.control.retain(|&deviation| deviation != 0.0);
         }
         rows
     };
@@ -357,7 +357,7 @@ fn a_second_namespace_does_not_affect_the_first() {
 
     cached().mixes(&[ALL_OPERATIONS]).check(40, |alone| {
         let beside = alone.preceded_by(other);
-        assert_same_rows(alone, &beside, |row| row.namespace == "kv");
+        assert_same_rows(alone, &beside, |row| row.namespace() == Some("kv"));
     });
 }
 
@@ -378,7 +378,7 @@ fn an_additional_location_does_not_affect_others() {
         edges.insert(0, "BOM");
         let after = before.with(&format!("locations.edges = {edges:?}"));
         assert_same_rows(before, &after, |row| {
-            row.location != "*" && row.location != "BOM"
+            row.location().is_some_and(|location| location != "BOM")
         });
     });
 }

@@ -1,11 +1,13 @@
 //! The lessons: every number in their texts, and their tasks.
 
+use edgelag_core::case::Stat;
 use edgelag_experiment::{self as experiment, GateVerdict, Row};
 use edgelag_scenario::{Lesson, Prediction, Setting, lessons, load};
 use edgelag_world::Execution;
 use serde_json::{Value, json};
 
 use crate::edgelag::Folder;
+use crate::lab::metric_named;
 
 /// The results of a lesson's scenario with some settings.
 struct Lab {
@@ -36,14 +38,14 @@ impl Lab {
     #[track_caller]
     fn row(&self, lesson: &Lesson, index: usize) -> &Row {
         let figure = &lesson.figures[index];
-        let mut rows = self.results.summary.rows.iter();
+        let mut rows = self.results.summary.rows();
         let row = rows.find(|row| {
-            [row.op, row.metric, row.stat] == [&figure.op, &figure.metric, &figure.stat]
-                && row.location == figure.location
+            row.measure().names() == [&figure.op, &figure.metric, &figure.stat]
+                && row.scope().location_or_star() == figure.location
                 && figure
                     .namespace
                     .as_ref()
-                    .is_none_or(|namespace| *namespace == row.namespace)
+                    .is_none_or(|namespace| *namespace == row.scope().namespace_or_star())
         });
         row.unwrap_or_else(|| panic!("{}: no {}", lesson.name, figure.metric))
     }
@@ -245,8 +247,8 @@ fn the_first_trial_has_the_lost_like_of_the_text() {
 fn side_remarks_are_true() {
     let rate = |number: usize, settings: &[String], metric: &str| {
         let lab = run(&lessons()[number - 1], settings);
-        let mut rows = lab.results.summary.rows.iter();
-        rows.find(|row| (row.metric, row.stat) == (metric, "rate"))
+        let mut rows = lab.results.summary.rows();
+        rows.find(|row| row.metric() == metric_named(metric) && row.stat() == Stat::Rate)
             .expect("it is measured")
             .estimate
             .value
@@ -268,22 +270,21 @@ fn lessons_agree_with_theory() {
             .map(|index| lab.row(lesson, index))
             .collect();
         let first = rows[0];
-        let has_formula = lab.results.theory.iter().any(|known| {
-            let known = &known.simulated;
-            (&known.namespace, &known.location) == (&first.namespace, &first.location)
-                && [known.op, known.metric, known.stat] == [first.op, first.metric, first.stat]
-        });
+        let has_formula = lab
+            .results
+            .theory
+            .iter()
+            .any(|known| known.simulated.key == first.key);
         assert_eq!(
             has_formula,
             with_theory.contains(&(at + 1)),
             "{}",
             lesson.name
         );
-        let deviations = lab
-            .results
-            .theory
-            .iter()
-            .filter_map(|row| Some((row.simulated.metric, row.simulated.stat, row.deviation?)));
+        let deviations =
+            lab.results.theory.iter().filter_map(|row| {
+                Some((row.simulated.metric(), row.simulated.stat(), row.deviation?))
+            });
         for (metric, stat, deviation) in deviations {
             assert!(
                 deviation.abs() < 4.0,

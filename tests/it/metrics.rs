@@ -38,7 +38,7 @@ fn every_metric_says_what_it_is() {
     }
 }
 
-/// All shares must take their number of independent chances from `experiment/effective_sample.rs`.
+/// All shares must take their number of independent chances from `experiment/trials/effective_sample.rs`.
 /// Otherwise one event that affects many operations could count as many independent ones, and
 /// bounds would be too narrow.
 #[test]
@@ -51,7 +51,7 @@ fn independent_chances_are_counted_in_one_module() {
                 folders.push(path);
                 continue;
             }
-            if path.ends_with("experiment/effective_sample.rs")
+            if path.ends_with("experiment/trials/effective_sample.rs")
                 || path.components().any(|part| part.as_os_str() == "stats")
             {
                 continue;

@@ -2,7 +2,7 @@
 //! names one thing in its panel. Widths are those of the font that edgelag measures with.
 
 #[allow(dead_code, reason = "only the widths matter here")]
-#[path = "../../src/report/chart/font_widths.rs"]
+#[path = "../../src/report/charts/engine/font_widths.rs"]
 mod font_widths;
 
 use std::fs;

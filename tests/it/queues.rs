@@ -1,5 +1,6 @@
 //! Queues, timeouts and retries: invariants over many random scenarios, and worked examples.
 
+use edgelag_core::case::{MetricName, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
 use edgelag_experiment::{self as experiment, Row, RunError};
@@ -7,14 +8,16 @@ use edgelag_world::Execution;
 
 use crate::generator::part::fields;
 use crate::generator::{Feature, Scenarios, policy};
-use crate::lab::{load, rows, trial};
+use crate::lab::{load, metric_named, rows, trial};
 use crate::scenario_text::scenario;
 
 #[track_caller]
 fn value(rows: &[Row], metric: &str, stat: &str) -> f64 {
-    let found = rows
-        .iter()
-        .find(|row| row.location != "*" && (row.metric, row.stat) == (metric, stat));
+    let found = rows.iter().find(|row| {
+        row.location().is_some()
+            && row.metric() == metric_named(metric)
+            && row.stat().name() == stat
+    });
     found
         .unwrap_or_else(|| panic!("no row {metric} {stat}"))
         .estimate
@@ -139,7 +142,7 @@ fn waits_grow_at_an_overloaded_server() {
     let rows = rows(&text.text());
     let begun = rows
         .iter()
-        .find(|row| row.location == "*" && row.metric == "operations");
+        .find(|row| row.location().is_none() && row.metric() == MetricName::Operations);
     let n = begun.expect("there are reads").estimate.n as f64 / 2.0;
     let near = |found: f64, expected: f64| {
         assert!(
@@ -150,9 +153,9 @@ fn waits_grow_at_an_overloaded_server() {
     near(value(&rows, "queue_wait", "mean"), 0.002 * (n - 1.0) / 2.0);
     // All of the time except up to 2 ms before the first arrival.
     assert!((0.99..=1.0).contains(&value(&rows, "utilisation", "rate")));
-    let latency = rows
-        .iter()
-        .find(|row| row.location == "*" && (row.metric, row.stat) == ("latency", "mean"));
+    let latency = rows.iter().find(|row| {
+        row.location().is_none() && row.metric() == MetricName::Latency && row.stat() == Stat::Mean
+    });
     near(
         latency.expect("there are reads").estimate.value,
         0.002 * (n - 1.0) / 2.0 + 0.005,

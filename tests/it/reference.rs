@@ -7,9 +7,6 @@ mod scenario;
 /// The answers to the lessons.
 mod teachers_key;
 
-use edgelag::Stat;
-use edgelag_core::case::METRICS;
-
 use crate::repository::assert_generated;
 
 /// `SNAPSHOTS=overwrite` writes the files. The page about scenarios is made from the committed
@@ -38,17 +35,4 @@ fn generated_files_are_up_to_date() {
 
 fn json(schema: &serde_json::Value) -> String {
     serde_json::to_string_pretty(schema).expect("keys are strings") + "\n"
-}
-
-#[test]
-fn the_library_has_every_statistic() {
-    for stat in METRICS
-        .iter()
-        .flat_map(|metric| metric.stats.iter().chain(metric.at_locations))
-    {
-        assert!(
-            Stat::ALL.iter().any(|known| known.name() == *stat),
-            "`Stat` in src/api/names.rs lacks {stat}"
-        );
-    }
 }

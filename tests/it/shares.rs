@@ -8,6 +8,7 @@ use edgelag_world::record_trial;
 
 use crate::generator::part::{fields, one_of};
 use crate::generator::{Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios};
+use crate::lab::FindByName;
 use crate::places::tables::{Row, Tables};
 
 /// A table with intervals: the column of the estimate, and a test for rows that are shares.
@@ -185,7 +186,7 @@ fn assert_all_have_ended(sample: &Sample) -> usize {
             continue;
         }
 
-        let Some(answered) = summary.find("", "kv", name, "availability", "rate") else {
+        let Some(answered) = summary.find("kv", name, "availability", "rate") else {
             assert_eq!(failed, 0, "no row reports the failures of {name}");
             continue;
         };
@@ -198,7 +199,7 @@ fn assert_all_have_ended(sample: &Sample) -> usize {
 
         let failures = Failure::ALL
             .into_iter()
-            .filter_map(|failure| summary.find("", "kv", name, failure.name(), "rate"));
+            .filter_map(|failure| summary.find("kv", name, failure.name(), "rate"));
         let sum = answered.value + failures.map(|failure| failure.value).sum::<f64>();
         assert!((sum - 1.0).abs() < 1e-9, "{sum} of {name}");
 

@@ -5,7 +5,7 @@
 use edgelag_experiment::{self as experiment, TheoryRow, beside_theory};
 use edgelag_world::Execution;
 
-use crate::lab::load;
+use crate::lab::{load, measure};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// The rows of theory of a scenario with one case.
@@ -13,15 +13,16 @@ fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     let scenario = load(&text.text());
     let outcomes =
         experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
-    beside_theory(&scenario.cases[0], &experiment::summarise(&outcomes).rows)
+    beside_theory(
+        &scenario.cases[0],
+        &experiment::summarise(&outcomes).cases()[0],
+    )
 }
 
 /// The formula for a metric has this value.
 #[track_caller]
 fn is(rows: &[TheoryRow], op: &str, metric: &str, stat: &str, expected: f64) {
-    let is_wanted = |row: &&TheoryRow| {
-        (row.simulated.op, row.simulated.metric, row.simulated.stat) == (op, metric, stat)
-    };
+    let is_wanted = |row: &&TheoryRow| row.simulated.measure() == measure(op, metric, stat);
     let row = rows.iter().find(is_wanted);
     let theory = row
         .unwrap_or_else(|| panic!("no theory for {op} {metric} {stat}"))

@@ -1,9 +1,10 @@
 //! Uncertain numbers: `{ low = …, mid = …, high = … }`.
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::{count_stale, load, load_with, run, try_load};
+use crate::lab::{count_stale, load, load_with, measure, run, try_load};
 use crate::scenario_text::{ScenarioText, scenario};
 use crate::snapshot::{Transcript, assert_text, stored};
+use edgelag_core::case::MetricName;
 use edgelag_experiment as experiment;
 use edgelag_world::Execution;
 use snapbox::str;
@@ -66,10 +67,10 @@ fn futures_count_equally_whatever_their_traffic() {
     let scenario = load(&text.replace("'20/s'", "{ low = '0.2/s', mid = '2/s', high = '20/s' }"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
-    let stale = summary
+    let stale = summary.cases()[0]
         .sensitivities
         .iter()
-        .find(|it| it.row.metric == "stale_rate")
+        .find(|it| it.row.metric() == MetricName::StaleRate)
         .unwrap();
     let found = [stale.row.estimate.value, stale.range.0, stale.range.1];
     let is_close = |(found, expected): (&f64, f64)| (found - expected).abs() < 0.015;
@@ -113,10 +114,10 @@ fn the_variance_is_attributed_to_the_inputs() {
     let scenario = load(&text.text().replace("1000s", "20s"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
-    let reads = summary
+    let reads = summary.cases()[0]
         .sensitivities
         .iter()
-        .find(|it| (it.row.op, it.row.metric) == ("read", "operations"));
+        .find(|it| it.row.measure() == measure("read", "operations", "rate"));
     let [(most, large), (some, small)] = &reads.unwrap().inputs[..] else {
         panic!("{reads:?}")
     };

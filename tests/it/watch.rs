@@ -2,13 +2,14 @@
 
 use std::sync::Mutex;
 
-use edgelag_experiment::{self as experiment, CaseTrials, EVERYWHERE, Order};
+use edgelag_experiment::{self as experiment, CaseTrials, Order, Row};
 use edgelag_report::live_metrics;
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab;
+use crate::lab::all_rows;
 use crate::snapshot::{Transcript, stored};
 
 /// Runs a scenario and records the estimates after each trial.
@@ -47,9 +48,9 @@ fn estimates_are_updated_after_each_trial() {
         assert!(numbers.is_sorted());
     }
     assert_eq!(looks.len(), 4);
-    let mut all = experiment::summarise(&outcomes).rows;
-    all.retain(|row| row.location == EVERYWHERE);
-    assert_eq!(looks[3].1.rows, all);
+    let mut all = all_rows(&outcomes);
+    all.retain(Row::is_overall);
+    assert_eq!(looks[3].1.cases()[0].rows(), all);
 }
 
 /// Intervals are shown from the second trial on. On one thread, because their form depends on which

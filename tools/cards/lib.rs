@@ -161,8 +161,8 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&GateResult>) -
     let published = Estimate::without_interval(gate.bound, 1, 1);
     [
         label,
-        with_unit(&published, row.unit, row.stat),
-        with_unit(&row.estimate, row.unit, row.stat),
+        with_unit(&published, row.unit(), row.stat()),
+        with_unit(&row.estimate, row.unit(), row.stat()),
         deviation(row.estimate.value, published.value),
     ]
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use edgelag_core::base::SourceFile;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, MetricName};
 use edgelag_experiment::{run, summarise};
 use edgelag_scenario::{Scenario, Setting, load};
 use edgelag_world::Execution;
@@ -160,19 +160,24 @@ impl Judge {
 
 /// Finds an estimate that is outside its interval or not a number.
 fn outside(summary: &edgelag_experiment::Summary) -> Option<String> {
-    let wrong = summary.rows.iter().find(|row| {
+    let wrong = summary.rows().find(|row| {
         let within = row.estimate.interval.is_none_or(|(low, high)| {
             // Allow for rounding.
             let slack = 1e-9 * (1.0 + row.estimate.value.abs());
             low <= row.estimate.value + slack && row.estimate.value <= high + slack
         });
         // Times to recovery may be infinite.
-        let may_be_endless = row.metric == "recovery" && row.estimate.value == f64::INFINITY;
+        let may_be_endless =
+            row.metric() == MetricName::Recovery && row.estimate.value == f64::INFINITY;
         !(row.estimate.value.is_finite() || may_be_endless) || !within
     })?;
     Some(format!(
         "{}{{op={}}}.{} is {} in {:?}",
-        wrong.metric, wrong.op, wrong.stat, wrong.estimate.value, wrong.estimate.interval
+        wrong.metric(),
+        wrong.op(),
+        wrong.stat(),
+        wrong.estimate.value,
+        wrong.estimate.interval
     ))
 }
 

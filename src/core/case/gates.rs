@@ -1,6 +1,6 @@
 //! Gates and objectives: what the results must meet, and what is optimised.
 
-use super::Metric;
+use super::{Metric, OpLabel, Stat};
 
 /// A gate: a condition that the results must meet. It compares each selected row with a bound.
 #[derive(Clone, PartialEq, Debug)]
@@ -39,15 +39,15 @@ pub const EACH_LOCATION: &str = "each";
 pub struct RowSelection {
     /// The metric of all selected rows.
     pub metric: &'static Metric,
-    /// The name of a namespace; all if `None`.
+    /// The name of a namespace, or `*` for the rows of all namespaces together; any if `None`.
     pub namespace: Option<String>,
     /// The name of a location. `None` selects the row for all locations together, and
     /// [`EACH_LOCATION`] selects one row for each location.
     pub location: Option<String>,
     /// One of [`Metric::ops`]; all of them if `None`.
-    pub op: Option<&'static str>,
+    pub op: Option<OpLabel>,
     /// A statistic of the metric, such as `p99` or `rate`.
-    pub stat: &'static str,
+    pub stat: Stat,
 }
 
 impl RowSelection {

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use crate::base::{LocationIx, NamespaceIx, Probability, Span, Time};
 use crate::model::cache::Capacity;
-use crate::model::faults::Fault;
+use crate::model::faults::{Exposure, Fault};
 use crate::model::network::Network;
 use crate::model::topology::Location;
 use crate::model::workload::OpKind;
@@ -31,8 +31,8 @@ pub use change_stream::ChangeStream;
 pub use gates::{EACH_LOCATION, GateCondition, GateOperator, Objective, Precision, RowSelection};
 pub use key_mix::KeyMix;
 pub use metrics::{
-    Better, IgnoredFailures, Independent, KEY_METRICS, KeyMetric, METRICS, Metric, MetricName,
-    QuantityKind, name_in_tables,
+    Better, IgnoredFailures, Independent, KEY_METRICS, KeyMetric, METRICS, Measure, Metric,
+    MetricName, MetricUnit, OpLabel, QuantityKind, Stat,
 };
 pub use namespace::{CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
@@ -86,6 +86,16 @@ pub struct Case {
 }
 
 impl Case {
+    /// The faults that affect a namespace, each with its position in [`Case::faults`].
+    pub fn faults_affecting(&self, index: NamespaceIx) -> impl Iterator<Item = (usize, &Fault)> {
+        let exposure = Exposure {
+            orders_by_clock: self.namespaces[index].conflicts.uses_clocks(),
+            purges_caches: !self.purged_caches(index).is_empty(),
+        };
+        let faults = self.faults.iter().enumerate();
+        faults.filter(move |(_, fault)| fault.effect.affects_namespace(index, exposure))
+    }
+
     /// The greatest number of reads that a group of locations may have to be simulated key by key.
     ///
     /// Going key by key requires all reads of the group in memory. A group with more reads is

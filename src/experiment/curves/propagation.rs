@@ -1,7 +1,7 @@
 //! The propagation of individual writes.
 
 use super::SpreadPoint;
-use crate::CaseTrials;
+use crate::trials::CaseTrials;
 use edgelag_core::base::{LocationIx, NamespaceIx, Time};
 use edgelag_core::observe::SpreadWrite;
 

@@ -1,15 +1,16 @@
 //! Metrics in intervals of simulated time.
 
-use super::TimelinePoint;
-use crate::effective_sample::EffectiveSample;
+use super::{TimelineMetric, TimelinePoint};
+use crate::trials::EffectiveSample;
+use edgelag_core::case::MetricName;
 use edgelag_core::observe::{
     Fraction, LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice,
     Timeline,
 };
 use edgelag_core::stats::{Estimate, Histogram, quantiles, ratio};
 
-/// A metric, its unit and its value. Single locations have read metrics only.
-type MetricEstimate = (&'static str, &'static str, Option<Estimate>);
+/// A metric and its value. Single locations have read metrics only.
+type MetricEstimate = (TimelineMetric, Option<Estimate>);
 
 /// Single locations have longer intervals: each covers this many of the overall timeline.
 const SLICES_PER_INTERVAL: usize = 5;
@@ -55,19 +56,17 @@ pub(super) fn everywhere(
             .then(|| rate(&mut current.iter().map(|slice| slice.failed)))
             .flatten();
         let metrics = read_metrics(&reads, &sample).into_iter().chain([
-            ("read_latency_p99", "s", p99(&current)),
+            (TimelineMetric::ReadLatencyP99, p99(&current)),
             (
-                "reads",
-                "1/s",
+                TimelineMetric::Reads,
                 rate(&mut reads.iter().map(|slice| slice.stale.of)),
             ),
             (
-                "writes",
-                "1/s",
+                TimelineMetric::Writes,
                 rate(&mut current.iter().map(|slice| slice.writes)),
             ),
-            ("failures", "1/s", failed),
-            ("origin_requests", "1/s", origin),
+            (TimelineMetric::Failures, failed),
+            (TimelineMetric::OriginRequests, origin),
         ]);
         points.extend(timeline_points(from, to, metrics));
     }
@@ -113,12 +112,11 @@ fn timeline_points(
     to: f64,
     metrics: impl Iterator<Item = MetricEstimate>,
 ) -> impl Iterator<Item = TimelinePoint> {
-    metrics.filter_map(move |(metric, unit, estimate)| {
+    metrics.filter_map(move |(metric, estimate)| {
         estimate.map(|estimate| TimelinePoint {
             from,
             to,
             metric,
-            unit,
             estimate,
         })
     })
@@ -131,16 +129,22 @@ fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEs
             .map(of)
             .map(|fraction| (fraction.hits, fraction.of))
             .collect();
-        (metric, "1", sample.share(metric, &counts))
+        sample.share(metric, &counts)
     };
     let waited: Vec<(f64, u64)> = slices
         .iter()
         .map(|slice| (slice.waited as f64 / 1e9, slice.stale.of))
         .collect();
     [
-        share("stale_rate", |slice| slice.stale),
-        share("hit_ratio", |slice| slice.edge),
-        ("read_latency_mean", "s", ratio(&waited)),
+        (
+            TimelineMetric::StaleRate,
+            share(MetricName::StaleRate, |slice| slice.stale),
+        ),
+        (
+            TimelineMetric::HitRatio,
+            share(MetricName::HitRatio, |slice| slice.edge),
+        ),
+        (TimelineMetric::ReadLatencyMean, ratio(&waited)),
     ]
 }
 

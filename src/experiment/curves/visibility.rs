@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{VisibilityPoint, counts_on_grid};
-use crate::effective_sample::EffectiveSample;
-use crate::per_trial::per_trial;
-use edgelag_core::case::Namespace;
+use crate::trials::{EffectiveSample, per_trial};
+use edgelag_core::case::{MetricName, Namespace};
 use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, Thresholds};
 
 /// For reads at all locations.
@@ -51,7 +50,7 @@ fn probes(
             });
             points.extend(
                 sample
-                    .share("fresh_at_commit", &probes)
+                    .share(MetricName::FreshAtCommit, &probes)
                     .map(|fresh| VisibilityPoint {
                         source: "probe",
                         from,
@@ -70,7 +69,7 @@ fn by_age(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Visibi
         let reads: Vec<(u64, u64)> = ages.iter().map(|bins| counts(bins[bin].1)).collect();
         points.extend(
             sample
-                .share("fresh_at_commit", &reads)
+                .share(MetricName::FreshAtCommit, &reads)
                 .map(|fresh| VisibilityPoint {
                     source: "reads",
                     from: "*",
@@ -125,7 +124,7 @@ fn thresholds(
         isolated => sample.of_isolated_writes(isolated),
     };
     let point = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
-        let fresh = sample.share("fresh_at_commit", &counts)?;
+        let fresh = sample.share(MetricName::FreshAtCommit, &counts)?;
         Some(VisibilityPoint {
             source: "threshold",
             from: "*",

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::fault_intervals::{affecting_faults, fault_label, fault_locations};
+use crate::faults::intervals::{fault_label, fault_locations};
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::faults::{Fault, FaultEffect};
@@ -31,7 +31,7 @@ pub(super) fn faults(
     (from, until): (Time, Time),
 ) -> Vec<RecordedFault> {
     let namespace = &case.namespaces[index];
-    let affecting: Vec<(usize, &Fault)> = affecting_faults(case, index).collect();
+    let affecting: Vec<(usize, &Fault)> = case.faults_affecting(index).collect();
     let recorded = periods.iter().filter_map(|period| {
         let (_, fault) = affecting
             .iter()

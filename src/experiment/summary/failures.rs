@@ -1,54 +1,37 @@
-//! Useful operations, availability and failures, and which kinds of failures a summary contains.
+//! Answered and failed operations, the consequences of faults, and which kinds of failures a
+//! summary contains.
 
 use std::collections::BTreeMap;
 
-use super::{ANY, CaseTrials, Row, SummaryTable, summarise_case};
+use super::scope_table::ScopeTable;
+use crate::faults::recovery::recovery_estimates;
+use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::Failure;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, OpTally};
+use edgelag_core::observe::{LocationTally, NamespaceTally, OpTally};
 
-/// The failure metrics of a namespace. They are the same in all cases, so that cases can be
-/// compared.
+/// Which failure metrics each namespace reports. They are the same in all cases of a run, so that
+/// cases can be compared.
+#[derive(Clone, Debug, Default)]
+pub struct FailureMetrics {
+    by_namespace: BTreeMap<String, NamespaceFailures>,
+}
+
+/// The failure metrics of one namespace.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct NamespaceFailures {
     /// Whether operations failed or can fail in any case.
-    pub(super) any: bool,
+    may_fail: bool,
     /// Whether each kind of failure is reported, in the order of [`Failure::ALL`].
-    pub(super) kinds: [bool; Failure::ALL.len()],
+    kinds: [bool; Failure::ALL.len()],
     /// Whether any operation was retried.
-    pub(super) is_retried: bool,
+    is_retried: bool,
     /// Whether any read was hedged.
-    pub(super) is_hedged: bool,
+    is_hedged: bool,
 }
-
-/// The rows for gates and objectives. They contain all failure metrics, so a failure that never
-/// occurred has the value 0.
-pub(crate) fn rows_for_gates(outcome: &CaseTrials) -> Vec<Row> {
-    summarise_case(outcome, &FailureMetrics::all_of(outcome.case))
-}
-
-/// The failure metrics by name of the namespace.
-#[derive(Clone, Debug, Default)]
-pub struct FailureMetrics(BTreeMap<String, NamespaceFailures>);
 
 impl FailureMetrics {
-    /// All kinds of failures, whether observed or not.
-    fn all_of(case: &Case) -> FailureMetrics {
-        let all = NamespaceFailures {
-            any: true,
-            kinds: [true; Failure::ALL.len()],
-            is_retried: true,
-            is_hedged: true,
-        };
-        FailureMetrics(
-            case.namespaces
-                .iter()
-                .map(|namespace| (namespace.name.clone(), all))
-                .collect(),
-        )
-    }
-
     /// The kinds of failures observed in several cases.
     pub fn of(outcomes: &[CaseTrials]) -> FailureMetrics {
         let mut failure_metrics = FailureMetrics::default();
@@ -58,94 +41,134 @@ impl FailureMetrics {
         failure_metrics
     }
 
+    /// All kinds of failures, whether observed or not.
+    pub(super) fn all_of(case: &Case) -> FailureMetrics {
+        let mut by_namespace = BTreeMap::new();
+        for namespace in &case.namespaces {
+            by_namespace.insert(namespace.name.clone(), NamespaceFailures::ALL);
+        }
+        FailureMetrics { by_namespace }
+    }
+
     /// Adds the failures of a case or of some of its trials.
     pub fn add(&mut self, outcome: &CaseTrials) {
-        for (at, namespace) in outcome.case.namespaces.iter().enumerate() {
-            let failures = self.0.entry(namespace.name.clone()).or_default();
-            failures.any |= namespace.may_fail;
-            for (trial, op) in outcome
-                .trials
-                .iter()
-                .flat_map(|trial| OpKind::ALL.map(|op| (trial, op)))
-            {
-                let op = trial.namespaces[at].all.op(op);
-                failures.is_retried |= op.retries > 0;
-                failures.is_hedged |= op.hedges > 0;
-                failures
-                    .kinds
-                    .iter_mut()
-                    .zip(op.failed)
-                    .for_each(|(kind, failed)| *kind |= failed > 0);
+        for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
+            let failures = self.by_namespace.entry(namespace.name.clone()).or_default();
+            failures.may_fail |= namespace.may_fail;
+
+            for tally in outcome.namespace_tallies(index) {
+                for op in OpKind::ALL {
+                    failures.add(tally.all.op(op));
+                }
             }
-            failures.any |= failures.kinds.contains(&true);
         }
     }
 
-    /// The failure metrics of the namespaces with this name.
     pub(super) fn of_namespace(&self, name: &str) -> NamespaceFailures {
-        self.0.get(name).copied().unwrap_or_default()
+        self.by_namespace.get(name).copied().unwrap_or_default()
     }
 }
 
-impl SummaryTable<'_> {
-    /// Adds the share of all operations that were answered and, if they are reads, fresh.
-    pub(super) fn useful(&mut self, tallies: &[&LocationTally]) {
-        let counts = tallies.iter().map(|tally| {
-            let ops = || OpKind::ALL.into_iter().map(|op| tally.op(op));
-            let answered: u64 = ops().map(|op| op.latency.count()).sum();
-            (
-                answered.saturating_sub(tally.op(OpKind::Read).judged.stale),
-                ops().map(OpTally::started).sum(),
-            )
-        });
-        self.share(ANY, "useful", &counts.collect::<Vec<_>>());
+impl NamespaceFailures {
+    const ALL: NamespaceFailures = NamespaceFailures {
+        may_fail: true,
+        kinds: [true; Failure::ALL.len()],
+        is_retried: true,
+        is_hedged: true,
+    };
+
+    fn add(&mut self, tally: &OpTally) {
+        self.is_retried |= tally.retries > 0;
+        self.is_hedged |= tally.hedges > 0;
+
+        for failure in Failure::ALL {
+            if tally.failed[failure as usize] > 0 {
+                self.kinds[failure as usize] = true;
+                self.may_fail = true;
+            }
+        }
+    }
+}
+
+/// Adds the share of all operations that were answered and, if they are reads, fresh.
+pub(super) fn add_useful(table: &mut ScopeTable, tallies: &[&LocationTally]) {
+    let counts = per_trial(tallies, |tally| {
+        let mut started = 0;
+        let mut answered: u64 = 0;
+        for op in OpKind::ALL {
+            started += tally.op(op).started();
+            answered += tally.op(op).latency.count();
+        }
+
+        let stale = tally.op(OpKind::Read).judged.stale;
+        (answered.saturating_sub(stale), started)
+    });
+    table.add_share(Measure::USEFUL, &counts);
+}
+
+/// Adds the answered operations per second.
+pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
+    let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
+    table.add_per_second(Measure::rate(op, MetricName::Operations), &answered);
+}
+
+/// Adds hedges, availability, retries and the failures by reason, as far as they are `reported`.
+pub(super) fn add_failures(
+    table: &mut ScopeTable,
+    op: OpKind,
+    tallies: &[&LocationTally],
+    reported: NamespaceFailures,
+) {
+    let trials = per_trial(tallies, |tally| tally.op(op));
+    if trials.iter().all(|trial| trial.started() == 0) {
+        return;
     }
 
-    /// Adds availability and failure rates by reason, if operations failed or can fail in any case.
-    pub(super) fn failures(&mut self, op: OpKind, tallies: &[&LocationTally]) {
-        let started: Vec<u64> = tallies.iter().map(|tally| tally.op(op).started()).collect();
-        if started.iter().all(|&started| started == 0) {
-            return;
+    if reported.is_hedged {
+        let hedges = per_trial(&trials, |trial| (trial.hedges, trial.started()));
+        table.add_per_operation(Measure::mean(op, MetricName::Hedges), &hedges);
+    }
+    if !reported.may_fail {
+        return;
+    }
+
+    let answered = per_trial(&trials, |trial| (trial.latency.count(), trial.started()));
+    table.add_share(Measure::rate(op, MetricName::Availability), &answered);
+
+    if reported.is_retried {
+        let retries = per_trial(&trials, |trial| (trial.retries, trial.started()));
+        table.add_per_operation(Measure::mean(op, MetricName::Retries), &retries);
+    }
+
+    for failure in Failure::ALL {
+        let index = failure as usize;
+        if reported.kinds[index] {
+            let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
+            table.add_share(Measure::rate(op, metric_of(failure)), &failed);
         }
-        let counts = |count: &dyn Fn(&LocationTally) -> u64| -> Vec<(u64, u64)> {
-            tallies
-                .iter()
-                .zip(&started)
-                .map(|(tally, &started)| (count(tally), started))
-                .collect()
-        };
-        if self.failure_metrics.is_hedged {
-            let hedges = counts(&|tally| tally.op(op).hedges);
-            self.add(
-                op.name(),
-                "hedges",
-                "mean",
-                "1",
-                self.sample.sampled_mean("hedges", &hedges),
-            );
-        }
-        if !self.failure_metrics.any {
-            return;
-        }
-        let answered = counts(&|tally| tally.op(op).latency.count());
-        self.share(op.name(), "availability", &answered);
-        if self.failure_metrics.is_retried {
-            let retries = counts(&|tally| tally.op(op).retries);
-            self.add(
-                op.name(),
-                "retries",
-                "mean",
-                "1",
-                self.sample.sampled_mean("retries", &retries),
-            );
-        }
-        let reported = self.failure_metrics.kinds;
-        for failure in Failure::ALL
-            .into_iter()
-            .filter(|&failure| reported[failure as usize])
-        {
-            let failed = counts(&|tally| tally.op(op).failed[failure as usize]);
-            self.share(op.name(), failure.name(), &failed);
-        }
+    }
+}
+
+fn metric_of(failure: Failure) -> MetricName {
+    match failure {
+        Failure::TimedOut => MetricName::TimedOut,
+        Failure::Throttled => MetricName::Throttled,
+        Failure::Conflict => MetricName::Conflict,
+        Failure::Unavailable => MetricName::Unavailable,
+        Failure::Overloaded => MetricName::Overloaded,
+    }
+}
+
+/// Adds the share of committed writes that faults destroyed.
+pub(super) fn add_lost_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    let lost = per_trial(tallies, |tally| (tally.lost_writes, tally.commits));
+    table.add_share(Measure::rate(OpKind::Write, MetricName::LostWrites), &lost);
+}
+
+/// Adds the recovery from all faults of the namespace at this position.
+pub(super) fn add_recovery(table: &mut ScopeTable, outcome: &CaseTrials, namespace: usize) {
+    for estimate in recovery_estimates(outcome, namespace) {
+        let measure = Measure::of_all_ops(estimate.metric.in_summary(), estimate.stat);
+        table.add(measure, Some(estimate.sampled));
     }
 }

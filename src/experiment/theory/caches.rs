@@ -8,7 +8,7 @@ use super::clients::{KeyClass, key_classes, poisson_clients, rate, rate_at};
 use super::{Expected, Formula};
 use edgelag_core::base::math::{exp, exp_m1};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Namespace, Population, ReadBack};
+use edgelag_core::case::{Case, Measure, MetricName, Namespace, Population, ReadBack};
 use edgelag_core::model::cache::{PurgeBy, TierSpec, TtlFrom};
 use edgelag_core::model::network::{Leg, MeanDelays};
 use edgelag_core::model::replication::ExchangeKind;
@@ -135,14 +135,14 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     if case.limits_caches() || case.warmup.since(cycles.namespace.begins) < rules.ttl.mean {
         return None;
     }
-    let value = |key, value, formula| Expected::of(case, at, key, value, formula);
+    let value = |measure, value, formula| Expected::of(case, at, measure, value, formula);
     match cycles.read_back() {
         // Reads that follow writes are no random sample, so the share of stale reads has another
         // formula.
         ReadBacks::Some(read_back) => {
             let missed = cycles.missed_own(read_back)?;
             Some(vec![value(
-                ["read", "stale_read_backs", "rate"],
+                Measure::rate(OpKind::Read, MetricName::StaleReadBacks),
                 missed,
                 MISSED_OWN,
             )])
@@ -171,17 +171,25 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
                 Some(_) => (PURGED_HITS, PURGED_STALE),
             };
             let mut values = vec![
-                value(["read", "hit_ratio", "rate"], mean(Cycle::usable), hits),
-                value(["read", "stale_rate", "rate"], mean(Cycle::stale), stale),
+                value(
+                    Measure::rate(OpKind::Read, MetricName::HitRatio),
+                    mean(Cycle::usable),
+                    hits,
+                ),
+                value(
+                    Measure::rate(OpKind::Read, MetricName::StaleRate),
+                    mean(Cycle::stale),
+                    stale,
+                ),
             ];
             if rules.purge.is_none() {
                 values.push(value(
-                    ["read", "behind", "mean"],
+                    Measure::mean(OpKind::Read, MetricName::Behind),
                     mean(Cycle::behind),
                     BEHIND,
                 ));
                 values.push(value(
-                    ["read", "origin_requests", "rate"],
+                    Measure::rate(OpKind::Read, MetricName::OriginRequests),
                     sum(|_| 1.0),
                     FETCHES,
                 ));

@@ -7,7 +7,7 @@ use super::caches::{Cycle, Cycles, ReadBacks};
 use super::{Expected, Formula};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::math::exp;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Measure};
 use edgelag_core::model::cache::{EvictionSpec, Limit};
 use edgelag_scenario::TURNOVERS;
 
@@ -67,7 +67,7 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     Some(vec![Expected::of(
         case,
         at,
-        ["read", "hit_ratio", "rate"],
+        Measure::EDGE_HITS,
         hits / reads,
         formula,
     )])

@@ -4,7 +4,7 @@ use super::clients::{key_classes, poisson_clients, rate};
 use super::{Expected, Formula};
 use edgelag_core::base::math::exp_m1;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Population};
+use edgelag_core::case::{Case, Measure, MetricName, Population};
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::Policy;
@@ -46,16 +46,23 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
             .sum()
     };
     let overwritten = mean(&|during| -exp_m1(-during));
-    let value =
-        |metric, value, formula| Expected::of(case, at, ["update", metric, "rate"], value, formula);
+    let value = |metric, value, formula| {
+        Expected::of(
+            case,
+            at,
+            Measure::rate(OpKind::Update, metric),
+            value,
+            formula,
+        )
+    };
     Some(vec![
         value(
-            "increments_kept",
+            MetricName::IncrementsKept,
             mean(&|during| 1.0 / (1.0 + during)),
             KEPT,
         ),
-        value("overwritten_updates", overwritten, OVERWRITTEN),
-        value("lost_updates", overwritten, OVERWRITTEN),
+        value(MetricName::OverwrittenUpdates, overwritten, OVERWRITTEN),
+        value(MetricName::LostUpdates, overwritten, OVERWRITTEN),
     ])
 }
 

@@ -9,9 +9,10 @@ mod order_statistics;
 mod queues;
 mod quorums;
 
-use super::{EVERYWHERE, Row};
+use crate::scope::Scope;
+use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Measure};
 
 /// A formula.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,11 +42,8 @@ pub struct TheoryRow {
 /// A value that follows from a formula, with the row of the summary that estimates it.
 #[derive(Clone, Debug)]
 struct Expected {
-    namespace: String,
-    location: String,
-    op: &'static str,
-    metric: &'static str,
-    stat: &'static str,
+    scope: Scope,
+    measure: Measure,
     value: f64,
     formula: Formula,
 }
@@ -55,26 +53,21 @@ impl Expected {
     fn of(
         case: &Case,
         at: NamespaceIx,
-        key: [&'static str; 3],
+        measure: Measure,
         value: f64,
         formula: Formula,
     ) -> Expected {
-        let (namespace, location) = (case.namespaces[at].name.clone(), EVERYWHERE.to_owned());
-        let [op, metric, stat] = key;
         Expected {
-            namespace,
-            location,
-            op,
-            metric,
-            stat,
+            scope: Scope::of_namespace(&case.namespaces[at].name),
+            measure,
             value,
             formula,
         }
     }
 }
 
-/// The estimates of a case for which a formula is known. `rows` are the estimates of the case.
-pub fn beside_theory(case: &Case, rows: &[Row]) -> Vec<TheoryRow> {
+/// The estimates of a case for which a formula is known.
+pub fn beside_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
     // The value for the middle of uncertain numbers is not the mean over all futures.
     if !case.uncertainty.inputs.is_empty() {
         return Vec::new();
@@ -91,16 +84,13 @@ pub fn beside_theory(case: &Case, rows: &[Row]) -> Vec<TheoryRow> {
     });
     let expected = expected.chain(queues::expected(case).into_iter().flatten());
     expected
-        .filter_map(|expected| beside(&expected, rows))
+        .filter_map(|expected| beside(&expected, summary))
         .collect()
 }
 
-fn beside(expected: &Expected, rows: &[Row]) -> Option<TheoryRow> {
-    let row = rows.iter().find(|row| {
-        (&row.namespace, &row.location) == (&expected.namespace, &expected.location)
-            && (row.op, row.metric, row.stat) == (expected.op, expected.metric, expected.stat)
-    })?;
-    let error = row.spread.standard_error();
+fn beside(expected: &Expected, summary: &CaseSummary) -> Option<TheoryRow> {
+    let row = summary.get(&expected.scope, expected.measure)?;
+    let error = row.variation.standard_error();
     Some(TheoryRow {
         simulated: row.clone(),
         theory: expected.value,

@@ -2,10 +2,10 @@
 
 use super::clients::{poisson_clients, rate};
 use super::{Expected, Formula};
-use crate::EVERY_NAMESPACE;
+use crate::scope::Scope;
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::math::ln;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Measure, MetricName, Stat};
 use edgelag_core::model::site::{ServiceKind, StationSpec};
 use edgelag_core::model::workload::OpKind;
 
@@ -88,24 +88,26 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     let waits = probability_of_waiting(station.servers, load);
     let spare = servers / mean - arrivals;
     let value = |metric, stat, value, formula| Expected {
-        namespace: EVERY_NAMESPACE.to_owned(),
-        location: case.locations[at].name.clone(),
-        op: "*",
-        metric,
-        stat,
+        scope: Scope::ALL.at(&case.locations[at].name),
+        measure: Measure::of_all_ops(metric, stat),
         value,
         formula,
     };
     Some(vec![
-        value("utilisation", "rate", load / servers, BUSY),
-        value("queue_wait", "mean", waits / spare, MEAN_WAIT),
+        value(MetricName::Utilisation, Stat::Rate, load / servers, BUSY),
+        value(MetricName::QueueWait, Stat::Mean, waits / spare, MEAN_WAIT),
         value(
-            "queue_wait",
-            "p99",
+            MetricName::QueueWait,
+            Stat::P99,
             (ln(waits / 0.01) / spare).max(0.0),
             LONG_WAIT,
         ),
-        value("queue_length", "mean", arrivals * waits / spare, WAITING),
+        value(
+            MetricName::QueueLength,
+            Stat::Mean,
+            arrivals * waits / spare,
+            WAITING,
+        ),
     ])
 }
 

@@ -6,7 +6,7 @@ use super::order_statistics::{RoundTrip, binomial, integral, power};
 use super::{Expected, Formula};
 use edgelag_core::base::math::{exp, ln};
 use edgelag_core::base::{LocationIx, NamespaceIx};
-use edgelag_core::case::{Case, Population};
+use edgelag_core::case::{Case, Measure, MetricName, Population, Stat};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Policy, QuorumSizes};
 use edgelag_core::model::workload::OpKind;
@@ -53,29 +53,45 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
         return None;
     }
     let delays = delays(case, &clients, &namespace.placement.at)?;
-    let value = |key, value, formula| Expected::of(case, at, key, value, formula);
+    let value = |measure, value, formula| Expected::of(case, at, measure, value, formula);
     let QuorumSizes { n, r, w } = quorum;
-    let latencies = [("read", delays.read, r), ("write", delays.write, w)]
-        .into_iter()
-        .flat_map(|(op, trip, k)| {
-            [
-                value([op, "latency", "mean"], trip.mean(k, n), LATENCY),
-                value([op, "latency", "p50"], trip.quantile(k, n, 0.5), LATENCY),
-                value([op, "latency", "p99"], trip.quantile(k, n, 0.99), LATENCY),
-            ]
-        });
+    let latencies = [
+        (OpKind::Read, delays.read, r),
+        (OpKind::Write, delays.write, w),
+    ]
+    .into_iter()
+    .flat_map(|(op, trip, k)| {
+        [
+            value(Measure::latency(op, Stat::Mean), trip.mean(k, n), LATENCY),
+            value(
+                Measure::latency(op, Stat::P50),
+                trip.quantile(k, n, 0.5),
+                LATENCY,
+            ),
+            value(
+                Measure::latency(op, Stat::P99),
+                trip.quantile(k, n, 0.99),
+                LATENCY,
+            ),
+        ]
+    });
     let mut values: Vec<Expected> = latencies.collect();
     // Client's writes may overlap; only isolated ones follow the formula.
     if namespace.visibility.isolated_writes > 0 {
         let stale = stale_at_commit(quorum, &delays);
         values.push(value(
-            ["read", "fresh_at_commit", "rate"],
+            Measure::rate(OpKind::Read, MetricName::FreshAtCommit),
             1.0 - stale,
             FRESH,
         ));
-        for (stat, share) in [("p50", 0.5), ("p99", 0.99), ("p99.9", 0.999)] {
+        for stat in [Stat::P50, Stat::P99, Stat::P99_9] {
+            let share = stat.quantile()?;
             let until = (ln(stale / (1.0 - share)) * delays.write.0[0] / f64::from(r)).max(0.0);
-            values.push(value(["read", "t_visibility", stat], until, VISIBLE));
+            values.push(value(
+                Measure::new(OpKind::Read, MetricName::TVisibility, stat),
+                until,
+                VISIBLE,
+            ));
         }
     }
     Some(values)

@@ -4,7 +4,7 @@
 use super::facts::ReadHistory;
 use super::selection::pick_typical;
 use super::{Explanation, reconstruct};
-use crate::CaseTrials;
+use crate::trials::CaseTrials;
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::observe::SpreadWrite;

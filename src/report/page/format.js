@@ -1,4 +1,4 @@
-// Formatting of numbers and names, with the same rules as on the command line (src/report/format.rs).
+// Formatting of numbers and names, with the same rules as on the command line (src/report/text/format.rs).
 
 /** Three significant digits. */
 function three(value) {

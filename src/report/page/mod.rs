@@ -11,10 +11,10 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 use thiserror::Error;
 
-use super::TABLES;
-use super::format::seconds;
-use super::grid::{Cell, Grid};
-use super::parts::Part;
+use crate::TABLES;
+use crate::answer::parts::Part;
+use crate::text::format::seconds;
+use crate::text::grid::{Cell, Grid};
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
 pub(crate) use embedded::svg_element;
 pub use embedded::{csp_hash, embedded};

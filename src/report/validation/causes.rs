@@ -4,7 +4,7 @@
 use indexmap::IndexMap;
 
 use super::measured_name;
-use crate::format::seconds;
+use crate::text::format::seconds;
 use edgelag_experiment::{GateVerdict, Observation, Validated};
 
 /// The values of one metric, at one location and for one operation. Percentiles are in ascending

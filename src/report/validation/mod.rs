@@ -5,12 +5,13 @@ mod causes;
 
 use serde_json::json;
 
-use super::chart::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
-use super::figures::{axis, lines};
-use super::format::{format_estimate, formatter, percentage_points};
-use super::grid::Grid;
-use super::parts::Part;
+use crate::answer::parts::Part;
+use crate::charts::engine::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
+use crate::charts::{axis, lines};
+use crate::text::format::{format_estimate, formatter, percentage_points};
+use crate::text::grid::Grid;
 use causes::differences;
+use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::dist::PercentileKey;
 use edgelag_experiment::{GateVerdict, Observation, Validated, overall_validation};
 
@@ -22,10 +23,10 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
             .to_vec(),
     ];
     rows.extend(values.iter().map(|value| {
-        let format = formatter(value.unit, "rate");
+        let format = formatter(value.unit, Stat::Rate);
         let (measured, predicted) = (value.measured.estimate, value.predicted);
         let difference = match value.unit {
-            "1" => percentage_points(predicted.value - measured.value),
+            MetricUnit::Number => percentage_points(predicted.value - measured.value),
             _ if measured.value == 0.0 => format(predicted.value),
             _ if predicted.value > 10.0 * measured.value => {
                 format!("× {:.0}", predicted.value / measured.value)
@@ -111,7 +112,7 @@ pub fn validation_chart(title: &str, values: &[Validated]) -> Option<String> {
         "lines: predicted · dots: measured".to_owned(),
         vec![Panel::Lines(panel)],
     );
-    Some(chart::svg(&Figure {
+    Some(engine::svg(&Figure {
         title: sentences(values).swap_remove(0),
         subtitle: title.to_owned(),
         note,

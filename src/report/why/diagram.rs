@@ -4,7 +4,7 @@
 use itertools::Itertools;
 
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
-use crate::chart::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
+use crate::charts::engine::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
 use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::AnswerSource;

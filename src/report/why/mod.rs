@@ -14,11 +14,11 @@ mod sentences;
 mod table;
 mod verdict;
 
+use crate::ResultFile;
+use crate::answer::parts::Part;
+use crate::charts::engine;
 use edgelag_experiment::why::{Explanation, TrialContext, TypicalRead};
 use edgelag_scenario::Scenario;
-
-use super::parts::Part;
-use super::{ResultFile, chart};
 
 /// Explanations of some reads of one trial.
 #[derive(Clone, Copy)]
@@ -134,7 +134,7 @@ impl Why<'_> {
         for (at, read) in self.reads.iter().enumerate() {
             let context = read_context::ReadContext::of(self.trial_context.case, &read.facts);
             let diagram = diagram::diagram(&context, &heading::heading(&context, read));
-            files.push((picture(at), chart::space_time_svg(&diagram).into_bytes()));
+            files.push((picture(at), engine::space_time_svg(&diagram).into_bytes()));
         }
         files
     }

@@ -1,6 +1,6 @@
 //! Names, versions and times as they appear in sentences.
 
-use crate::format::seconds;
+use crate::text::format::seconds;
 use edgelag_core::base::{LocationIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::Disk;

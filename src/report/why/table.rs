@@ -2,8 +2,8 @@
 
 use super::{CounterfactualOutcome, Why};
 use crate::ResultFile;
-use crate::csv_table::csv;
-use crate::format::csv_text;
+use crate::files::csv_table::csv;
+use crate::text::format::csv_text;
 use edgelag_experiment::why::{Explanation, Reason};
 
 /// The table, with one sentence per row.

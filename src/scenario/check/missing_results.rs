@@ -4,19 +4,15 @@
 use indexmap::IndexMap;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Probability};
-use edgelag_core::case::{Case, Metric, Population, RowSelection, Stream};
+use edgelag_core::case::{Case, Metric, MetricName, OpLabel, Population, RowSelection, Stream};
 use edgelag_core::model::workload::{Mix, OpKind};
 
 /// The metrics of servers and links, which cover all namespaces together.
-const SITE_METRICS: [&str; 4] = ["utilisation", "queue_wait", "queue_length", "egress"];
-
-/// The metrics of edge caches with a limited capacity. The upper tier has the same metrics with the
-/// prefix `upper_`.
-const CAPACITY_METRICS: [&str; 4] = [
-    "byte_hit_ratio",
-    "evictions",
-    "cache_entries",
-    "cache_bytes",
+const SITE_METRICS: [MetricName; 4] = [
+    MetricName::Utilisation,
+    MetricName::QueueWait,
+    MetricName::QueueLength,
+    MetricName::Egress,
 ];
 
 /// The cases that have a gate with the same text.
@@ -64,11 +60,13 @@ pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
 
 /// The reason why the results of this case have no such rows; `None` if they may have some.
 pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
-    let metric = rows.metric.name;
-    if SITE_METRICS.contains(&metric) || (metric == "overloaded" && rows.op == Some("*")) {
+    let metric = rows.metric.id;
+    if SITE_METRICS.contains(&metric)
+        || (metric == MetricName::Overloaded && rows.op == Some(OpLabel::All))
+    {
         return why_no_site_rows(case, rows);
     }
-    if rows.namespace.as_deref() == Some("*") && metric != "cost" {
+    if rows.namespace.as_deref() == Some("*") && metric != MetricName::Cost {
         return Some(format!(
             "`{metric}` is reported for each namespace separately"
         ));
@@ -101,7 +99,7 @@ fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> b
 /// The reason why a metric of servers or links has no rows; `None` if a selected location has the
 /// servers or the link that the metric measures.
 fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
-    let metric = rows.metric.name;
+    let metric = rows.metric.id;
     if let Some(name) = single_namespace(rows) {
         return Some(format!(
             "`{metric}` is reported for all namespaces together, not for `{name}`"
@@ -113,8 +111,8 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
         .filter(|&at| selects_location(case, rows, at))
         .filter_map(|at| case.sites[at].as_ref());
     let (is_present, feature) = match metric {
-        "egress" => (sites.next().is_some(), "servers or a link"),
-        "overloaded" => (
+        MetricName::Egress => (sites.next().is_some(), "servers or a link"),
+        MetricName::Overloaded => (
             sites.any(|site| {
                 site.station
                     .as_ref()
@@ -139,79 +137,87 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
 fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;
-    if let Some(missing) = missing_feature(case, index, rows.metric.name) {
+    if let Some(missing) = missing_feature(case, index, rows.metric.id) {
         return Some(format!("`{name}` has {missing}"));
     }
 
     // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
-    if rows.metric.name == "cost"
-        && let Some(item) = rows.op
-        && item != "*"
+    if rows.metric.id == MetricName::Cost
+        && let Some(OpLabel::Cost(item)) = rows.op
         && let Some(price) = &namespace.price
-        && !price.parts.iter().any(|(priced, _)| priced.name() == item)
+        && !price.parts.iter().any(|(priced, _)| *priced == item)
     {
-        return Some(format!("`{name}` has no price of {item}"));
+        return Some(format!("`{name}` has no price of {}", item.name()));
     }
     None
 }
 
 /// Describes why a namespace has no such metric, for example "no edge caches". The text completes
 /// the sentence "`NAME` has …". Returns `None` if nothing is missing.
-fn missing_feature(case: &Case, index: NamespaceIx, metric: &str) -> Option<&'static str> {
+fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Option<&'static str> {
     let namespace = &case.namespaces[index];
     let edge = namespace.edge.as_ref();
     let upper = namespace.upper.as_ref().map(|upper| &upper.rules);
-    let is_upper_capacity_metric = metric
-        .strip_prefix("upper_")
-        .is_some_and(|edge_metric| CAPACITY_METRICS.contains(&edge_metric));
 
     let (is_present, missing) = match metric {
-        "cost" => (namespace.price.is_some(), "no price"),
-        "recovery" | "recovered" | "origin_surge" => (namespace.has_faults, "no faults or outages"),
+        MetricName::Cost => (namespace.price.is_some(), "no price"),
+        MetricName::Recovery | MetricName::Recovered | MetricName::OriginSurge => {
+            (namespace.has_faults, "no faults or outages")
+        }
 
-        "local_hit_ratio" => (namespace.local.is_some(), "no local caches"),
-        "hit_ratio" | "coalesced_ratio" => (edge.is_some(), "no edge caches"),
-        "upper_hit_ratio" => (upper.is_some(), "no upper tier of caches"),
-        "upper_purges" => (
+        MetricName::LocalHitRatio => (namespace.local.is_some(), "no local caches"),
+        MetricName::HitRatio | MetricName::CoalescedRatio => (edge.is_some(), "no edge caches"),
+        MetricName::UpperHitRatio => (upper.is_some(), "no upper tier of caches"),
+        MetricName::UpperPurges => (
             upper.is_some_and(|upper| upper.purge.is_some()),
             "no purges of its upper tier",
         ),
-        "edge_purges" => (
+        MetricName::EdgePurges => (
             edge.is_some_and(|edge| edge.purge.is_some()),
             "no purges of its edge caches",
         ),
-        _ if is_upper_capacity_metric => (
+        MetricName::UpperByteHitRatio
+        | MetricName::UpperEvictions
+        | MetricName::UpperCacheEntries
+        | MetricName::UpperCacheBytes => (
             case.limits_caches() && upper.is_some(),
             "no upper caches of limited capacity",
         ),
-        _ if CAPACITY_METRICS.contains(&metric) => (
+        MetricName::ByteHitRatio
+        | MetricName::Evictions
+        | MetricName::CacheEntries
+        | MetricName::CacheBytes => (
             case.limits_caches() && edge.is_some(),
             "no edge caches of limited capacity",
         ),
 
-        _ if metric.starts_with("propagation_") => (
+        MetricName::Propagation50
+        | MetricName::Propagation90
+        | MetricName::Propagation99
+        | MetricName::Propagation100
+        | MetricName::PropagationUnfinished => (
             namespace.visibility.followed_share != Probability::ZERO,
             "no writes that are followed",
         ),
-        "hot_keys_stale_rate" | "other_keys_stale_rate" => (
+        MetricName::HotKeysStaleRate | MetricName::OtherKeysStaleRate => (
             namespace.catalogue.hottest_count() > 0,
             "no keys that are hotter than others",
         ),
 
-        "stale_read_backs" | "read_back_lag" => (
+        MetricName::StaleReadBacks | MetricName::ReadBackLag => (
             case.clients(index)
                 .any(|clients| clients.read_backs_per_second() > 0.0),
             "no clients who read back their writes",
         ),
-        "step_back" => (
+        MetricName::StepBack => (
             case.clients(index)
                 .any(|clients| clients.sessions.is_some()),
             "no clients with sessions",
         ),
 
-        "concurrent_updates" => (namespace.conflicts.merges(), "no replicas that merge"),
-        "lost_writes" if namespace.conflicts.merges() => (false, "replicas that merge"),
-        "lost_writes" => (
+        MetricName::ConcurrentUpdates => (namespace.conflicts.merges(), "no replicas that merge"),
+        MetricName::LostWrites if namespace.conflicts.merges() => (false, "replicas that merge"),
+        MetricName::LostWrites => (
             case.loses_writes(),
             "no faults that destroy disks or promote backups",
         ),
@@ -260,7 +266,7 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
     let counts_any_of = |mix: &Mix| {
         OpKind::ALL
             .into_iter()
-            .any(|kind| operations.contains(&kind.name()) && mix.share(kind) > 0.0)
+            .any(|kind| operations.contains(&OpLabel::Op(kind)) && mix.share(kind) > 0.0)
     };
     for clients in local_clients {
         // The streams of traces and of flash crowds have mixes of their own.
@@ -270,9 +276,10 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
             return None;
         }
     }
+    let names: Vec<&str> = operations.iter().map(|op| op.name()).collect();
     Some(format!(
         "no client of `{name}`{at_location} performs the operation {}",
-        operations.join(" or ")
+        names.join(" or ")
     ))
 }
 
@@ -290,27 +297,35 @@ fn selected_streams<'c>(
 /// Whether a metric has rows only where clients start its operations.
 fn counts_client_operations(metric: &Metric) -> bool {
     !metric.at_locations.is_empty()
-        && metric.ops[0] != "*"
+        && metric.ops[0] != OpLabel::All
         // A read-back can start at a location that has no clients.
-        && metric.name != "stale_read_backs"
-        && !metric.name.ends_with("byte_hit_ratio")
+        && metric.id != MetricName::StaleReadBacks
+        && !matches!(metric.id, MetricName::ByteHitRatio | MetricName::UpperByteHitRatio)
 }
 
 fn is_session_guarantee(metric: &Metric) -> bool {
-    metric.name.ends_with("_violations")
+    matches!(
+        metric.id,
+        MetricName::RywViolations
+            | MetricName::MonotonicReadsViolations
+            | MetricName::MonotonicWritesViolations
+            | MetricName::WritesFollowReadsViolations
+    )
 }
 
 /// The kinds of operations that count in these rows. An update consists of a read and a write, so
 /// it counts in metrics that have no rows for updates.
-fn counted_operations(rows: &RowSelection) -> &[&'static str] {
+fn counted_operations(rows: &RowSelection) -> &[OpLabel] {
     let metric = rows.metric;
     match &rows.op {
-        Some("read") if metric.ops.len() == 1 || is_session_guarantee(metric) => {
-            &["read", "update"]
+        Some(OpLabel::READ) if metric.ops.len() == 1 || is_session_guarantee(metric) => {
+            &[OpLabel::READ, OpLabel::UPDATE]
         }
-        Some("write") if is_session_guarantee(metric) => &["write", "update", "delete"],
+        Some(OpLabel::WRITE) if is_session_guarantee(metric) => {
+            &[OpLabel::WRITE, OpLabel::UPDATE, OpLabel::DELETE]
+        }
         Some(op) => std::slice::from_ref(op),
-        None if metric.ops == ["read"] => &["read", "update"],
+        None if metric.ops == [OpLabel::READ] => &[OpLabel::READ, OpLabel::UPDATE],
         None => metric.ops,
     }
 }

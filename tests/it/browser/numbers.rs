@@ -4,12 +4,12 @@ use serde_json::Value;
 
 use super::driver::Browser;
 
-/// The same samples as in the unit test of `src/report/format.rs`.
+/// The same samples as in the unit test of `src/report/text/format.rs`.
 #[test]
 #[ignore = "needs Chromium"]
 fn the_script_formats_numbers_like_the_command_line() {
     let browser = Browser::start();
-    let samples: Vec<Vec<&str>> = include_str!("../../../src/report/samples.csv")
+    let samples: Vec<Vec<&str>> = include_str!("../../../src/report/text/samples.csv")
         .lines()
         .skip(1)
         .map(|line| line.split(',').collect())

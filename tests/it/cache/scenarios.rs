@@ -1,11 +1,12 @@
 //! Caches of limited capacity in whole scenarios.
 
+use edgelag_core::case::MetricName;
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
 use edgelag_world::Execution;
 
 use crate::generator::part::{all, fields, one_of, set};
 use crate::generator::{Feature, Scenarios};
-use crate::lab::load;
+use crate::lab::{all_rows, load, metric_named};
 
 fn run(text: &str) -> (Vec<Row>, Vec<(u64, u64)>) {
     let scenario = load(text);
@@ -17,7 +18,7 @@ fn run(text: &str) -> (Vec<Row>, Vec<(u64, u64)>) {
         .iter()
         .map(|trial| (trial.fingerprint, trial.events))
         .collect();
-    (experiment::summarise(&outcomes).rows, prints)
+    (all_rows(&outcomes), prints)
 }
 
 const OF_CAPACITY: [&str; 8] = [
@@ -48,12 +49,18 @@ fn a_capacity_that_holds_everything_is_none() {
     let mut limited = 0;
     scenarios.check(60, |bounded| {
         let (mut rows, fingerprints) = run(&bounded.text());
-        for row in rows.iter().filter(|row| row.metric.ends_with("evictions")) {
+        for row in rows
+            .iter()
+            .filter(|row| row.metric().name().ends_with("evictions"))
+        {
             assert_eq!(row.estimate.value, 0.0);
         }
-        limited += usize::from(rows.iter().any(|row| row.metric == "cache_entries"));
+        limited += usize::from(
+            rows.iter()
+                .any(|row| row.metric() == MetricName::CacheEntries),
+        );
 
-        rows.retain(|row| !OF_CAPACITY.contains(&row.metric));
+        rows.retain(|row| !OF_CAPACITY.contains(&row.metric().name()));
         let unbounded = run(&bounded.without("site").text());
         assert!(
             (rows, fingerprints) == unbounded,
@@ -151,7 +158,7 @@ fn a_cache_smaller_than_any_object_stays_empty() {
     let (rows, _) = run(&text);
     let value = |metric: &str| {
         rows.iter()
-            .find(|row| row.metric == metric)
+            .find(|row| row.metric() == metric_named(metric))
             .map(|row| row.estimate.value)
     };
     assert_eq!(value("hit_ratio"), Some(0.0));

@@ -6,7 +6,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{self as experiment, GateVerdict};
 use edgelag_world::Execution;
 
-use crate::lab::{agrees, load, millis, run, run_by};
+use crate::lab::{FindByName, agrees, load, millis, run, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1.
@@ -251,7 +251,7 @@ fn a_gate_on_recovery_fails_without_recovery() {
     let find = |metric, stat| {
         results
             .summary
-            .find("", "store", "*", metric, stat)
+            .find("store", "*", metric, stat)
             .expect("there is a fault")
     };
     assert_eq!(

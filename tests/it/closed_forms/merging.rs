@@ -1,7 +1,7 @@
 //! Replicas that merge writes, compared with exact results. Two replicas accept λ = 1 writes per
 //! second each and exchange them with a delay of δ = 0.5 s.
 
-use crate::lab::{Finding, agrees, load, run};
+use crate::lab::{Finding, agrees, all_rows, load, metric_named, run};
 use crate::scenario_text::{ScenarioText, scenario};
 use edgelag_core::stats;
 use edgelag_experiment as experiment;
@@ -165,8 +165,8 @@ fn users_miss_their_writes_at_another_replica() {
     let scenario = load(&text);
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
         .expect("one thread can be started");
-    let rows = experiment::summarise(&outcomes).rows;
-    let is_reported = |metric: &str| rows.iter().any(|row| row.metric == metric);
+    let rows = all_rows(&outcomes);
+    let is_reported = |metric: &str| rows.iter().any(|row| row.metric() == metric_named(metric));
     assert!(is_reported("monotonic_reads_violations"));
     assert!(
         !is_reported("monotonic_writes_violations")

@@ -2,6 +2,7 @@
 
 use crate::lab::{Finding, agrees, agrees_but_for, agrees_in_resolution, rows, run, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
+use edgelag_core::case::{MetricName, Stat};
 use edgelag_core::stats::Estimate;
 use edgelag_world::Execution;
 
@@ -246,9 +247,11 @@ fn all_reads_at_the_leader_share_its_confirmations() {
     .clients("frequent", "r5", "arrivals.poisson = '1000/s'")
     .clients("others", "r2 r3 r4", "arrivals.poisson = '0/s'");
     let rows = rows(&text.text());
-    let at_leader = rows
-        .iter()
-        .find(|row| (&*row.location, row.metric, row.stat) == ("r1", "latency", "mean"));
+    let at_leader = rows.iter().find(|row| {
+        row.location() == Some("r1")
+            && row.metric() == MetricName::Latency
+            && row.stat() == Stat::Mean
+    });
     agrees_in_resolution("mean", at_leader.unwrap().estimate, 0.011 * 1.5);
 }
 

@@ -1,6 +1,7 @@
 //! Terminal, page, JSON and Markdown name the same best systems in the same words.
 
 use edgelag_api::ResultsDocument;
+use edgelag_core::case::Measure;
 use edgelag_experiment as experiment;
 use edgelag_report::{Bundle, markdown};
 use edgelag_world::Execution;
@@ -177,9 +178,7 @@ fn only_comparable_systems_have_places() {
     let results = experiment::Results::of(
         &experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap(),
     );
-    let places = results.places(["read", "latency", "p50"], |seconds| {
-        format!("{seconds:.3}")
-    });
+    let places = results.places(Measure::READ_P50, |seconds| format!("{seconds:.3}"));
     let places: Vec<(&str, f64)> = places
         .iter()
         .map(|(row, place)| (&*row.case, *place))
@@ -195,7 +194,7 @@ fn only_comparable_systems_have_places() {
     );
     assert!(
         results
-            .places(["read", "stale_rate", "rate"], |share| share.to_string())
+            .places(Measure::STALE_READS, |share| share.to_string())
             .is_empty(),
         "all are 0"
     );

@@ -1,9 +1,10 @@
 //! Coverage of intervals for rare events. A single event affects many operations, and most seeds
 //! see few events.
 
-use edgelag_experiment::Summary;
+use edgelag_experiment::{Scope, Summary};
 
 use super::{SEEDS, behind_a_ttl, held};
+use crate::lab::{FindByName, measure};
 use crate::scenario_text::scenario;
 
 /// These bounds may be conservative but must contain the true value for at least 95 % of the seeds,
@@ -24,7 +25,7 @@ fn availability<const N: usize>(
 ) -> [edgelag_core::stats::Estimate; N] {
     namespaces.map(|namespace| {
         summary
-            .find("", namespace, "read", "availability", "rate")
+            .find(namespace, "read", "availability", "rate")
             .expect("it may fail")
     })
 }
@@ -131,11 +132,7 @@ fn intervals_of_failures_by_lost_messages() {
 fn intervals_of_staleness_with_few_writes() {
     let (ttl, reads, writes) = (60.0, 0.5, 0.00025f64);
     let truth = reads * (ttl - (1.0 - (-writes * ttl).exp()) / writes) / (1.0 + reads * ttl);
-    let stale = |summary: &Summary| {
-        [summary
-            .find("", "kv", "read", "stale_rate", "rate")
-            .unwrap()]
-    };
+    let stale = |summary: &Summary| [summary.find("kv", "read", "stale_rate", "rate").unwrap()];
     let [held] = held(&behind_a_ttl("1200s", "0.00025/s").text(), stale, [truth]);
     at_least_promised("stale rate, few writes", held);
 }
@@ -158,17 +155,16 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
         );
     let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
     let figures = |summary: &Summary| {
-        let key = ("*", "here", "overloaded");
-        let is_it =
-            |row: &&edgelag_experiment::Row| (&*row.namespace, &*row.location, row.metric) == key;
         let refused = summary
-            .rows
-            .iter()
-            .find(is_it)
+            .get(
+                "",
+                &Scope::ALL.at("here"),
+                measure("*", "overloaded", "rate"),
+            )
             .expect("it has a queue")
             .estimate;
         let answered = summary
-            .find("", "kv", "read", "availability", "rate")
+            .find("kv", "read", "availability", "rate")
             .expect("it may fail");
         [refused, answered]
     };

@@ -13,6 +13,7 @@ use toml::Value;
 use super::client::TRACE_FILE;
 use super::network::{RTT_FILE, rtt_file};
 use super::settings::Settings;
+use crate::lab::all_rows;
 
 const SCENARIO_FILE: &str = "case.toml";
 
@@ -134,7 +135,7 @@ impl Sample {
     /// The estimates.
     #[track_caller]
     pub(crate) fn rows(&self) -> Vec<Row> {
-        experiment::summarise(&self.run(2)).rows
+        all_rows(&self.run(2))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Lists of keys in random scenarios.
 
+use edgelag_core::case::{MetricName, OpLabel};
 use edgelag_core::model::workload::OpKind;
 
 use super::{assert_same_rows, cached};
@@ -93,7 +94,7 @@ fn lists_do_not_affect_other_operations() {
             let without_lists = with_lists.without("client.listers");
             // Lists count as useful operations.
             assert_same_rows(&without_lists, with_lists, |row| {
-                row.op != "list" && row.metric != "useful"
+                row.op() != OpLabel::LIST && row.metric() != MetricName::Useful
             });
         });
 }

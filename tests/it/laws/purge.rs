@@ -81,11 +81,11 @@ fn lost_purges_change_nothing() {
         }
 
         let mut expected = unpurged.rows();
-        expected.retain(|row| !row.metric.ends_with("_purges"));
+        expected.retain(|row| !row.metric().name().ends_with("_purges"));
         let (purges, others): (Vec<_>, Vec<_>) = all_lost
             .rows()
             .into_iter()
-            .partition(|row| row.metric.ends_with("_purges"));
+            .partition(|row| row.metric().name().ends_with("_purges"));
         assert_eq!(others, expected);
 
         rows_with_purges += purges.iter().filter(|row| row.estimate.value > 0.0).count();

@@ -6,6 +6,7 @@ use edgelag_world::Execution;
 
 use super::observers::coupled;
 use crate::generator::{Sample, fault};
+use crate::lab::all_rows;
 
 /// Its name and its location come before all others.
 fn with_unrelated(sample: &Sample) -> Sample {
@@ -26,8 +27,8 @@ fn rows_of_kv(sample: &Sample) -> Option<Vec<Row>> {
     let cases = &sample.scenario().cases;
     let trials = experiment::run(cases, 1, Execution::Direct, &|_| true).ok()?;
 
-    let mut rows = experiment::summarise(&trials).rows;
-    rows.retain(|row| row.namespace == "kv");
+    let mut rows = all_rows(&trials);
+    rows.retain(|row| row.namespace() == Some("kv"));
     Some(rows)
 }
 
@@ -56,8 +57,8 @@ fn an_unrelated_namespace_changes_nothing() {
 fn propagation(sample: &Sample) -> Option<Vec<(&'static str, &'static str, f64)>> {
     let values = rows_of_kv(sample)?
         .into_iter()
-        .filter(|row| row.metric.starts_with("propagation"))
-        .map(|row| (row.metric, row.stat, row.estimate.value));
+        .filter(|row| row.metric().name().starts_with("propagation"))
+        .map(|row| (row.metric().name(), row.stat().name(), row.estimate.value));
     Some(values.collect())
 }
 

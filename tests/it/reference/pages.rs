@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use edgelag_core::case::{Better, Independent, METRICS, Metric};
+use edgelag_core::case::{Better, Independent, METRICS, Metric, Stat};
 use edgelag_report::TABLES;
 
 use crate::edgelag::Folder;
@@ -139,7 +139,7 @@ pub(super) fn metrics() -> String {
 
 /// The statistics of a metric, and those at single locations if they differ.
 fn stats(metric: &Metric) -> String {
-    let list = |stats: &[&str]| {
+    let list = |stats: &[Stat]| {
         stats
             .iter()
             .map(|stat| format!("`{stat}`"))

@@ -62,6 +62,40 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "inspect",
         ],
     ),
+    (
+        "experiment",
+        &[
+            "trials",
+            "scope",
+            "faults",
+            "curves",
+            "summary",
+            "precision",
+            "run",
+            "decision",
+            "theory",
+            "why",
+            "recording",
+            "map",
+            "results",
+            "standings",
+            "validation",
+        ],
+    ),
+    (
+        "report",
+        &[
+            "text",
+            "answer",
+            "files",
+            "charts",
+            "page",
+            "why",
+            "validation",
+            "verification",
+            "bundle",
+        ],
+    ),
 ];
 
 /// Files that define each other's types: a distribution may consist of distributions.

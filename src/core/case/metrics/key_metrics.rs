@@ -1,6 +1,9 @@
 //! The key metrics, which appear in the first table of a report and in comparisons. Gates can refer
 //! to them by these names, too.
 
+use super::{Measure, MetricName, Stat};
+use crate::model::workload::OpKind::{self, List, Read, Update, Write};
+
 /// A statistic of a metric that is important enough for a name in plain words.
 #[derive(Clone, Copy, Debug)]
 pub struct KeyMetric {
@@ -8,8 +11,8 @@ pub struct KeyMetric {
     pub name: &'static str,
     /// The column heading; shorter than the name if the column before it gives the context.
     pub heading: &'static str,
-    /// The operation, the metric and the statistic of its rows in `summary.csv`.
-    pub key: [&'static str; 3],
+    /// What its rows in `summary.csv` measure.
+    pub measure: Measure,
     /// Selects the number format.
     pub quantity: QuantityKind,
     /// Whether it is shown for single runs too, or only in comparisons.
@@ -30,11 +33,18 @@ pub enum QuantityKind {
 }
 
 impl KeyMetric {
-    const fn new(name: &'static str, key: [&'static str; 3], quantity: QuantityKind) -> KeyMetric {
+    /// The key metric with this measure, if there is one.
+    pub fn of(measure: Measure) -> Option<&'static KeyMetric> {
+        KEY_METRICS
+            .iter()
+            .find(|key_metric| key_metric.measure == measure)
+    }
+
+    const fn new(name: &'static str, measure: Measure, quantity: QuantityKind) -> KeyMetric {
         KeyMetric {
             name,
             heading: name,
-            key,
+            measure,
             quantity,
             in_single_runs: true,
         }
@@ -52,53 +62,63 @@ impl KeyMetric {
     }
 }
 
-const fn share(name: &'static str, op: &'static str, metric: &'static str) -> KeyMetric {
-    KeyMetric::new(name, [op, metric, "rate"], QuantityKind::Share)
+const fn share(name: &'static str, op: OpKind, metric: MetricName) -> KeyMetric {
+    KeyMetric::new(name, Measure::rate(op, metric), QuantityKind::Share)
 }
 
-const fn seconds(name: &'static str, key: [&'static str; 3]) -> KeyMetric {
-    KeyMetric::new(name, key, QuantityKind::Seconds)
+const fn seconds(name: &'static str, measure: Measure) -> KeyMetric {
+    KeyMetric::new(name, measure, QuantityKind::Seconds)
 }
 
-const fn count(name: &'static str, key: [&'static str; 3]) -> KeyMetric {
-    KeyMetric::new(name, key, QuantityKind::Count)
+const fn count(name: &'static str, measure: Measure) -> KeyMetric {
+    KeyMetric::new(name, measure, QuantityKind::Count)
 }
 
-const fn dollars(name: &'static str, key: [&'static str; 3]) -> KeyMetric {
-    KeyMetric::new(name, key, QuantityKind::Dollars)
+const fn dollars(name: &'static str, measure: Measure) -> KeyMetric {
+    KeyMetric::new(name, measure, QuantityKind::Dollars)
 }
 
 /// All key metrics, in the order of tables.
 pub static KEY_METRICS: [KeyMetric; 23] = [
-    share("useful operations", "*", "useful").with_heading("useful"),
-    share("stale reads", "read", "stale_rate"),
-    share("stale keys in lists", "list", "stale_rate").with_heading("stale in lists"),
-    share("stale read-backs", "read", "stale_read_backs").only_in_comparisons(),
-    count("versions behind", ["read", "behind", "mean"]).only_in_comparisons(),
-    seconds("read p50", ["read", "latency", "p50"]),
-    seconds("read p99", ["read", "latency", "p99"]).with_heading("p99"),
-    seconds("write p50", ["write", "latency", "p50"]),
-    seconds("write p99", ["write", "latency", "p99"]).with_heading("p99"),
-    seconds("update p50", ["update", "latency", "p50"]),
-    seconds("update p99", ["update", "latency", "p99"]).with_heading("p99"),
-    share("edge hits", "read", "hit_ratio"),
-    share("edge byte hits", "read", "byte_hit_ratio").with_heading("byte hits"),
-    share("fresh at commit", "read", "fresh_at_commit"),
+    KeyMetric::new("useful operations", Measure::USEFUL, QuantityKind::Share)
+        .with_heading("useful"),
+    share("stale reads", Read, MetricName::StaleRate),
+    share("stale keys in lists", List, MetricName::StaleRate).with_heading("stale in lists"),
+    share("stale read-backs", Read, MetricName::StaleReadBacks).only_in_comparisons(),
+    count(
+        "versions behind",
+        Measure::new(Read, MetricName::Behind, Stat::Mean),
+    )
+    .only_in_comparisons(),
+    seconds("read p50", Measure::latency(Read, Stat::P50)),
+    seconds("read p99", Measure::latency(Read, Stat::P99)).with_heading("p99"),
+    seconds("write p50", Measure::latency(Write, Stat::P50)),
+    seconds("write p99", Measure::latency(Write, Stat::P99)).with_heading("p99"),
+    seconds("update p50", Measure::latency(Update, Stat::P50)),
+    seconds("update p99", Measure::latency(Update, Stat::P99)).with_heading("p99"),
+    share("edge hits", Read, MetricName::HitRatio),
+    share("edge byte hits", Read, MetricName::ByteHitRatio).with_heading("byte hits"),
+    share("fresh at commit", Read, MetricName::FreshAtCommit),
     seconds(
         "visible everywhere p99",
-        ["write", "propagation_100", "p99"],
+        Measure::new(Write, MetricName::Propagation100, Stat::P99),
     ),
-    share("read availability", "read", "availability"),
-    share("write availability", "write", "availability"),
-    share("update availability", "update", "availability"),
-    share("lost writes", "write", "lost_writes"),
-    share("read-your-writes violations", "read", "ryw_violations").only_in_comparisons(),
-    share("lost updates", "update", "lost_updates"),
-    dollars("monthly cost", ["*", "cost", "per_month"]),
+    share("read availability", Read, MetricName::Availability),
+    share("write availability", Write, MetricName::Availability),
+    share("update availability", Update, MetricName::Availability),
+    share("lost writes", Write, MetricName::LostWrites),
+    share(
+        "read-your-writes violations",
+        Read,
+        MetricName::RywViolations,
+    )
+    .only_in_comparisons(),
+    share("lost updates", Update, MetricName::LostUpdates),
+    dollars("monthly cost", Measure::MONTHLY_COST),
     share(
         "monotonic-read violations",
-        "read",
-        "monotonic_reads_violations",
+        Read,
+        MetricName::MonotonicReadsViolations,
     )
     .only_in_comparisons(),
 ];

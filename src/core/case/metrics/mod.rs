@@ -2,10 +2,14 @@
 //! `edgelag metrics`, the page and the README use this table. `tests/it/metrics.rs` compares it
 //! with published results and the README.
 
+mod columns;
 mod key_metrics;
+mod measure;
 mod table;
 
+pub use columns::{MetricUnit, OpLabel, Stat};
 pub use key_metrics::{KEY_METRICS, KeyMetric, QuantityKind};
+pub use measure::Measure;
 pub use table::{METRICS, MetricName};
 
 /// Whether lower or higher values of a metric are better.
@@ -59,33 +63,27 @@ pub enum IgnoredFailures {
 /// A metric of `summary.csv`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Metric {
+    /// Its name in code.
+    pub id: MetricName,
     /// Its name in `summary.csv`.
     pub name: &'static str,
     /// Its definition, as a sentence without a full stop.
     pub meaning: &'static str,
-    /// Unit of its values: `s`, `1`, `1/s`, `B`, `B/s` or `USD`.
-    pub unit: &'static str,
+    /// Unit of its values.
+    pub unit: MetricUnit,
     /// Statistics over all locations; empty if it exists only for single locations. The first one
     /// is the default in gates.
-    pub stats: &'static [&'static str],
+    pub stats: &'static [Stat],
     /// Statistics for single locations; empty if it exists only for all locations together.
-    pub at_locations: &'static [&'static str],
-    /// Operations that it is reported for. If the first one is `*`, it is the default in gates.
-    pub ops: &'static [&'static str],
+    pub at_locations: &'static [Stat],
+    /// Operations that it is reported for. See [`Metric::default_op`].
+    pub ops: &'static [OpLabel],
     /// How comparisons rank its values.
     pub better: Better,
     /// For a share: the independent events behind it.
     pub independent: Independent,
     /// The failures that it ignores.
     pub ignored_failures: IgnoredFailures,
-}
-
-/// Joins an operation, a metric and a statistic to a name for tables, such as `read latency p99`.
-/// The operation `*` and the statistic `rate` are left out.
-pub fn name_in_tables(op_metric_stat: &[&'static str; 3]) -> String {
-    let mut words = op_metric_stat.to_vec();
-    words.retain(|&word| word != "*" && word != "rate");
-    words.join(" ")
 }
 
 impl Metric {
@@ -95,7 +93,7 @@ impl Metric {
     }
 
     /// The statistics for a location, or for all. The first one is the default in gates.
-    pub fn stats_at(&self, location: Option<&str>) -> &'static [&'static str] {
+    pub fn stats_at(&self, location: Option<&str>) -> &'static [Stat] {
         if location.is_some() || self.stats.is_empty() {
             self.at_locations
         } else {
@@ -104,8 +102,8 @@ impl Metric {
     }
 
     /// Whether a statistic is a share, from 0 to 1.
-    pub fn is_share(&self, stat: &str) -> bool {
-        self.unit == "1" && stat == "rate"
+    pub fn is_share(&self, stat: Stat) -> bool {
+        self.unit == MetricUnit::Number && stat == Stat::Rate
     }
 
     /// The range of its default statistic, in words for the reference.
@@ -115,17 +113,23 @@ impl Metric {
         }
 
         match self.unit {
-            "s" => "0 s or more",
-            "1/s" => "0 /s or more",
-            "B" => "0 B or more",
-            "B/s" => "0 B/s or more",
-            "USD" => "0 USD or more",
-            _ => "0 or more",
+            MetricUnit::Seconds => "0 s or more",
+            MetricUnit::PerSecond => "0 /s or more",
+            MetricUnit::Bytes => "0 B or more",
+            MetricUnit::BytesPerSecond => "0 B/s or more",
+            MetricUnit::Dollars => "0 USD or more",
+            MetricUnit::Number => "0 or more",
         }
     }
 
     /// The statistic that is used if none is named.
-    pub fn default_stat(&self, location: Option<&str>) -> &'static str {
+    pub fn default_stat(&self, location: Option<&str>) -> Stat {
         self.stats_at(location)[0]
+    }
+
+    /// What a selection without an operation means: the row for all operations together, if that is
+    /// the first of [`Metric::ops`]. Otherwise `None`, which selects the row of each operation.
+    pub fn default_op(&self) -> Option<OpLabel> {
+        self.ops.first().copied().filter(|&op| op == OpLabel::All)
     }
 }

@@ -4,60 +4,76 @@
 //! operations. The name of the constructor says where the metric is reported. Methods then set what
 //! differs from the defaults.
 
+use std::fmt;
+
 use super::Independent::{Fetches, Operations, Trials, Writes, WritesOrOperations};
-use super::{Better, IgnoredFailures, Independent, Metric};
+use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
+use super::{Better, IgnoredFailures, Independent, Metric, MetricUnit, OpLabel, Stat};
 use crate::base::Failure;
 use crate::model::price::CostItem;
 
 // Statistics. The first one of a list is the default in gates.
-const RATE: &[&str] = &["rate"];
-const MEAN: &[&str] = &["mean"];
-const NONE: &[&str] = &[];
-const TIMES: &[&str] = &["mean", "p50", "p90", "p95", "p99", "max"];
-const LATENCIES: &[&str] = &["mean", "p50", "p90", "p95", "p99", "p99.9", "p99.99", "max"];
-const LATENCIES_OF_A_LOCATION: &[&str] = &["mean", "p50", "p95", "p99", "max"];
-const THRESHOLDS: &[&str] = &["p99", "p50", "p90", "p95", "p99.9", "p99.99"];
+const RATE: &[Stat] = &[Rate];
+const MEAN: &[Stat] = &[Mean];
+const TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, Max];
+const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
+const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
+const THRESHOLDS: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
 
 /// No means, because they would cover only the trials that recovered.
-const RECOVERIES: &[&str] = &["p50", "p90", "max"];
+const RECOVERIES: &[Stat] = &[P50, P90, Max];
 
-// Operations. `*` stands for all together, or for none in particular.
-const ANY: &[&str] = &["read", "write", "update", "delete", "list"];
-const ANY_OR_SITE: &[&str] = &["read", "write", "update", "delete", "list", "*"];
-const READ: &[&str] = &["read"];
-const WRITE: &[&str] = &["write"];
-const UPDATE: &[&str] = &["update"];
-const READING: &[&str] = &["read", "update"];
-const READING_OR_LISTING: &[&str] = &["read", "update", "list"];
-const LIST: &[&str] = &["list"];
-const READ_OR_WRITE: &[&str] = &["read", "write"];
-const SITE: &[&str] = &["*"];
+// Operations.
+const ANY: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::WRITE,
+    OpLabel::UPDATE,
+    OpLabel::DELETE,
+    OpLabel::LIST,
+];
+const ANY_OR_SITE: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::WRITE,
+    OpLabel::UPDATE,
+    OpLabel::DELETE,
+    OpLabel::LIST,
+    OpLabel::All,
+];
+const READ: &[OpLabel] = &[OpLabel::READ];
+const WRITE: &[OpLabel] = &[OpLabel::WRITE];
+const UPDATE: &[OpLabel] = &[OpLabel::UPDATE];
+const READING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
+const READING_OR_LISTING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE, OpLabel::LIST];
+const LIST: &[OpLabel] = &[OpLabel::LIST];
+const READ_OR_WRITE: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE];
+const SITE: &[OpLabel] = &[OpLabel::All];
 
 /// In the rows of costs, the column for the operation holds the item of the bill instead.
-const COST_PARTS: &[&str] = &[
-    "*",
-    CostItem::Reads.name(),
-    CostItem::Writes.name(),
-    CostItem::Deletes.name(),
-    CostItem::Lists.name(),
-    CostItem::OriginRequests.name(),
-    CostItem::OriginBytes.name(),
-    CostItem::Egress.name(),
-    CostItem::Transfer.name(),
-    CostItem::Storage.name(),
-    CostItem::Replicas.name(),
-    CostItem::Base.name(),
+const COST_PARTS: &[OpLabel] = &[
+    OpLabel::All,
+    OpLabel::Cost(CostItem::Reads),
+    OpLabel::Cost(CostItem::Writes),
+    OpLabel::Cost(CostItem::Deletes),
+    OpLabel::Cost(CostItem::Lists),
+    OpLabel::Cost(CostItem::OriginRequests),
+    OpLabel::Cost(CostItem::OriginBytes),
+    OpLabel::Cost(CostItem::Egress),
+    OpLabel::Cost(CostItem::Transfer),
+    OpLabel::Cost(CostItem::Storage),
+    OpLabel::Cost(CostItem::Replicas),
+    OpLabel::Cost(CostItem::Base),
 ];
 
 /// A metric that is not yet reported anywhere.
-const fn with_defaults(name: &'static str, unit: &'static str) -> Metric {
+const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> Metric {
     Metric {
+        id,
         name,
         meaning: "",
         unit,
-        stats: NONE,
-        at_locations: NONE,
-        ops: NONE,
+        stats: &[],
+        at_locations: &[],
+        ops: &[],
         better: Better::Neither,
         independent: Trials,
         ignored_failures: IgnoredFailures::AnyOperation,
@@ -66,66 +82,71 @@ const fn with_defaults(name: &'static str, unit: &'static str) -> Metric {
 
 /// A metric that is reported for all locations together and for each one.
 const fn all_and_each_location(
+    id: MetricName,
     name: &'static str,
-    unit: &'static str,
-    stats: &'static [&'static str],
-    ops: &'static [&'static str],
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
 ) -> Metric {
     Metric {
         stats,
         at_locations: stats,
         ops,
-        ..with_defaults(name, unit)
+        ..with_defaults(id, name, unit)
     }
 }
 
 /// A metric that is reported only for all locations together.
 const fn all_locations_only(
+    id: MetricName,
     name: &'static str,
-    unit: &'static str,
-    stats: &'static [&'static str],
-    ops: &'static [&'static str],
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
 ) -> Metric {
     Metric {
         stats,
         ops,
-        ..with_defaults(name, unit)
+        ..with_defaults(id, name, unit)
     }
 }
 
 /// A metric of servers and links, reported for all namespaces together.
 const fn of_sites(
+    id: MetricName,
     name: &'static str,
-    unit: &'static str,
-    stats: &'static [&'static str],
+    unit: MetricUnit,
+    stats: &'static [Stat],
 ) -> Metric {
     Metric {
         at_locations: stats,
         ops: SITE,
-        ..with_defaults(name, unit)
+        ..with_defaults(id, name, unit)
     }
 }
 
 /// A metric that counts operations whose results a write has made wrong.
 const fn of_anomalies(
+    id: MetricName,
     name: &'static str,
-    unit: &'static str,
-    stats: &'static [&'static str],
-    ops: &'static [&'static str],
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
 ) -> Metric {
-    all_and_each_location(name, unit, stats, ops)
+    all_and_each_location(id, name, unit, stats, ops)
         .independent_events(Writes)
         .less_is_better()
 }
 
 /// A metric that counts failed attempts, so that it ignores no failure.
 const fn of_failures(
+    id: MetricName,
     name: &'static str,
-    unit: &'static str,
-    stats: &'static [&'static str],
-    ops: &'static [&'static str],
+    unit: MetricUnit,
+    stats: &'static [Stat],
+    ops: &'static [OpLabel],
 ) -> Metric {
-    all_and_each_location(name, unit, stats, ops)
+    all_and_each_location(id, name, unit, stats, ops)
         .independent_events(Operations)
         .ignores(IgnoredFailures::None)
         .less_is_better()
@@ -133,7 +154,7 @@ const fn of_failures(
 
 impl Metric {
     /// Sets the statistics for single locations.
-    const fn at_locations(self, at_locations: &'static [&'static str]) -> Metric {
+    const fn at_locations(self, at_locations: &'static [Stat]) -> Metric {
         Metric {
             at_locations,
             ..self
@@ -178,13 +199,13 @@ impl Metric {
 /// variant is made from the meaning and the unit, so `.means(…)` must come first.
 macro_rules! metrics {
     ($(
-        $Variant:ident = $constructor:ident($name:expr, $unit:literal, $($argument:expr),*)
+        $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)
             .means($meaning:literal)
             $(.$method:ident($($value:expr)?))*,
     )*) => {
         /// All metrics, in the order of `summary.csv`.
         pub static METRICS: &[Metric] = &[$(
-            $constructor($name, $unit, $($argument),*)
+            $constructor(MetricName::$Variant, $name, MetricUnit::$unit, $($argument),*)
                 .means($meaning)
                 $(.$method($($value)?))*,
         )*];
@@ -194,7 +215,7 @@ macro_rules! metrics {
         #[non_exhaustive]
         pub enum MetricName {
             $(
-                #[doc = concat!($meaning, ". Unit: `", $unit, "`.")]
+                #[doc = concat!($meaning, ". Unit: `", stringify!($unit), "`.")]
                 $Variant,
             )*
         }
@@ -205,82 +226,94 @@ macro_rules! metrics {
 
             /// The name in tables.
             pub const fn name(self) -> &'static str {
-                METRICS[self as usize].name
+                self.definition().name
+            }
+
+            /// Its entry in the table of metrics.
+            #[doc(hidden)]
+            pub const fn definition(self) -> &'static Metric {
+                &METRICS[self as usize]
             }
         }
     };
 }
 
+impl fmt::Display for MetricName {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.pad(self.name())
+    }
+}
+
 metrics! {
-    Useful = all_and_each_location("useful", "1", RATE, SITE)
+    Useful = all_and_each_location("useful", Number, RATE, SITE)
         .means("Share of all operations that were answered in time and, if they are reads, fresh")
         .independent_events(WritesOrOperations)
         .ignores(IgnoredFailures::RareOperation)
         .more_is_better(),
 
-    Availability = all_and_each_location("availability", "1", RATE, ANY)
+    Availability = all_and_each_location("availability", Number, RATE, ANY)
         .means("Share of operations that were answered")
         .independent_events(Operations)
         .ignores(IgnoredFailures::None)
         .more_is_better(),
 
-    Retries = of_failures("retries", "1", MEAN, ANY)
+    Retries = of_failures("retries", Number, MEAN, ANY)
         .means("Mean number of retries per operation"),
 
-    TimedOut = of_failures(Failure::TimedOut.name(), "1", RATE, ANY)
+    TimedOut = of_failures(Failure::TimedOut.name(), Number, RATE, ANY)
         .means("Share of operations that timed out"),
 
-    Throttled = of_failures(Failure::Throttled.name(), "1", RATE, ANY)
+    Throttled = of_failures(Failure::Throttled.name(), Number, RATE, ANY)
         .means("Share of operations that were rejected because a quota was exceeded"),
 
-    Conflict = of_failures(Failure::Conflict.name(), "1", RATE, ANY)
+    Conflict = of_failures(Failure::Conflict.name(), Number, RATE, ANY)
         .means("Share of operations that failed because the value had changed since it was read"),
 
-    Unavailable = of_failures(Failure::Unavailable.name(), "1", RATE, ANY)
+    Unavailable = of_failures(Failure::Unavailable.name(), Number, RATE, ANY)
         .means("Share of operations that failed because a location was down"),
 
-    Overloaded = of_failures(Failure::Overloaded.name(), "1", RATE, ANY_OR_SITE)
+    Overloaded = of_failures(Failure::Overloaded.name(), Number, RATE, ANY_OR_SITE)
         .means(
             "Share of operations (for a location: requests) that were rejected because a queue \
              was full"
         ),
 
-    Hedges = all_and_each_location("hedges", "1", MEAN, ANY)
+    Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
         .means("Mean number of hedged requests per operation")
         .independent_events(Operations),
 
-    Operations = all_and_each_location("operations", "1/s", RATE, ANY)
+    Operations = all_and_each_location("operations", PerSecond, RATE, ANY)
         .means("Answered operations per second"),
 
-    StaleRate = of_anomalies("stale_rate", "1", RATE, READING_OR_LISTING)
+    StaleRate = of_anomalies("stale_rate", Number, RATE, READING_OR_LISTING)
         .means(
             "Share of answered reads that are stale: a newer write had committed before the read \
              started"
         ),
 
-    HotKeysStaleRate = all_locations_only("hot_keys_stale_rate", "1", RATE, READ)
+    HotKeysStaleRate = all_locations_only("hot_keys_stale_rate", Number, RATE, READ)
         .means("Stale rate of the hottest 1 % of the keys")
         .independent_events(Writes)
         .less_is_better(),
 
-    OtherKeysStaleRate = all_locations_only("other_keys_stale_rate", "1", RATE, READ)
+    OtherKeysStaleRate = all_locations_only("other_keys_stale_rate", Number, RATE, READ)
         .means("Stale rate of all keys except the hottest 1 %")
         .independent_events(Writes)
         .less_is_better(),
 
-    NotFound = all_locations_only("not_found", "1", RATE, READ)
+    NotFound = all_locations_only("not_found", Number, RATE, READ)
         .means("Share of answered reads that found no value")
         .independent_events(Writes),
 
-    AheadRate = all_and_each_location("ahead_rate", "1", RATE, READING_OR_LISTING)
+    AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING_OR_LISTING)
         .means("Share of answered reads that returned a write before it had committed")
         .independent_events(Writes),
 
-    Behind = all_and_each_location("behind", "1", MEAN, READING_OR_LISTING)
+    Behind = all_and_each_location("behind", Number, MEAN, READING_OR_LISTING)
         .means("Mean number of committed versions that a read is behind")
         .less_is_better(),
 
-    Overdue = all_locations_only("overdue", "s", TIMES, READING_OR_LISTING)
+    Overdue = all_locations_only("overdue", Seconds, TIMES, READING_OR_LISTING)
         .means(
             "Age of staleness: time from the first commit that a stale read missed to the start \
              of the read"
@@ -288,133 +321,133 @@ metrics! {
         .at_locations(MEAN)
         .less_is_better(),
 
-    Latency = all_locations_only("latency", "s", LATENCIES, ANY)
+    Latency = all_locations_only("latency", Seconds, LATENCIES, ANY)
         .means("Time from the intended start of an operation at the client to its answer")
         .at_locations(LATENCIES_OF_A_LOCATION)
         .ignores(IgnoredFailures::SameOperation)
         .less_is_better(),
 
-    NewerThanRead = of_anomalies("newer_than_read", "1", RATE, LIST)
+    NewerThanRead = of_anomalies("newer_than_read", Number, RATE, LIST)
         .means(
             "Share of listed keys with a newer version than a read at the same location would \
              return"
         ),
 
-    OlderThanRead = of_anomalies("older_than_read", "1", RATE, LIST)
+    OlderThanRead = of_anomalies("older_than_read", Number, RATE, LIST)
         .means(
             "Share of listed keys with an older version than a read at the same location would \
              return"
         ),
 
-    LostUpdates = of_anomalies("lost_updates", "1", RATE, UPDATE)
+    LostUpdates = of_anomalies("lost_updates", Number, RATE, UPDATE)
         .means(
             "Lost updates: share of committed updates based on an outdated version (merging \
              replicas: change missing)"
         ),
 
-    ConcurrentUpdates = of_anomalies("concurrent_updates", "1", RATE, UPDATE)
+    ConcurrentUpdates = of_anomalies("concurrent_updates", Number, RATE, UPDATE)
         .means(
             "Share of committed updates that were concurrent with another one, if replicas merge"
         ),
 
-    OverwrittenUpdates = of_anomalies("overwritten_updates", "1", RATE, UPDATE)
+    OverwrittenUpdates = of_anomalies("overwritten_updates", Number, RATE, UPDATE)
         .means(
             "Share of committed updates that were overwritten by an update that had not seen them"
         ),
 
-    LocalHitRatio = all_and_each_location("local_hit_ratio", "1", RATE, READ)
+    LocalHitRatio = all_and_each_location("local_hit_ratio", Number, RATE, READ)
         .means("Share of reads that local caches answered, in front of the edge caches")
         .independent_events(Fetches)
         .more_is_better(),
 
-    HitRatio = all_and_each_location("hit_ratio", "1", RATE, READ)
+    HitRatio = all_and_each_location("hit_ratio", Number, RATE, READ)
         .means("Share of requests to edge caches that were answered from an entry")
         .independent_events(Fetches)
         .more_is_better(),
 
-    CoalescedRatio = all_and_each_location("coalesced_ratio", "1", RATE, READ)
+    CoalescedRatio = all_and_each_location("coalesced_ratio", Number, RATE, READ)
         .means("Share of requests to edge caches that were coalesced with a fetch in progress")
         .independent_events(Fetches),
 
-    UpperHitRatio = all_and_each_location("upper_hit_ratio", "1", RATE, READ)
+    UpperHitRatio = all_and_each_location("upper_hit_ratio", Number, RATE, READ)
         .means("Share of requests to the upper tier that were answered from an entry")
         .independent_events(Fetches)
         .more_is_better(),
 
-    OriginRequests = all_and_each_location("origin_requests", "1/s", RATE, READ)
+    OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
         .means("Reads that reached the replicas, per second")
         .less_is_better(),
 
-    OriginPeak = all_locations_only("origin_peak", "1/s", RATE, READ)
+    OriginPeak = all_locations_only("origin_peak", PerSecond, RATE, READ)
         .means(
             "Reads that reached the replicas in the busiest of 60 equal parts of a trial, per \
              second"
         )
         .less_is_better(),
 
-    OriginBytes = all_and_each_location("origin_bytes", "B/s", RATE, READ)
+    OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
         .means("Bytes of the answers of replicas to reads, per second, without late answers")
         .less_is_better(),
 
-    RywViolations = of_anomalies("ryw_violations", "1", RATE, READ)
+    RywViolations = of_anomalies("ryw_violations", Number, RATE, READ)
         .means(
             "Read-your-writes violations: share of session reads that missed an earlier write of \
              their session"
         ),
 
-    StaleReadBacks = of_anomalies("stale_read_backs", "1", RATE, READ)
+    StaleReadBacks = of_anomalies("stale_read_backs", Number, RATE, READ)
         .means(
             "Share of read-backs that returned an older value than the one their user had written"
         ),
 
-    ReadBackLag = all_locations_only("read_back_lag", "s", TIMES, READ)
+    ReadBackLag = all_locations_only("read_back_lag", Seconds, TIMES, READ)
         .means(
             "For stale read-backs: time from the answer to the write until reads at that location \
              return it"
         )
         .less_is_better(),
 
-    MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", "1", RATE, READ)
+    MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
         .means(
             "Monotonic-read violations: share of session reads that returned an older version \
              than an earlier read"
         ),
 
-    StepBack = all_locations_only("step_back", "s", TIMES, READ)
+    StepBack = all_locations_only("step_back", Seconds, TIMES, READ)
         .means("Size of the step back in time of each monotonic-read violation")
         .less_is_better(),
 
     MonotonicWritesViolations =
-        of_anomalies("monotonic_writes_violations", "1", RATE, READ_OR_WRITE)
+        of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
         .means(
             "Monotonic-write violations: share of session operations that saw writes of a session \
              in the wrong order"
         ),
 
     WritesFollowReadsViolations =
-        of_anomalies("writes_follow_reads_violations", "1", RATE, READ_OR_WRITE)
+        of_anomalies("writes_follow_reads_violations", Number, RATE, READ_OR_WRITE)
         .means(
             "Writes-follow-reads violations: share of session operations that saw a write without \
              what its writer had read"
         ),
 
-    Propagation50 = all_locations_only("propagation_50", "s", TIMES, WRITE)
+    Propagation50 = all_locations_only("propagation_50", Seconds, TIMES, WRITE)
         .means("Time from a commit until half of the locations would serve the write")
         .less_is_better(),
 
-    Propagation90 = all_locations_only("propagation_90", "s", TIMES, WRITE)
+    Propagation90 = all_locations_only("propagation_90", Seconds, TIMES, WRITE)
         .means("Time from a commit until 90 % of the locations would serve the write")
         .less_is_better(),
 
-    Propagation99 = all_locations_only("propagation_99", "s", TIMES, WRITE)
+    Propagation99 = all_locations_only("propagation_99", Seconds, TIMES, WRITE)
         .means("Time from a commit until 99 % of the locations would serve the write")
         .less_is_better(),
 
-    Propagation100 = all_locations_only("propagation_100", "s", TIMES, WRITE)
+    Propagation100 = all_locations_only("propagation_100", Seconds, TIMES, WRITE)
         .means("Time from a commit until all locations would serve the write")
         .less_is_better(),
 
-    PropagationUnfinished = all_locations_only("propagation_unfinished", "1", RATE, WRITE)
+    PropagationUnfinished = all_locations_only("propagation_unfinished", Number, RATE, WRITE)
         .means(
             "Share of followed writes that some location would still not serve at the end of the \
              trial"
@@ -422,7 +455,7 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    Siblings = all_locations_only("siblings", "1", &["mean", "rate", "max"], READING)
+    Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)
         .means(
             "Number of versions that a read returned; `rate` is the share of reads that returned \
              several"
@@ -430,13 +463,13 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    EdgePurges = all_locations_only("edge_purges", "1/s", RATE, WRITE)
+    EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
         .means("Purges sent to edge caches per second"),
 
-    UpperPurges = all_locations_only("upper_purges", "1/s", RATE, WRITE)
+    UpperPurges = all_locations_only("upper_purges", PerSecond, RATE, WRITE)
         .means("Purges sent to the upper tier per second"),
 
-    IncrementsKept = all_locations_only("increments_kept", "1", RATE, UPDATE)
+    IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
         .means(
             "Final value of a counter as a share of its correct value, if each committed update \
              adds 1"
@@ -444,7 +477,7 @@ metrics! {
         .independent_events(Writes)
         .more_is_better(),
 
-    OutrankedWrites = all_locations_only("outranked_writes", "1", RATE, WRITE)
+    OutrankedWrites = all_locations_only("outranked_writes", Number, RATE, WRITE)
         .means(
             "Share of writes with a lower timestamp than a version that had committed before they \
              arrived"
@@ -452,14 +485,14 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    LostWrites = all_locations_only("lost_writes", "1", RATE, WRITE)
+    LostWrites = all_locations_only("lost_writes", Number, RATE, WRITE)
         .means(
             "Share of committed writes that were lost with a disk before any other replica had \
              them"
         )
         .less_is_better(),
 
-    FreshAtCommit = all_locations_only("fresh_at_commit", "1", RATE, READ)
+    FreshAtCommit = all_locations_only("fresh_at_commit", Number, RATE, READ)
         .means(
             "Probability that a read that starts at the time of a commit returns that version or \
              a newer one"
@@ -467,43 +500,43 @@ metrics! {
         .independent_events(Writes)
         .more_is_better(),
 
-    TVisibility = all_locations_only("t_visibility", "s", THRESHOLDS, READ)
+    TVisibility = all_locations_only("t_visibility", Seconds, THRESHOLDS, READ)
         .means("Time after a commit from which a read is fresh with the given probability")
         .less_is_better(),
 
-    Cost = all_locations_only("cost", "USD", &["per_month"], COST_PARTS)
+    Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
         .means("Cost of a month of 30 days with the measured load")
         .less_is_better(),
 
-    ByteHitRatio = all_and_each_location("byte_hit_ratio", "1", RATE, READ)
+    ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
         .means("Share of the bytes requested from edge caches that were answered from entries")
         .independent_events(Fetches)
         .more_is_better(),
 
-    UpperByteHitRatio = all_and_each_location("upper_byte_hit_ratio", "1", RATE, READ)
+    UpperByteHitRatio = all_and_each_location("upper_byte_hit_ratio", Number, RATE, READ)
         .means("Share of the bytes requested from the upper tier that were answered from entries")
         .independent_events(Fetches)
         .more_is_better(),
 
-    Evictions = all_and_each_location("evictions", "1/s", RATE, SITE)
+    Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
         .means("Evictions from edge caches per second"),
 
-    UpperEvictions = all_and_each_location("upper_evictions", "1/s", RATE, SITE)
+    UpperEvictions = all_and_each_location("upper_evictions", PerSecond, RATE, SITE)
         .means("Evictions from the upper tier per second"),
 
-    CacheEntries = all_and_each_location("cache_entries", "1", MEAN, SITE)
+    CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
         .means("Entries in edge caches at the end of a trial"),
 
-    UpperCacheEntries = all_and_each_location("upper_cache_entries", "1", MEAN, SITE)
+    UpperCacheEntries = all_and_each_location("upper_cache_entries", Number, MEAN, SITE)
         .means("Entries in the upper tier at the end of a trial"),
 
-    CacheBytes = all_and_each_location("cache_bytes", "B", MEAN, SITE)
+    CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
         .means("Bytes in edge caches at the end of a trial"),
 
-    UpperCacheBytes = all_and_each_location("upper_cache_bytes", "B", MEAN, SITE)
+    UpperCacheBytes = all_and_each_location("upper_cache_bytes", Bytes, MEAN, SITE)
         .means("Bytes in the upper tier at the end of a trial"),
 
-    Recovered = all_locations_only("recovered", "1", RATE, SITE)
+    Recovered = all_locations_only("recovered", Number, RATE, SITE)
         .means(
             "Share of assessed faults after which failures and stale reads returned to their \
              level before the fault"
@@ -511,7 +544,7 @@ metrics! {
         .ignores(IgnoredFailures::None)
         .more_is_better(),
 
-    Recovery = all_locations_only("recovery", "s", RECOVERIES, SITE)
+    Recovery = all_locations_only("recovery", Seconds, RECOVERIES, SITE)
         .means(
             "Time from the end of a fault until failures and stale reads return to their level \
              before it; `inf` if they did not"
@@ -519,7 +552,7 @@ metrics! {
         .ignores(IgnoredFailures::None)
         .less_is_better(),
 
-    OriginSurge = all_locations_only("origin_surge", "1", MEAN, SITE)
+    OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
         .means(
             "Peak requests to the replicas after a fault, divided by the peak before it; 1 \
              without an effect"
@@ -527,18 +560,18 @@ metrics! {
         .ignores(IgnoredFailures::None)
         .less_is_better(),
 
-    Utilisation = of_sites("utilisation", "1", RATE)
+    Utilisation = of_sites("utilisation", Number, RATE)
         .means("Share of time that the servers of a location were busy"),
 
-    QueueWait = of_sites("queue_wait", "s", &["mean", "p50", "p99"])
+    QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
         .means("Time that a request waited for a free server")
         .less_is_better(),
 
-    QueueLength = of_sites("queue_length", "1", &["mean", "max"])
+    QueueLength = of_sites("queue_length", Number, &[Mean, Max])
         .means("Number of requests that waited for a free server")
         .less_is_better(),
 
-    Egress = of_sites("egress", "B/s", RATE)
+    Egress = of_sites("egress", BytesPerSecond, RATE)
         .means("Bytes sent from a location per second")
         .less_is_better(),
 }

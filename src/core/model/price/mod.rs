@@ -10,7 +10,7 @@ pub use tariff::{ItemPrice, Price, Tariff};
 
 crate::named! {
     /// A cost item of a bill.
-    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     pub enum CostItem {
         /// Successful client reads, and the reads of updates.
         Reads = "reads",

@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::resolve::gates::syntax::{GateError, Lexeme, Scanner};
 use crate::text::parse_quantity;
 use edgelag_core::base::{Bytes, Problem, Rate, Span};
-use edgelag_core::case::{GateOperator, RowSelection};
+use edgelag_core::case::{GateOperator, MetricUnit, RowSelection};
 
 /// Parses the rest of a gate about `rows`, such as `< 50ms`, into the operator and the bound.
 pub(super) fn parse_comparison(
@@ -118,13 +118,13 @@ fn parse_value(text: &str, rows: &RowSelection) -> Result<f64, Problem> {
     }
 
     match rows.metric.unit {
-        "s" => parse_quantity(text).map(Span::as_secs_f64),
-        "1/s" => parse_quantity(text).map(Rate::as_per_second),
-        "B" => parse_bytes(text),
-        "B/s" => parse_byte_rate(text),
-        "USD" => parse_dollars(text),
-        _ if rows.metric.is_share(rows.stat) => parse_share(text),
-        _ => parse_number(text, "1.5"),
+        MetricUnit::Seconds => parse_quantity(text).map(Span::as_secs_f64),
+        MetricUnit::PerSecond => parse_quantity(text).map(Rate::as_per_second),
+        MetricUnit::Bytes => parse_bytes(text),
+        MetricUnit::BytesPerSecond => parse_byte_rate(text),
+        MetricUnit::Dollars => parse_dollars(text),
+        MetricUnit::Number if rows.metric.is_share(rows.stat) => parse_share(text),
+        MetricUnit::Number => parse_number(text, "1.5"),
     }
 }
 

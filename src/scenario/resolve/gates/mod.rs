@@ -13,7 +13,7 @@ use crate::spec::file::SolveSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
 use comparison::{parse_bound, parse_comparison};
 use edgelag_core::base::Spanned;
-use edgelag_core::case::{Case, GateCondition, Objective, Precision, RowSelection};
+use edgelag_core::case::{Case, GateCondition, Objective, OpLabel, Precision, RowSelection};
 use selection::{display_name_error, parse_rows, parse_selection};
 use syntax::{GateError, Scanner, collapse_spaces, remove_spaces};
 
@@ -100,7 +100,8 @@ fn parse_single_row(text: &str, case: &Case) -> Result<RowSelection, GateError> 
 
     if rows.op.is_none() && rows.metric.ops.len() > 1 {
         let message = "this metric is reported for more than one operation";
-        let help = format!("select one: op=\"{}\"", rows.metric.ops.join("\" or \""));
+        let ops: Vec<&str> = rows.metric.ops.iter().map(|op| op.name()).collect();
+        let help = format!("select one: op=\"{}\"", ops.join("\" or \""));
         return Err(GateError::new(whole_text, message).help(help));
     }
 
@@ -110,7 +111,7 @@ fn parse_single_row(text: &str, case: &Case) -> Result<RowSelection, GateError> 
         return Err(GateError::new(whole_text, message).help(help));
     }
 
-    let covers_all_namespaces = rows.op == Some("*");
+    let covers_all_namespaces = rows.op == Some(OpLabel::All);
     if rows.namespace.is_none() && case.namespaces.len() > 1 && !covers_all_namespaces {
         let message = "this metric is reported for more than one namespace";
         return Err(GateError::new(whole_text, message).help("select one: namespace=\"NAME\""));

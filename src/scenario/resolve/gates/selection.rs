@@ -3,7 +3,8 @@
 use crate::resolve::gates::syntax::{GateError, LabelMatcher, Lexeme, Scanner};
 use crate::text::{nearest, suggestion};
 use edgelag_core::case::{
-    Case, EACH_LOCATION, KEY_METRICS, METRICS, Metric, RowSelection, name_in_tables,
+    Case, EACH_LOCATION, KEY_METRICS, METRICS, Measure, Metric, MetricName, OpLabel, RowSelection,
+    Stat,
 };
 use edgelag_core::model::topology::locations_named;
 
@@ -89,12 +90,6 @@ pub(super) fn parse_rows(
         }
     }
 
-    // `op="*"` selects the row for all operations together. It is the default if the metric has
-    // such a row.
-    if op.is_none() && metric.ops.first() == Some(&"*") {
-        op = Some("*");
-    }
-
     let available_stats = metric.stats_at(location.as_deref());
     let stat = match scanner.take_stat() {
         Some(word) => find_stat(word, metric, available_stats)?,
@@ -105,7 +100,7 @@ pub(super) fn parse_rows(
         metric,
         namespace,
         location,
-        op,
+        op: op.or(metric.default_op()),
         stat,
     })
 }
@@ -233,9 +228,9 @@ fn unknown_name_error(label: LabelMatcher, known: &[&str]) -> GateError {
     GateError::new(label.value_range, message).help(help)
 }
 
-fn find_op(label: LabelMatcher, metric: &Metric) -> Result<&'static str, GateError> {
+fn find_op(label: LabelMatcher, metric: &Metric) -> Result<OpLabel, GateError> {
     let name = label.value;
-    if let Some(op) = metric.ops.iter().find(|op| **op == name) {
+    if let Some(&op) = metric.ops.iter().find(|op| op.name() == name) {
         return Ok(op);
     }
 
@@ -243,27 +238,25 @@ fn find_op(label: LabelMatcher, metric: &Metric) -> Result<&'static str, GateErr
         "`{}` is not reported for the operation `{name}`",
         metric.name
     );
-    let help = suggestion(&name, metric.ops, "operations");
+    let known: Vec<&str> = metric.ops.iter().map(|op| op.name()).collect();
+    let help = suggestion(&name, &known, "operations");
     Err(GateError::new(label.value_range, message).help(help))
 }
 
-fn find_stat(
-    name: Lexeme,
-    metric: &Metric,
-    available: &[&'static str],
-) -> Result<&'static str, GateError> {
-    if let Some(stat) = available.iter().find(|stat| **stat == name.text) {
+fn find_stat(name: Lexeme, metric: &Metric, available: &[Stat]) -> Result<Stat, GateError> {
+    if let Some(&stat) = available.iter().find(|stat| stat.name() == name.text) {
         return Ok(stat);
     }
 
-    let exists_for_all_locations = metric.stats.contains(&name.text);
+    let exists_for_all_locations = metric.stats.iter().any(|stat| stat.name() == name.text);
     let scope = if exists_for_all_locations {
         " for single locations"
     } else {
         ""
     };
     let message = format!("`{}` has no statistic `{}`{scope}", metric.name, name.text);
-    let help = format!("available statistics{scope}: {}", available.join(", "));
+    let known: Vec<&str> = available.iter().map(|stat| stat.name()).collect();
+    let help = format!("available statistics{scope}: {}", known.join(", "));
     Err(GateError::new(name.range, message).help(help))
 }
 
@@ -277,11 +270,11 @@ pub(super) fn display_name_error(text: &str) -> Option<GateError> {
     if words.len() < 2 {
         return None;
     }
-    let [op, metric, stat] = row_with_display_name(&words.join(" ").to_lowercase())?;
-    let metric = Metric::from_name(metric)?;
+    let Measure { op, metric, stat } = measure_with_display_name(&words.join(" ").to_lowercase())?;
+    let metric = metric.definition();
 
     let mut selection = metric.name.to_owned();
-    if op != "*" && metric.ops.len() != 1 {
+    if op != OpLabel::All && metric.ops.len() != 1 {
         selection.push_str(&format!("{{op={op}}}"));
     }
     if stat != metric.default_stat(None) {
@@ -292,31 +285,35 @@ pub(super) fn display_name_error(text: &str) -> Option<GateError> {
     Some(error.help(format!("write it as `{selection}`")))
 }
 
-/// The operation, metric and statistic of the row that tables show under this name.
-fn row_with_display_name(name: &str) -> Option<[&'static str; 3]> {
+/// The measure that tables show under this name.
+fn measure_with_display_name(name: &str) -> Option<Measure> {
     if let Some(key_metric) = KEY_METRICS
         .iter()
         .find(|key_metric| key_metric.name == name)
     {
-        return Some(key_metric.key);
+        return Some(key_metric.measure);
     }
 
     for metric in METRICS {
         for &op in metric.ops {
             for &stat in metric.stats {
-                let row = [op, metric.name, stat];
+                let measure = Measure {
+                    op,
+                    metric: metric.id,
+                    stat,
+                };
                 // Users also write two short forms. `read latency` omits the statistic and means
                 // the first statistic of the metric. `read p99` omits the metric and means the
                 // latency.
                 //
                 // Tables never show the statistic `rate`, so asking for it gives the name without a
                 // statistic.
-                let without_stat = name_in_tables(&[op, metric.name, "rate"]);
-                if name == name_in_tables(&row)
+                let without_stat = measure.with_stat(Stat::Rate).name_in_tables();
+                if name == measure.name_in_tables()
                     || name == without_stat
-                    || (metric.name == "latency" && name == format!("{op} {stat}"))
+                    || (metric.id == MetricName::Latency && name == format!("{op} {stat}"))
                 {
-                    return Some(row);
+                    return Some(measure);
                 }
             }
         }

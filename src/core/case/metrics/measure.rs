@@ -1,0 +1,118 @@
+//! What a row of the summary measures, apart from where.
+
+use super::{Metric, MetricName, MetricUnit, OpLabel, Stat};
+use crate::model::price::CostItem;
+use crate::model::workload::OpKind;
+
+/// A statistic of a metric for an operation, such as the p99 of the latency of reads.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Measure {
+    /// One of [`Metric::ops`].
+    pub op: OpLabel,
+    /// The metric, which also determines the unit.
+    pub metric: MetricName,
+    /// One of [`Metric::stats`] or [`Metric::at_locations`].
+    pub stat: Stat,
+}
+
+impl Measure {
+    /// The share of all operations that were answered and, if they are reads, fresh.
+    pub const USEFUL: Measure = Measure::of_all_ops(MetricName::Useful, Stat::Rate);
+    /// The share of answered reads that are stale.
+    pub const STALE_READS: Measure = Measure::rate(OpKind::Read, MetricName::StaleRate);
+    /// The share of reads that were answered.
+    pub const READ_AVAILABILITY: Measure = Measure::rate(OpKind::Read, MetricName::Availability);
+    /// The median latency of reads.
+    pub const READ_P50: Measure = Measure::latency(OpKind::Read, Stat::P50);
+    /// The 99th percentile of the latency of reads.
+    pub const READ_P99: Measure = Measure::latency(OpKind::Read, Stat::P99);
+    /// The 99th percentile of the latency of writes.
+    pub const WRITE_P99: Measure = Measure::latency(OpKind::Write, Stat::P99);
+    /// The share of the requests to edge caches that were answered from an entry.
+    pub const EDGE_HITS: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
+    /// The share of the time that the servers of a location were busy.
+    pub const UTILISATION: Measure = Measure::of_all_ops(MetricName::Utilisation, Stat::Rate);
+    /// The whole bill of a month.
+    pub const MONTHLY_COST: Measure = Measure::of_all_ops(MetricName::Cost, Stat::PerMonth);
+
+    /// A statistic of a metric for one kind of operation.
+    pub const fn new(op: OpKind, metric: MetricName, stat: Stat) -> Measure {
+        Measure {
+            op: OpLabel::Op(op),
+            metric,
+            stat,
+        }
+    }
+
+    /// A statistic of a metric that belongs to no single kind of operation.
+    pub const fn of_all_ops(metric: MetricName, stat: Stat) -> Measure {
+        Measure {
+            op: OpLabel::All,
+            metric,
+            stat,
+        }
+    }
+
+    /// A share, or a number per second.
+    pub const fn rate(op: OpKind, metric: MetricName) -> Measure {
+        Measure::new(op, metric, Stat::Rate)
+    }
+
+    /// The mean of a metric.
+    pub const fn mean(op: OpKind, metric: MetricName) -> Measure {
+        Measure::new(op, metric, Stat::Mean)
+    }
+
+    /// A statistic of the latency.
+    pub const fn latency(op: OpKind, stat: Stat) -> Measure {
+        Measure::new(op, MetricName::Latency, stat)
+    }
+
+    /// One item of the bill of a month.
+    pub const fn cost_of(item: CostItem) -> Measure {
+        Measure {
+            op: OpLabel::Cost(item),
+            ..Measure::MONTHLY_COST
+        }
+    }
+
+    /// Another statistic of the same metric and operation.
+    #[must_use]
+    pub const fn with_stat(self, stat: Stat) -> Measure {
+        Measure { stat, ..self }
+    }
+
+    /// The entry of its metric in the table of metrics.
+    pub fn definition(self) -> &'static Metric {
+        self.metric.definition()
+    }
+
+    /// The unit of its values.
+    pub fn unit(self) -> MetricUnit {
+        self.definition().unit
+    }
+
+    /// Whether its values are shares, from 0 to 1.
+    pub fn is_share(self) -> bool {
+        self.definition().is_share(self.stat)
+    }
+
+    /// The cells of the columns `op`, `metric` and `stat`.
+    pub fn names(self) -> [&'static str; 3] {
+        [self.op.name(), self.metric.name(), self.stat.name()]
+    }
+
+    /// A name for tables, such as `read latency p99`. It leaves out the operation if it is all of
+    /// them, and the statistic `rate`.
+    pub fn name_in_tables(self) -> String {
+        let mut words = Vec::new();
+        if self.op != OpLabel::All {
+            words.push(self.op.name());
+        }
+        words.push(self.metric.name());
+        if self.stat != Stat::Rate {
+            words.push(self.stat.name());
+        }
+        words.join(" ")
+    }
+}

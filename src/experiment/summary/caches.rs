@@ -1,0 +1,154 @@
+//! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
+
+use super::scope_table::{ScopeTable, per_second};
+use crate::trials::per_trial;
+use edgelag_core::case::{Measure, MetricName, Stat};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
+
+/// The metrics that each tier of caches has under its own names.
+struct TierMetrics {
+    purges: MetricName,
+    byte_hit_ratio: MetricName,
+    evictions: MetricName,
+    entries: MetricName,
+    bytes: MetricName,
+}
+
+/// The edge caches and the upper tier, in the order of the tallies.
+const TIERS: [TierMetrics; 2] = [
+    TierMetrics {
+        purges: MetricName::EdgePurges,
+        byte_hit_ratio: MetricName::ByteHitRatio,
+        evictions: MetricName::Evictions,
+        entries: MetricName::CacheEntries,
+        bytes: MetricName::CacheBytes,
+    },
+    TierMetrics {
+        purges: MetricName::UpperPurges,
+        byte_hit_ratio: MetricName::UpperByteHitRatio,
+        evictions: MetricName::UpperEvictions,
+        entries: MetricName::UpperCacheEntries,
+        bytes: MetricName::UpperCacheBytes,
+    },
+];
+
+/// Adds the hit ratio of each tier, and the reads that no tier answered.
+pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
+    let has_reads = tallies.iter().any(|tally| {
+        tally.op(OpKind::Read).judged.reads > 0 || tally.op(OpKind::Update).judged.reads > 0
+    });
+    if !has_reads {
+        return;
+    }
+
+    let local = per_trial(tallies, |tally| (tally.local.hits, tally.local.requests));
+    table.add_share(
+        Measure::rate(OpKind::Read, MetricName::LocalHitRatio),
+        &local,
+    );
+
+    let edge = per_trial(tallies, |tally| (tally.edge.hits, tally.edge.requests));
+    table.add_share(Measure::EDGE_HITS, &edge);
+
+    let coalesced = per_trial(tallies, |tally| (tally.edge.coalesced, tally.edge.requests));
+    table.add_share(
+        Measure::rate(OpKind::Read, MetricName::CoalescedRatio),
+        &coalesced,
+    );
+
+    let upper = per_trial(tallies, |tally| (tally.upper.hits, tally.upper.requests));
+    table.add_share(
+        Measure::rate(OpKind::Read, MetricName::UpperHitRatio),
+        &upper,
+    );
+
+    let requests = per_trial(tallies, |tally| tally.origin_requests);
+    table.add_per_second(
+        Measure::rate(OpKind::Read, MetricName::OriginRequests),
+        &requests,
+    );
+
+    let bytes = per_trial(tallies, |tally| tally.origin_bytes);
+    table.add_per_second(Measure::rate(OpKind::Read, MetricName::OriginBytes), &bytes);
+}
+
+/// Adds the requests to the replicas in the busiest slice of the timeline after the warm-up.
+pub(super) fn add_origin_peak(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    let Some(first) = tallies.first() else {
+        return;
+    };
+    let slice_seconds = first.timeline.width().as_secs_f64();
+    let warmup = table.case().warmup.as_secs_f64();
+
+    let mut peaks = Vec::new();
+    for tally in tallies {
+        let measured = tally.timeline.iter().filter(|slice| slice.from >= warmup);
+        let Some(peak) = measured.map(|slice| slice.counts.origin).max() else {
+            return;
+        };
+        peaks.push(peak);
+    }
+
+    table.add(
+        Measure::rate(OpKind::Read, MetricName::OriginPeak),
+        per_second(&peaks, slice_seconds),
+    );
+}
+
+/// Adds the purges of each tier that got any.
+pub(super) fn add_purges(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    for (tier, metrics) in TIERS.iter().enumerate() {
+        let purges = per_trial(tallies, |tally| tally.purges[tier]);
+        if purges.iter().any(|&sent| sent > 0) {
+            table.add_per_second(Measure::rate(OpKind::Write, metrics.purges), &purges);
+        }
+    }
+}
+
+/// Adds the metrics of caches with a limited capacity at one location, or at all for `None`.
+pub(super) fn add_capacity(
+    table: &mut ScopeTable,
+    tallies: &[&NamespaceTally],
+    location: Option<usize>,
+) {
+    for (tier, metrics) in TIERS.iter().enumerate() {
+        let caches = per_trial(tallies, |tally| {
+            cache_at(&tally.bounded_caches[tier], location)
+        });
+        if caches
+            .iter()
+            .all(|cache| *cache == BoundedCacheTally::default())
+        {
+            continue;
+        }
+
+        let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
+        table.add_share(Measure::rate(OpKind::Read, metrics.byte_hit_ratio), &hits);
+
+        let evictions = per_trial(&caches, |cache| cache.evictions);
+        table.add_per_second(
+            Measure::of_all_ops(metrics.evictions, Stat::Rate),
+            &evictions,
+        );
+
+        let entries = per_trial(&caches, |cache| (cache.entries as f64, 1));
+        table.add_mean(Measure::of_all_ops(metrics.entries, Stat::Mean), &entries);
+
+        let bytes = per_trial(&caches, |cache| (cache.bytes as f64, 1));
+        table.add_mean(Measure::of_all_ops(metrics.bytes, Stat::Mean), &bytes);
+    }
+}
+
+/// The counts of the cache at one location, or the sum over all locations for `None`.
+fn cache_at(caches: &[BoundedCacheTally], location: Option<usize>) -> BoundedCacheTally {
+    if let Some(location) = location {
+        return caches.get(location).copied().unwrap_or_default();
+    }
+
+    let mut sum = BoundedCacheTally::default();
+    for cache in caches {
+        sum.merge(cache);
+    }
+    sum
+}

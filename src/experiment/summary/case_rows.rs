@@ -1,0 +1,161 @@
+//! Which rows a case has, in the order of `summary.csv`. A subject adds no row where nothing was
+//! counted.
+
+use super::durations::LatencyCorrection;
+use super::failures::{FailureMetrics, NamespaceFailures};
+use super::row::Row;
+use super::scope_table::ScopeTable;
+use super::{
+    caches, conflicts, cost, durations, failures, servers, sessions, staleness, time_stale,
+};
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample, per_trial};
+use edgelag_core::case::Namespace;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_world::LatencyControl;
+
+/// The scopes that get rows.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Detail {
+    /// Only all locations together.
+    Overall,
+    /// Also each single location.
+    EachLocation,
+}
+
+/// The estimates from all trials of `outcome` together.
+pub(super) fn case_rows(
+    outcome: &CaseTrials,
+    failure_metrics: &FailureMetrics,
+    detail: Detail,
+) -> Vec<Row> {
+    let mut rows = Vec::new();
+
+    for index in 0..outcome.case.namespaces.len() {
+        let namespace = NamespaceTrials::new(outcome, index, failure_metrics);
+        rows.extend(namespace.overall_rows());
+
+        if detail == Detail::EachLocation {
+            for location in 0..outcome.case.locations.len() {
+                rows.extend(namespace.location_rows(location));
+            }
+        }
+    }
+
+    rows.extend(cost::rows_of_all_namespaces(outcome));
+    if detail == Detail::EachLocation {
+        rows.extend(servers::rows(outcome));
+    }
+    rows
+}
+
+/// What all rows of a namespace are made from.
+struct NamespaceTrials<'a> {
+    outcome: &'a CaseTrials<'a>,
+    /// The position of the namespace in its case.
+    index: usize,
+    namespace: &'a Namespace,
+    tallies: Vec<&'a NamespaceTally>,
+    failures: NamespaceFailures,
+    sample: EffectiveSample,
+    control: Option<LatencyControl>,
+}
+
+impl<'a> NamespaceTrials<'a> {
+    fn new(
+        outcome: &'a CaseTrials<'a>,
+        index: usize,
+        failure_metrics: &FailureMetrics,
+    ) -> NamespaceTrials<'a> {
+        let namespace = &outcome.case.namespaces[index];
+        NamespaceTrials {
+            outcome,
+            index,
+            namespace,
+            tallies: outcome.namespace_tallies(index),
+            failures: failure_metrics.of_namespace(&namespace.name),
+            sample: EffectiveSample::of(outcome, index),
+            control: LatencyControl::new(outcome.case, index, &outcome.numbers, &outcome.trials),
+        }
+    }
+
+    /// The rows over all locations.
+    fn overall_rows(&self) -> Vec<Row> {
+        let case = self.outcome.case;
+        let tallies = &self.tallies;
+        let scope = Scope::of_namespace(&self.namespace.name);
+        let mut table = ScopeTable::new(case, scope, self.sample);
+
+        self.add_common_rows(&mut table, &per_trial(tallies, |tally| &tally.all), None);
+
+        time_stale::add_overdue_distribution(&mut table, tallies);
+        staleness::add_hot_keys(&mut table, tallies);
+        staleness::add_not_found(&mut table, tallies);
+        caches::add_origin_peak(&mut table, tallies);
+        time_stale::add_read_back_lag(&mut table, tallies);
+        sessions::add_step_back(&mut table, tallies);
+        time_stale::add_propagation(&mut table, tallies);
+        conflicts::add_siblings(&mut table, tallies);
+        caches::add_purges(&mut table, tallies);
+        conflicts::add_increments_kept(&mut table, tallies);
+        conflicts::add_outranked_writes(&mut table, tallies);
+        time_stale::add_visibility(&mut table, tallies);
+        if case.loses_writes() && !self.namespace.conflicts.merges() {
+            failures::add_lost_writes(&mut table, tallies);
+        }
+        cost::add_cost(&mut table, self.outcome, self.index);
+        failures::add_recovery(&mut table, self.outcome, self.index);
+
+        table.into_rows()
+    }
+
+    /// The rows of the location at this position.
+    fn location_rows(&self, location: usize) -> Vec<Row> {
+        let Some(tallies) = self.outcome.location_tallies(self.index, location) else {
+            return Vec::new();
+        };
+
+        let case = self.outcome.case;
+        let scope = Scope::of_namespace(&self.namespace.name).at(&case.locations[location].name);
+        let mut table = ScopeTable::new(case, scope, self.sample.at(&tallies));
+
+        self.add_common_rows(&mut table, &tallies, Some(location));
+        table.into_rows()
+    }
+
+    /// Adds the rows that exist both for a single location and, with `None`, for all together.
+    fn add_common_rows(
+        &self,
+        table: &mut ScopeTable,
+        tallies: &[&LocationTally],
+        location: Option<usize>,
+    ) {
+        let correction = LatencyCorrection {
+            control: self.control.as_ref(),
+            location,
+        };
+
+        failures::add_useful(table, tallies);
+        for op in OpKind::ALL {
+            failures::add_failures(table, op, tallies, self.failures);
+
+            let is_answered = tallies.iter().any(|tally| tally.op(op).latency.count() > 0);
+            if !is_answered {
+                continue;
+            }
+            failures::add_throughput(table, op, tallies);
+            if matches!(op, OpKind::Read | OpKind::Update | OpKind::List) {
+                staleness::add_staleness(table, op, tallies);
+                time_stale::add_mean_overdue(table, op, tallies);
+            }
+            durations::add_latency(table, op, tallies, correction);
+        }
+
+        staleness::add_lists(table, tallies);
+        conflicts::add_updates(table, self.namespace, tallies);
+        caches::add_hits(table, tallies);
+        sessions::add_violations(table, tallies);
+        caches::add_capacity(table, &self.tallies, location);
+    }
+}

@@ -1,0 +1,172 @@
+//! The estimates of one case, with an index.
+
+use rustc_hash::FxHashMap;
+
+use super::case_rows::{Detail, case_rows};
+use super::failures::FailureMetrics;
+use super::row::Row;
+use super::servers::{ServerTimeline, server_timelines};
+use super::system_limits::{BeyondLimits, beyond_limits};
+use super::uncertainty::{Sensitivity, mean_over_realisations, sensitivities};
+use crate::scope::Scope;
+use crate::trials::CaseTrials;
+use edgelag_core::case::{Measure, MetricName, RowSelection};
+
+/// The estimates of one case.
+#[derive(Clone, Debug)]
+pub struct CaseSummary {
+    /// The label of the case; empty if there is only one.
+    pub label: String,
+    /// The load of servers over simulated time.
+    pub server_timelines: Vec<ServerTimeline>,
+    /// The namespaces that exceed published limits of their system.
+    pub beyond_limits: Vec<BeyondLimits>,
+    /// How the estimates over all locations depend on uncertain inputs.
+    pub sensitivities: Vec<Sensitivity>,
+    /// The values of single trials; empty unless they were requested.
+    pub trials: Vec<TrialRows>,
+    rows: Vec<Row>,
+    position_by_key: FxHashMap<Scope, FxHashMap<Measure, usize>>,
+    positions_by_metric: FxHashMap<MetricName, Vec<usize>>,
+}
+
+/// The values of one trial alone.
+#[derive(Clone, Debug)]
+pub struct TrialRows {
+    /// The number of the trial, from 0.
+    pub number: u32,
+    /// Its values, in the order of the estimates.
+    pub rows: Vec<Row>,
+}
+
+impl CaseSummary {
+    /// Everything that reports show. `failure_metrics` must cover all cases of the run, so that all
+    /// of them report the same metrics.
+    pub(crate) fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
+        let rows = all_rows(outcome, failure_metrics);
+        let sensitivities = sensitivities(outcome, &rows);
+
+        CaseSummary {
+            server_timelines: server_timelines(outcome),
+            beyond_limits: beyond_limits(outcome.case),
+            sensitivities,
+            ..CaseSummary::from_rows(&outcome.case.label, rows)
+        }
+    }
+
+    /// Only the rows, for gates and objectives. They contain all failure metrics, so a failure that
+    /// never occurred has the value 0.
+    pub(crate) fn for_gates(outcome: &CaseTrials) -> CaseSummary {
+        let rows = all_rows(outcome, &FailureMetrics::all_of(outcome.case));
+        CaseSummary::from_rows(&outcome.case.label, rows)
+    }
+
+    /// Only the rows over all locations.
+    pub(super) fn without_locations(
+        outcome: &CaseTrials,
+        failure_metrics: &FailureMetrics,
+    ) -> CaseSummary {
+        let rows = mean_over_realisations(outcome, |trials| {
+            case_rows(trials, failure_metrics, Detail::Overall)
+        });
+        CaseSummary::from_rows(&outcome.case.label, rows)
+    }
+
+    fn from_rows(label: &str, rows: Vec<Row>) -> CaseSummary {
+        let mut position_by_key: FxHashMap<Scope, FxHashMap<Measure, usize>> = FxHashMap::default();
+        let mut positions_by_metric: FxHashMap<MetricName, Vec<usize>> = FxHashMap::default();
+        for (position, row) in rows.iter().enumerate() {
+            let in_scope = position_by_key.entry(row.scope().clone()).or_default();
+            let earlier = in_scope.insert(row.measure(), position);
+            debug_assert!(earlier.is_none(), "two rows have the key {:?}", row.key);
+
+            positions_by_metric
+                .entry(row.metric())
+                .or_default()
+                .push(position);
+        }
+
+        CaseSummary {
+            label: label.to_owned(),
+            server_timelines: Vec::new(),
+            beyond_limits: Vec::new(),
+            sensitivities: Vec::new(),
+            trials: Vec::new(),
+            rows,
+            position_by_key,
+            positions_by_metric,
+        }
+    }
+
+    pub(super) fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
+        for trial in outcome.one_by_one() {
+            self.trials.push(TrialRows {
+                number: trial.numbers[0],
+                rows: all_rows(&trial, failure_metrics),
+            });
+        }
+    }
+
+    /// All estimates, ordered by namespace and location. Those over all locations come first in
+    /// each namespace; those of all namespaces together come last.
+    pub fn rows(&self) -> &[Row] {
+        &self.rows
+    }
+
+    /// One estimate, in constant time; `None` if nothing was measured for it.
+    pub fn get(&self, scope: &Scope, measure: Measure) -> Option<&Row> {
+        let &position = self.position_by_key.get(scope)?.get(&measure)?;
+        Some(&self.rows[position])
+    }
+
+    /// The estimates of a metric in all scopes, for all operations and statistics. Like the
+    /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other row.
+    pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
+        let positions = self.positions_by_metric.get(&metric).into_iter().flatten();
+        positions.map(|&position| &self.rows[position])
+    }
+
+    /// The estimates of a measure in all scopes.
+    pub fn of_measure(&self, measure: Measure) -> impl Iterator<Item = &Row> {
+        self.of_metric(measure.metric)
+            .filter(move |row| row.measure() == measure)
+    }
+
+    /// The estimates of a measure over all locations: at most one for each namespace, and one for
+    /// all namespaces together.
+    pub fn overall(&self, measure: Measure) -> impl Iterator<Item = &Row> {
+        self.of_measure(measure).filter(|row| row.is_overall())
+    }
+
+    /// The estimates of a measure at each single location of a scope.
+    pub fn by_location(&self, scope: &Scope, measure: Measure) -> Vec<&Row> {
+        self.of_measure(measure)
+            .filter(|row| row.scope().is_location_of(scope))
+            .collect()
+    }
+
+    /// The estimates that a gate with this selection names. Without a namespace in the selection,
+    /// these are the rows for all namespaces together if there are any.
+    pub fn selected(&self, selection: &RowSelection) -> Vec<&Row> {
+        let mut rows: Vec<&Row> = self
+            .of_metric(selection.metric.id)
+            .filter(|row| row.matches(selection))
+            .collect();
+
+        if rows.iter().any(|row| row.namespace().is_none()) {
+            rows.retain(|row| row.namespace().is_none());
+        }
+        rows
+    }
+}
+
+/// The estimates in all scopes. Their intervals allow for the interim analyses of the run.
+fn all_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Vec<Row> {
+    let mut rows = mean_over_realisations(outcome, |trials| {
+        case_rows(trials, failure_metrics, Detail::EachLocation)
+    });
+    for row in &mut rows {
+        row.change(|sampled| sampled.with_interim_interval(outcome.analyses));
+    }
+    rows
+}

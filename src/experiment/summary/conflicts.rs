@@ -1,0 +1,74 @@
+//! Concurrent writes: lost updates, siblings, and timestamps in the wrong order.
+
+use super::scope_table::ScopeTable;
+use crate::trials::per_trial;
+use edgelag_core::case::{Measure, MetricName, Namespace, Stat};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_core::stats::Estimate;
+
+/// Adds lost and overwritten updates. If replicas merge, an update of an old value is not lost: its
+/// version is kept as a sibling of those it had not seen.
+pub(super) fn add_updates(
+    table: &mut ScopeTable,
+    namespace: &Namespace,
+    tallies: &[&LocationTally],
+) {
+    let updates = per_trial(tallies, |tally| &tally.updates);
+    let blind = per_trial(&updates, |trial| (trial.blind, trial.committed));
+    let overwritten = per_trial(&updates, |trial| (trial.overwritten, trial.committed));
+
+    let lost = Measure::rate(OpKind::Update, MetricName::LostUpdates);
+    if namespace.conflicts.merges() {
+        table.add_share(lost, &overwritten);
+        table.add_share(
+            Measure::rate(OpKind::Update, MetricName::ConcurrentUpdates),
+            &blind,
+        );
+    } else {
+        table.add_share(lost, &blind);
+    }
+    table.add_share(
+        Measure::rate(OpKind::Update, MetricName::OverwrittenUpdates),
+        &overwritten,
+    );
+}
+
+/// Adds the number of siblings that reads and the gets of updates returned.
+pub(super) fn add_siblings(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    for (index, op) in [OpKind::Read, OpKind::Update].into_iter().enumerate() {
+        let siblings = per_trial(tallies, |tally| tally.siblings[index]);
+        let reads = siblings.iter().map(|trial| trial.reads).sum();
+        if reads == 0 {
+            continue;
+        }
+
+        let returned = per_trial(&siblings, |trial| (trial.returned as f64, trial.reads));
+        table.add_mean(Measure::mean(op, MetricName::Siblings), &returned);
+
+        let several = per_trial(&siblings, |trial| (trial.several, trial.reads));
+        table.add_share(Measure::rate(op, MetricName::Siblings), &several);
+
+        let most = siblings.iter().map(|trial| trial.most).max().unwrap_or(0);
+        let estimate = Estimate::without_interval(f64::from(most), tallies.len(), reads);
+        table.add_observed(Measure::new(op, MetricName::Siblings, Stat::Max), estimate);
+    }
+}
+
+/// Adds the share of the committed updates that a counter would still contain.
+pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    let kept = per_trial(tallies, |tally| tally.updates_kept.as_fraction());
+    table.add_share(
+        Measure::rate(OpKind::Update, MetricName::IncrementsKept),
+        &kept,
+    );
+}
+
+/// Adds the share of writes that lost against an earlier one because of their timestamps.
+pub(super) fn add_outranked_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    let outranked = per_trial(tallies, |tally| (tally.outranked.hits, tally.outranked.of));
+    table.add_share(
+        Measure::rate(OpKind::Write, MetricName::OutrankedWrites),
+        &outranked,
+    );
+}

@@ -1,0 +1,157 @@
+//! Latency, and the statistics of any duration: mean, percentiles and maximum.
+//!
+//! The functions take one histogram of nanoseconds for each trial. The table of metrics says which
+//! percentiles a metric has.
+
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::per_trial;
+use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::LocationTally;
+use edgelag_core::stats::{Estimate, Histogram, SampledEstimate, sampled_quantiles};
+use edgelag_world::LatencyControl;
+
+/// What removes the luck of the trials' networks from percentiles of the latency.
+#[derive(Clone, Copy)]
+pub(super) struct LatencyCorrection<'a> {
+    /// `None` if there is nothing to remove.
+    pub(super) control: Option<&'a LatencyControl>,
+    /// The position of the location; `None` for all together.
+    pub(super) location: Option<usize>,
+}
+
+/// An estimated percentile.
+pub(super) struct Percentile {
+    pub(super) stat: Stat,
+    quantile: f64,
+    pub(super) nanos: SampledEstimate,
+}
+
+/// Adds all statistics of the latency of an operation.
+pub(super) fn add_latency(
+    table: &mut ScopeTable,
+    op: OpKind,
+    tallies: &[&LocationTally],
+    correction: LatencyCorrection,
+) {
+    let label = OpLabel::Op(op);
+    let latencies = per_trial(tallies, |tally| &tally.op(op).latency);
+
+    add_mean(table, label, MetricName::Latency, &latencies);
+
+    for Percentile {
+        stat,
+        quantile,
+        mut nanos,
+    } in percentiles(table, MetricName::Latency, &latencies)
+    {
+        if let Some(control) = correction.control {
+            nanos = control.apply(op, correction.location, quantile, nanos);
+        }
+        table.add(
+            Measure::latency(op, stat),
+            Some(nanos.in_unit(NANOS_PER_SECOND)),
+        );
+    }
+
+    add_maximum(table, label, MetricName::Latency, &latencies);
+}
+
+/// Adds the mean, the percentiles and the maximum.
+pub(super) fn add_distribution(
+    table: &mut ScopeTable,
+    op: OpLabel,
+    metric: MetricName,
+    trials: &[&Histogram],
+) {
+    add_mean(table, op, metric, trials);
+    add_percentiles(table, op, metric, trials);
+    add_maximum(table, op, metric, trials);
+}
+
+pub(super) fn add_mean(
+    table: &mut ScopeTable,
+    op: OpLabel,
+    metric: MetricName,
+    trials: &[&Histogram],
+) {
+    let sums = per_trial(trials, |trial| {
+        (trial.sum() as f64 / NANOS_PER_SECOND, trial.count())
+    });
+    table.add_mean(
+        Measure {
+            op,
+            metric,
+            stat: Stat::Mean,
+        },
+        &sums,
+    );
+}
+
+pub(super) fn add_percentiles(
+    table: &mut ScopeTable,
+    op: OpLabel,
+    metric: MetricName,
+    trials: &[&Histogram],
+) {
+    for Percentile { stat, nanos, .. } in percentiles(table, metric, trials) {
+        table.add(
+            Measure { op, metric, stat },
+            Some(nanos.in_unit(NANOS_PER_SECOND)),
+        );
+    }
+}
+
+/// Adds the longest duration of all trials.
+pub(super) fn add_maximum(
+    table: &mut ScopeTable,
+    op: OpLabel,
+    metric: MetricName,
+    trials: &[&Histogram],
+) {
+    let Some(longest) = trials.iter().filter_map(|trial| trial.max()).max() else {
+        return;
+    };
+
+    let count = trials.iter().map(|trial| trial.count()).sum();
+    let estimate =
+        Estimate::without_interval(longest as f64 / NANOS_PER_SECOND, trials.len(), count);
+    table.add_observed(
+        Measure {
+            op,
+            metric,
+            stat: Stat::Max,
+        },
+        estimate,
+    );
+}
+
+/// The percentiles that a metric has in the scope of a table, the lowest first; none without
+/// values.
+pub(super) fn percentiles(
+    table: &ScopeTable,
+    metric: MetricName,
+    trials: &[&Histogram],
+) -> Vec<Percentile> {
+    let mut stats = Vec::new();
+    let mut quantiles = Vec::new();
+    for stat in Stat::ALL {
+        if let Some(quantile) = stat.quantile()
+            && table.stats_of(metric).contains(&stat)
+        {
+            stats.push(stat);
+            quantiles.push(quantile);
+        }
+    }
+
+    let estimates = sampled_quantiles(trials, &quantiles)
+        .into_iter()
+        .enumerate();
+    estimates
+        .map(|(index, nanos)| Percentile {
+            stat: stats[index],
+            quantile: quantiles[index],
+            nanos,
+        })
+        .collect()
+}

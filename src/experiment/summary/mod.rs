@@ -1,0 +1,134 @@
+//! The estimates of a run, indexed by case.
+//!
+//! `case_rows.rs` lists the rows of a case in their order. It takes them from one file for each
+//! subject, which adds them to a `ScopeTable`.
+
+mod caches;
+mod case_rows;
+mod case_summary;
+mod conflicts;
+mod cost;
+mod durations;
+mod failures;
+mod row;
+mod scope_table;
+mod servers;
+mod sessions;
+mod staleness;
+mod system_limits;
+mod time_stale;
+mod uncertainty;
+
+use rustc_hash::FxHashMap;
+
+use crate::scope::Scope;
+use crate::trials::CaseTrials;
+use edgelag_core::case::{Measure, MetricName};
+
+pub use case_summary::{CaseSummary, TrialRows};
+pub use failures::FailureMetrics;
+pub use row::{Row, RowKey};
+pub use servers::ServerTimeline;
+pub use system_limits::BeyondLimits;
+pub use uncertainty::Sensitivity;
+
+/// The estimates of all cases that have trials.
+#[derive(Clone, Debug, Default)]
+pub struct Summary {
+    cases: Vec<CaseSummary>,
+    position_by_label: FxHashMap<String, usize>,
+}
+
+/// The estimates of all outcomes.
+pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
+    let failure_metrics = FailureMetrics::of(outcomes);
+
+    let mut summary = Summary::default();
+    for outcome in outcomes {
+        summary.push(CaseSummary::of(outcome, &failure_metrics));
+    }
+    summary
+}
+
+/// Only the estimates over all locations, which is fast enough to repeat while a run is in
+/// progress. Outcomes without trials are skipped.
+pub fn summarise_overall(outcomes: &[CaseTrials]) -> Summary {
+    let failure_metrics = FailureMetrics::of(outcomes);
+
+    let mut summary = Summary::default();
+    for outcome in outcomes {
+        if !outcome.trials.is_empty() {
+            summary.push(CaseSummary::without_locations(outcome, &failure_metrics));
+        }
+    }
+    summary
+}
+
+impl Summary {
+    /// The cases, in the order of the scenario.
+    pub fn cases(&self) -> &[CaseSummary] {
+        &self.cases
+    }
+
+    /// The case with this label, in constant time.
+    pub fn case(&self, label: &str) -> Option<&CaseSummary> {
+        let &position = self.position_by_label.get(label)?;
+        Some(&self.cases[position])
+    }
+
+    /// One estimate of the case with this label, in constant time.
+    pub fn get(&self, label: &str, scope: &Scope, measure: Measure) -> Option<&Row> {
+        self.case(label)?.get(scope, measure)
+    }
+
+    /// Whether no case has any estimate.
+    pub fn is_empty(&self) -> bool {
+        self.rows().next().is_none()
+    }
+
+    /// All estimates, in the order of `summary.csv`. Use it to list them, not to search.
+    pub fn rows(&self) -> impl Iterator<Item = &Row> {
+        self.cases.iter().flat_map(CaseSummary::rows)
+    }
+
+    /// [`CaseSummary::of_metric`] of each case.
+    pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
+        self.cases
+            .iter()
+            .flat_map(move |case| case.of_metric(metric))
+    }
+
+    /// [`CaseSummary::of_measure`] of each case.
+    pub fn of_measure(&self, measure: Measure) -> impl Iterator<Item = &Row> {
+        self.cases
+            .iter()
+            .flat_map(move |case| case.of_measure(measure))
+    }
+
+    /// [`CaseSummary::overall`] of each case.
+    pub fn overall(&self, measure: Measure) -> impl Iterator<Item = &Row> {
+        self.cases
+            .iter()
+            .flat_map(move |case| case.overall(measure))
+    }
+
+    /// Adds the values of each trial alone to the case of `outcome`, if the summary has that case.
+    /// `failure_metrics` must be those of the estimates.
+    pub fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
+        if let Some(&position) = self.position_by_label.get(&outcome.case.label) {
+            self.cases[position].add_trials(outcome, failure_metrics);
+        }
+    }
+
+    pub(crate) fn push(&mut self, case: CaseSummary) {
+        self.position_by_label
+            .insert(case.label.clone(), self.cases.len());
+        self.cases.push(case);
+    }
+
+    pub(crate) fn append(&mut self, more: Summary) {
+        for case in more.cases {
+            self.push(case);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! One estimate of the summary, and what identifies it.
+
+use crate::scope::Scope;
+use edgelag_core::case::{
+    EACH_LOCATION, Measure, MetricName, MetricUnit, OpLabel, RowSelection, Stat,
+};
+use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
+
+/// Identifies an estimate within a case. Estimates of different cases with the same key can be
+/// compared.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct RowKey {
+    /// Where it was measured.
+    pub scope: Scope,
+    /// What was measured.
+    pub measure: Measure,
+}
+
+/// One estimate: a row of `summary.csv`.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Row {
+    /// The label of the case; empty if there is only one.
+    pub case: String,
+    /// What was measured, and where.
+    pub key: RowKey,
+    /// The value with its confidence interval, in [`Row::unit`].
+    pub estimate: Estimate,
+    /// The deviations of the trials from the value.
+    pub variation: TrialVariation,
+}
+
+impl Row {
+    pub(crate) fn new(case: &str, scope: Scope, measure: Measure, sampled: SampledEstimate) -> Row {
+        Row {
+            case: case.to_owned(),
+            key: RowKey { scope, measure },
+            estimate: sampled.estimate,
+            variation: sampled.variation,
+        }
+    }
+
+    /// Where it was measured.
+    pub fn scope(&self) -> &Scope {
+        &self.key.scope
+    }
+
+    /// The name of the namespace; `None` for all together.
+    pub fn namespace(&self) -> Option<&str> {
+        self.key.scope.namespace()
+    }
+
+    /// The name of the location; `None` for all together.
+    pub fn location(&self) -> Option<&str> {
+        self.key.scope.location()
+    }
+
+    /// See [`Scope::is_overall`].
+    pub fn is_overall(&self) -> bool {
+        self.key.scope.is_overall()
+    }
+
+    /// What was measured.
+    pub fn measure(&self) -> Measure {
+        self.key.measure
+    }
+
+    /// The operation, or the item of a bill.
+    pub fn op(&self) -> OpLabel {
+        self.key.measure.op
+    }
+
+    /// The metric of its measure.
+    pub fn metric(&self) -> MetricName {
+        self.key.measure.metric
+    }
+
+    /// The statistic of its measure.
+    pub fn stat(&self) -> Stat {
+        self.key.measure.stat
+    }
+
+    /// The unit of the value and the interval.
+    pub fn unit(&self) -> MetricUnit {
+        self.key.measure.unit()
+    }
+
+    /// Whether it passes all filters of a selection.
+    pub fn matches(&self, selection: &RowSelection) -> bool {
+        let is_at_location = match selection.location.as_deref() {
+            Some(EACH_LOCATION) => self.location().is_some(),
+            Some(location) => self.scope().location_or_star() == location,
+            // The metrics of servers have no row for all locations together.
+            None => selection.metric.stats.is_empty() || self.location().is_none(),
+        };
+
+        is_at_location
+            && self.metric() == selection.metric.id
+            && self.stat() == selection.stat
+            && self.has_namespace_and_op_of(selection)
+    }
+
+    /// Whether it passes the filters of a selection for the namespace and the operation.
+    pub(crate) fn has_namespace_and_op_of(&self, selection: &RowSelection) -> bool {
+        let namespace = selection.namespace.as_deref();
+        namespace.is_none_or(|name| self.scope().namespace_or_star() == name)
+            && selection.op.is_none_or(|op| self.op() == op)
+    }
+
+    /// A copy of the estimate with its variation, as the functions of `stats` take it.
+    pub(crate) fn sampled(&self) -> SampledEstimate {
+        SampledEstimate {
+            estimate: self.estimate,
+            variation: self.variation.clone(),
+        }
+    }
+
+    /// Replaces the estimate and its variation.
+    pub(super) fn change(&mut self, change: impl FnOnce(SampledEstimate) -> SampledEstimate) {
+        let changed = change(SampledEstimate {
+            estimate: self.estimate,
+            variation: std::mem::take(&mut self.variation),
+        });
+        self.estimate = changed.estimate;
+        self.variation = changed.variation;
+    }
+}

@@ -1,0 +1,80 @@
+//! What reads return: how many are stale, by how many versions, and for which keys.
+
+use super::scope_table::ScopeTable;
+use crate::trials::per_trial;
+use edgelag_core::case::{Measure, MetricName};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{LocationTally, NamespaceTally};
+
+/// Adds how the versions that an operation returned compare with the commits.
+pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
+    let verdicts = per_trial(tallies, |tally| tally.op(op).judged);
+
+    let stale = per_trial(&verdicts, |judged| (judged.stale, judged.reads));
+    table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
+
+    let ahead = per_trial(&verdicts, |judged| (judged.ahead, judged.reads));
+    table.add_share(Measure::rate(op, MetricName::AheadRate), &ahead);
+
+    let behind = per_trial(&verdicts, |judged| (judged.behind as f64, judged.reads));
+    table.add_mean(Measure::mean(op, MetricName::Behind), &behind);
+}
+
+/// Adds how the versions in lists differ from those that reads would return.
+pub(super) fn add_lists(table: &mut ScopeTable, tallies: &[&LocationTally]) {
+    let listed = |tally: &LocationTally| tally.op(OpKind::List).judged.reads;
+
+    let newer = per_trial(tallies, |tally| (tally.lists.newer, listed(tally)));
+    table.add_share(
+        Measure::rate(OpKind::List, MetricName::NewerThanRead),
+        &newer,
+    );
+
+    let older = per_trial(tallies, |tally| (tally.lists.older, listed(tally)));
+    table.add_share(
+        Measure::rate(OpKind::List, MetricName::OlderThanRead),
+        &older,
+    );
+}
+
+/// Adds the stale rates of the hottest keys and of all others, if some keys are hotter.
+pub(super) fn add_hot_keys(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    if tallies.iter().all(|tally| tally.answers.hot_keys.of == 0) {
+        return;
+    }
+
+    let mut hot_keys = Vec::new();
+    let mut other_keys = Vec::new();
+    for tally in tallies {
+        let all = tally.all.op(OpKind::Read).judged;
+        let hot = tally.answers.hot_keys;
+        hot_keys.push((hot.hits, hot.of));
+        other_keys.push((
+            all.stale.saturating_sub(hot.hits),
+            all.reads.saturating_sub(hot.of),
+        ));
+    }
+
+    table.add_share(
+        Measure::rate(OpKind::Read, MetricName::HotKeysStaleRate),
+        &hot_keys,
+    );
+    table.add_share(
+        Measure::rate(OpKind::Read, MetricName::OtherKeysStaleRate),
+        &other_keys,
+    );
+}
+
+/// Adds the share of reads that found no value.
+pub(super) fn add_not_found(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    let not_found = per_trial(tallies, |tally| {
+        (
+            tally.answers.not_found,
+            tally.all.op(OpKind::Read).judged.reads,
+        )
+    });
+    table.add_share(
+        Measure::rate(OpKind::Read, MetricName::NotFound),
+        &not_found,
+    );
+}

@@ -1,0 +1,100 @@
+//! The finished trials of a case, from which all estimates are made.
+
+use super::plan::Plan;
+use edgelag_core::case::Case;
+use edgelag_core::observe::{LocationTally, NamespaceTally, Observations, SiteTally};
+use edgelag_core::stats::InterimAnalyses;
+use edgelag_world::Execution;
+
+/// The finished trials of one case, in order.
+pub struct CaseTrials<'a> {
+    /// The case.
+    pub case: &'a Case,
+    /// How the trials are simulated.
+    pub execution: Execution,
+    /// The trials; fewer than requested only after an interruption.
+    pub trials: Vec<Observations>,
+    /// The numbers of the trials, from 0.
+    pub numbers: Vec<u32>,
+    /// How often the trials may have been analysed while more were added.
+    pub analyses: InterimAnalyses,
+}
+
+impl<'a> CaseTrials<'a> {
+    /// A case of a plan, without any trial yet.
+    pub(crate) fn new(case: &'a Case, plan: &Plan) -> CaseTrials<'a> {
+        CaseTrials {
+            case,
+            execution: plan.execution,
+            trials: Vec::new(),
+            numbers: Vec::new(),
+            analyses: plan.analyses(),
+        }
+    }
+
+    /// Inserts a trial in order of its number.
+    pub(crate) fn add(&mut self, number: u32, trial: Observations) {
+        let position = self.numbers.partition_point(|&other| other < number);
+        self.numbers.insert(position, number);
+        self.trials.insert(position, trial);
+    }
+
+    /// Each trial with the case that it simulated. The cases differ if inputs are uncertain.
+    pub(crate) fn by_trial(&self) -> impl Iterator<Item = (&'a Case, &Observations)> {
+        let cases = self
+            .numbers
+            .iter()
+            .map(|&number| self.case.in_trial(number));
+        cases.zip(&self.trials)
+    }
+
+    /// Each trial alone, with the case that it simulated.
+    pub(crate) fn one_by_one(&self) -> impl Iterator<Item = CaseTrials<'a>> {
+        let numbered = self.numbers.iter().zip(&self.trials);
+        numbered.map(|(&number, trial)| CaseTrials {
+            case: self.case.in_trial(number),
+            execution: self.execution,
+            trials: vec![trial.clone()],
+            numbers: vec![number],
+            analyses: self.analyses,
+        })
+    }
+
+    /// Each trial alone if it drew its own values of uncertain inputs; none without such inputs.
+    pub(crate) fn realisations(&self) -> impl Iterator<Item = CaseTrials<'a>> {
+        let is_certain = self.case.uncertainty.inputs.is_empty();
+        let count = if is_certain { 0 } else { self.trials.len() };
+        self.one_by_one().take(count)
+    }
+
+    /// What each trial counted in the namespace at this position.
+    pub(crate) fn namespace_tallies(&self, namespace: usize) -> Vec<&NamespaceTally> {
+        per_trial(&self.trials, |trial| &trial.namespaces[namespace])
+    }
+
+    /// What each trial counted in a namespace at one location; `None` unless all trials have counts
+    /// there.
+    pub(crate) fn location_tallies(
+        &self,
+        namespace: usize,
+        location: usize,
+    ) -> Option<Vec<&LocationTally>> {
+        self.trials
+            .iter()
+            .map(|trial| trial.namespaces[namespace].locations[location].as_deref())
+            .collect()
+    }
+
+    /// What each trial counted at the servers and the link of a location; empty if it has neither.
+    pub(crate) fn site_tallies(&self, location: usize) -> Vec<&SiteTally> {
+        self.trials
+            .iter()
+            .filter_map(|trial| trial.sites.get(location)?.as_deref())
+            .collect()
+    }
+}
+
+/// One value for each trial, from what was counted in it.
+pub(crate) fn per_trial<'t, T, V>(trials: &'t [T], value: impl FnMut(&'t T) -> V) -> Vec<V> {
+    trials.iter().map(value).collect()
+}

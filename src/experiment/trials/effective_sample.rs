@@ -1,0 +1,204 @@
+//! The number of independent observations behind a share. All shares in summaries, curves and gates
+//! get their intervals here. Operations that depend on a common event are not counted as
+//! independent, because the bound for an event that never occurred would otherwise be too tight.
+
+use super::case_trials::{CaseTrials, per_trial};
+use edgelag_core::base::{NamespaceIx, Span, Time};
+use edgelag_core::case::{Case, Independent, MetricName};
+use edgelag_core::model::faults::Schedule;
+use edgelag_core::observe::{LocationTally, SiteTally};
+use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
+
+/// The counts of independent events over all trials.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct EffectiveSample {
+    trials: f64,
+    /// Commits; infinite without writes, because then nothing can be stale.
+    commits: f64,
+    /// Read requests to the replicas.
+    fetches: f64,
+    /// The measured time divided by the duration of a random fault; `None` without random faults.
+    faults: Option<f64>,
+    /// The share of requests that find a free server, at the location where it is lowest. Such a
+    /// request starts a new busy period; all requests that queue behind it depend on it.
+    idle_share: f64,
+}
+
+impl EffectiveSample {
+    /// For a namespace over all locations.
+    pub(crate) fn of(outcome: &CaseTrials, namespace: usize) -> EffectiveSample {
+        let case = outcome.case;
+        let index = NamespaceIx::from_position(namespace);
+        let trials = outcome.trials.len() as f64;
+        let tallies = outcome.namespace_tallies(namespace);
+
+        let commits: u64 = tallies.iter().map(|tally| tally.commits).sum();
+        let has_writers = case
+            .clients(index)
+            .any(|clients| clients.writes_per_second() > 0.0);
+        let commits = if has_writers || commits > 0 {
+            commits as f64
+        } else {
+            f64::INFINITY
+        };
+
+        let lowest_idle_share = (0..case.sites.len())
+            .filter_map(|location| idle_share(&outcome.site_tallies(location)))
+            .fold(1.0, f64::min);
+
+        EffectiveSample {
+            trials,
+            commits,
+            fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
+            faults: fault_windows(case, index).map(|windows| windows * trials),
+            idle_share: lowest_idle_share,
+        }
+    }
+
+    /// For a number of trials without further information.
+    pub(crate) fn of_trials(trials: usize) -> EffectiveSample {
+        EffectiveSample {
+            trials: trials as f64,
+            commits: 0.0,
+            fetches: 0.0,
+            faults: None,
+            idle_share: 1.0,
+        }
+    }
+
+    /// For the servers of one location.
+    pub(crate) fn of_site(tallies: &[&SiteTally]) -> EffectiveSample {
+        EffectiveSample {
+            idle_share: idle_share(tallies).unwrap_or(1.0),
+            ..EffectiveSample::of_trials(tallies.len())
+        }
+    }
+
+    /// The same for one location.
+    pub(crate) fn at(self, tallies: &[&LocationTally]) -> EffectiveSample {
+        EffectiveSample {
+            fetches: count_fetches(tallies),
+            ..self
+        }
+    }
+
+    /// For isolated writes, which meet no other write, fault or outage; `per_trial` in each trial.
+    pub(crate) fn of_isolated_writes(self, per_trial: u64) -> EffectiveSample {
+        EffectiveSample {
+            commits: per_trial as f64 * self.trials,
+            faults: None,
+            ..self
+        }
+    }
+
+    /// The same for a fraction of the time.
+    pub(crate) fn during(self, fraction: f64) -> EffectiveSample {
+        EffectiveSample {
+            commits: self.commits * fraction,
+            fetches: self.fetches * fraction,
+            faults: self.faults.map(|faults| faults * fraction),
+            ..self
+        }
+    }
+
+    /// Estimates the share of a metric from the hits and the total of each trial.
+    pub(crate) fn sampled_share<N: Copy + Into<u128>>(
+        &self,
+        metric: MetricName,
+        counts: &[(N, N)],
+    ) -> Option<SampledEstimate> {
+        let operations: u128 = counts.iter().map(|&(_, total)| total.into()).sum();
+        let chances = self.count(metric.definition().independent, operations as f64);
+
+        // `as` saturates, so infinity becomes the greatest integer.
+        sampled_share(counts, chances as u64)
+    }
+
+    /// Estimates the mean number of events per operation, from the events and operations of each
+    /// trial. A mean below 1 gets the interval of a share, because operations with several events
+    /// are then rare.
+    pub(crate) fn sampled_mean(
+        &self,
+        metric: MetricName,
+        counts: &[(u64, u64)],
+    ) -> Option<SampledEstimate> {
+        let sums = per_trial(counts, |&(events, operations)| (events as f64, operations));
+        let mean = sampled_ratio(&sums)?;
+
+        let highest = match mean.estimate.interval {
+            Some((_, high)) => high,
+            None => mean.estimate.value,
+        };
+        if highest < 1.0 {
+            self.sampled_share(metric, counts)
+        } else {
+            Some(mean)
+        }
+    }
+
+    /// The same as [`EffectiveSample::sampled_share`] without the deviations of the trials.
+    pub(crate) fn share(&self, metric: MetricName, counts: &[(u64, u64)]) -> Option<Estimate> {
+        self.sampled_share(metric, counts)
+            .map(|sampled| sampled.estimate)
+    }
+
+    /// The count is at least the number of trials, because trials are always independent.
+    fn count(&self, independent: Independent, operations: f64) -> f64 {
+        let fault_windows = self.faults.unwrap_or(f64::INFINITY);
+        let count = match independent {
+            Independent::Trials => self.trials,
+            Independent::Operations => (operations * self.idle_share).min(fault_windows),
+            Independent::Fetches => self.fetches.min(fault_windows),
+            // Replicas may lack what a fault has blocked until the trial ends.
+            Independent::Writes if self.faults.is_some() && self.commits.is_finite() => self.trials,
+            Independent::Writes => self.commits,
+            Independent::WritesOrOperations => {
+                let writes = self.count(Independent::Writes, operations);
+                writes.min(self.count(Independent::Operations, operations))
+            }
+        };
+        count.max(self.trials)
+    }
+}
+
+fn count_fetches(tallies: &[&LocationTally]) -> f64 {
+    let fetches: u64 = tallies.iter().map(|tally| tally.origin_requests).sum();
+    fetches as f64
+}
+
+/// The share of requests that find a free server; `None` without requests.
+fn idle_share(tallies: &[&SiteTally]) -> Option<f64> {
+    let mut served_at_once = 0;
+    let mut requests = 0;
+    for tally in tallies {
+        served_at_once += tally.waits.count_up_to(0);
+        requests += tally.waits.count() + tally.refused;
+    }
+
+    if requests == 0 {
+        return None;
+    }
+    Some(served_at_once as f64 / requests as f64)
+}
+
+/// The measured time divided by the duration of a random fault; `None` without random faults.
+///
+/// Faults with rate r and mean duration d affect a share r d of the time. If none occurs in a time
+/// T, then r < 3 / T with 95 % confidence and the share is below 3 d / T: the bound for T / d
+/// independent observations. Operations that wait when the fault starts fail as well, so the
+/// timeout is added to d.
+fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
+    let mut mean_durations = Vec::new();
+    for (_, fault) in case.faults_affecting(namespace) {
+        if let Schedule::Drawn { rate, duration } = &fault.schedule
+            && rate.as_per_second() > 0.0
+        {
+            mean_durations.push(duration.length_biased_mean(case.horizon.since(Time::ZERO)));
+        }
+    }
+    let longest = mean_durations.into_iter().reduce(f64::max)?;
+
+    let measured = case.horizon.since(case.warmup).as_nanos() as f64;
+    let timeout = case.namespaces[namespace].timeout.map_or(0, Span::as_nanos) as f64;
+    Some(measured / (longest + timeout).max(1.0))
+}

@@ -1,0 +1,14 @@
+//! Trials: which ones a run needs, how they are simulated and saved, and what they contain.
+
+mod case_trials;
+mod effective_sample;
+mod plan;
+mod running;
+mod saved;
+
+pub use case_trials::CaseTrials;
+pub(crate) use case_trials::per_trial;
+pub(crate) use effective_sample::EffectiveSample;
+pub use plan::{MAX_ANALYSES, Plan, TrialId};
+pub use running::{RunError, each_trial};
+pub use saved::{CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case};

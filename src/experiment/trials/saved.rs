@@ -1,0 +1,181 @@
+//! Serialises finished trials, so that a sweep can be resumed.
+
+use miniz_oxide::deflate::compress_to_vec;
+use miniz_oxide::inflate::decompress_to_vec_with_limit;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::plan::{Plan, TrialId};
+use edgelag_core::case::Case;
+use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
+use edgelag_scenario::ContentHash;
+
+/// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
+/// equal ids give equal trials.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CaseId([u8; 32]);
+
+/// The header of a file of saved trials. It contains everything that is needed to compute the
+/// results.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct JournalHeader {
+    /// The version of edgelag.
+    pub version: String,
+    /// The name of the scenario.
+    pub scenario: String,
+    /// The question of the scenario.
+    pub question: String,
+    /// The command that repeats the run.
+    pub command: String,
+    /// The resolved text of the scenario.
+    pub resolved: String,
+    /// The files that the scenario names.
+    pub files: Vec<(String, StoredFile)>,
+    /// The number of the shard, from 1, and the number of shards; `(1, 1)` is the complete sweep.
+    pub shard: (u32, u32),
+    /// The cases in order, with their greatest numbers of trials.
+    pub cases: Vec<(CaseId, u32)>,
+}
+
+/// A file that the scenario names.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum StoredFile {
+    /// A copy.
+    Whole {
+        /// The path of the original, relative to the folder of the original command.
+        path: String,
+        /// The content.
+        content: Vec<u8>,
+    },
+    /// A reference to a file that is too large to copy.
+    Elsewhere {
+        /// The path, relative to the folder of the original command.
+        path: String,
+        /// The SHA-256 of the content.
+        hash: [u8; 32],
+    },
+}
+
+/// The maximum number of shards.
+pub const MAX_SHARDS: u32 = 100_000;
+
+impl JournalHeader {
+    /// Whether the shard numbers are valid; a header from a file may be corrupt.
+    pub fn is_valid(&self) -> bool {
+        let (number, count) = self.shard;
+        (1..=count).contains(&number) && count <= MAX_SHARDS
+    }
+
+    /// Whether a trial belongs to this shard.
+    pub fn has(&self, job: TrialId) -> bool {
+        let (number, _) = self.shard;
+        self.shard_of(job) == number
+    }
+
+    /// The number of a trial's shard, from 1. Trials are distributed round-robin over all cases.
+    pub fn shard_of(&self, job: TrialId) -> u32 {
+        let earlier_trials: u64 = self.cases[..job.case]
+            .iter()
+            .map(|&(_, trials)| u64::from(trials))
+            .sum();
+        let position = earlier_trials + u64::from(job.trial);
+
+        let (_, shards) = self.shard;
+        (position % u64::from(shards)) as u32 + 1
+    }
+}
+
+impl CaseId {
+    /// The ids of all planned cases, with their greatest numbers of trials.
+    pub fn of_plan(content: ContentHash, plan: &Plan) -> Vec<(CaseId, u32)> {
+        let cases = plan.cases.iter().enumerate();
+        cases
+            .map(|(position, case)| (CaseId::of(content, position), plan.max_trials(case)))
+            .collect()
+    }
+
+    fn of(content: ContentHash, position: usize) -> CaseId {
+        let mut hash = Sha256::new_with_prefix(content.0);
+        hash.update(format!("{} {position}", env!("CARGO_PKG_VERSION")));
+        CaseId(hash.finalize().into())
+    }
+}
+
+/// A serialised trial: its case and number, the uncompressed size in bytes, and the compressed
+/// data.
+#[derive(Serialize, Deserialize)]
+struct SerializedTrial<'b> {
+    case: CaseId,
+    trial: u32,
+    length: u64,
+    #[serde(borrow)]
+    packed: &'b [u8],
+}
+
+/// The compression level. Most bytes are zeros of histograms, so the fastest level is nearly the
+/// best.
+const COMPRESSION_LEVEL: u8 = 1;
+
+/// Serialises a trial.
+///
+/// # Panics
+/// Only by a bug: postcard can serialise every field of the record.
+pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
+    let bytes = observations.to_bytes();
+    let packed = compress_to_vec(&bytes, COMPRESSION_LEVEL);
+    let record = SerializedTrial {
+        case,
+        trial,
+        length: bytes.len() as u64,
+        packed: &packed,
+    };
+    postcard::to_stdvec(&record).expect("bytes can be written into memory")
+}
+
+/// Whether the dimensions of a trial from a file match its case; otherwise results cannot be
+/// computed.
+pub fn matches_case(observations: &Observations, case: &Case) -> bool {
+    observations.is_compatible_with(&empty_trial(case), case.faults.len())
+}
+
+/// A trial with the dimensions of a case, in which nothing was counted.
+fn empty_trial(case: &Case) -> Observations {
+    let mut namespaces = Vec::new();
+    for namespace in &case.namespaces {
+        let mut tally = NamespaceTally::new(case.locations.len(), std::iter::empty(), case.horizon);
+        if namespace.has_faults {
+            tally.enable_fine_timeline();
+        }
+        namespaces.push(tally);
+    }
+
+    let mut sites = Vec::new();
+    for site in &case.sites {
+        let tally = site
+            .as_ref()
+            .map(|_| SiteTally::new(case.warmup, case.horizon));
+        sites.push(tally.map(Box::new));
+    }
+
+    Observations {
+        namespaces,
+        sites,
+        fingerprint: 0,
+        events: 0,
+        faults: Vec::new(),
+    }
+}
+
+/// The size limit of an uncompressed trial in bytes.
+const MAX_BYTES: u64 = 1 << 30;
+
+/// Deserialises a trial with its case and number; `None` if the data is invalid.
+pub fn decode(bytes: &[u8]) -> Option<(CaseId, u32, Observations)> {
+    let record: SerializedTrial = postcard::from_bytes(bytes).ok()?;
+
+    let limit = usize::try_from(record.length.min(MAX_BYTES)).ok()?;
+    let uncompressed = decompress_to_vec_with_limit(record.packed, limit).ok()?;
+    let observations = Observations::from_bytes(&uncompressed)?;
+
+    Some((record.case, record.trial, observations))
+}

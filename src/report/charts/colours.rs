@@ -1,0 +1,67 @@
+//! One colour for each system, the same in all charts of a report.
+
+use itertools::Itertools;
+
+use super::engine::Tint;
+use super::reads_scatter::{reads, unbeaten};
+use crate::Report;
+use crate::answer::verdict::winners;
+use edgelag_experiment::{PointStatus, Row};
+
+/// The systems with a colour of their own, each with its case and its namespace. The position
+/// determines the colour.
+pub(super) struct Colours<'r>(Vec<(&'r str, &'r str)>);
+
+impl<'r> Colours<'r> {
+    /// If the systems are more than the colours, those that the answer names come first, then those
+    /// that no other one beats.
+    pub(super) fn new(report: &'r Report) -> Colours<'r> {
+        let all = || {
+            report
+                .curves
+                .iter()
+                .map(|curves| (&*curves.case, &*curves.namespace))
+        };
+        let mut named = Vec::new();
+        if report.curves.len() > Tint::SYSTEMS {
+            let points = || report.solved.iter().flat_map(|solved| &solved.points);
+            let best = points().filter(|point| point.status == PointStatus::Best);
+            let points = best.chain(points().filter(|point| point.on_front));
+            named = points
+                .flat_map(|point| all().filter(|(case, _)| *case == point.case))
+                .collect();
+            named.extend(winners(report));
+            named.extend(unbeaten(&reads(report)).map(|case| case.system));
+        }
+        let mut chosen: Vec<_> = named
+            .into_iter()
+            .chain(all().take(Tint::SYSTEMS))
+            .unique()
+            .collect();
+        chosen.truncate(Tint::SYSTEMS);
+        Colours(all().filter(|system| chosen.contains(system)).collect())
+    }
+
+    /// The colour of a system.
+    pub(super) fn of(&self, case: &str, namespace: &str) -> Tint {
+        let position = self
+            .0
+            .iter()
+            .position(|system| *system == (case, namespace));
+        position.map_or(Tint::Other, Tint::System)
+    }
+
+    /// The colour of a case in all namespaces: that of its first one.
+    pub(super) fn of_case(&self, case: &str) -> Tint {
+        let position = self.0.iter().position(|(label, _)| *label == case);
+        position.map_or(Tint::Other, Tint::System)
+    }
+
+    /// The colour of the system that a row belongs to.
+    pub(super) fn of_row(&self, row: &Row) -> Tint {
+        match row.namespace() {
+            Some(namespace) => self.of(&row.case, namespace),
+            None => self.of_case(&row.case),
+        }
+    }
+}

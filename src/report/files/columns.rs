@@ -1,0 +1,435 @@
+//! The tables of a results folder and their columns. Headers and the guide's reference are made
+//! from this list.
+
+use edgelag_core::case::SweepAxis;
+
+/// A table.
+#[derive(Clone, Copy, Debug)]
+pub struct TableFile {
+    /// The file's name.
+    pub name: &'static str,
+    /// The content of a row and the condition for writing the file, as sentences.
+    pub about: &'static str,
+    groups: &'static [Columns],
+}
+
+/// Columns that stand beside each other.
+type Columns = &'static [Column];
+
+impl TableFile {
+    /// Its columns, in order.
+    pub fn columns(&self) -> impl Iterator<Item = &'static Column> {
+        self.groups.iter().copied().flatten()
+    }
+}
+
+/// A column of a table.
+#[derive(Clone, Copy, Debug)]
+pub struct Column {
+    /// Its name in the header.
+    pub name: &'static str,
+    /// What its cells hold: a sentence without its full stop.
+    pub meaning: &'static str,
+}
+
+const fn column(name: &'static str, meaning: &'static str) -> [Column; 1] {
+    [Column { name, meaning }]
+}
+
+/// Stands for one column for each key that a sweep varies.
+const AXES: Columns = &column(
+    "KEY",
+    "The value of each key that the sweep varies: one column per key",
+);
+
+const SCENARIO: Columns = &column("scenario", "Name of the scenario");
+const CASE: Columns = &column(
+    "case",
+    "Case of a sweep or variant of a comparison; empty if there is only one",
+);
+const NAMESPACE: Columns = &column("namespace", "Namespace; `*` for all namespaces together");
+const LOCATION: Columns = &column("location", "Location; `*` for all locations together");
+const OP: Columns = &column(
+    "op",
+    "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all",
+);
+const METRIC: Columns = &column("metric", "Metric, see [Metrics](metrics.md)");
+const STAT: Columns = &column("stat", "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …");
+const VALUE: Columns = &column("value", "Estimate over all trials");
+const TRIAL: Columns = &column("trial", "Trial, counted from 0");
+const OF_TRIAL: Columns = &column("value", "Value in this trial");
+const UNIT: Columns = &column(
+    "unit",
+    "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`",
+);
+const CI_LO: Columns = &column(
+    "ci_lo",
+    "Lower end of the 95 % confidence interval; empty if there is none",
+);
+const CI_HI: Columns = &column(
+    "ci_hi",
+    "Upper end of the 95 % confidence interval; empty if there is none",
+);
+const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
+const N: Columns = &column(
+    "n",
+    "Number of operations, writes or other items behind the estimate",
+);
+const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
+const TRIALS_NEEDED: Columns = &column(
+    "trials_needed",
+    "About how many more trials a verdict needs; empty if unknown or none",
+);
+const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
+const PLACE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
+const FIGURE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
+const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
+
+/// All tables, in the order of the guide.
+pub static TABLES: &[TableFile] = &[
+    TableFile {
+        name: "summary.csv",
+        about: "One row per estimate.",
+        groups: &[PLACE, OP, FIGURE, SAMPLE],
+    },
+    TableFile {
+        name: "trials.csv",
+        about: "One row per metric and trial, as measured: without a control variate. Only with \
+                `--each-trial`.",
+        groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N],
+    },
+    TableFile {
+        name: "latency_cdf.csv",
+        about: "Cumulative distribution of latency.",
+        groups: &[
+            PLACE,
+            OP,
+            &column("share", "Share of the answered operations, 0 to 1"),
+            &column(
+                "latency_s",
+                "Latency in seconds within which that share is answered",
+            ),
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "staleness_cdf.csv",
+        about: "Cumulative distribution of staleness.",
+        groups: &[
+            PLACE,
+            &column(
+                "measure",
+                "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)",
+            ),
+            &column("at_most", "Value of the measure"),
+            &column(
+                "share_of_reads",
+                "Share of reads with at most that value, 0 to 1",
+            ),
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "visibility.csv",
+        about: "Probability that a read is fresh, by the time since the commit (t-visibility).",
+        groups: &[
+            PLACE,
+            &column(
+                "source",
+                "Source of the estimate: `threshold`, `probe` or `reads`",
+            ),
+            &column(
+                "from",
+                "Where the read begins: `own` (location of the write), `elsewhere` or `*`",
+            ),
+            &column("t_s", "Seconds since the commit"),
+            &column(
+                "p_fresh",
+                "Probability that the read returns that version or a newer one",
+            ),
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "propagation.csv",
+        about: "Share of locations that serve a write, by the time since its commit.",
+        groups: &[
+            PLACE,
+            &column("t_s", "Seconds since the commit"),
+            &column(
+                "share_of_locations",
+                "Share of locations that serve the write; at one location: share of writes",
+            ),
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "causes.csv",
+        about: "Stale reads by cause.",
+        groups: &[
+            PLACE,
+            &column("cause", "Cause, such as `edge_cache` or `replica_behind`"),
+            &column(
+                "stale_reads",
+                "Number of stale reads with this cause, in all trials together",
+            ),
+            &column("share_of_stale", "Their share of all stale reads, 0 to 1"),
+            &column("share_of_reads", "Their share of all reads, 0 to 1"),
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "timeline.csv",
+        about: "Metrics by slice of simulated time.",
+        groups: &[
+            PLACE,
+            &column(
+                "from_s",
+                "Start of the slice, in seconds since the start of the trial",
+            ),
+            &column("to_s", "End of the slice"),
+            METRIC,
+            VALUE,
+            UNIT,
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "spread.csv",
+        about: "How two single writes reach the locations: a typical write and the slowest one in \
+                a sample.",
+        groups: &[
+            SCOPE,
+            &column("pick", "`typical` or `slowest`"),
+            TRIAL,
+            &column(
+                "key",
+                "Name of the key in its trace, or its number, counted from 0",
+            ),
+            &column("version", "Number of the version"),
+            &column("from", "Location of the write"),
+            &column(
+                "began_s",
+                "When its client started it, in seconds since the start of the trial",
+            ),
+            &column("committed_s", "When it committed"),
+            &column("location", "Location that serves it"),
+            &column(
+                "serves_after_s",
+                "Seconds from the commit until the location serves this version or a newer one",
+            ),
+        ],
+    },
+    TableFile {
+        name: "locations.csv",
+        about: "Locations and their roles.",
+        groups: &[
+            SCOPE,
+            &column("location", "Location"),
+            &column("latitude", "Latitude in degrees; empty if unknown"),
+            &column("longitude", "Longitude in degrees; empty if unknown"),
+            &column("kind", "`region` or `edge`"),
+            &column(
+                "role",
+                "`primary`, `replica` and `upper` (upper cache), separated by a space",
+            ),
+            &column("upper", "Location whose upper cache serves its reads"),
+        ],
+    },
+    TableFile {
+        name: "links.csv",
+        about: "Pairs of locations that exchange messages.",
+        groups: &[
+            SCOPE,
+            &column("from", "Location that sends requests"),
+            &column("to", "Location that answers them"),
+            &column(
+                "use",
+                "`read`, `write`, `upper` (reads from the upper cache) or `replication`",
+            ),
+            &column("rtt_s", "Median round trip in seconds, without jitter"),
+        ],
+    },
+    TableFile {
+        name: "faults.csv",
+        about: "Faults and outages. Written if there are any.",
+        groups: &[
+            SCOPE,
+            &column("trial", "Trial, counted from 0; `*` for all trials"),
+            &column("location", "Location"),
+            KIND_OF_FAULT,
+            &column("from_s", "Start, in seconds since the start of the trial"),
+            &column("to_s", "End"),
+        ],
+    },
+    TableFile {
+        name: "recovery.csv",
+        about: "Effects of each fault after its end. Written for scenarios with `[fault.NAME]` \
+                tables.",
+        groups: &[
+            SCOPE,
+            &column("fault", "Name of the fault"),
+            KIND_OF_FAULT,
+            FIGURE,
+            SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "gates.csv",
+        about: "Gates and their verdicts. Written for scenarios with `gates`.",
+        groups: &[
+            SCENARIO,
+            CASE,
+            &column("gate", "The gate as written in the scenario"),
+            NAMESPACE,
+            LOCATION,
+            OP,
+            FIGURE,
+            CI_LO,
+            CI_HI,
+            &column(
+                "bound",
+                "Value that the gate compares with, in the unit of the metric",
+            ),
+            &column("verdict", "`pass`, `fail` or `inconclusive`"),
+            TRIALS,
+            TRIALS_NEEDED,
+        ],
+    },
+    TableFile {
+        name: "comparison.csv",
+        about: "Differences between variants. Written by `edgelag compare`.",
+        groups: &[
+            NAMESPACE,
+            LOCATION,
+            OP,
+            METRIC,
+            STAT,
+            UNIT,
+            &column("a", "First variant"),
+            &column("b", "Other variant"),
+            &column("value_a", "Estimate for `a`"),
+            &column("value_b", "Estimate for `b`"),
+            &column("difference", "`b` minus `a`, paired by trial"),
+            CI_LO,
+            CI_HI,
+            &column(
+                "verdict",
+                "Which variant is better, or whether the difference is significant; after `; `, \
+                 which variant leaves too many operations unanswered for a verdict",
+            ),
+            TRIALS_NEEDED,
+        ],
+    },
+    TableFile {
+        name: "sweep.csv",
+        about: "Key figures by the values of the sweep. Written by `edgelag sweep` and \
+                `edgelag solve`.",
+        groups: &[
+            SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
+        ],
+    },
+    TableFile {
+        name: "solve.csv",
+        about: "One row per point of the sweep. Written by `edgelag solve`.",
+        groups: &[
+            SCENARIO,
+            CASE,
+            AXES,
+            &column(
+                "status",
+                "`best`, `feasible`, `worse`, `infeasible` or `inconclusive`",
+            ),
+            &column(
+                "reason",
+                "The gates that the point misses, or the better point",
+            ),
+            &column(
+                "on_front",
+                "Whether the point is on the Pareto front: `yes` or `no`",
+            ),
+            FIGURE,
+            CI_LO,
+            CI_HI,
+            TRIALS,
+            &column("interim_analyses", "Number of interim analyses"),
+            &column(
+                "confidence",
+                "Confidence level of each interim analysis, 0 to 1",
+            ),
+            &column("sense", "`minimise` or `maximise`"),
+        ],
+    },
+    TableFile {
+        name: "why.csv",
+        about: "Explanations of stale reads, one row per sentence. Runs explain one read, \
+                `edgelag why` more.",
+        groups: &[
+            CASE,
+            NAMESPACE,
+            &column(
+                "pick",
+                "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause",
+            ),
+            &column(
+                "number",
+                "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`",
+            ),
+            &column(
+                "kind",
+                "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`",
+            ),
+            &column("sentence", "The sentence"),
+            &column(
+                "outcome",
+                "Read after the change: `fresh`, `stale` or `open`; empty if nothing was changed",
+            ),
+            &column("settings", "The change, as options for the command line"),
+        ],
+    },
+    TableFile {
+        name: "history.csv",
+        about: "Operations in order of their start: of one trial (`edgelag export history`) or of \
+                a real store (`edgelag probe`).",
+        groups: &[
+            &column(
+                "client",
+                "Client: `POPULATION/LOCATION/USER`; at a real store `LOCATION`",
+            ),
+            &column(
+                "op",
+                "`read`, `write` or `delete`; an update is a read and a write",
+            ),
+            &column("key", "Key"),
+            &column("value", "Value; empty if nothing was found"),
+            &column("start_ns", "Start, in nanoseconds"),
+            &column("end_ns", "End, in nanoseconds"),
+            &column("ok", "`ok`, `fail` or `info` (unknown)"),
+            &column("version", "Position in the key's order of writes"),
+            &column(
+                "behind",
+                "Versions behind; only with `--judged`, like the next columns",
+            ),
+            &column("overdue_ns", "Age of staleness, in nanoseconds"),
+            &column("broken", "Session guarantees that the operation violates"),
+        ],
+    },
+];
+
+/// The header of a table.
+pub(crate) fn header(name: &str, axes: &[SweepAxis]) -> Vec<String> {
+    let table = TABLES.iter().find(|table| table.name == name);
+    let names = table
+        .into_iter()
+        .flat_map(TableFile::columns)
+        .flat_map(|column| {
+            if column.name == AXES[0].name {
+                axes.iter()
+                    .map(|axis| crate::text::format::csv_text(&axis.path))
+                    .collect()
+            } else {
+                vec![column.name.to_owned()]
+            }
+        });
+    names.collect()
+}

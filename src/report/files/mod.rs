@@ -1,0 +1,12 @@
+//! Files for programs: the CSV tables with their columns, histories, and the manifest.
+
+pub(crate) mod columns;
+pub(crate) mod csv_table;
+mod gates;
+pub(crate) mod history;
+pub(crate) mod manifest;
+mod map;
+pub(crate) mod scenario_input;
+mod solve;
+pub(crate) mod sweep;
+pub(crate) mod tables;
