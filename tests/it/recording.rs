@@ -250,7 +250,7 @@ fn the_default_recording_has_an_instructive_stale_read() {
         read.location
     );
     let fresh = |operation: &&_| {
-        let operation: &edgelag_experiment::recording::Operation = operation;
+        let operation: &edgelag_experiment::recording::RecordedOperation = operation;
         operation.kind == "read" && operation.location == read.location && operation.behind == 0
     };
     let fresh: Vec<_> = recording

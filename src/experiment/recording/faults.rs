@@ -1,9 +1,12 @@
 //! The faults during a recording.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
+use super::period::Period;
 use crate::faults::intervals::{fault_label, fault_locations};
-use edgelag_core::base::{NamespaceIx, Time};
+use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::Case;
 use edgelag_core::model::faults::{Fault, FaultEffect};
 use edgelag_core::observe::FaultPeriod;
@@ -17,39 +20,45 @@ pub struct RecordedFault {
     pub is_outage: bool,
     /// The affected locations; for links, those at one end. Empty if all are affected.
     pub locations: Vec<u16>,
-    /// Start.
+    /// When the fault begins, which can be before the recording.
     pub from_ns: i64,
-    /// End.
+    /// When the fault ends, which can be after the recording.
     pub until_ns: i64,
 }
 
-/// The faults that affect a namespace between `from` and `until`.
+/// The faults that affect a namespace during the recorded period.
 pub(super) fn faults(
     case: &Case,
     index: NamespaceIx,
-    periods: &[FaultPeriod],
-    (from, until): (Time, Time),
+    occurrences: &[FaultPeriod],
+    recorded: Period,
 ) -> Vec<RecordedFault> {
     let namespace = &case.namespaces[index];
-    let affecting: Vec<(usize, &Fault)> = case.faults_affecting(index).collect();
-    let recorded = periods.iter().filter_map(|period| {
-        let (_, fault) = affecting
-            .iter()
-            .find(|(at, _)| *at == usize::from(period.fault))?;
-        let (from_ns, until_ns) = (
-            i64::try_from(period.from).ok()?,
-            i64::try_from(period.until).ok()?,
-        );
-        (from_ns < until.signed_nanos() && until_ns > from.signed_nanos()).then(|| RecordedFault {
+    let affecting: BTreeMap<usize, &Fault> = case.faults_affecting(index).collect();
+
+    let mut faults = Vec::new();
+    for occurrence in occurrences {
+        let Some(fault) = affecting.get(&usize::from(occurrence.fault)) else {
+            continue;
+        };
+        let Ok(from_ns) = i64::try_from(occurrence.from) else {
+            continue;
+        };
+        let Ok(until_ns) = i64::try_from(occurrence.until) else {
+            continue;
+        };
+        if until_ns <= recorded.from.signed_nanos() || recorded.until.signed_nanos() <= from_ns {
+            continue;
+        }
+
+        let locations = fault_locations(&fault.effect, namespace);
+        faults.push(RecordedFault {
             label: fault_label(case, fault, namespace),
             is_outage: matches!(fault.effect, FaultEffect::Site { .. }),
-            locations: fault_locations(&fault.effect, namespace)
-                .into_iter()
-                .map(|location| location.0)
-                .collect(),
+            locations: locations.into_iter().map(|location| location.0).collect(),
             from_ns,
             until_ns,
-        })
-    });
-    recorded.collect()
+        });
+    }
+    faults
 }

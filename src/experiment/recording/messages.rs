@@ -11,7 +11,7 @@ use edgelag_world::{History, Payload, RequestTrace, Step, StepKind};
 /// A message from one location to another.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecordedMessage {
-    /// Its purpose.
+    /// What the sender wants with it, which decides how it is drawn.
     pub kind: MessageKind,
     /// The location of the sender.
     pub from: u16,
@@ -72,21 +72,64 @@ pub(super) fn messages(
     history: &History,
     from: Time,
 ) -> (Vec<RecordedMessage>, RequestNumbers) {
-    let mut reader = MessageReader::of(steps);
+    let mut reader = MessageReader::new(steps);
     for step in steps {
         reader.read(step);
     }
     reader.return_writes(history);
-    let MessageReader {
-        mut messages,
-        requests,
-        ..
-    } = reader;
-    let last_seen = |message: &RecordedMessage| message.arrives_ns.unwrap_or(message.sent_ns);
-    messages
-        .retain(|message| message.from != message.to && last_seen(message) >= from.signed_nanos());
+
+    let mut messages = reader.messages;
+    messages.retain(|message| {
+        let last_seen = message.arrives_ns.unwrap_or(message.sent_ns);
+        message.from != message.to && last_seen >= from.signed_nanos()
+    });
     messages.sort_by_key(|message| message.sent_ns);
-    (messages, requests)
+    (messages, reader.requests)
+}
+
+/// Where and when a message is sent or received.
+#[derive(Clone, Copy)]
+struct Endpoint {
+    location: LocationIx,
+    time: Time,
+}
+
+/// What becomes of a message.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Delivery {
+    At(Time),
+    /// A later step may tell when it arrives.
+    Pending,
+    Lost,
+}
+
+/// The way of a message.
+#[derive(Clone, Copy)]
+struct Transit {
+    from: LocationIx,
+    to: LocationIx,
+    sent: Time,
+    delivery: Delivery,
+}
+
+/// What a message says.
+#[derive(Clone, Copy)]
+struct Content {
+    kind: MessageKind,
+    version: Option<Version>,
+}
+
+impl MessageKind {
+    fn with(self, version: impl Into<Option<Version>>) -> Content {
+        Content {
+            kind: self,
+            version: version.into(),
+        }
+    }
+
+    fn without_version(self) -> Content {
+        self.with(None)
+    }
 }
 
 /// Reads messages from the steps of a trace.
@@ -102,7 +145,7 @@ struct MessageReader {
     /// their messages.
     redirected: BTreeMap<RequestTrace, usize>,
     /// Where and when operations were served.
-    served: BTreeMap<RequestTrace, (LocationIx, Time)>,
+    served: BTreeMap<RequestTrace, Endpoint>,
     /// The hedged copies that were answered first, by the original read.
     winners: BTreeMap<RequestTrace, RequestTrace>,
     /// The last request that a coordinator refused.
@@ -110,21 +153,22 @@ struct MessageReader {
 }
 
 impl MessageReader {
-    fn of(steps: &[Step]) -> MessageReader {
-        let issued = steps.iter().filter_map(|step| match step.what {
-            StepKind::Issued {
+    fn new(steps: &[Step]) -> MessageReader {
+        // A write travels to its coordinator before it gets its version, so look ahead.
+        let mut reader = MessageReader::default();
+        for step in steps {
+            if let StepKind::Issued {
                 trace_id, version, ..
-            } => Some((trace_id, version)),
-            _ => None,
-        });
-        MessageReader {
-            issued: issued.collect(),
-            ..MessageReader::default()
+            } = step.what
+            {
+                reader.issued.insert(trace_id, version);
+            }
         }
+        reader
     }
 
     fn read(&mut self, step: &Step) {
-        let sent = step.at;
+        let now = step.at;
         match step.what {
             StepKind::Sent {
                 trace_id,
@@ -137,29 +181,28 @@ impl MessageReader {
                     let found = self.found.entry(trace_id).or_insert(version);
                     *found = version.max(*found);
                 }
-                let content = self.content(trace_id, payload);
-                self.add(trace_id, (from, to), (sent, arrives), content);
-                self.messages
-                    .last_mut()
-                    .into_iter()
-                    .for_each(|message| message.is_lost = arrives.is_none());
+                let delivery = arrives.map_or(Delivery::Lost, Delivery::At);
+                let transit = Transit {
+                    from,
+                    to,
+                    sent: now,
+                    delivery,
+                };
+                self.add(trace_id, transit, self.content(trace_id, payload));
             }
             StepKind::Lost { trace_id, from, to } => {
-                self.add(
-                    trace_id,
-                    (from, to),
-                    (sent, None),
-                    (MessageKind::Unknown, None),
-                );
-                self.messages
-                    .last_mut()
-                    .into_iter()
-                    .for_each(|message| message.is_lost = true);
+                let transit = Transit {
+                    from,
+                    to,
+                    sent: now,
+                    delivery: Delivery::Lost,
+                };
+                self.add(trace_id, transit, MessageKind::Unknown.without_version());
             }
             StepKind::Replied {
                 trace_id, snapshot, ..
             } => {
-                self.refused = snapshot.failure.map(|_| trace_id);
+                self.refused = snapshot.failure.is_some().then_some(trace_id);
             }
             StepKind::Redirected {
                 trace_id, from, to, ..
@@ -170,17 +213,32 @@ impl MessageReader {
                 to,
                 ..
             } => {
-                let content = self.forwarded(trace_id);
                 self.redirected.insert(trace_id, self.messages.len());
-                self.add(trace_id, (from, to), (sent, None), content);
+                let transit = Transit {
+                    from,
+                    to,
+                    sent: now,
+                    delivery: Delivery::Pending,
+                };
+                self.add(trace_id, transit, self.forwarded(trace_id));
             }
             StepKind::Entered { trace_id, .. } => {
-                if let Some(message) = self.redirected.remove(&trace_id) {
-                    self.messages[message].arrives_ns = Some(sent.signed_nanos());
+                if let Some(position) = self.redirected.remove(&trace_id) {
+                    self.messages[position].arrives_ns = Some(now.signed_nanos());
                 }
             }
-            StepKind::Served { trace_id, at } => _ = self.served.insert(trace_id, (at, sent)),
-            StepKind::HedgeWon { trace_id, copy } => _ = self.winners.insert(trace_id, copy),
+            StepKind::Served { trace_id, at } => {
+                self.served.insert(
+                    trace_id,
+                    Endpoint {
+                        location: at,
+                        time: now,
+                    },
+                );
+            }
+            StepKind::HedgeWon { trace_id, copy } => {
+                self.winners.insert(trace_id, copy);
+            }
             StepKind::Answered {
                 trace_id,
                 location,
@@ -188,118 +246,120 @@ impl MessageReader {
                 ..
             } => {
                 let request = self.winners.get(&trace_id).copied().unwrap_or(trace_id);
-                let content = (MessageKind::Answer, Some(snapshot.version));
-                self.return_answer(request, (location, step.at), content);
+                let client = Endpoint {
+                    location,
+                    time: now,
+                };
+                self.return_answer(request, client, MessageKind::Answer.with(snapshot.version));
             }
             _ => {}
         }
     }
 
-    fn add(
-        &mut self,
-        request: RequestTrace,
-        (from, to): (LocationIx, LocationIx),
-        (sent, arrives): (Time, Option<Time>),
-        (kind, version): (MessageKind, Option<Version>),
-    ) {
-        let request = self.requests.number(request);
+    fn add(&mut self, request: RequestTrace, transit: Transit, content: Content) {
+        let arrives_ns = match transit.delivery {
+            Delivery::At(time) => Some(time.signed_nanos()),
+            Delivery::Pending | Delivery::Lost => None,
+        };
         self.messages.push(RecordedMessage {
-            kind,
-            from: from.0,
-            to: to.0,
-            sent_ns: sent.signed_nanos(),
-            arrives_ns: arrives.map(Time::signed_nanos),
-            is_lost: false,
-            version: version.map(Version::number),
-            request,
+            kind: content.kind,
+            from: transit.from.0,
+            to: transit.to.0,
+            sent_ns: transit.sent.signed_nanos(),
+            arrives_ns,
+            is_lost: transit.delivery == Delivery::Lost,
+            version: content.version.map(Version::number),
+            request: self.requests.number(request),
         });
     }
 
     /// The content of an operation that goes to another location.
-    fn forwarded(&self, request: RequestTrace) -> (MessageKind, Option<Version>) {
+    fn forwarded(&self, request: RequestTrace) -> Content {
         match self.issued.get(&request) {
-            Some(version) => (MessageKind::Write, Some(*version)),
-            None => (MessageKind::Request, None),
+            Some(&version) => MessageKind::Write.with(version),
+            None => MessageKind::Request.without_version(),
         }
     }
 
-    fn content(&self, request: RequestTrace, payload: Payload) -> (MessageKind, Option<Version>) {
+    fn content(&self, request: RequestTrace, payload: Payload) -> Content {
         let issued = self.issued.get(&request).copied();
         match payload {
-            Payload::ToUpper => (MessageKind::Request, None),
+            Payload::ToUpper => MessageKind::Request.without_version(),
             Payload::ToCoordinator => self.forwarded(request),
             Payload::FromCoordinator(_) if self.refused == Some(request) => {
-                (MessageKind::Answer, None)
+                MessageKind::Answer.without_version()
             }
             Payload::FromCoordinator(version) if issued.is_some() => {
-                (MessageKind::Confirmation, Some(version))
+                MessageKind::Confirmation.with(version)
             }
             Payload::FromUpper(version) | Payload::FromCoordinator(version) => {
-                (MessageKind::Answer, Some(version))
+                MessageKind::Answer.with(version)
             }
-            Payload::Purge(_) => (MessageKind::Purge, issued),
-            Payload::Member(message) => match message {
-                Message::ReadReply { version, .. } => (MessageKind::Answer, Some(version)),
+            Payload::Purge(_) => MessageKind::Purge.with(issued),
+            Payload::Member(message) => self.content_between_replicas(request, message),
+        }
+    }
+
+    fn content_between_replicas(&self, request: RequestTrace, message: Message) -> Content {
+        let issued = self.issued.get(&request).copied();
+        match message {
+            Message::ReadReply { version, .. } => MessageKind::Answer.with(version),
+            Message::Store | Message::Relay => {
                 // A read can also store the newest version that it has found (read repair).
-                Message::Store | Message::Relay => (
-                    MessageKind::Write,
-                    issued.or(self.found.get(&request).copied()),
-                ),
-                Message::Spread => (MessageKind::Gossip, issued),
-                Message::Revive(old) => (MessageKind::Gossip, Some(old)),
-                Message::Read
-                | Message::ReadIndex
-                | Message::ConfirmLeader
-                | Message::Pull { .. } => (MessageKind::Request, None),
-                Message::Stored { .. }
-                | Message::Apply
-                | Message::ReadIndexReply(_)
-                | Message::LeaderConfirmed
-                | Message::CaughtUp
-                | Message::Timer(_) => (MessageKind::Confirmation, None),
-            },
+                let found = self.found.get(&request).copied();
+                MessageKind::Write.with(issued.or(found))
+            }
+            Message::Spread => MessageKind::Gossip.with(issued),
+            Message::Revive(old) => MessageKind::Gossip.with(old),
+            Message::Read | Message::ReadIndex | Message::ConfirmLeader | Message::Pull { .. } => {
+                MessageKind::Request.without_version()
+            }
+            Message::Stored { .. }
+            | Message::Apply
+            | Message::ReadIndexReply(_)
+            | Message::LeaderConfirmed
+            | Message::CaughtUp
+            | Message::Timer(_) => MessageKind::Confirmation.without_version(),
         }
     }
 
     /// Adds the answer to an operation that was served at another location than that of its client.
-    fn return_answer(
-        &mut self,
-        request: RequestTrace,
-        (to, arrives): (LocationIx, Time),
-        content: (MessageKind, Option<Version>),
-    ) {
-        if let Some((from, sent)) = self.served.remove(&request)
-            && from != to
-        {
-            self.add(request, (from, to), (sent, Some(arrives)), content);
+    fn return_answer(&mut self, request: RequestTrace, client: Endpoint, content: Content) {
+        let Some(server) = self.served.remove(&request) else {
+            return;
+        };
+        if server.location == client.location {
+            return;
         }
+
+        let transit = Transit {
+            from: server.location,
+            to: client.location,
+            sent: server.time,
+            delivery: Delivery::At(client.time),
+        };
+        self.add(request, transit, content);
     }
 
     /// Adds the answers to writes that were served at another location. The trace has only those to
     /// reads.
     fn return_writes(&mut self, history: &History) {
-        let ended = history
-            .records
-            .iter()
-            .filter(|record| record.writes() && record.failure.is_none());
-        let ended: BTreeMap<Version, (LocationIx, Time)> = ended
-            .map(|record| (record.version, (record.location, record.ended)))
-            .collect();
-        let writes: Vec<(RequestTrace, Version)> = self
-            .issued
-            .iter()
-            .map(|(&id, &version)| (id, version))
-            .collect();
-        for (request, version) in writes {
-            if let Some(&(to, arrives)) = ended
-                .get(&version)
-                .filter(|(_, arrives)| *arrives != Time::NEVER)
+        let mut writers: BTreeMap<Version, Endpoint> = BTreeMap::new();
+        for record in &history.records {
+            if record.writes() && record.failure.is_none() {
+                let writer = Endpoint {
+                    location: record.location,
+                    time: record.ended,
+                };
+                writers.insert(record.version, writer);
+            }
+        }
+
+        for (request, version) in self.issued.clone() {
+            if let Some(&writer) = writers.get(&version)
+                && writer.time != Time::NEVER
             {
-                self.return_answer(
-                    request,
-                    (to, arrives),
-                    (MessageKind::Confirmation, Some(version)),
-                );
+                self.return_answer(request, writer, MessageKind::Confirmation.with(version));
             }
         }
     }

@@ -7,13 +7,14 @@
 mod faults;
 mod messages;
 mod operations;
+mod period;
 mod places;
 mod stores;
 mod story;
 
 pub use faults::RecordedFault;
 pub use messages::{MessageKind, RecordedMessage};
-pub use operations::Operation;
+pub use operations::RecordedOperation;
 pub use places::{Place, city};
 pub use stores::{Held, Store, StoreKind};
 
@@ -26,6 +27,7 @@ use edgelag_core::case::Case;
 use edgelag_world::{
     History, Step, StepKind, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
 };
+use period::Period;
 use story::Story;
 
 /// A recording has at most this many steps of the trace. If a part of a trial has more, the
@@ -39,13 +41,13 @@ pub struct Recording {
     pub case: String,
     /// The number of the trial, from 0.
     pub trial: u32,
-    /// The namespace.
+    /// The name of the namespace.
     pub namespace: String,
-    /// The key.
+    /// The number of the key in its namespace, from 0.
     pub key: u32,
-    /// Start.
+    /// The first instant of the recording.
     pub from_ns: i64,
-    /// End.
+    /// The first instant after the recording.
     pub until_ns: i64,
     /// Whether the recording ends early, because it has [`MAX_STEPS`] steps.
     pub is_cut: bool,
@@ -56,7 +58,7 @@ pub struct Recording {
     /// The messages between different locations, in the order of sending.
     pub messages: Vec<RecordedMessage>,
     /// The operations of clients, in the order of their start.
-    pub operations: Vec<Operation>,
+    pub operations: Vec<RecordedOperation>,
     /// The newest committed version and the time since which it is the newest. The first entry can
     /// be older than the recording.
     pub commits: Vec<(u32, i64)>,
@@ -109,36 +111,52 @@ pub fn record(
     if let Some(namespace) = merging {
         return Err(RecordingError::Unordered(namespace.name.clone()));
     }
-    let story = match (selector.key, selector.period) {
-        (Some((namespace, key)), Some((from, until))) => Story {
+
+    let story = select_story(case, trial, selector)?;
+    let key = (story.namespace, story.key);
+    let traced = trace_key_until(case, trial, key, story.period.until);
+    Ok(Recording::of(case, trial, &story, &traced))
+}
+
+/// Completes what the selector leaves open, which takes a run of the trial.
+fn select_story(
+    case: &Case,
+    trial: u32,
+    selector: &RecordingSelector,
+) -> Result<Story, RecordingError> {
+    let period = selector.period.map(|(from, until)| Period { from, until });
+    if let Some((namespace, key)) = selector.key
+        && let Some(period) = period
+    {
+        return Ok(Story {
             namespace,
             key,
-            from,
-            until,
+            period,
             read: None,
-        },
-        (key, period) => {
-            let history = history(case, trial, key)?;
-            let story = selector.read.and_then(|read| match pick(&history, &read) {
-                Selection::Stale(reads) => {
-                    story::around(&history, &history.records[reads[0].record])
-                }
-                Selection::Fresh(read) => story::around(&history, &history.records[read]),
-                Selection::Nothing(_) => None,
-            });
-            let story = story
-                .or_else(|| story::choose(&history))
-                .ok_or(RecordingError::NoWrites)?;
-            let (from, until) = period.unwrap_or((story.from, story.until));
-            Story {
-                from,
-                until,
-                ..story
-            }
-        }
+        });
+    }
+
+    let history = history(case, trial, selector.key)?;
+    let selected = selector
+        .read
+        .and_then(|read| story_of_read(&history, &read));
+    let Some(mut story) = selected.or_else(|| story::choose(&history)) else {
+        return Err(RecordingError::NoWrites);
     };
-    let traced = trace_key_until(case, trial, (story.namespace, story.key), story.until);
-    Ok(Recording::of(case, trial, &story, &traced))
+    if let Some(period) = period {
+        story.period = period;
+    }
+    Ok(story)
+}
+
+/// The story around the first read that matches; `None` without such a read or a write before it.
+fn story_of_read(history: &History, selector: &ReadSelector) -> Option<Story> {
+    let position = match pick(history, selector) {
+        Selection::Stale(reads) => reads[0].record,
+        Selection::Fresh(position) => position,
+        Selection::Nothing(_) => return None,
+    };
+    story::around(history, &history.records[position])
 }
 
 /// The operations on one key, or on all keys.
@@ -156,48 +174,55 @@ fn history(
 impl Recording {
     fn of(case: &Case, trial: u32, story: &Story, traced: &TracedKey) -> Recording {
         let steps = &traced.trace.steps;
-        let (until, is_cut) = end(case, story, steps);
-        let period = (story.from, until);
-        let steps = &steps[..steps.partition_point(|step| step.at < until)];
-        let (messages, requests) = messages::messages(steps, &traced.history, story.from);
+        let mut period = story.period;
+        period.until = period.until.min(end_of_trial(case, steps));
+        let cut = cut_for_length(steps, period);
+        if let Some(cut) = cut {
+            period.until = cut;
+        }
+        let steps = &steps[..steps.partition_point(|step| step.at < period.until)];
+
+        let (messages, requests) = messages::messages(steps, &traced.history, period.from);
         let operations = operations::operations(&traced.history, steps, &requests, period);
-        let featured = story.read.and_then(|(location, begun)| {
-            let is_featured = |operation: &Operation| {
-                (operation.location, operation.begun_ns) == (location.0, begun.signed_nanos())
-            };
-            operations.iter().position(is_featured)
+        let featured = story.read.and_then(|read| {
+            operations.iter().position(|operation| {
+                operation.location == read.location.0
+                    && operation.begun_ns == read.begun.signed_nanos()
+            })
         });
+
         Recording {
             case: case.label.clone(),
             trial,
             namespace: case.namespaces[story.namespace].name.clone(),
             key: story.key.0,
-            from_ns: story.from.signed_nanos(),
-            until_ns: until.signed_nanos(),
-            is_cut,
+            from_ns: period.from.signed_nanos(),
+            until_ns: period.until.signed_nanos(),
+            is_cut: cut.is_some(),
             locations: places::places(case, story.namespace),
             stores: stores::stores(&case.namespaces[story.namespace], steps, period),
             messages,
             operations,
-            commits: commits(steps, story.from),
+            commits: commits(steps, period.from),
             faults: faults::faults(case, story.namespace, &traced.faults, period),
             featured,
         }
     }
 }
 
-/// The end of a recording, and whether it is earlier than requested because there are too many
-/// steps.
-fn end(case: &Case, story: &Story, steps: &[Step]) -> (Time, bool) {
-    let last = steps
-        .last()
-        .map_or(Time::ZERO, |step| step.at + Span::from_nanos(1));
-    let until = story.until.min(case.horizon.max(last));
-    let first = steps.partition_point(|step| step.at < story.from);
-    match steps.get(first + MAX_STEPS) {
-        Some(step) if step.at < until => (step.at, true),
-        _ => (until, false),
+/// The horizon, or the instant after the last step if operations end later.
+fn end_of_trial(case: &Case, steps: &[Step]) -> Time {
+    match steps.last() {
+        Some(last) => case.horizon.max(last.at + Span::from_nanos(1)),
+        None => case.horizon,
     }
+}
+
+/// Where a period must end to have at most [`MAX_STEPS`] steps; `None` if it has no more.
+fn cut_for_length(steps: &[Step], period: Period) -> Option<Time> {
+    let first = steps.partition_point(|step| step.at < period.from);
+    let first_surplus = steps.get(first + MAX_STEPS)?;
+    (first_surplus.at < period.until).then_some(first_surplus.at)
 }
 
 /// The newest committed version over time: the one at `from`, and each later one.
@@ -207,12 +232,12 @@ fn commits(steps: &[Step], from: Time) -> Vec<(u32, i64)> {
         let StepKind::Committed { version } = step.what else {
             continue;
         };
-        if commits
-            .last()
-            .is_some_and(|&(newest, _)| version.number() <= newest)
+        if let Some(&(newest, _)) = commits.last()
+            && version.number() <= newest
         {
             continue;
         }
+
         if step.at <= from {
             commits.clear();
         }

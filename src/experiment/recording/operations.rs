@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::messages::RequestNumbers;
-use edgelag_core::base::{LocationIx, Time, Version};
+use super::period::Period;
+use edgelag_core::base::{Failure, LocationIx, Time, Version};
 use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_world::{History, Outcome, Record, RequestTrace, Step, StepKind};
 
 /// An operation of a client. An update has two: a read, and a write after the answer.
 #[derive(Clone, Debug, Serialize)]
-pub struct Operation {
+pub struct RecordedOperation {
     /// `read`, `write` or `delete`.
     pub kind: &'static str,
     /// The location of the client.
@@ -43,97 +44,149 @@ pub struct Operation {
     pub request: Option<u32>,
 }
 
-/// What identifies the answer to a read in history and trace: end, start, location, version.
-type Answer = (Time, Time, LocationIx, Version);
+/// What identifies a read both in the history and in the trace, which share no number.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ReadIdentity {
+    begun: Time,
+    ended: Time,
+    location: LocationIx,
+    version: Version,
+}
 
-/// The operations between `from` and `until`, in the order of their start.
+/// What only the trace knows about a read.
+struct TracedRead {
+    request: RequestTrace,
+    source: AnswerSource,
+}
+
+/// The operations of a trace, by what the history knows about them.
+#[derive(Default)]
+struct TracedOperations {
+    reads: BTreeMap<ReadIdentity, TracedRead>,
+    writes: BTreeMap<Version, RequestTrace>,
+}
+
+impl TracedOperations {
+    fn new(steps: &[Step]) -> TracedOperations {
+        let mut traced = TracedOperations::default();
+        for step in steps {
+            match step.what {
+                StepKind::Answered {
+                    trace_id,
+                    location,
+                    begun,
+                    snapshot,
+                    source,
+                    ..
+                } => {
+                    let identity = ReadIdentity {
+                        begun,
+                        ended: step.at,
+                        location,
+                        version: snapshot.version,
+                    };
+                    traced.reads.insert(
+                        identity,
+                        TracedRead {
+                            request: trace_id,
+                            source,
+                        },
+                    );
+                }
+                StepKind::Issued {
+                    trace_id, version, ..
+                } => {
+                    traced.writes.insert(version, trace_id);
+                }
+                _ => {}
+            }
+        }
+        traced
+    }
+
+    fn read(&self, record: &Record) -> Option<&TracedRead> {
+        self.reads.get(&ReadIdentity {
+            begun: record.begun,
+            ended: record.ended,
+            location: record.location,
+            version: record.version,
+        })
+    }
+}
+
+/// The operations that overlap a period, in the order of their start.
 pub(super) fn operations(
     history: &History,
     steps: &[Step],
     requests: &RequestNumbers,
-    (from, until): (Time, Time),
-) -> Vec<Operation> {
-    let mut answers: BTreeMap<Answer, (RequestTrace, AnswerSource)> = BTreeMap::new();
-    let mut writes: BTreeMap<Version, RequestTrace> = BTreeMap::new();
-    for step in steps {
-        match step.what {
-            StepKind::Answered {
-                trace_id,
-                location,
-                begun,
-                snapshot,
-                source,
-                ..
-            } => {
-                answers.insert(
-                    (step.at, begun, location, snapshot.version),
-                    (trace_id, source),
-                );
-            }
-            StepKind::Issued {
-                trace_id, version, ..
-            } => _ = writes.insert(version, trace_id),
-            _ => {}
-        }
-    }
-    let is_shown = |record: &&Record| record.begun < until && record.ended >= from;
-    let mut records: Vec<&Record> = history.records.iter().filter(is_shown).collect();
+    period: Period,
+) -> Vec<RecordedOperation> {
+    let mut records: Vec<&Record> = history
+        .records
+        .iter()
+        .filter(|record| record.begun < period.until && record.ended >= period.from)
+        .collect();
     records.sort_by_key(|record| record.begun);
-    let operation = |record: &Record| {
-        let answer = answers.get(&(record.ended, record.begun, record.location, record.version));
-        let request = if record.writes() {
-            writes.get(&record.version)
-        } else {
-            answer.map(|(request, _)| request)
-        };
-        let source = answer
-            .map(|(_, source)| source_name(*source))
-            .filter(|_| !record.writes());
-        Operation {
-            request: request.and_then(|&request| requests.get(request)),
-            source,
-            ..Operation::of(record, until)
+
+    let traced = TracedOperations::new(steps);
+    let mut operations = Vec::new();
+    for record in records {
+        let mut operation = RecordedOperation::as_known_at(record, period.until);
+        if record.writes() {
+            if let Some(&request) = traced.writes.get(&record.version) {
+                operation.request = requests.get(request);
+            }
+        } else if let Some(read) = traced.read(record) {
+            operation.request = requests.get(read.request);
+            operation.source = Some(source_name(read.source));
         }
-    };
-    records.into_iter().map(operation).collect()
+        operations.push(operation);
+    }
+    operations
 }
 
-impl Operation {
-    /// The operation as known at `until`.
-    fn of(record: &Record, until: Time) -> Operation {
-        let known = |at: Time| (at < until).then_some(at.signed_nanos());
-        let ended_ns = known(record.ended);
-        let (behind, missed, committed) = match record.outcome {
-            Outcome::Read {
-                behind,
-                first_missed,
-            } => (behind, first_missed, Time::NEVER),
-            Outcome::Write { committed } => (0, Time::NEVER, committed),
-        };
-        let is_known = if record.writes() {
+impl RecordedOperation {
+    /// The operation without what happens at `until` or later.
+    fn as_known_at(record: &Record, until: Time) -> RecordedOperation {
+        let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
+        let has_ended = record.ended < until;
+        // A write has its version as soon as the coordinator issues it, a read only with its answer.
+        let has_version = if record.writes() {
             record.version.number() > 0
         } else {
-            ended_ns.is_some() && record.failure.is_none()
+            has_ended && record.failure.is_none()
         };
-        Operation {
+
+        let mut operation = RecordedOperation {
             kind: record.kind.name(),
             location: record.location.0,
             begun_ns: record.begun.signed_nanos(),
-            ended_ns,
-            version: is_known.then_some(record.version.number()),
-            is_absent: is_known && record.version.is_absent(),
-            failure: record
-                .failure
-                .filter(|_| ended_ns.is_some())
-                .map(edgelag_core::base::Failure::name),
-            committed_ns: known(committed),
+            ended_ns: if_known(record.ended),
+            version: has_version.then_some(record.version.number()),
+            is_absent: has_version && record.version.is_absent(),
+            failure: None,
+            committed_ns: None,
             source: None,
-            behind,
-            missed_ns: known(missed),
+            behind: 0,
+            missed_ns: None,
             cause: record.cause.map(Cause::name),
             is_measured: record.measured,
             request: None,
+        };
+        if has_ended {
+            operation.failure = record.failure.map(Failure::name);
         }
+        match record.outcome {
+            Outcome::Read {
+                behind,
+                first_missed,
+            } => {
+                operation.behind = behind;
+                operation.missed_ns = if_known(first_missed);
+            }
+            Outcome::Write { committed } => operation.committed_ns = if_known(committed),
+        }
+        operation
     }
 }
 

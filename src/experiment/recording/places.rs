@@ -2,11 +2,12 @@
 
 use serde::Serialize;
 
+use edgelag_core::base::geography::Coordinates;
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::Case;
 use edgelag_core::model::topology::{edge_cities, find};
 
-/// A location.
+/// A location as the map shows it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Place {
     /// Its name in the scenario.
@@ -23,54 +24,49 @@ pub struct Place {
 
 /// All locations of a case, with their roles for a namespace.
 pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
-    let namespace = &case.namespaces[index];
-    let leader = namespace.policy.leader(&namespace.placement);
-    let primary = leader.map(|leader| namespace.placement.at[leader]);
-    let has_clients = |location: LocationIx| {
-        case.clients(index)
-            .any(|clients| clients.at.contains(&location))
-    };
-    let locations = case.locations.iter().enumerate();
-    let place = locations.map(|(at, location)| {
-        let at = LocationIx::from_position(at);
-        let roles = [
-            ("clients", has_clients(at)),
-            (
-                "upper",
-                namespace
-                    .upper
-                    .as_ref()
-                    .is_some_and(|upper| upper.at.contains(&at)),
-            ),
-            ("primary", primary == Some(at)),
-            (
-                "replica",
-                primary != Some(at) && namespace.placement.at.contains(&at),
-            ),
-        ];
-        Place {
+    let mut places = Vec::new();
+    for (position, location) in case.locations.iter().enumerate() {
+        places.push(Place {
             name: location.name.clone(),
             city: city(&location.name),
-            latitude: location
-                .coordinates
-                .map(edgelag_core::base::geography::Coordinates::latitude_deg),
-            longitude: location
-                .coordinates
-                .map(edgelag_core::base::geography::Coordinates::longitude_deg),
-            roles: roles
-                .into_iter()
-                .filter(|(_, has_role)| *has_role)
-                .map(|(role, _)| role)
-                .collect(),
-        }
-    });
-    place.collect()
+            latitude: location.coordinates.map(Coordinates::latitude_deg),
+            longitude: location.coordinates.map(Coordinates::longitude_deg),
+            roles: roles(case, index, LocationIx::from_position(position)),
+        });
+    }
+    places
+}
+
+fn roles(case: &Case, index: NamespaceIx, location: LocationIx) -> Vec<&'static str> {
+    let namespace = &case.namespaces[index];
+    let placement = &namespace.placement;
+
+    let mut roles = Vec::new();
+    if case
+        .clients(index)
+        .any(|clients| clients.at.contains(&location))
+    {
+        roles.push("clients");
+    }
+    if let Some(upper) = &namespace.upper
+        && upper.at.contains(&location)
+    {
+        roles.push("upper");
+    }
+
+    let leader = namespace.policy.leader(placement);
+    if leader.is_some_and(|leader| placement.at[leader] == location) {
+        roles.push("primary");
+    } else if placement.at.contains(&location) {
+        roles.push("replica");
+    }
+    roles
 }
 
 /// The city of a built-in location, or the city after which a location is named: `LHR` and `london`
 /// are London.
 pub fn city(name: &str) -> Option<&'static str> {
-    find(name)
-        .or_else(|| edge_cities().find(|it| it.city.eq_ignore_ascii_case(name)))
-        .map(|it| it.city)
+    let named_after = || edge_cities().find(|place| place.city.eq_ignore_ascii_case(name));
+    let place = find(name).or_else(named_after)?;
+    Some(place.city)
 }

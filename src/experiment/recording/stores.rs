@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::period::Period;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::case::Namespace;
 use edgelag_world::{ReplicaChange, Step, StepKind, Tier};
@@ -11,9 +12,9 @@ use edgelag_world::{ReplicaChange, Step, StepKind, Tier};
 /// A replica or a cache.
 #[derive(Clone, Debug, Serialize)]
 pub struct Store {
-    /// The type.
+    /// Whether it is a replica or a cache, and of which tier.
     pub kind: StoreKind,
-    /// Its location.
+    /// The position of its location in the recording.
     pub location: u16,
     /// The number of the replica, or of the cache among those of its type at the location.
     pub number: u16,
@@ -50,71 +51,91 @@ pub struct Held {
     pub expires_ns: Option<i64>,
 }
 
-/// The stores with content between `from` and `until`.
-pub(super) fn stores(
-    namespace: &Namespace,
-    steps: &[Step],
-    (from, until): (Time, Time),
-) -> Vec<Store> {
-    let mut stores = StoresById(BTreeMap::new());
-    let begins = steps.first().map_or(from, |step| step.at.min(from));
-    for (replica, &location) in (0..).zip(&namespace.placement.at) {
+/// The end of what has not ended yet.
+const OPEN_END: i64 = i64::MAX;
+
+/// All replicas, and the caches that hold the key during a period.
+pub(super) fn stores(namespace: &Namespace, steps: &[Step], period: Period) -> Vec<Store> {
+    let mut stores = Stores::default();
+
+    let start = steps
+        .first()
+        .map_or(period.from, |step| step.at.min(period.from));
+    let initial_version = Version::new(0, false);
+    for replica in namespace.placement.replicas() {
         stores.hold(
-            (StoreKind::Replica, location, replica),
-            begins,
-            Version::new(0, false),
+            StoreId::replica(namespace, replica),
+            start,
+            initial_version,
             None,
         );
     }
     for step in steps {
         stores.apply(namespace, step);
     }
-    let (from, until) = (from.signed_nanos(), until.signed_nanos());
-    let mut stores: Vec<Store> = stores.0.into_values().collect();
+
+    let mut stores: Vec<Store> = stores.by_id.into_values().collect();
     for store in &mut stores {
-        let ends = store.held.iter_mut().map(|held| &mut held.until_ns);
-        ends.chain(store.outages.iter_mut().map(|(_, end)| end))
-            .for_each(|end| *end = until.min(*end));
-        store
-            .held
-            .retain(|held| held.until_ns > from.max(held.from_ns));
-        store.outages.retain(|&(_, end)| end > from);
+        store.clip_to(period);
     }
     stores.retain(|store| store.kind == StoreKind::Replica || !store.held.is_empty());
     stores
 }
 
-type StoreId = (StoreKind, LocationIx, u16);
+impl Store {
+    /// Drops what ended before the period, and ends with the period what lasts longer.
+    fn clip_to(&mut self, period: Period) {
+        let from = period.from.signed_nanos();
+        let until = period.until.signed_nanos();
 
-/// All stores so far. What a store still holds has the end [`i64::MAX`].
-struct StoresById(BTreeMap<StoreId, Store>);
+        for held in &mut self.held {
+            held.until_ns = held.until_ns.min(until);
+        }
+        self.held
+            .retain(|held| held.until_ns > from.max(held.from_ns));
 
-impl StoresById {
+        for (_, end) in &mut self.outages {
+            *end = until.min(*end);
+        }
+        self.outages.retain(|&(_, end)| end > from);
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct StoreId {
+    kind: StoreKind,
+    location: LocationIx,
+    number: u16,
+}
+
+impl StoreId {
+    fn replica(namespace: &Namespace, replica: ReplicaIx) -> StoreId {
+        StoreId {
+            kind: StoreKind::Replica,
+            location: namespace.placement.at[replica],
+            number: replica.0,
+        }
+    }
+}
+
+/// The stores and their contents, up to the last step that was applied.
+#[derive(Default)]
+struct Stores {
+    by_id: BTreeMap<StoreId, Store>,
+}
+
+impl Stores {
     fn apply(&mut self, namespace: &Namespace, step: &Step) {
         let now = step.at;
         match step.what {
             StepKind::Applied { replica, held } => {
-                let id = replica_id(namespace, replica);
-                let is_known = self.0.get(&id).and_then(|store| store.held.last());
-                if is_known.is_none_or(|last| last.version != held.number()) {
+                let id = StoreId::replica(namespace, replica);
+                if self.latest_version(id) != Some(held.number()) {
                     self.hold(id, now, held, None);
                 }
             }
             StepKind::Changed { replica, change } => {
-                let store = self.0.get_mut(&replica_id(namespace, replica));
-                let outages = store.map(|store| &mut store.outages);
-                match (change, outages) {
-                    (ReplicaChange::Down, Some(outages)) => {
-                        outages.push((now.signed_nanos(), i64::MAX));
-                    }
-                    (ReplicaChange::Up, Some(outages)) => {
-                        outages
-                            .last_mut()
-                            .into_iter()
-                            .for_each(|(_, end)| *end = now.signed_nanos());
-                    }
-                    _ => {}
-                }
+                self.note_outage(StoreId::replica(namespace, replica), now, change);
             }
             StepKind::Filled {
                 tier,
@@ -124,12 +145,12 @@ impl StoresById {
                 expires: Some(expires),
                 ..
             } => {
-                self.hold(
-                    (kind_of(tier), at, sub),
-                    now,
-                    snapshot.version,
-                    Some(expires),
-                );
+                let id = StoreId {
+                    kind: kind_of(tier),
+                    location: at,
+                    number: sub,
+                };
+                self.hold(id, now, snapshot.version, Some(expires));
             }
             StepKind::StoredLocally {
                 at,
@@ -138,58 +159,80 @@ impl StoresById {
                 expires,
                 ..
             } => {
-                self.hold((StoreKind::Local, at, sub), now, version, Some(expires));
+                let id = StoreId {
+                    kind: StoreKind::Local,
+                    location: at,
+                    number: sub,
+                };
+                self.hold(id, now, version, Some(expires));
             }
             StepKind::Evicted { tier, at, sub } => {
-                self.release(now, |id| id == (kind_of(tier), at, sub));
+                let evicted = StoreId {
+                    kind: kind_of(tier),
+                    location: at,
+                    number: sub,
+                };
+                self.release(now, |id| id == evicted);
             }
             StepKind::Dropped { tier, at } => {
-                self.release(now, |(kind, place, _)| (kind, place) == (kind_of(tier), at));
+                self.release(now, |id| id.kind == kind_of(tier) && id.location == at);
             }
             StepKind::Emptied { at } => {
-                self.release(now, |(kind, place, _)| {
-                    kind != StoreKind::Replica && place == at
-                });
+                self.release(now, |id| id.kind != StoreKind::Replica && id.location == at);
             }
             _ => {}
+        }
+    }
+
+    fn latest_version(&self, id: StoreId) -> Option<u32> {
+        let latest = self.by_id.get(&id)?.held.last()?;
+        Some(latest.version)
+    }
+
+    fn note_outage(&mut self, id: StoreId, now: Time, change: ReplicaChange) {
+        let Some(store) = self.by_id.get_mut(&id) else {
+            return;
+        };
+        match change {
+            ReplicaChange::Down => store.outages.push((now.signed_nanos(), OPEN_END)),
+            ReplicaChange::Up => {
+                if let Some((_, end)) = store.outages.last_mut() {
+                    *end = now.signed_nanos();
+                }
+            }
+            ReplicaChange::CaughtUp | ReplicaChange::Leads => {}
         }
     }
 
     /// A store receives a version, which replaces the previous one.
     fn hold(&mut self, id: StoreId, now: Time, version: Version, expires: Option<Time>) {
         self.release(now, |other| other == id);
-        let (kind, location, number) = id;
-        let empty = Store {
-            kind,
-            location: location.0,
-            number,
+
+        let store = self.by_id.entry(id).or_insert_with(|| Store {
+            kind: id.kind,
+            location: id.location.0,
+            number: id.number,
             held: Vec::new(),
             outages: Vec::new(),
-        };
-        self.0.entry(id).or_insert(empty).held.push(Held {
+        });
+        store.held.push(Held {
             version: version.number(),
             from_ns: now.signed_nanos(),
-            until_ns: i64::MAX,
+            until_ns: OPEN_END,
             expires_ns: expires.map(Time::signed_nanos),
         });
     }
 
-    /// Some stores lose what they hold.
+    /// The affected stores lose what they hold.
     fn release(&mut self, now: Time, is_affected: impl Fn(StoreId) -> bool) {
-        for (_, store) in self.0.iter_mut().filter(|(id, _)| is_affected(**id)) {
-            if let Some(last) = store.held.last_mut() {
-                last.until_ns = last.until_ns.min(now.signed_nanos());
+        for (&id, store) in &mut self.by_id {
+            if is_affected(id)
+                && let Some(latest) = store.held.last_mut()
+            {
+                latest.until_ns = latest.until_ns.min(now.signed_nanos());
             }
         }
     }
-}
-
-fn replica_id(namespace: &Namespace, replica: ReplicaIx) -> StoreId {
-    (
-        StoreKind::Replica,
-        namespace.placement.at[replica],
-        replica.0,
-    )
 }
 
 const fn kind_of(tier: Tier) -> StoreKind {
