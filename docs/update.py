@@ -27,7 +27,7 @@ TABLE = re.compile(r"^(<!-- table: (\S+) -->\n\n)(?:\|.*\n)*", re.M)
 
 
 def run(commands, binary):
-    """The standard output of a block of commands. Gates may fail: exit codes 1 and 3 are results."""
+    """The standard output of a block of commands. Goals may fail: exit codes 1 and 3 are results."""
     commands = commands.replace("cargo run -- ", "edgelag ")
     if "cargo " in commands:
         return ""

@@ -45,6 +45,6 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    CostPart, Error, Estimate, Gate, Metric, Op, Operation, Options, Query, ReplicationPolicy,
-    Results, Stat, Verdict, run,
+    CostPart, Error, Estimate, GoalCheck, Metric, Op, Operation, Options, Query, ReplicationPolicy,
+    Results, Stat, Status, run,
 };

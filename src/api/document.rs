@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Estimate, Gate};
-use edgelag_experiment::{Compared, SearchResult, Solution};
-use edgelag_report::{Bundle, point_reason, sentences, verdict_cell};
+use super::{Estimate, GoalCheck};
+use edgelag_experiment::Compared;
+use edgelag_report::{Bundle, sentences, verdict_cell};
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
 /// does.
@@ -45,12 +45,9 @@ pub struct ResultsDocument<'a> {
     /// Differences of each variant from the first one, as in `comparison.csv`; only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     comparison: Option<Vec<DifferenceEntry<'a>>>,
-    /// The best point; only from `edgelag solve`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    solve: Option<SolveEntry<'a>>,
-    /// Verdicts on the gates, as in `gates.csv`; only if the scenario has gates.
+    /// Checks of the goals, as in `goals.csv`; only if the scenario has goals.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    gates: Vec<Gate>,
+    goals: Vec<GoalCheck>,
 }
 
 impl<'a> ResultsDocument<'a> {
@@ -74,8 +71,7 @@ impl<'a> ResultsDocument<'a> {
             variants,
             estimates: report.summary.rows().map(Estimate::from).collect(),
             comparison: differences.map(Iterator::collect),
-            solve: report.solved.map(SolveEntry::from),
-            gates: report.gates.iter().map(Gate::from).collect(),
+            goals: GoalCheck::all(bundle.results).collect(),
         }
     }
 }
@@ -142,78 +138,6 @@ impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
             ci_hi: difference.interval.map(|(_, hi)| hi),
             verdict: verdict_cell(row),
             trials_needed: difference.additional_trials,
-        }
-    }
-}
-
-/// The result of `edgelag solve`.
-#[derive(Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Solve")]
-struct SolveEntry<'a> {
-    /// The objective as written in the scenario.
-    objective: &'a str,
-    /// `minimise` or `maximise`.
-    sense: &'a str,
-    /// `best` if a best point was found, `infeasible` if no point meets all gates, or
-    /// `inconclusive`.
-    answer: &'a str,
-    /// Maximum number of interim analyses of a point.
-    interim_analyses: u32,
-    /// Confidence level of each interval, adjusted for the interim analyses.
-    confidence: f64,
-    /// All points of the sweep, as in `solve.csv`.
-    points: Vec<PointEntry<'a>>,
-}
-
-/// A point of the sweep.
-#[derive(Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Point")]
-struct PointEntry<'a> {
-    /// The values of the swept keys.
-    case: &'a str,
-    /// `best`, `feasible`, `inconclusive`, `worse` or `infeasible`.
-    status: &'a str,
-    /// The failed or inconclusive gates, or the better point.
-    reason: String,
-    /// Whether no other point is significantly better in a metric and in none significantly worse.
-    on_front: bool,
-    /// Number of finished trials.
-    trials: u32,
-    /// Value of the objective.
-    value: Option<f64>,
-    /// Lower end of its confidence interval.
-    ci_lo: Option<f64>,
-    /// Upper end of its confidence interval.
-    ci_hi: Option<f64>,
-}
-
-impl<'a> From<&'a SearchResult> for SolveEntry<'a> {
-    fn from(solved: &'a SearchResult) -> Self {
-        let points = solved.points.iter().map(|point| {
-            let estimate = point.objective.as_ref().map(|row| row.estimate);
-            let interval = estimate.and_then(|estimate| estimate.interval);
-            PointEntry {
-                case: &point.case,
-                status: point.status.name(),
-                reason: point_reason(solved, point),
-                on_front: point.on_front,
-                trials: point.trials,
-                value: estimate.map(|estimate| estimate.value),
-                ci_lo: interval.map(|(lo, _)| lo),
-                ci_hi: interval.map(|(_, hi)| hi),
-            }
-        });
-        SolveEntry {
-            objective: &solved.objective.text,
-            sense: solved.objective.sense(),
-            answer: match solved.answer {
-                Solution::Best(_) => "best",
-                Solution::Open => "inconclusive",
-                Solution::Infeasible(_) => "infeasible",
-            },
-            interim_analyses: solved.analyses.count(),
-            confidence: solved.analyses.adjusted_confidence(),
-            points: points.collect(),
         }
     }
 }

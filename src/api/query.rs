@@ -10,7 +10,7 @@ type Cell = fn(&Row) -> &str;
 /// A query for estimates of one metric.
 ///
 /// Without a location it selects the estimate for all locations together. Without a statistic it
-/// selects the first one that the metric has, as gates do. A namespace, a case or an operation is
+/// selects the first one that the metric has, as goals do. A namespace, a case or an operation is
 /// needed only if there are several.
 #[derive(Clone, Debug)]
 #[must_use]

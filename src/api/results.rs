@@ -5,14 +5,14 @@ use std::sync::OnceLock;
 
 use serde::ser::{Serialize, Serializer};
 
-use super::{Estimate, Gate, Metric, Options, Query, ResultsDocument, Verdict};
+use super::{Estimate, GoalCheck, Metric, Options, Query, ResultsDocument, Status};
 use edgelag_experiment::{
-    Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_verdict,
+    Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_status,
 };
 use edgelag_report::{Bundle, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
 
-/// Results of a run: estimates with intervals, verdicts on gates, and the files that the command
+/// Results of a run: estimates with intervals, checks of goals, and the files that the command
 /// writes.
 ///
 /// They serialise to what `edgelag run --format json` and `edgelag compare --format json` print.
@@ -77,14 +77,14 @@ impl Results {
         self.scenario.cases.iter().map(|case| case.label.as_str())
     }
 
-    /// The verdicts on the scenario's gates.
-    pub fn gates(&self) -> impl Iterator<Item = Gate> + '_ {
-        self.measured.gates.iter().map(Gate::from)
+    /// The check of each goal in each case, in the order of `goals.csv`.
+    pub fn goals(&self) -> impl Iterator<Item = GoalCheck> + '_ {
+        GoalCheck::all(&self.measured)
     }
 
-    /// The verdict on all gates together; `None` without gates.
-    pub fn verdict(&self) -> Option<Verdict> {
-        overall_verdict(&self.measured.gates)
+    /// The worst status of any goal in any case; `None` without goals.
+    pub fn status(&self) -> Option<Status> {
+        overall_status(&self.measured.assessments)
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.

@@ -50,12 +50,12 @@ pub enum Command {
     /// Combine the shards of a sweep into one set of results
     #[command(after_long_help = planning::MERGE_EXAMPLES)]
     Merge(MergeArgs),
-    /// Find the best point of a sweep that meets all gates
+    /// Find the best point of a sweep that meets all goals
     ///
-    /// The [solve] table of the scenario names the metric to minimise or maximise, e.g. minimise =
+    /// The scenario names the figure to minimise or maximise, e.g. minimise =
     /// 'latency{op="read"}.p99'. Starts with a few trials of every point, all with the same random
-    /// numbers. Points that fail a gate or are significantly worse than a point that meets all
-    /// gates get no more trials. Writes the files of `run`, solve.csv and pareto.svg. Finished
+    /// numbers. Points that fail a goal or are significantly worse than a point that meets all
+    /// goals get no more trials. Writes the files of `run`. Finished
     /// trials are saved; rerun the command to resume.
     #[command(after_long_help = planning::SOLVE_EXAMPLES)]
     Solve(SolveArgs),

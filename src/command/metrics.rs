@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::failure::CliError;
 use super::output::print;
-use edgelag_core::case::METRICS;
+use edgelag_core::case::{Figure, METRICS};
 
 pub(super) fn list() -> Result<(), CliError> {
     let width = METRICS
@@ -12,7 +12,11 @@ pub(super) fn list() -> Result<(), CliError> {
         .map(|metric| metric.name.len())
         .max()
         .unwrap_or(0);
-    let mut text = String::new();
+    let mut text = String::from("Figures\n");
+    for figure in Figure::all_named() {
+        let _ = writeln!(text, "{:width$}  {}", figure.name(), figure.label());
+    }
+    text.push_str("\nMetrics of summary.csv\n");
     for metric in METRICS {
         let _ = writeln!(
             text,
@@ -24,7 +28,7 @@ pub(super) fn list() -> Result<(), CliError> {
     }
     let _ = writeln!(
         text,
-        "\nUse in a scenario: gates = ['availability{{op=\"read\"}} >= 99.9%']"
+        "\nUse in a scenario: require = [\"stale_for < 5s\", \"failed < 0.1%\"]"
     );
     print(&text)
 }

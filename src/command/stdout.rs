@@ -9,16 +9,16 @@ use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_experiment::CaseRun;
 use edgelag_report::{
-    Bundle, PAGE, details, every_difference, every_estimate, overview, reasons, sentences, solution,
+    Bundle, PAGE, details, every_difference, every_estimate, overview, reasons, sentences,
 };
 
 /// The results as text: the answer, a table, its reasons, and on request the details.
 pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usize) -> String {
     let (report, width) = (&bundle.report(), results_width());
-    let table = match report.solved {
-        Some(solved) => solution(solved, width),
-        None if report.summary.is_empty() => String::new(),
-        None => overview(report, width),
+    let table = if report.summary.is_empty() {
+        String::new()
+    } else {
+        overview(report, width)
     };
     let mut further = reasons(report);
     let mut parts = vec![sentences(report).join("\n"), table];

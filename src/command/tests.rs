@@ -28,7 +28,7 @@ arrivals.poisson = "50/s"
 mix = { read = 0.8, write = 0.2 }
 "#;
 const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-const SOLVE: &str = "[solve]\nminimise = 'stale_rate{op=\"read\"}'\n";
+const SOLVE: &str = "minimise = 'stale'\n";
 const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n";
 
 type FolderContents = BTreeMap<String, Vec<u8>>;
@@ -48,7 +48,7 @@ impl TestFolder {
         let write = |name: &str, text: String| fs::write(folder.0.path().join(name), text).unwrap();
         write("run.toml", SCENARIO.to_owned());
         write("sweep.toml", format!("{SCENARIO}{SWEEP}"));
-        write("solve.toml", format!("{SCENARIO}{SWEEP}{SOLVE}"));
+        write("solve.toml", format!("{SOLVE}{SCENARIO}{SWEEP}"));
         write("compare.toml", format!("{SCENARIO}{VARIANTS}"));
         folder
     }

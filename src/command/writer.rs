@@ -10,7 +10,7 @@ use super::output::{print_document, print_json, print_message, print_results};
 use super::source::Loaded;
 use super::stdout;
 use edgelag_api::ResultsDocument;
-use edgelag_experiment::{GateVerdict, overall_verdict};
+use edgelag_experiment::{Conformity, Results, Status, overall_status};
 use edgelag_report::{Bundle, junit, markdown};
 
 /// The locked folder for the results of a scenario.
@@ -40,7 +40,7 @@ impl<'a> ResultsWriter<'a> {
     }
 
     /// Writes tables, charts, report page and manifest, and prints the results. Returns the exit
-    /// code of the gates.
+    /// code of the goals.
     pub(super) fn write(&mut self, bundle: Bundle) -> Result<ExitCode, CliError> {
         let (Loaded { name, warnings, .. }, inputs) = (self.loaded, &self.loaded.stored_inputs()?);
         let bundle = Bundle {
@@ -53,9 +53,12 @@ impl<'a> ResultsWriter<'a> {
         let (files, manifest) = bundle.files(self.args.png);
         self.folder.replace(&files, &manifest)?;
         let (report, out) = (bundle.report(), self.folder.directory().path());
-        if self.args.format == ResultFormat::Junit && report.gates.is_empty() && !bundle.partial {
+        if self.args.format == ResultFormat::Junit
+            && report.checks().next().is_none()
+            && !bundle.partial
+        {
             print_message(
-                "note: the scenario has no gates, so the report has no tests that can fail",
+                "note: the scenario has no goals, so the report has no tests that can fail",
             );
         }
         match self.args.format {
@@ -70,15 +73,33 @@ impl<'a> ResultsWriter<'a> {
             ResultFormat::Junit => print_document(&junit(&report))?,
             ResultFormat::Markdown => print_document(&markdown(&report))?,
         }
-        Ok(exit_code(overall_verdict(&report.gates)))
+        Ok(exit_code_of_goals(report.results))
+    }
+}
+
+/// With an objective, one case that meets its goals is enough; otherwise all must meet them.
+fn exit_code_of_goals(results: &Results) -> ExitCode {
+    let cases = &results.assessments;
+    let status = if cases.iter().any(|case| case.objective.is_some()) {
+        cases
+            .iter()
+            .map(edgelag_experiment::Assessment::status)
+            .min()
+    } else {
+        overall_status(cases)
+    };
+    match status {
+        None | Some(Status::Meets) => ExitCode::SUCCESS,
+        Some(Status::Misses) => ExitCode::from(1),
+        Some(Status::Undecided) => ExitCode::from(3),
     }
 }
 
 /// The exit code of a verdict.
-pub(super) fn exit_code(verdict: Option<GateVerdict>) -> ExitCode {
+pub(super) fn exit_code(verdict: Option<Conformity>) -> ExitCode {
     match verdict {
-        None | Some(GateVerdict::Pass) => ExitCode::SUCCESS,
-        Some(GateVerdict::Fail) => ExitCode::from(1),
-        Some(GateVerdict::Inconclusive) => ExitCode::from(3),
+        None | Some(Conformity::Pass) => ExitCode::SUCCESS,
+        Some(Conformity::Fail) => ExitCode::from(1),
+        Some(Conformity::Inconclusive) => ExitCode::from(3),
     }
 }

@@ -6,7 +6,6 @@ mod curves;
 mod decision;
 mod faults;
 mod map;
-mod precision;
 pub mod recording;
 mod results;
 mod run;
@@ -22,24 +21,24 @@ pub use curves::{
     CausePoint, CurvePoint, Curves, SpreadPoint, TimelineMetric, TimelinePoint, VisibilityPoint,
     curves,
 };
+pub use decision::assessment::{Assessment, overall_status};
+pub use decision::checks::{Check, Doubt, Status};
 pub use decision::compare::{
     Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, compare,
     keep_common_trials,
 };
-pub use decision::gates::{GateResult, GateVerdict, overall_verdict};
+pub use decision::figures::{FigureValue, Figures, Missing};
 pub use decision::leaders::{
     Leaders, are_same_latency, beats, highest, leaders, low_availabilities,
 };
-pub use decision::levers::{Lever, axes_without_effect, nearest_lever};
-pub use decision::solve::{
-    Point, PointStatus, Regret, Search, SearchResult, Solution, distance_to_gates,
-};
+pub use decision::precision::is_precise;
+pub use decision::regret::{Regret, regrets};
+pub use decision::search::{Search, SearchResult};
 pub use edgelag_measurements::Observation;
 pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};
 pub use faults::phases::FaultPhase;
 pub use faults::recovery::{Recovery, RecoveryMetric};
 pub use map::{Link, Map, MapLocation, Usage, maps};
-pub use precision::is_precise;
 pub use results::{CaseRun, Results};
 pub use run::{OnTrialFinished, Order, run, run_plan};
 pub use scope::Scope;
@@ -53,4 +52,4 @@ pub use trials::{
     CaseId, CaseTrials, JournalHeader, MAX_ANALYSES, MAX_SHARDS, Plan, RunError, StoredFile,
     TrialId, decode, each_trial, encode, matches_case,
 };
-pub use validation::{Validated, overall as overall_validation, predict};
+pub use validation::{Conformity, Validated, overall as overall_validation, predict};

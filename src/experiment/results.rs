@@ -2,7 +2,8 @@
 //! case is loaded.
 
 use crate::curves::{Curves, curves};
-use crate::decision::gates::{GateResult, evaluate_gates};
+use crate::decision::assessment::Assessment;
+use crate::decision::checks::Check;
 use crate::map::{Map, maps};
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::theory::{TheoryRow, beside_theory};
@@ -24,8 +25,8 @@ pub struct Results {
     pub curves: Vec<Curves>,
     /// The maps, by case and namespace.
     pub maps: Vec<Map>,
-    /// The verdicts of the gates.
-    pub gates: Vec<GateResult>,
+    /// How each case does against its goals, in the order of `case_runs`.
+    pub assessments: Vec<Assessment>,
     /// The estimates for which a formula is known.
     pub theory: Vec<TheoryRow>,
     /// The key with the stale read that the report page explains, from the first case that has any.
@@ -105,10 +106,20 @@ impl Results {
             summary,
             curves,
             maps: maps(outcome),
-            gates: gate_results(outcome),
+            assessments: vec![Assessment::of(outcome)],
             theory,
             stale_key: StaleKey::of(outcome),
         }
+    }
+
+    /// The checks of all goals, case by case, each with the assessment of its case.
+    pub fn checks(&self) -> impl Iterator<Item = (&Assessment, &Check)> {
+        self.assessments.iter().flat_map(|assessment| {
+            assessment
+                .checks
+                .iter()
+                .map(move |check| (assessment, check))
+        })
     }
 
     /// Adds the results of further cases.
@@ -117,7 +128,7 @@ impl Results {
         self.summary.append(more.summary);
         self.curves.extend(more.curves);
         self.maps.extend(more.maps);
-        self.gates.extend(more.gates);
+        self.assessments.extend(more.assessments);
         self.theory.extend(more.theory);
         if self.stale_key.is_none() {
             self.stale_key = more.stale_key;
@@ -134,14 +145,4 @@ impl Results {
         }
         stale_key.explain(scenario, operations)
     }
-}
-
-fn gate_results(outcome: &CaseTrials) -> Vec<GateResult> {
-    // Gates need a summary of their own, which takes as long as the first one.
-    if outcome.case.gates.is_empty() {
-        return Vec::new();
-    }
-
-    let summary = CaseSummary::for_gates(outcome);
-    evaluate_gates(outcome.case, outcome.trials.len() as u32, &summary)
 }

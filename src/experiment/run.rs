@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::precision::is_precise;
+use crate::decision::precision::is_precise;
 use crate::trials::{CaseTrials, Plan, RunError, each_trial};
 use edgelag_core::case::Case;
 use edgelag_world::{Execution, OnProgress};

@@ -65,7 +65,7 @@ impl Scope {
         location.is_some() && *namespace == whole.namespace
     }
 
-    /// The namespace as files and gates write it: `*` for all together.
+    /// The namespace as files and goals write it: `*` for all together.
     pub fn namespace_or_star(&self) -> &str {
         self.namespace().unwrap_or(STAR)
     }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::curves::{Curves, TimelineMetric};
-use crate::decision::gates::GateVerdict;
+use crate::decision::checks::Status;
 use crate::decision::leaders::{Leaders, leaders, low_availabilities};
 use crate::results::Results;
 use crate::summary::Row;
@@ -35,13 +35,13 @@ impl Results {
 
     /// The estimates of a metric that can be ranked. Leaves out cases with many failures that the
     /// metric ignores, systems beyond their published limits, closed loops among open ones, those
-    /// whose servers cannot keep up, and those that fail a gate, unless all do.
+    /// whose servers cannot keep up, and those that fail a goal, unless all do.
     pub fn comparable(&self, measure: Measure) -> Vec<&Row> {
         let saturated = self.saturated();
         let failed = self
-            .gates
+            .assessments
             .iter()
-            .filter(|result| result.verdict == GateVerdict::Fail);
+            .filter(|result| !result.checks.is_empty() && result.status() == Status::Misses);
         let failing: BTreeSet<&String> = failed.map(|result| &result.case).collect();
         let any_passes = self
             .curves
@@ -115,11 +115,10 @@ impl Results {
             && self.maps.iter().any(|map| !map.has_closed_loop)
     }
 
-    /// Whether a gate of the case fails.
-    pub fn fails_a_gate(&self, case: &str) -> bool {
-        self.gates
-            .iter()
-            .any(|result| result.case == case && result.verdict == GateVerdict::Fail)
+    /// Whether a goal of the case fails.
+    pub fn fails_a_goal(&self, case: &str) -> bool {
+        self.checks()
+            .any(|(result, check)| result.case == case && check.status == Status::Misses)
     }
 
     /// `None` without measured reads.

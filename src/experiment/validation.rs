@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use crate::decision::gates::GateVerdict;
 use crate::summary::{CaseSummary, FailureMetrics};
 use crate::trials::CaseTrials;
 use edgelag_core::base::math::hypot;
@@ -11,6 +10,32 @@ use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, Histogram, pooled_quantiles};
 use edgelag_measurements::Observation;
+
+edgelag_core::named! {
+    /// Whether measurements conform to a simulation, or a history to a guarantee. The greatest of
+    /// several is the worst.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Conformity {
+        /// They conform.
+        Pass = "pass",
+        /// The data do not decide it.
+        Inconclusive = "inconclusive",
+        /// They do not conform.
+        Fail = "fail",
+    }
+}
+
+impl Conformity {
+    /// A symbol for tables.
+    pub fn symbol(self) -> &'static str {
+        match self {
+            Conformity::Pass => "✓",
+            Conformity::Fail => "✗",
+            Conformity::Inconclusive => "?",
+        }
+    }
+}
 
 /// A measured value with its prediction.
 #[derive(Clone, Debug, Serialize)]
@@ -22,7 +47,7 @@ pub struct Validated {
     /// The unit of both, as in `edgelag metrics`.
     pub unit: MetricUnit,
     /// Whether they agree; inconclusive if there are too few samples.
-    pub verdict: GateVerdict,
+    pub verdict: Conformity,
 }
 
 impl Validated {
@@ -75,11 +100,9 @@ impl Validated {
         let is_clear =
             joint <= (5.0 * tolerance).max(predicted.value) && has_end(own) && has_end(&predicted);
         let verdict = match difference.abs() {
-            difference if difference > tolerance + joint => GateVerdict::Fail,
-            difference if is_clear && difference <= tolerance.max(half + other) => {
-                GateVerdict::Pass
-            }
-            _ => GateVerdict::Inconclusive,
+            difference if difference > tolerance + joint => Conformity::Fail,
+            difference if is_clear && difference <= tolerance.max(half + other) => Conformity::Pass,
+            _ => Conformity::Inconclusive,
         };
         Validated {
             measured,
@@ -130,28 +153,23 @@ fn latency(outcome: &CaseTrials, measured: &Observation) -> Option<Estimate> {
 
 /// The verdict on all values. A simulation fits if nothing differs, and if at least half of the
 /// values of each metric, operation and location have enough samples.
-pub fn overall(values: &[Validated]) -> GateVerdict {
+pub fn overall(values: &[Validated]) -> Conformity {
     let is_clear = |group: &[Validated]| {
         2 * group
             .iter()
-            .filter(|value| value.verdict == GateVerdict::Pass)
+            .filter(|value| value.verdict == Conformity::Pass)
             .count()
             >= group.len()
     };
     match values {
-        _ if values
-            .iter()
-            .any(|value| value.verdict == GateVerdict::Fail) =>
-        {
-            GateVerdict::Fail
-        }
-        [] => GateVerdict::Inconclusive,
+        _ if values.iter().any(|value| value.verdict == Conformity::Fail) => Conformity::Fail,
+        [] => Conformity::Inconclusive,
         _ if values
             .chunk_by(|a, b| a.measured.is_alike(&b.measured))
             .all(is_clear) =>
         {
-            GateVerdict::Pass
+            Conformity::Pass
         }
-        _ => GateVerdict::Inconclusive,
+        _ => Conformity::Inconclusive,
     }
 }

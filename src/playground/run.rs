@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ScenarioText;
 use edgelag_api as api;
-use edgelag_api::{Estimate, Gate, Options};
+use edgelag_api::{Estimate, GoalCheck, Options};
 use edgelag_experiment::TheoryRow;
 
 /// What to run.
@@ -25,7 +25,7 @@ pub(super) struct Order {
 #[derive(Debug, Serialize)]
 pub(super) struct Answer {
     estimates: Vec<Estimate>,
-    gates: Vec<Gate>,
+    goals: Vec<GoalCheck>,
     files: BTreeMap<String, String>,
     /// Lessons show these beside their estimates.
     formulas: Vec<FormulaValue>,
@@ -85,7 +85,7 @@ pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<
             .filter(|row| row.is_overall())
             .map(Estimate::from)
             .collect(),
-        gates: results.gates().collect(),
+        goals: results.goals().collect(),
         files,
         formulas: results.theory().iter().map(FormulaValue::of).collect(),
     })

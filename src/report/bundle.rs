@@ -5,7 +5,7 @@ use crate::why;
 use crate::{PAGE, PageContent, Report, ResultFile, ScenarioInput};
 use edgelag_core::base::parallel;
 use edgelag_core::case::SweepAxis;
-use edgelag_experiment::{Comparison, Results, SearchResult};
+use edgelag_experiment::{Comparison, Results};
 use edgelag_scenario::Scenario;
 
 /// The data from which the files of a results folder are generated.
@@ -25,8 +25,6 @@ pub struct Bundle<'a> {
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty without one.
     pub axes: &'a [SweepAxis],
-    /// The solution, for `solve`.
-    pub solved: Option<&'a SearchResult>,
     /// The files that the scenario names.
     pub inputs: &'a [ScenarioInput],
     /// Whether trials are missing.
@@ -44,7 +42,6 @@ impl<'a> Bundle<'a> {
             results,
             comparison: None,
             axes: &[],
-            solved: None,
             inputs: &[],
             partial: false,
         }
@@ -81,7 +78,6 @@ impl<'a> Bundle<'a> {
             results,
             comparison: self.comparison,
             axes: self.axes,
-            solved: self.solved,
             partial: self.partial.then_some((finished, asked)),
         }
     }

@@ -18,7 +18,6 @@ pub use answer::live_metrics::live_metrics;
 pub use answer::markdown::markdown;
 pub use answer::overview::overview;
 pub use answer::parts::{Part, details, reasons, sentences};
-pub use answer::solve::{point_reason, solution};
 pub use bundle::Bundle;
 pub use charts::drawn::HAS_PNG;
 pub use files::columns::{Column, TABLES, TableFile};
@@ -37,7 +36,7 @@ pub use verification::Verification;
 
 use edgelag_core::base::parallel;
 use edgelag_core::case::SweepAxis;
-use edgelag_experiment::{Comparison, Results, SearchResult};
+use edgelag_experiment::{Comparison, Results};
 
 /// A result file: its name and its content.
 pub type ResultFile = (String, Vec<u8>);
@@ -61,14 +60,12 @@ pub struct Report<'a> {
     pub warnings: &'a [String],
     /// The requested trials of each case.
     pub trials: u32,
-    /// The estimates, curves and verdicts of gates, and which cases are the best.
+    /// The estimates, curves and verdicts of goals, and which cases are the best.
     pub results: &'a Results,
     /// The differences of the variants, for `compare`.
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty for other commands.
     pub axes: &'a [SweepAxis],
-    /// The solution, for `solve`.
-    pub solved: Option<&'a SearchResult>,
     /// If trials are missing: the numbers of finished and of requested trials.
     pub partial: Option<(u64, u64)>,
 }

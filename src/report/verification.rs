@@ -4,7 +4,7 @@
 use edgelag_core::base::words::pluralize;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Guarantee;
-use edgelag_experiment::GateVerdict;
+use edgelag_experiment::Conformity;
 use edgelag_measurements::{Finding, History, Name, Record};
 use indexmap::IndexSet;
 use itertools::Itertools;
@@ -28,12 +28,12 @@ pub struct Verification<'a> {
 
 impl Verification<'_> {
     /// The worst verdict.
-    pub fn verdict(&self) -> GateVerdict {
+    pub fn verdict(&self) -> Conformity {
         self.findings
             .iter()
             .map(verdict)
             .max()
-            .unwrap_or(GateVerdict::Pass)
+            .unwrap_or(Conformity::Pass)
     }
 
     /// The answer, a line for each guarantee, and the witnesses.
@@ -45,11 +45,11 @@ impl Verification<'_> {
             .map(title)
             .join(", ");
         let mut text = match self.verdict() {
-            GateVerdict::Pass => format!("The history keeps: {names}.\n"),
-            GateVerdict::Inconclusive => {
+            Conformity::Pass => format!("The history keeps: {names}.\n"),
+            Conformity::Inconclusive => {
                 format!("No violation was found, but undecided: {names}.\n")
             }
-            GateVerdict::Fail => format!("The history violates: {names}.\n"),
+            Conformity::Fail => format!("The history violates: {names}.\n"),
         };
         text += &format!(
             "Checked {}.\n\n",
@@ -74,8 +74,8 @@ impl Verification<'_> {
             text += &format!("  {:<21}{result}\n", title(finding));
         }
         let is_linearizable =
-            |it: &Finding| it.guarantee.is_none() && verdict(it) == GateVerdict::Pass;
-        if self.verdict() == GateVerdict::Fail && self.findings.iter().any(is_linearizable) {
+            |it: &Finding| it.guarantee.is_none() && verdict(it) == Conformity::Pass;
+        if self.verdict() == Conformity::Fail && self.findings.iter().any(is_linearizable) {
             text += "\nLinearizability ignores versions, and operations that touch overlap. \
                      Session guarantees use versions, and an operation follows one that ends when \
                      it starts.\n";
@@ -251,11 +251,11 @@ impl Verification<'_> {
     }
 }
 
-fn verdict(finding: &Finding) -> GateVerdict {
+fn verdict(finding: &Finding) -> Conformity {
     match (finding.violations, finding.undecided) {
-        (0, None) => GateVerdict::Pass,
-        (0, Some(_)) => GateVerdict::Inconclusive,
-        _ => GateVerdict::Fail,
+        (0, None) => Conformity::Pass,
+        (0, Some(_)) => Conformity::Inconclusive,
+        _ => Conformity::Fail,
     }
 }
 

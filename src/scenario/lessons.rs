@@ -35,7 +35,7 @@ pub struct Lesson {
     /// The setting whose value the learner predicts, if the question asks for one. The prediction
     /// is simulated, too.
     pub predicted_setting: Option<String>,
-    /// The task: a change with which all gates of the scenario pass.
+    /// The task: a change with which all goals of the scenario pass.
     pub change: String,
     /// A hint for the task.
     pub hint: String,

@@ -12,7 +12,7 @@ mod spec;
 mod start;
 pub mod text;
 
-pub use check::missing_results::why_no_rows;
+pub use check::missing_results::why_no_value;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
 pub use lessons::{Lesson, LessonFigure, Prediction, WrongAnswer, lessons};
 pub use load::{
@@ -20,7 +20,7 @@ pub use load::{
     is_scenario_file, load, load_side_by_side, load_with_policies, merged_toml_with_sources,
 };
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
-pub use resolve::gates::precision;
+pub use resolve::goals::precision;
 pub use schema::schema;
 pub use start::TURNOVERS;
 pub use text::{Files, quoted};

@@ -189,7 +189,7 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
 fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     let case = &scenario.cases[0];
     let horizon = args.horizon.as_secs_f64();
-    let mut settings: Vec<String> = ["start=cold", "warmup=0s", "trials=1", "gates=[]"]
+    let mut settings: Vec<String> = ["start=cold", "warmup=0s", "trials=1", "require=[]"]
         .map(str::to_owned)
         .into();
     settings.push(format!("horizon={horizon}s"));

@@ -49,7 +49,7 @@ fn cities_name_locations() {
         ),
         (
             "seed = 7",
-            "seed = 7\ngates = ['stale_rate{location=\"Tokyo\"} < 10%']",
+            "seed = 7\nrequire = ['stale_rate{location=\"Tokyo\"} < 10%']",
         ),
     ]);
     assert_eq!(

@@ -61,7 +61,7 @@ Commands:
                differences
   sweep        Run all combinations of the values in [sweep]
   merge        Combine the shards of a sweep into one set of results
-  solve        Find the best point of a sweep that meets all gates
+  solve        Find the best point of a sweep that meets all goals
   check        Validate a scenario and show what it would run
   report       Recreate report.html from run.json in a results folder
   why          Explain individual stale reads: the cause, and changes that prevent them

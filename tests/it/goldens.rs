@@ -126,7 +126,7 @@ fn assert_formats_have_the_answer(command: &str, scenario: &str) {
 
     let folder = Folder::empty();
     let markdown = run(&format!("{command} --format markdown"), scenario, &folder).stdout();
-    // The gates are a second list.
+    // The goals are a second list.
     let first_list: Vec<String> = markdown
         .lines()
         .skip_while(|line| !line.starts_with("- "))

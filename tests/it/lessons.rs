@@ -1,7 +1,7 @@
 //! The lessons: every number in their texts, and their tasks.
 
 use edgelag_core::case::Stat;
-use edgelag_experiment::{self as experiment, GateVerdict, Row};
+use edgelag_experiment::{self as experiment, Row, Status};
 use edgelag_scenario::{Lesson, Prediction, Setting, lessons, load};
 use edgelag_world::Execution;
 use serde_json::{Value, json};
@@ -50,29 +50,29 @@ impl Lab {
         row.unwrap_or_else(|| panic!("{}: no {}", lesson.name, figure.metric))
     }
 
-    fn verdict(&self) -> Option<GateVerdict> {
-        experiment::overall_verdict(&self.results.gates)
+    fn verdict(&self) -> Option<Status> {
+        experiment::overall_status(&self.results.assessments)
     }
 }
 
-/// The gates do not pass at first, and pass with the solution.
+/// The goals are not met at first, and are met with the solution.
 #[test]
 #[ignore = "slow: 5 s"]
 fn every_task_has_a_solution() {
     for lesson in lessons() {
         assert_ne!(
             run(lesson, &[]).verdict(),
-            Some(GateVerdict::Pass),
+            Some(Status::Meets),
             "{}",
             lesson.name
         );
         let solved = run(lesson, &lesson.solution);
         assert_eq!(
             solved.verdict(),
-            Some(GateVerdict::Pass),
+            Some(Status::Meets),
             "{}: {:?}",
             lesson.name,
-            solved.results.gates
+            solved.results.assessments
         );
     }
 }
@@ -354,7 +354,7 @@ fn tasks_cannot_be_evaded() {
         let tried = run(&lessons()[number - 1], &[setting.to_owned()]);
         assert_eq!(
             tried.verdict(),
-            Some(GateVerdict::Fail),
+            Some(Status::Misses),
             "lesson {number}: {setting}"
         );
     }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag::{Error, Metric, Op, Options, Results, Stat, Verdict, run};
+use edgelag::{Error, Metric, Op, Options, Results, Stat, Status, run};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -12,7 +12,7 @@ const SCENARIO: &str = r#"
 title = "Two readers"
 horizon = "60s"
 trials = 3
-gates = ['stale_rate{op="read"} < 90%']
+require = ['stale_rate{op="read"} < 90%']
 
 [namespace.settings]
 keys.count = 10
@@ -122,11 +122,11 @@ fn a_query_selects_one_estimate_or_says_why_not() {
 }
 
 #[test]
-fn gates_have_verdicts() {
+fn goals_have_checks() {
     let results = results(&Options::new());
-    assert_eq!(results.verdict(), Some(Verdict::Pass));
+    assert_eq!(results.status(), Some(Status::Meets));
     assert_eq!(
-        results.gates().map(|gate| gate.gate).collect::<Vec<_>>(),
+        results.goals().map(|goal| goal.goal).collect::<Vec<_>>(),
         ["stale_rate{op=\"read\"} < 90%"]
     );
 }

@@ -69,8 +69,8 @@ mod docs;
 mod executions;
 /// Values that expire.
 mod expiry;
-/// Gates and their verdicts.
-mod gates;
+/// Goals and their verdicts.
+mod goals;
 /// The published results and the README's output.
 mod goldens;
 /// Exported histories, verified independently.

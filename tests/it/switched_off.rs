@@ -13,7 +13,7 @@ const TABLES: &str = r#"
     locations.own = { here = { latitude = 5, longitude = 5 } }
     network = { jitter.constant = "1ms", link = [{ from = "FRA", legs.read_request.constant = "9ms" }] }
     limits.cases = 50
-    gates = ['stale_rate < 50%']
+    require = ['stale_rate < 50%']
     [namespace.kv]
     keys = { count = 50, popularity.zipf = 0.9, size.constant = "2kB", existing = 0.9 }
     replicas = ["FRA", "IAD"]

@@ -57,7 +57,7 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
     assert!(on("count = 50_000", read, "workers-kv").is_empty());
 }
 
-/// A sweep to a TTL of 5 s once passed a gate without a word; the minimum of Workers KV is 30 s.
+/// A sweep to a TTL of 5 s once passed a goal without a word; the minimum of Workers KV is 30 s.
 #[test]
 fn a_ttl_below_the_minimum_is_warned_of() {
     let text = "extends = \"preset:workers-kv\"\nnamespace.kv.cache.edge.refresh_ahead = '1s'\n\

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{GateVerdict, Validated};
+use edgelag_experiment::{Conformity, Validated};
 use edgelag_measurements::Observation;
 use snapbox::str;
 
@@ -437,10 +437,10 @@ note: the simulation does not predict SIN hit ratio
 #[test]
 fn values_agree_if_they_are_close_or_their_intervals_overlap() {
     let cases = [
-        (277.0, 42.0, GateVerdict::Inconclusive),
-        (210.0, 25.0, GateVerdict::Pass),
-        (277.0, 10.0, GateVerdict::Fail),
-        (190.0, 1.0, GateVerdict::Pass),
+        (277.0, 42.0, Conformity::Inconclusive),
+        (210.0, 25.0, Conformity::Pass),
+        (277.0, 10.0, Conformity::Fail),
+        (190.0, 1.0, Conformity::Pass),
     ];
     for (value, half, verdict) in cases {
         let estimate = |value: f64, half: f64| Estimate {

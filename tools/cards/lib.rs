@@ -7,10 +7,10 @@ use comfy_table::{CellAlignment, ContentArrangement, Table};
 
 use edgelag_command::terminal::wrap;
 use edgelag_command::{CliError, cores};
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, MetricName};
 use edgelag_core::model::topology;
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{self as experiment, GateResult, Results};
+use edgelag_experiment::{self as experiment, Check, Results};
 use edgelag_report::with_unit;
 use edgelag_scenario::{Preset, Scenario, Setting};
 use edgelag_world::Execution;
@@ -61,7 +61,7 @@ fn measure(
     preset: &Preset,
     settings: &[String],
     figures: &[PublishedFigure],
-) -> Result<Vec<Option<GateResult>>, CliError> {
+) -> Result<Vec<Option<Check>>, CliError> {
     let mut settings = settings.to_vec();
     let region = &figures[0].region;
     if !region.is_empty() {
@@ -69,24 +69,24 @@ fn measure(
         settings.push(clients_in(region, &everywhere.cases[0]));
     }
 
-    // A gate selects the row of its metric, and converts the published value to the unit of that
+    // A goal selects the row of its metric, and converts the published value to the unit of that
     // row.
-    let gates: Vec<String> = figures
+    let goals: Vec<String> = figures
         .iter()
         .map(|figure| format!("{} <= {}", figure.metric, figure.value))
         .collect();
-    settings.push(format!("gates={}", toml::Value::from(gates)));
+    settings.push(format!("require={}", toml::Value::from(goals)));
 
     let scenario = load(preset, &settings)?;
     let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
         .map_err(CliError::from_run)?;
-    let gates = Results::of(&outcomes).gates;
+    let checks = Results::of(&outcomes).assessments.remove(0).checks;
 
     let mut results = Vec::new();
     for figure in figures {
-        let result = gates
+        let result = checks
             .iter()
-            .find(|result| result.gate.text.starts_with(&figure.metric));
+            .find(|result| result.goal.text.starts_with(&figure.metric));
         results.push(result.cloned());
     }
     Ok(results)
@@ -114,7 +114,7 @@ fn clients_in(region: &str, case: &Case) -> String {
     format!("client.users.at={}", toml::Value::from(cities))
 }
 
-fn table(figures: &[PublishedFigure], measured: &[Option<GateResult>]) -> String {
+fn table(figures: &[PublishedFigure], measured: &[Option<Check>]) -> String {
     let mut table = Table::new();
     table.load_style(UTF8_HORIZONTAL_ONLY);
     table.set_content_arrangement(ContentArrangement::Dynamic);
@@ -147,10 +147,10 @@ fn note_number(notes: &mut Vec<String>, note: String) -> usize {
     notes.len()
 }
 
-fn cells(label: String, figure: &PublishedFigure, result: Option<&GateResult>) -> [String; 4] {
-    let Some(GateResult {
-        gate,
-        row: Some(row),
+fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [String; 4] {
+    let Some(Check {
+        goal,
+        value: Ok(row),
         ..
     }) = result
     else {
@@ -158,12 +158,20 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&GateResult>) -
         return [label, published, "no data".to_owned(), String::new()];
     };
 
-    let published = Estimate::without_interval(gate.bound, 1, 1);
+    let measure = goal.selection.figure.main_measure();
+    let mut published = Estimate::without_interval(goal.limit, 1, 1);
+    let mut measured = row.estimate;
+
+    // Vendors publish availabilities, which goals turn into failures.
+    if measure.metric == MetricName::Availability {
+        published.value = 1.0 - published.value;
+        measured = row.sampled().complement().estimate;
+    }
     [
         label,
-        with_unit(&published, row.unit(), row.stat()),
-        with_unit(&row.estimate, row.unit(), row.stat()),
-        deviation(row.estimate.value, published.value),
+        with_unit(&published, measure.unit(), measure.stat),
+        with_unit(&measured, measure.unit(), measure.stat),
+        deviation(measured.value, published.value),
     ]
 }
 

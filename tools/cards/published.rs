@@ -34,7 +34,7 @@ pub(crate) struct CardWorkload {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigure {
-    /// The metric, written as in a gate.
+    /// The metric, written as in a goal.
     pub(crate) metric: String,
     /// The published value, with its unit.
     pub(crate) value: String,

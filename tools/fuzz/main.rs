@@ -8,7 +8,7 @@
 
 mod corpus;
 mod folders;
-mod gates;
+mod goals;
 mod judge;
 mod mutate;
 mod requests;

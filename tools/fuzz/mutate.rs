@@ -6,7 +6,7 @@ use rand::RngExt;
 use toml::{Table, Value};
 
 use crate::corpus::Input;
-use crate::{gates, tables, values};
+use crate::{goals, tables, values};
 
 /// Damages the inputs of a corpus.
 pub(crate) struct Mutator<'c> {
@@ -83,14 +83,14 @@ impl<'c> Mutator<'c> {
             7 => remove(tree, &path),
             8 => repeat(tree, &path, rng),
             _ => {
-                let mut gates = vec![Value::String(gates::gate(rng))];
-                gates.extend(
-                    tree.get("gates")
+                let mut goals = vec![Value::String(goals::goal(rng))];
+                goals.extend(
+                    tree.get("require")
                         .and_then(Value::as_array)
                         .cloned()
                         .unwrap_or_default(),
                 );
-                tree.insert("gates".to_owned(), Value::Array(gates));
+                tree.insert("require".to_owned(), Value::Array(goals));
             }
         }
     }

@@ -61,43 +61,43 @@ function note(row, write) {
   return isLocal ? "answered in the client's own city" : intervalText(row, write);
 }
 
-/** What the gates of the lessons limit, by metric. */
-const GATE_WORDS = {
-  stale_rate: "stale reads",
-  hit_ratio: "reads answered by a cache",
+/** What the goals of the lessons limit, by figure, where its label needs explaining. */
+const GOAL_WORDS = {
+  hits: "reads answered by a cache",
   fresh_at_commit: "fresh reads at the confirmation",
-  monotonic_reads_violations: "reads that go back in time",
-  stale_read_backs: "own changes that are missing",
+  went_back: "reads that go back in time",
+  own_missed: "own changes that are missing",
   increments_kept: "increments that count",
-  origin_requests: "requests to the origin",
+  origin: "requests to the origin",
   recovered: "runs in which all copies catch up",
-  behind: "versions behind",
-  overdue: "time for which a read is overdue",
-  latency: (op) => `time per ${op}`,
-  availability: (op) => `answered ${op}s`,
+  "behind{op=read}": "versions behind",
+  "read.p99": "time per read (p99)",
+  "write.p99": "time per change (p99)",
 };
 const COMPARISONS = { "<": "below", "<=": "at most", ">": "above", ">=": "at least", "==": "exactly" };
 
-/** A gate in plain words; null if there are none for it. */
-function gateInWords({ gate, metric, op, stat, unit, bound, location, namespace }) {
-  const words = GATE_WORDS[metric];
-  const comparison = COMPARISONS[gate.match(/[<>=]=?(?=[^<>=}]*$)/)?.[0]];
-  if (!words || !comparison || location !== EVERYWHERE || op === null) return null;
-  const details = [stat !== "rate" && unit !== "1/s" && stat, gate.includes("namespace") && namespace].filter(Boolean);
-  const what = `${typeof words === "string" ? words : words(op)}${details.length > 0 ? ` (${details.join(", ")})` : ""}`;
-  return `${what} must be ${comparison} ${writerOf(unit, stat)(bound)}`;
+/** The function that writes the values of a goal's figure. */
+function writerOfGoal({ unit, is_share: isShare }) {
+  return writerOf(unit, isShare ? "rate" : "mean");
 }
 
-/** The verdicts on the gates, with the present values; in lessons in plain words. */
-function showGates(host, gates, isLesson) {
-  const item = (result) => {
-    const { gate, verdict, value, unit, stat, ci_lo: lo, ci_hi: hi } = result;
-    const words = isLesson && gateInWords(result);
-    const text = value !== null && ` now ${withInterval(value, lo, hi, writerOf(unit, stat))}`;
-    const name = words ? h("span", { title: gate }, `${words};`) : h("code", {}, gate);
-    return h("li", { "data-verdict": verdict }, h("b", {}, verdict), " ", name, text);
+/** A goal in plain words. */
+function goalInWords(check) {
+  const { goal, figure, label, operator, limit, namespace, phase } = check;
+  const details = [goal.includes("namespace") && namespace, phase && "during the fault"].filter(Boolean);
+  const what = `${GOAL_WORDS[figure] ?? label}${details.length > 0 ? ` (${details.join(", ")})` : ""}`;
+  return `${what} must be ${COMPARISONS[operator]} ${writerOfGoal(check)(limit)}`;
+}
+
+/** The checks of the goals, with the present values; in lessons in plain words. */
+function showGoals(host, goals, isLesson) {
+  const item = (check) => {
+    const { goal, status, value, ci_lo: lo, ci_hi: hi } = check;
+    const text = value !== null && ` now ${withInterval(value, lo, hi, writerOfGoal(check))}`;
+    const name = isLesson ? h("span", { title: goal }, `${goalInWords(check)};`) : h("code", {}, goal);
+    return h("li", { "data-status": status }, h("b", {}, status), " ", name, text);
   };
-  host.replaceChildren(...gates.map(item));
+  host.replaceChildren(...goals.map(item));
 }
 
 /** The direction of a clear difference from the value before. */

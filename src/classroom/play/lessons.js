@@ -1,4 +1,4 @@
-// Lessons: a story, a prediction, the result beside it, and a change that makes the gates pass.
+// Lessons: a story, a prediction, the result beside it, and a change that meets the goals.
 
 const SOLVED = "edgelag lessons";
 
@@ -113,8 +113,8 @@ class Lessons {
   show(run) {
     if (!this.entry) return;
     this.run = run;
-    const { gates } = run;
-    this.passes = gates.length > 0 && gates.every(({ verdict }) => verdict === "pass");
+    const { goals } = run;
+    this.passes = goals.length > 0 && goals.every(({ status }) => status === "meets");
     if (this.isRevealed && this.passes) {
       this.isSolved = true;
       markSolved(this.entry.name);

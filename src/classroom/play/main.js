@@ -36,7 +36,7 @@ class Playground {
     // `edition` counts the edits by hand: only runs of the same edition belong to one curve.
     Object.assign(this, { tried: [], shown: new Set(), choices: new Map(), moved: null, edition: 0, group: 0 });
     Object.assign(this, { present: null, before: null, pendingMove: null, isMoving: false, lastMove: null });
-    for (const id of ["figures", "gates"]) byId(id).replaceChildren();
+    for (const id of ["figures", "goals"]) byId(id).replaceChildren();
   }
 
   /** Opens a scenario of the page. */
@@ -189,7 +189,7 @@ class Playground {
       isFinal: present.isFinal,
       earlierSetting,
     });
-    showGates(byId("gates"), present.gates, this.lessons.entry !== null);
+    showGoals(byId("goals"), present.goals, this.lessons.entry !== null);
     document.documentElement.classList.toggle("moved", earlierSetting !== null);
     if (earlierSetting) {
       if (this.isMoving) this.report("Running");

@@ -109,7 +109,7 @@ fn body() -> Markup {
                 p #veil { "Your prediction comes first. Then the results appear here." }
                 div #figures {}
                 p #effect .unseen role="status" {}
-                ul #gates {}
+                ul #goals {}
                 ul #warnings {}
                 div #panels {}
             }

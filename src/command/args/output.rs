@@ -58,7 +58,7 @@ impl OutputArgs {
 #[derive(Debug, ClapArgs)]
 pub struct UntilArg {
     /// Double the trials, up to 16 times their number, until the main figures are known within ± 2%
-    /// of their value, or one metric, written as in gates, within a half-width:
+    /// of their value, or one metric, written as in goals, within a half-width:
     /// 'stale_rate{op="read"} ± 0.2%'
     #[arg(long, value_name = "PRECISION")]
     pub(crate) until: Option<String>,
@@ -69,10 +69,10 @@ pub struct UntilArg {
 pub enum ResultFormat {
     /// The verdict and a table
     Human,
-    /// All estimates, differences and gates; `edgelag schema results` describes the format
+    /// All estimates, differences and goals; `edgelag schema results` describes the format
     Json,
-    /// Gates as tests, in JUnit XML
+    /// Goals as tests, in JUnit XML
     Junit,
-    /// The verdict, a table and the gates, for the summary of a CI job
+    /// The verdict, a table and the goals, for the summary of a CI job
     Markdown,
 }

@@ -24,9 +24,9 @@ If trials are missing, the results are marked partial and the exit code is 5.";
 pub(super) const SOLVE_EXAMPLES: &str = "\
 Examples:
   edgelag solve plan.toml                           run, or resume after an interruption
-  edgelag solve plan.toml --set 'solve.minimise=stale_rate{op=\"read\"}' --trials 40
+  edgelag solve plan.toml --set minimise=stale --trials 40
 
-Exit codes: 0 found, 1 no point meets all gates, 3 inconclusive: more trials or a longer horizon.";
+Exit codes: 0 found, 1 no point meets all goals, 3 inconclusive: more trials or a longer horizon.";
 
 #[derive(Debug, ClapArgs)]
 pub struct SweepArgs {

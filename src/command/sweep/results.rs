@@ -58,7 +58,7 @@ fn read(saved: &[Journal], job: TrialId, case: &Case) -> Result<Observations, Cl
 }
 
 /// Writes the results of the trials `jobs`, which are ordered by case, and returns the exit code of
-/// the gates.
+/// the goals.
 pub(super) fn write_results(
     saved: &[Journal],
     plan: &Plan,
@@ -73,19 +73,14 @@ pub(super) fn write_results(
     }
     let mut results = Results::default();
     for jobs in jobs.chunk_by(|a, b| a.case == b.case) {
-        let outcome = case_trials(saved, plan, jobs)?;
+        let mut outcome = case_trials(saved, plan, jobs)?;
+        if let Some(solved) = solved {
+            outcome.analyses = solved.analyses;
+        }
         results.append(Results::of_case(&outcome, &failure_metrics));
         if writer.args.each_trial {
             results.summary.add_trials(&outcome, &failure_metrics);
         }
-    }
-    if let Some(solved) = solved {
-        // These verdicts account for the interim analyses.
-        results.gates = solved
-            .points
-            .iter()
-            .flat_map(|point| point.gates.clone())
-            .collect();
     }
     let scenario = &writer.loaded.scenario;
     // A case finds its values on the axes by its position, so all cases are needed.
@@ -97,7 +92,6 @@ pub(super) fn write_results(
     let partial = solved.is_none() && jobs.len() < plan.jobs().count();
     writer.write(Bundle {
         axes,
-        solved,
         partial,
         ..Bundle::new(scenario, &results)
     })

@@ -12,10 +12,10 @@ use crate::source::{self, Loaded};
 use crate::writer::ResultsWriter;
 use crate::{execution, rerun};
 use edgelag_core::case::Objective;
-use edgelag_experiment::{Search, Solution, TrialId};
-use edgelag_scenario::why_no_rows;
+use edgelag_experiment::{Search, TrialId};
+use edgelag_scenario::why_no_value;
 
-/// Finds the best point of a sweep that meets all gates.
+/// Finds the best point of a sweep that meets all goals.
 pub(crate) fn solve(args: &SolveArgs) -> Result<ExitCode, CliError> {
     let loaded = source::scenario(&args.scenario)?;
     let objective = objective(&loaded, &args.scenario.scenario)?;
@@ -46,16 +46,11 @@ pub(crate) fn solve(args: &SolveArgs) -> Result<ExitCode, CliError> {
     let solved = search.finish();
     let point_trials =
         |(case, trials): (usize, u32)| (0..trials).map(move |trial| TrialId { case, trial });
-    let trials = solved.points.iter().map(|point| point.trials).enumerate();
+    let trials = solved.trials.iter().copied().enumerate();
     runner.finish(
         &trials.flat_map(point_trials).collect::<Vec<_>>(),
         Some(&solved),
-    )?;
-    Ok(match solved.answer {
-        Solution::Best(_) => ExitCode::SUCCESS,
-        Solution::Infeasible(_) => ExitCode::from(1),
-        Solution::Open => ExitCode::from(3),
-    })
+    )
 }
 
 /// The objective, which is the same for all points.
@@ -70,14 +65,13 @@ fn objective<'l>(loaded: &'l Loaded, path: &Path) -> Result<&'l Objective, CliEr
     }
     let Some(objective) = &scenario.cases[0].objective else {
         return Err(CliError::user(format!(
-            "{file} has no [solve] table\n  = help: add an objective, e.g. [solve] minimise = \
-             'latency{{op=\"read\"}}.p99'"
+            "{file} has no objective\n  = help: add one, e.g. minimise = \"read.p99\""
         )));
     };
     let reasons = scenario
         .cases
         .iter()
-        .map(|case| why_no_rows(case, &objective.rows));
+        .map(|case| why_no_value(case, &objective.selection));
     match reasons.collect::<Option<Vec<_>>>() {
         Some(reasons) => Err(CliError::user(format!(
             "the objective `{}` in {file} is not reported for any point: {}",

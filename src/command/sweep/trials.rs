@@ -211,7 +211,7 @@ impl<'r> Runner<'r> {
     }
 
     /// Writes the results of the given trials, deletes the saved trials, and returns the exit code
-    /// of the gates.
+    /// of the goals.
     pub(super) fn finish(
         mut self,
         jobs: &[TrialId],

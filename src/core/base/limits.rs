@@ -72,7 +72,7 @@ impl ListLimit {
 
 /// All lists and tables with a limit of their own.
 pub const LIST_LIMITS: &[ListLimit] = &[
-    ListLimit::new("gates", 1_000, "gates"),
+    ListLimit::new("require", 1_000, "goals"),
     ListLimit::new("namespace", 200, "namespaces"),
     ListLimit::new("client", 2_000, "client populations"),
     ListLimit::new("fault", 1_000, "faults"),

@@ -6,7 +6,8 @@
 
 mod change_stream;
 mod coupling;
-mod gates;
+mod figure;
+mod goals;
 mod key_mix;
 mod location_groups;
 mod metrics;
@@ -28,11 +29,12 @@ use crate::model::topology::Location;
 use crate::model::workload::OpKind;
 
 pub use change_stream::ChangeStream;
-pub use gates::{EACH_LOCATION, GateCondition, GateOperator, Objective, Precision, RowSelection};
+pub use figure::{Figure, Unit, WRITE_KINDS};
+pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection};
 pub use key_mix::KeyMix;
 pub use metrics::{
-    Better, IgnoredFailures, Independent, KEY_METRICS, KeyMetric, METRICS, Measure, Metric,
-    MetricName, MetricUnit, OpLabel, QuantityKind, Stat,
+    Better, EACH_LOCATION, IgnoredFailures, Independent, KEY_METRICS, KeyMetric, METRICS, Measure,
+    Metric, MetricName, MetricUnit, OpLabel, QuantityKind, RowSelection, Stat,
 };
 pub use namespace::{CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
@@ -76,9 +78,9 @@ pub struct Case {
     /// The `[site]` tables that a later table replaces at some location. They are kept only to warn
     /// the user.
     pub replaced_tables: Vec<ReplacedTable>,
-    /// Conditions that the results must meet.
-    pub gates: Vec<GateCondition>,
-    /// What `edgelag solve` optimises, if anything.
+    /// The limits that the results must meet. The default goal, if the case has it, is the last.
+    pub goals: Vec<Goal>,
+    /// What decides among the cases that meet their goals; the same in all cases of a scenario.
     pub objective: Option<Objective>,
     /// If some numbers of the scenario are uncertain, each trial simulates a case of its own, which
     /// is stored here. This case has the middle values of the uncertain numbers.

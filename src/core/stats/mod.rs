@@ -6,6 +6,7 @@
 
 mod buckets;
 mod censored;
+mod combine;
 mod estimate;
 mod hedge_delay;
 mod histogram;

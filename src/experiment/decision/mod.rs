@@ -1,8 +1,13 @@
-//! What follows from the estimates: verdicts of gates, differences between cases, the best case.
+//! What follows from the estimates: figures, checks of goals, differences between cases, and which
+//! cases need more trials.
 
+pub(crate) mod assessment;
+pub(crate) mod checks;
 pub(crate) mod compare;
-pub(crate) mod gates;
+mod failover;
+pub(crate) mod figures;
 pub(crate) mod leaders;
-pub(crate) mod levers;
 mod paired;
-pub(crate) mod solve;
+pub(crate) mod precision;
+pub(crate) mod regret;
+pub(crate) mod search;

@@ -152,6 +152,7 @@ impl<'a> NamespaceTrials<'a> {
             durations::add_latency(table, op, tallies, correction);
         }
 
+        durations::add_latency_of_all_writes(table, tallies);
         staleness::add_lists(table, tallies);
         conflicts::add_updates(table, self.namespace, tallies);
         caches::add_hits(table, tallies);

@@ -54,9 +54,9 @@ impl CaseSummary {
         }
     }
 
-    /// Only the rows, for gates and objectives. They contain all failure metrics, so a failure that
+    /// Only the rows, for goals and objectives. They contain all failure metrics, so a failure that
     /// never occurred has the value 0.
-    pub(crate) fn for_gates(outcome: &CaseTrials) -> CaseSummary {
+    pub(crate) fn for_goals(outcome: &CaseTrials) -> CaseSummary {
         let rows = all_rows(outcome, &FailureMetrics::all_of(outcome.case));
         CaseSummary::from_rows(&outcome.case.label, rows)
     }
@@ -145,7 +145,7 @@ impl CaseSummary {
             .collect()
     }
 
-    /// The estimates that a gate with this selection names. Without a namespace in the selection,
+    /// The estimates that a selection names. Without a namespace in the selection,
     /// these are the rows for all namespaces together if there are any.
     pub fn selected(&self, selection: &RowSelection) -> Vec<&Row> {
         let mut rows: Vec<&Row> = self

@@ -5,7 +5,7 @@
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
-use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_core::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
 use edgelag_core::stats::{Estimate, Histogram, SampledEstimate, sampled_quantiles};
@@ -55,6 +55,29 @@ pub(super) fn add_latency(
     }
 
     add_maximum(table, label, MetricName::Latency, &latencies);
+}
+
+/// Adds the latency of writes, updates and deletes together, if more than one kind was answered.
+pub(super) fn add_latency_of_all_writes(table: &mut ScopeTable, tallies: &[&LocationTally]) {
+    let answered_kinds = WRITE_KINDS.into_iter().filter(|&kind| {
+        tallies
+            .iter()
+            .any(|tally| tally.op(kind).latency.count() > 0)
+    });
+    if answered_kinds.count() < 2 {
+        return;
+    }
+
+    let merged = per_trial(tallies, |tally| {
+        let [first, others @ ..] = WRITE_KINDS;
+        let mut latency = tally.op(first).latency.clone();
+        for kind in others {
+            latency.merge(&tally.op(kind).latency);
+        }
+        latency
+    });
+    let trials: Vec<&Histogram> = merged.iter().collect();
+    add_distribution(table, OpLabel::AllWrites, MetricName::Latency, &trials);
 }
 
 /// Adds the mean, the percentiles and the maximum.

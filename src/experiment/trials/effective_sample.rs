@@ -1,4 +1,4 @@
-//! The number of independent observations behind a share. All shares in summaries, curves and gates
+//! The number of independent observations behind a share. All shares in summaries, curves and goals
 //! get their intervals here. Operations that depend on a common event are not counted as
 //! independent, because the bound for an event that never occurred would otherwise be too tight.
 

@@ -1,25 +1,24 @@
-//! Gates as JUnit XML, which CI services show as tests. Differences between variants are in the
-//! output of tests that always pass: only gates decide about success, as for the exit code. The
+//! Goals as JUnit XML, which CI services show as tests. Differences between variants are in the
+//! output of tests that always pass: only goals decide about success, as for the exit code. The
 //! measured value is part of each test.
 
 use itertools::Itertools;
 use maud::{Markup, PreEscaped, html};
 
 use super::comparison::variant_differences;
-use super::gates::{explain, measured_value};
+use super::goals::explain;
 use super::parts::partial_notice;
 use crate::Report;
-use edgelag_experiment::{GateResult, GateVerdict};
+use edgelag_experiment::{Assessment, Check, Status};
 use edgelag_scenario::text::escape;
 
-/// The JUnit XML document: one test for each verdict of a gate, and one for each compared variant.
+/// The JUnit XML document: one test for each verdict of a goal, and one for each compared variant.
 /// Missing trials are an error.
 pub fn junit(report: &Report) -> String {
     let count = |verdict| {
         report
-            .gates
-            .iter()
-            .filter(|result| result.verdict == verdict)
+            .checks()
+            .filter(|(assessment, check)| assessment.status_of(check) == verdict)
             .count()
     };
     let partial = partial_notice(report).map(|notice| {
@@ -31,8 +30,8 @@ pub fn junit(report: &Report) -> String {
         }
     });
     let (failures, errors) = (
-        count(GateVerdict::Fail),
-        count(GateVerdict::Inconclusive) + partial.iter().len(),
+        count(Status::Misses),
+        count(Status::Undecided) + partial.iter().len(),
     );
     let suite = |name: &str, failures: usize, errors: usize, tests: &[Markup]| {
         html! {
@@ -43,9 +42,13 @@ pub fn junit(report: &Report) -> String {
             "\n"
         }
     };
-    let gates: Vec<Markup> = partial
+    let goals: Vec<Markup> = partial
         .into_iter()
-        .chain(report.gates.iter().map(|result| gate(report, result)))
+        .chain(
+            report
+                .checks()
+                .map(|(assessment, check)| goal(report, assessment, check)),
+        )
         .collect();
     let differences = variant_differences(report);
     let variants: Vec<Markup> = differences
@@ -54,11 +57,11 @@ pub fn junit(report: &Report) -> String {
         .collect();
     let document = html! {
         (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
-        testsuites name=(class_name(report, "")) tests=(gates.len() + variants.len())
+        testsuites name=(class_name(report, "")) tests=(goals.len() + variants.len())
             failures=(failures)
             errors=(errors) {
             "\n"
-            (suite("gates", failures, errors, &gates))
+            (suite("goals", failures, errors, &goals))
             @if !variants.is_empty() { (suite("comparison", 0, 0, &variants)) }
         }
         "\n"
@@ -66,24 +69,20 @@ pub fn junit(report: &Report) -> String {
     document.into_string()
 }
 
-/// A gate. An inconclusive verdict is an error of the test: it needs more trials.
-fn gate(report: &Report, result: &GateResult) -> Markup {
+/// A goal. An undecided one is an error of the test.
+fn goal(report: &Report, assessment: &Assessment, check: &Check) -> Markup {
     let name = format!(
         "{} ({})",
-        result.gate.text,
-        measured_value(result)
-            .split(": ")
-            .next()
-            .unwrap_or_default()
+        check.goal.text,
+        check.goal.selection.figure.label()
     );
+    let message = explain(assessment, check);
     html! {
-        testcase classname=(class_name(report, &result.case)) name=(escape(&name)) {
-            @match result.verdict {
-                GateVerdict::Pass => { system-out { (explain(result)) } }
-                GateVerdict::Fail => { failure type="fail" message=(explain(result)) {} }
-                GateVerdict::Inconclusive => {
-                    error type="inconclusive" message=(explain(result)) {}
-                }
+        testcase classname=(class_name(report, &assessment.case)) name=(escape(&name)) {
+            @match assessment.status_of(check) {
+                Status::Meets => { system-out { (message) } }
+                Status::Misses => { failure type="misses" message=(message) {} }
+                Status::Undecided => { error type="undecided" message=(message) {} }
             }
         }
         "\n"

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::gates::gates;
+use super::goals::goals;
 use super::parts::answer;
 use crate::Report;
 use crate::text::grid::escape_markdown;
@@ -10,7 +10,7 @@ use crate::text::grid::escape_markdown;
 /// Wider tables of few cases have no intervals: pages that show Markdown are hardly wider.
 const WIDTH: usize = 80;
 
-/// The title, the answer with its table, warnings and the gates.
+/// The title, the answer with its table, warnings and the goals.
 pub fn markdown(report: &Report) -> String {
     let title = if report.title.is_empty() {
         report.scenario
@@ -28,9 +28,9 @@ pub fn markdown(report: &Report) -> String {
     if let Some(table) = answer.table {
         let _ = writeln!(text, "\n{}", table.to_markdown());
     }
-    let gates = gates(report);
-    if !gates.is_empty() {
-        let verdicts = gates
+    let goals = goals(report);
+    if !goals.is_empty() {
+        let verdicts = goals
             .iter()
             .map(|verdict| format!("\n- {}", escape_markdown(verdict)));
         text += &verdicts.chain(["\n".to_owned()]).collect::<String>();

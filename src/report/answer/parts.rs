@@ -8,12 +8,11 @@ use super::comparison;
 use super::cost::costs;
 use super::details::{sessions, write_visibility};
 use super::fault_phases::{failing_locations, fault_phases_table};
-use super::gates;
+use super::goals;
 use super::overview::{MAX_ROWS, causes, key_metrics_table};
 use super::read_backs::read_backs;
 use super::recovery::recovery_lines;
 use super::server_load::{SATURATED, server_load};
-use super::solve::{confidence_note, points_table, solution_sentences};
 use super::uncertainty::{regret_table, sensitivity_table};
 use super::verdict::verdict;
 use super::visibility_note::visibility_note;
@@ -99,12 +98,10 @@ impl Part {
 
 /// The sentences of the answer: the same everywhere.
 pub fn sentences(report: &Report) -> Vec<String> {
-    let answer = match report.solved {
-        Some(solved) => solution_sentences(report, solved),
-        None if report.summary.is_empty() => {
-            vec!["No results: no operation started between warm-up and horizon.".to_owned()]
-        }
-        None => verdict(report),
+    let answer = if report.summary.is_empty() {
+        vec!["No results: no operation started between warm-up and horizon.".to_owned()]
+    } else {
+        verdict(report)
     };
     partial_notice(report).into_iter().chain(answer).collect()
 }
@@ -123,13 +120,9 @@ pub(crate) fn partial_notice(report: &Report) -> Option<String> {
 /// The answer: its sentences, and the table of the key metrics, or of the points of `solve`. Wider
 /// tables have no intervals.
 pub(crate) fn answer(report: &Report, width: usize) -> Part {
-    let table = match report.solved {
-        Some(solved) => Some(points_table(solved)),
-        None if report.summary.is_empty() => None,
-        None => Some(key_metrics_table(report, width)),
-    };
+    let table = (!report.summary.is_empty()).then(|| key_metrics_table(report, width));
     let (mut lines, cases) = (sentences(report), report.curves.len());
-    if report.solved.is_none() && cases > MAX_ROWS {
+    if cases > MAX_ROWS {
         lines.push(format!(
             "The table has the first {MAX_ROWS} of {cases} cases; summary.csv has all."
         ));
@@ -142,18 +135,12 @@ pub(crate) fn answer(report: &Report, width: usize) -> Part {
 }
 
 /// What everybody has to know besides the answer: old values that users notice, saturated servers,
-/// gates and faults.
+/// goals and faults.
 pub fn reasons(report: &Report) -> Vec<Part> {
-    let is_solved = report.solved.is_some();
-    let unless_solved = |part: Option<Part>| part.filter(|_| !is_solved);
     let parts = [
         Part::text("Users who read back a write", read_backs(report)),
-        unless_solved(Part::text(
-            "Saturated servers",
-            server_load(report, SATURATED),
-        )),
-        // The table of `solve` has the verdicts.
-        unless_solved(Part::text("Gates", gates::gates(report))),
+        Part::text("Saturated servers", server_load(report, SATURATED)),
+        Part::text("Goals", goals::goals(report)),
         Part::table(
             "Before, during and after faults",
             fault_phases_table(report),
@@ -162,11 +149,8 @@ pub fn reasons(report: &Report) -> Vec<Part> {
             lines: failing_locations(report),
             ..part
         }),
-        unless_solved(Part::table("Uncertain inputs", sensitivity_table(report))),
-        Part::table(
-            "If the forecast is wrong",
-            report.solved.and_then(regret_table),
-        ),
+        Part::table("Uncertain inputs", sensitivity_table(report)),
+        Part::table("If the forecast is wrong", regret_table(report)),
     ];
     parts
         .into_iter()
@@ -180,12 +164,8 @@ pub fn reasons(report: &Report) -> Vec<Part> {
 
 /// Everything else that was measured.
 pub fn details(report: &Report) -> Vec<Part> {
-    let is_busy = report.solved.is_none() && !server_load(report, SATURATED).is_empty();
+    let is_busy = !server_load(report, SATURATED).is_empty();
     let parts = [
-        Part::text("Confidence", report.solved.map(confidence_note)),
-        report
-            .solved
-            .and_then(|_| Part::text("Gates", gates::gates(report))),
         Part::text("Differences between variants", comparison::verdicts(report))
             .map(|part| part.with("comparison.svg")),
         Part::text("Servers", server_load(report, 0.0)).filter(|_| !is_busy),

@@ -2,10 +2,10 @@
 
 use super::overview::{MAX_ROWS, short_label};
 use crate::Report;
-use crate::text::format::{percent, row_formatter};
+use crate::text::format::{formatter, percent};
 use crate::text::grid::Grid;
 use crate::text::key_metrics::{KEY_METRICS, KeyMetric, format_metric};
-use edgelag_experiment::{Curves, Point, Regret, Row, SearchResult, Sensitivity};
+use edgelag_experiment::{Curves, Sensitivity, regrets};
 use edgelag_scenario::text::escape;
 
 /// The key metrics that depend on uncertain inputs: their range over the futures, how much of its
@@ -45,55 +45,45 @@ pub(crate) fn sensitivity_table(report: &Report) -> Option<Grid> {
     )
 }
 
-/// How each point of `solve` does if the forecast is wrong, the safest first; `None` if all inputs
-/// are certain.
-pub(crate) fn regret_table(solved: &SearchResult) -> Option<Grid> {
-    let row = |(point, row, regret): (&Point, &Row, Regret)| {
-        // Without this, a choice that is only good where it meets the gates looks safe.
-        let otherwise = if regret.meets_gates < 1.0 {
-            ", else fails"
+/// How each case does if the forecast is wrong, the safest first; `None` if all inputs are certain.
+pub(crate) fn regret_table(report: &Report) -> Option<Grid> {
+    let measure = report
+        .assessments
+        .first()?
+        .objective_definition
+        .as_ref()?
+        .selection
+        .figure
+        .main_measure();
+    let format_value = formatter(measure.unit(), measure.stat);
+
+    let mut cases = Vec::new();
+    for (assessment, regret) in report.assessments.iter().zip(regrets(&report.assessments)) {
+        if let Some(regret) = regret
+            && regret.meets_goals > 0.0
+        {
+            cases.push((&assessment.case, regret));
+        }
+    }
+    cases.sort_by(|(_, a), (_, b)| {
+        b.meets_goals
+            .total_cmp(&a.meets_goals)
+            .then(a.mean.total_cmp(&b.mean))
+    });
+
+    let rows = cases.into_iter().take(MAX_ROWS).map(|(case, regret)| {
+        // Without this, a choice that is only good where it meets the goals looks safe.
+        let otherwise = if regret.meets_goals < 1.0 {
+            ", else misses"
         } else {
             ""
         };
-        let mean = format!("{}{otherwise}", row_formatter(row)(regret.mean));
         [
-            escape(&point.case),
-            percent(regret.meets_gates),
+            escape(case),
+            percent(regret.meets_goals),
             percent(regret.is_best),
-            mean,
+            format!("{}{otherwise}", format_value(regret.mean)),
         ]
-    };
-    Grid::of(
-        ["", "meets all gates", "is the best", "mean regret"],
-        by_safety(solved).into_iter().map(row).take(MAX_ROWS),
-    )
-}
-
-/// The point that is good in most futures, with its regret in words; `None` if all inputs are
-/// certain.
-pub(crate) fn safest(solved: &SearchResult) -> Option<String> {
-    let (point, row, regret) = *by_safety(solved).first()?;
-    Some(format!(
-        "Safest if the forecast is wrong: {} meets all gates in {} of the futures, with a mean \
-         regret of {} there.",
-        escape(&point.case),
-        percent(regret.meets_gates),
-        row_formatter(row)(regret.mean)
-    ))
-}
-
-/// The points that meet all gates in any future: first those that do so in most, then those with
-/// less regret.
-fn by_safety(solved: &SearchResult) -> Vec<(&Point, &Row, Regret)> {
-    let regret = |point: &Point| point.regret.filter(|regret| regret.meets_gates > 0.0);
-    let points = solved.points.iter();
-    let mut points: Vec<(&Point, &Row, Regret)> = points
-        .filter_map(|point| Some((point, point.objective.as_ref()?, regret(point)?)))
-        .collect();
-    points.sort_by(|(.., a), (.., b)| {
-        b.meets_gates
-            .total_cmp(&a.meets_gates)
-            .then_with(|| a.mean.total_cmp(&b.mean))
     });
-    points
+    Grid::of(["", "meets all goals", "is the best", "mean regret"], rows)
 }

@@ -201,15 +201,13 @@ pub(crate) fn winners<'r>(report: &'r Report) -> Vec<(&'r str, &'r str)> {
 }
 
 /// The best systems by a criterion, such as `Freshest: a and b (0 %)`. `None` if no difference is
-/// significant, with several namespaces, and for `solve`, where the best system may fail a gate.
+/// significant, with several namespaces, and for `solve`, where the best system may fail a goal.
 pub(crate) fn headline(report: &Report, key: Measure) -> Option<String> {
     let [namespace] = namespaces(report)[..] else {
         return None;
     };
     let criterion = CRITERIA.iter().find(|criterion| criterion.key == key)?;
-    let leaders = report
-        .ranking(namespace, key)
-        .filter(|_| report.solved.is_none())?;
+    let leaders = report.ranking(namespace, key)?;
     let scope = scope(report, namespace, criterion, &leaders);
     let Leaders {
         best, equal, worse, ..
@@ -260,7 +258,10 @@ fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
         };
         (!is_redundant).then(|| format!("{}{scope}: {best}{omitted}", criterion.winner))
     });
-    let mut lines: Vec<String> = gated(report, namespace).into_iter().chain(ranked).collect();
+    let mut lines: Vec<String> = missing_a_goal(report, namespace)
+        .into_iter()
+        .chain(ranked)
+        .collect();
     let unavailable = unavailable(report, namespace);
     let cases = report
         .curves
@@ -288,14 +289,14 @@ fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
     lines
 }
 
-/// The cases that fail a gate. If others do not, only those are ranked.
-fn gated(report: &Report, namespace: &str) -> Option<String> {
+/// The cases that fail a goal. If others do not, only those are ranked.
+fn missing_a_goal(report: &Report, namespace: &str) -> Option<String> {
     let cases = report
         .curves
         .iter()
         .filter(|curves| curves.namespace == namespace);
     let (failing, others): (Vec<_>, Vec<_>) =
-        cases.partition(|curves| report.fails_a_gate(&curves.case));
+        cases.partition(|curves| report.fails_a_goal(&curves.case));
     let [failing, others] = [failing, others].map(|cases| match &cases[..] {
         [_, _, _, _, ..] => format!("{} systems", cases.len()),
         few => list(
@@ -306,9 +307,9 @@ fn gated(report: &Report, namespace: &str) -> Option<String> {
     });
     match (&*failing, &*others) {
         ("", _) => None,
-        (_, "") => Some("Each system fails a gate".to_owned()),
+        (_, "") => Some("Each system fails a goal".to_owned()),
         _ => Some(format!(
-            "No gate fails for {others}. Not ranked, because a gate fails: {failing}"
+            "No goal fails for {others}. Not ranked, because a goal fails: {failing}"
         )),
     }
 }

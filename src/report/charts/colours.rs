@@ -6,7 +6,7 @@ use super::engine::Tint;
 use super::reads_scatter::{reads, unbeaten};
 use crate::Report;
 use crate::answer::verdict::winners;
-use edgelag_experiment::{PointStatus, Row};
+use edgelag_experiment::Row;
 
 /// The systems with a colour of their own, each with its case and its namespace. The position
 /// determines the colour.
@@ -24,12 +24,6 @@ impl<'r> Colours<'r> {
         };
         let mut named = Vec::new();
         if report.curves.len() > Tint::SYSTEMS {
-            let points = || report.solved.iter().flat_map(|solved| &solved.points);
-            let best = points().filter(|point| point.status == PointStatus::Best);
-            let points = best.chain(points().filter(|point| point.on_front));
-            named = points
-                .flat_map(|point| all().filter(|(case, _)| *case == point.case))
-                .collect();
             named.extend(winners(report));
             named.extend(unbeaten(&reads(report)).map(|case| case.system));
         }

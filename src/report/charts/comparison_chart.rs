@@ -31,7 +31,7 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
             "Key figures of all variants",
             format!(
                 "Shade: rank in the column · white: not ranked, because of failures, overload or a \
-                 gate · in parentheses: the 95 % interval of the difference from {}, over paired \
+                 goal · in parentheses: the 95 % interval of the difference from {}, over paired \
                  trials, contains 0",
                 first.a.case
             ),

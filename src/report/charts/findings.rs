@@ -3,7 +3,6 @@
 use super::MIN_READS;
 use crate::Report;
 use crate::answer::overview::{by_location, find_row, namespaces};
-use crate::answer::solve::best_point;
 use crate::answer::verdict::{headline, list, read_latency, stale_reads};
 use crate::text::format::{join_names, percent, seconds};
 use crate::text::key_metrics::{
@@ -12,9 +11,7 @@ use crate::text::key_metrics::{
 use crate::text::names::city;
 use edgelag_core::case::{Measure, MetricName, Stat};
 use edgelag_core::model::workload::OpKind;
-use edgelag_experiment::{
-    CausePoint, Curves, Row, Solution, StalePeak, VisibilityPoint, highest, leaders,
-};
+use edgelag_experiment::{CausePoint, Curves, Row, StalePeak, VisibilityPoint, highest, leaders};
 
 /// A share of stale reads that many users accept.
 const LOW: f64 = 0.01;
@@ -318,15 +315,6 @@ fn best_or_range(report: &Report, key: Measure) -> Option<String> {
 
 pub(super) fn cheapest(report: &Report) -> Option<String> {
     best_or_range(report, Measure::MONTHLY_COST)
-}
-
-pub(super) fn solution(report: &Report) -> Option<String> {
-    let solved = report.solved?;
-    Some(match solved.answer {
-        Solution::Best(best) => best_point(&solved.points[best]),
-        Solution::Open => "These runs do not show which point is best".to_owned(),
-        Solution::Infeasible(_) => "No point meets all gates".to_owned(),
-    })
 }
 
 /// The highest share of stale reads in runs with faults; otherwise between which shares it stays.

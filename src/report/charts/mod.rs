@@ -9,7 +9,6 @@ pub(crate) mod drawn;
 pub mod engine;
 mod findings;
 mod map;
-mod pareto;
 mod random_faults;
 mod reads_scatter;
 mod sweep;
@@ -35,8 +34,7 @@ type Chart = (
 );
 
 /// All charts.
-const CHARTS: [Chart; 14] = [
-    ("pareto", pareto::pareto, findings::solution),
+const CHARTS: [Chart; 13] = [
     ("map", map::map, findings::stale_places),
     ("tradeoff", tradeoff::tradeoff, findings::tradeoff),
     ("comparison", comparison, findings::comparison),

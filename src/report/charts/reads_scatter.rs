@@ -48,7 +48,7 @@ pub(super) const NOTE: &str = "Large dots: unbeaten; no other system is signific
                                one metric and as good in the other · bars: 95 % intervals unless \
                                they cross other dots, at 0 % only the upper bound";
 /// The explanation of rings.
-pub(super) const RINGS: &str = " · rings: not compared, because of failures, overload or a gate";
+pub(super) const RINGS: &str = " · rings: not compared, because of failures, overload or a goal";
 
 /// One point for each case. Unbeaten cases come first.
 pub(super) fn scatter(cases: &[CaseReads], tint: impl Fn(&CaseReads) -> Tint) -> Scatter {

@@ -1,19 +1,17 @@
-//! Key figures against the swept parameter, with the gates' bounds.
+//! Key figures against the swept parameter, with the limits of the goals.
 
 use indexmap::IndexMap;
-use itertools::Itertools;
 
 use super::colours::Colours;
 use super::engine::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use super::{axis, curve, figure, lines};
 use crate::Report;
-use crate::answer::gates::by_badness;
 use crate::files::sweep::{cases, positions};
-use crate::text::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, capitalised, title_of};
-use edgelag_core::case::{Measure, MetricUnit, Stat, SweepAxis};
-use edgelag_experiment::{GateResult, Row};
+use crate::text::key_metrics::{KeyMetric, QuantityKind, capitalised};
+use edgelag_core::case::{Measure, SweepAxis, Unit as FigureUnit};
+use edgelag_core::stats::Estimate;
 
-/// The most panels that fit a page. Gated metrics come first.
+/// The most panels that fit a page. The figures of goals come first.
 const MAX_PANELS: usize = 4;
 /// The metrics that fill the remaining panels.
 const DEFAULTS: [Measure; 5] = [
@@ -28,8 +26,16 @@ const DEFAULTS: [Measure; 5] = [
 struct PanelSpec<'r> {
     title: String,
     quantity: QuantityKind,
-    rows: Vec<&'r Row>,
+    values: Vec<CaseValue<'r>>,
     reference_lines: Vec<ReferenceLine>,
+}
+
+/// A point of a curve.
+struct CaseValue<'r> {
+    case: &'r str,
+    /// Empty for the figure of a goal, which has one value for all namespaces.
+    namespace: &'r str,
+    estimate: Estimate,
 }
 
 /// One panel per metric. The swept parameter with the most numeric values is the x axis; each
@@ -42,10 +48,10 @@ pub(super) fn sweep(report: &Report, _: &Colours) -> Option<Figure> {
         .into_iter()
         .filter_map(|spec| panel(report, x_axis, spec));
     let panels: Vec<Panel> = panels.take(MAX_PANELS).collect();
-    let bounds = if report.gates.is_empty() {
+    let bounds = if report.checks().next().is_none() {
         ""
     } else {
-        " · dashed: gate bounds"
+        " · dashed: limits of goals"
     };
     let title = format!("Effect of {}", short_path(&report.axes[x_axis].path));
     figure(
@@ -56,115 +62,77 @@ pub(super) fn sweep(report: &Report, _: &Colours) -> Option<Figure> {
     )
 }
 
-/// The gated metrics with their bounds, then the default metrics.
+/// The figures of the goals with their limits, then the default metrics.
 fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
-    let mut specs: Vec<PanelSpec> = Vec::new();
-    let gates = distinct_gates(report.gates.iter());
-    for GateResult { gate, row, .. } in &gates {
-        let reference_line = ReferenceLine {
-            at: gate.bound,
-            name: gate.text.clone(),
-        };
-        let mut same_gate = report
-            .gates
-            .iter()
-            .filter(|other| other.gate.text == gate.text);
-        let is_one_metric =
-            same_gate.all(|other| other.row.as_ref().map(Row::op) == row.as_ref().map(Row::op));
-        let title = row
-            .as_ref()
-            .filter(|_| is_one_metric)
-            .and_then(title_of)
-            .unwrap_or_else(|| metric_of(&gate.text));
-        match specs.iter_mut().find(|spec| spec.title == title) {
-            Some(spec) => spec.reference_lines.push(reference_line),
-            None => specs.push(PanelSpec {
-                title,
-                quantity: quantity(gate.rows.metric.unit, gate.rows.stat),
-                rows: worst_rows(report, &gate.text),
-                reference_lines: vec![reference_line],
-            }),
+    let mut by_goal = IndexMap::new();
+    for (assessment, check) in report.checks() {
+        let goal = &check.goal;
+        let figure = goal.selection.figure;
+        let spec = by_goal
+            .entry((&goal.text, figure))
+            .or_insert_with(|| PanelSpec {
+                title: capitalised(&figure.label()),
+                quantity: quantity(figure.unit()),
+                values: Vec::new(),
+                reference_lines: vec![ReferenceLine {
+                    at: goal.limit,
+                    name: goal.text.clone(),
+                }],
+            });
+        if let Ok(value) = &check.value {
+            spec.values.push(CaseValue {
+                case: &assessment.case,
+                namespace: "",
+                estimate: value.estimate,
+            });
         }
     }
-    let is_gated = |key: Measure| {
-        let mut rows = report.summary.overall(key);
-        rows.any(|row| {
-            gates
-                .iter()
-                .any(|gate_result| row.matches(&gate_result.gate.rows))
-        })
+
+    let has_goal = |measure: Measure| {
+        by_goal
+            .keys()
+            .any(|(_, figure)| figure.main_measure() == measure)
     };
-    let key_metrics = DEFAULTS.iter().filter_map(|key| {
-        KEY_METRICS
-            .iter()
-            .find(|key_metric| key_metric.measure == *key)
-    });
-    let key_metrics = key_metrics.filter(|key_metric| !is_gated(key_metric.measure));
-    specs.extend(key_metrics.map(|key_metric: &KeyMetric| PanelSpec {
-        title: match key_metric.quantity {
-            QuantityKind::Dollars => format!("{}, USD", capitalised(key_metric.name)),
-            QuantityKind::Share | QuantityKind::Seconds | QuantityKind::Count => {
-                capitalised(key_metric.name)
-            }
-        },
+    let defaults: Vec<PanelSpec> = DEFAULTS
+        .into_iter()
+        .filter(|&measure| !has_goal(measure))
+        .filter_map(KeyMetric::of)
+        .map(|key_metric| default_panel_spec(report, key_metric))
+        .collect();
+    by_goal.into_values().chain(defaults).collect()
+}
+
+fn default_panel_spec<'r>(report: &'r Report, key_metric: &KeyMetric) -> PanelSpec<'r> {
+    let mut title = capitalised(key_metric.name);
+    if key_metric.quantity == QuantityKind::Dollars {
+        title.push_str(", USD");
+    }
+
+    let values = report
+        .summary
+        .overall(key_metric.measure)
+        .map(|row| CaseValue {
+            case: &row.case,
+            namespace: row.scope().namespace_or_star(),
+            estimate: row.estimate,
+        });
+    PanelSpec {
+        title,
         quantity: key_metric.quantity,
-        rows: report.summary.overall(key_metric.measure).collect(),
+        values: values.collect(),
         reference_lines: Vec::new(),
-    }));
-    specs
-}
-
-/// The gated metric of each case: of several locations, the worst one.
-fn worst_rows<'r>(report: &'r Report, gate: &str) -> Vec<&'r Row> {
-    let key = |result: &GateResult| {
-        let row = result.row.as_ref();
-        (
-            result.case.clone(),
-            row.map(|row| (row.namespace().map(str::to_owned), row.op())),
-        )
-    };
-    let mut worst: IndexMap<_, &GateResult> = IndexMap::new();
-    for result in report
-        .gates
-        .iter()
-        .filter(|result| result.gate.text == gate)
-    {
-        let known = worst.entry(key(result)).or_insert(result);
-        if by_badness(result, known).is_gt() {
-            *known = result;
-        }
     }
-    worst
-        .into_values()
-        .filter_map(|result| result.row.as_ref())
-        .collect()
 }
 
-/// The first result of each gate.
-pub(super) fn distinct_gates<'r>(
-    results: impl Iterator<Item = &'r GateResult>,
-) -> Vec<&'r GateResult> {
-    results.unique_by(|result| &result.gate.text).collect()
-}
-
-/// A gate's text without the comparison, such as `stale_rate` for `stale_rate < 1%`.
-pub(super) fn metric_of(gate: &str) -> String {
-    let quoted = gate.rfind(['"', '}']).unwrap_or(0);
-    let end = gate[quoted..]
-        .find(['<', '>', '='])
-        .map_or(gate.len(), |at| quoted + at);
-    gate[..end].trim().to_owned()
-}
-
-pub(super) fn quantity(unit: MetricUnit, stat: Stat) -> QuantityKind {
-    match (unit, stat) {
-        (MetricUnit::Seconds, _) => QuantityKind::Seconds,
-        (MetricUnit::Number, Stat::Rate) => QuantityKind::Share,
+fn quantity(unit: FigureUnit) -> QuantityKind {
+    match unit {
+        FigureUnit::Seconds => QuantityKind::Seconds,
+        FigureUnit::Share => QuantityKind::Share,
         _ => QuantityKind::Count,
     }
 }
 
-pub(super) fn scale_of(quantity: QuantityKind) -> (Scale, Unit) {
+fn scale_of(quantity: QuantityKind) -> (Scale, Unit) {
     match quantity {
         QuantityKind::Share => (Scale::Linear, Unit::Share),
         QuantityKind::Seconds => (Scale::Log, Unit::Seconds),
@@ -176,16 +144,11 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
     let swept_axis = &report.axes[x_axis];
     let mut series: Vec<Series> = Vec::new();
     let cases = cases(report);
-    let is_uniform = |field: fn(&Row) -> &str| {
-        let mut rows = spec.rows.iter().map(|row| field(row));
-        let first = rows.next();
-        rows.all(|other| Some(other) == first)
-    };
-    let (has_one_namespace, has_one_op) = (
-        is_uniform(|row| row.scope().namespace_or_star()),
-        is_uniform(|row| row.op().name()),
-    );
-    for row in &spec.rows {
+    let has_one_namespace = spec
+        .values
+        .windows(2)
+        .all(|pair| pair[0].namespace == pair[1].namespace);
+    for row in &spec.values {
         let Some(case) = cases.iter().position(|case| *case == row.case) else {
             continue;
         };
@@ -199,8 +162,7 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
             .filter(|(other, _)| *other != x_axis)
             .map(|(_, (axis, &at))| format!("{} {}", axis.name, axis.values[at]))
             .collect();
-        parts.extend((!has_one_namespace).then(|| row.scope().namespace_or_star().to_owned()));
-        parts.extend((!has_one_op).then(|| row.op().to_string()));
+        parts.extend((!has_one_namespace).then(|| row.namespace.to_owned()));
         let name = parts.join(" · ");
         // An infinite value means beyond the horizon; it cannot be drawn.
         if row.estimate.value.is_infinite() {

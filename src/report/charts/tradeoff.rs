@@ -7,14 +7,11 @@ use super::reads_scatter::{NOTE, RINGS, has_rings, reads, scatter};
 use crate::Report;
 
 /// One point for each case. `None` for a single case, and for `solve`, whose own chart has the
-/// gated metrics.
+/// figures of goals.
 pub(super) fn tradeoff(report: &Report, colours: &Colours) -> Option<Figure> {
     let first = report.curves.first()?;
     let cases = reads(report);
-    if cases.len() < 2
-        || report.solved.is_some()
-        || report.curves.iter().all(|curves| curves.case == first.case)
-    {
+    if cases.len() < 2 || report.curves.iter().all(|curves| curves.case == first.case) {
         return None;
     }
     let rings = if has_rings(&cases) { RINGS } else { "" };

@@ -275,25 +275,58 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "gates.csv",
-        about: "Gates and their verdicts. Written for scenarios with `gates`.",
+        name: "goals.csv",
+        about: "One row per goal and case, and one for the objective of each case. Of several \
+                namespaces or locations, a row has the worst. Written for scenarios with \
+                `require`, `minimise` or `maximise`.",
         groups: &[
             SCENARIO,
             CASE,
-            &column("gate", "The gate as written in the scenario"),
+            &column("goal", "The goal or the objective as written"),
+            &column(
+                "kind",
+                "`require`, `default` (a goal that edgelag adds), `minimise` or `maximise`",
+            ),
+            &column("figure", "Name of the figure, see [Metrics](metrics.md)"),
             NAMESPACE,
             LOCATION,
-            OP,
-            FIGURE,
+            &column(
+                "phase",
+                "Time that the value covers, such as `during`; `*` for the whole run",
+            ),
+            VALUE,
+            UNIT,
             CI_LO,
             CI_HI,
+            &column("operator", "How the value must compare with the limit"),
+            &column("limit", "Limit of the figure, in the unit of the value"),
             &column(
-                "bound",
-                "Value that the gate compares with, in the unit of the metric",
+                "status",
+                "`meets`, `misses` or `undecided`; in the row of the objective, for all goals of the case",
             ),
-            &column("verdict", "`pass`, `fail` or `inconclusive`"),
+            &column(
+                "reason",
+                "Why the value does not decide: `too_few_samples`, `outlasts_run`, `no_price`, \
+                 `not_simulated`, `untested`, `no_answers`, `not_known`, or `not_allowed` if the \
+                 case exceeds a limit of its system",
+            ),
             TRIALS,
-            TRIALS_NEEDED,
+            &column(
+                "trials_needed",
+                "About how many trials in total decide the goal; empty if decided or unknown",
+            ),
+            &column(
+                "meets_share",
+                "With uncertain inputs: share of the trials in which the case meets all goals",
+            ),
+            &column(
+                "best_share",
+                "With uncertain inputs: share of the trials in which it is the best such case",
+            ),
+            &column(
+                "regret",
+                "With uncertain inputs: mean distance from the best case where it meets all goals",
+            ),
         ],
     },
     TableFile {
@@ -327,37 +360,6 @@ pub static TABLES: &[TableFile] = &[
                 `edgelag solve`.",
         groups: &[
             SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
-        ],
-    },
-    TableFile {
-        name: "solve.csv",
-        about: "One row per point of the sweep. Written by `edgelag solve`.",
-        groups: &[
-            SCENARIO,
-            CASE,
-            AXES,
-            &column(
-                "status",
-                "`best`, `feasible`, `worse`, `infeasible` or `inconclusive`",
-            ),
-            &column(
-                "reason",
-                "The gates that the point misses, or the better point",
-            ),
-            &column(
-                "on_front",
-                "Whether the point is on the Pareto front: `yes` or `no`",
-            ),
-            FIGURE,
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            &column("interim_analyses", "Number of interim analyses"),
-            &column(
-                "confidence",
-                "Confidence level of each interim analysis, 0 to 1",
-            ),
-            &column("sense", "`minimise` or `maximise`"),
         ],
     },
     TableFile {

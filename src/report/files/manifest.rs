@@ -6,7 +6,7 @@ use crate::answer::parts::Part;
 use crate::{Bundle, ResultFile};
 use edgelag_core::base::Time;
 use edgelag_core::case::{Case, Population, TraceCounts};
-use edgelag_experiment::{CaseRun, GateResult, GateVerdict, overall_verdict};
+use edgelag_experiment::{CaseRun, Results, Status};
 use edgelag_scenario::Variant;
 use edgelag_world::{Execution, Obstacle};
 
@@ -58,8 +58,8 @@ impl Bundle<'_> {
         if !self.inputs.is_empty() {
             manifest["inputs"] = json!(self.inputs);
         }
-        if let Some(verdict) = overall_verdict(&results.gates) {
-            manifest["gates"] = gates(verdict, &results.gates);
+        if results.checks().next().is_some() {
+            manifest["goals"] = cases_by_status(results);
         }
         manifest_json(manifest, pictures)
     }
@@ -151,19 +151,12 @@ fn trace(population: &Population) -> Option<Value> {
     Some(entry)
 }
 
-/// The overall verdict of the gates, and the count of each verdict.
-fn gates(verdict: GateVerdict, gates: &[GateResult]) -> Value {
-    let count = |verdict| {
-        gates
-            .iter()
-            .filter(|gate_result| gate_result.verdict == verdict)
-            .count()
-    };
-    let [pass, fail, inconclusive] = [
-        GateVerdict::Pass,
-        GateVerdict::Fail,
-        GateVerdict::Inconclusive,
-    ]
-    .map(count);
-    json!({ "verdict": verdict.name(), "pass": pass, "fail": fail, "inconclusive": inconclusive })
+/// How many cases meet their goals, miss one, or are undecided.
+fn cases_by_status(results: &Results) -> Value {
+    let mut counts = json!({});
+    for status in Status::ALL {
+        let cases = results.assessments.iter();
+        counts[status.name()] = cases.filter(|case| case.status() == status).count().into();
+    }
+    counts
 }

@@ -2,11 +2,10 @@
 
 pub(crate) mod columns;
 pub(crate) mod csv_table;
-mod gates;
+mod goals;
 pub(crate) mod history;
 pub(crate) mod manifest;
 mod map;
 pub(crate) mod scenario_input;
-mod solve;
 pub(crate) mod sweep;
 pub(crate) mod tables;

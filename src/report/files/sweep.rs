@@ -1,31 +1,17 @@
-//! `sweep.csv`: the key metrics and those with gates, by the values of the sweep.
-
-use std::collections::BTreeMap;
+//! `sweep.csv`: the key metrics and the rows behind the goals, by the values of the sweep.
 
 use super::csv_table::csv_by_axes;
 use crate::text::format::{csv_estimate, csv_number, csv_text};
 use crate::{Report, ResultFile};
-use edgelag_core::case::{KeyMetric, RowSelection, SweepAxis};
-use edgelag_experiment::Row;
+use edgelag_core::case::{KeyMetric, SweepAxis};
+use edgelag_experiment::{Check, Row};
 
 /// One row for each estimate, with a column for each axis; numbers are in s, 1/s, B or 1.
 pub(crate) fn table(report: &Report) -> ResultFile {
-    let mut gated: BTreeMap<&str, Vec<&RowSelection>> = BTreeMap::new();
-    for result in &report.gates {
-        gated
-            .entry(&result.case)
-            .or_default()
-            .push(&result.gate.rows);
-    }
-
     let mut lines = Vec::new();
     for (position, case) in report.summary.cases().iter().enumerate() {
-        let selections = gated.remove(case.label.as_str()).unwrap_or_default();
-        for row in case
-            .rows()
-            .iter()
-            .filter(|row| is_included(row, &selections))
-        {
+        let checks = &report.assessments[position].checks;
+        for row in case.rows().iter().filter(|row| is_included(row, checks)) {
             let mut line = first_cells(report, &case.label, position);
             line.push(csv_text(row.scope().namespace_or_star()));
             line.push(csv_text(row.scope().location_or_star()));
@@ -38,7 +24,7 @@ pub(crate) fn table(report: &Report) -> ResultFile {
 }
 
 /// The names of the scenario and of a case, and the value of each axis in this case.
-pub(crate) fn first_cells(report: &Report, name: &str, case: usize) -> Vec<String> {
+fn first_cells(report: &Report, name: &str, case: usize) -> Vec<String> {
     let values = positions(report.axes, case)
         .into_iter()
         .zip(report.axes)
@@ -79,7 +65,19 @@ pub(crate) fn positions(axes: &[SweepAxis], case: usize) -> Vec<usize> {
         .collect()
 }
 
-fn is_included(row: &Row, gated: &[&RowSelection]) -> bool {
+fn is_included(row: &Row, checks: &[Check]) -> bool {
     let is_key_metric = row.is_overall() && KeyMetric::of(row.measure()).is_some();
-    is_key_metric || gated.iter().any(|selection| row.matches(selection))
+    let is_behind_goal = |check: &Check| {
+        check
+            .goal
+            .selection
+            .figure
+            .measures()
+            .contains(&row.measure())
+            && check
+                .value
+                .as_ref()
+                .is_ok_and(|value| value.location.as_deref() == row.location())
+    };
+    is_key_metric || checks.iter().any(is_behind_goal)
 }

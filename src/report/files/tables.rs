@@ -1,9 +1,8 @@
 //! The tables as CSV: RFC 4180, UTF-8, `.` as decimal point.
 
 use super::csv_table::csv;
-use super::gates::table as gates;
+use super::goals;
 use super::map;
-use super::solve;
 use super::sweep;
 use crate::answer::comparison::verdict_cell;
 use crate::text::format::{
@@ -18,14 +17,13 @@ use edgelag_experiment::{Comparison, Curves, Scope};
 /// All tables.
 pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
     let comparison = report.comparison.map(comparison);
-    let solved = report.solved.map(|solved| solve::table(report, solved));
     let has_trials = report
         .summary
         .cases()
         .iter()
         .any(|case| !case.trials.is_empty());
     let trials = has_trials.then(|| trials(report));
-    let gates = (!report.gates.is_empty()).then(|| gates(report));
+    let goals = goals::table(report);
     let sweep = (!report.axes.is_empty()).then(|| sweep::table(report));
     let of_run = [
         summary,
@@ -37,9 +35,7 @@ pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
         timeline,
         spread,
     ];
-    let first = [comparison, solved, gates, sweep, trials]
-        .into_iter()
-        .flatten();
+    let first = [comparison, goals, sweep, trials].into_iter().flatten();
     first
         .chain(parallel::map(&of_run, |table| table(report)))
         .chain(map::tables(report))

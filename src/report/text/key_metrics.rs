@@ -2,7 +2,6 @@
 
 use super::format::{dollars, percent, seconds, short};
 use edgelag_core::case::MetricName;
-use edgelag_experiment::Row;
 
 pub(crate) use edgelag_core::case::{KEY_METRICS, KeyMetric, QuantityKind};
 
@@ -14,16 +13,6 @@ pub(crate) fn format_quantity(quantity: QuantityKind) -> fn(f64) -> String {
         QuantityKind::Count => short,
         QuantityKind::Dollars => dollars,
     }
-}
-
-/// The name of the metric of a row; `None` if it is no key metric.
-pub(crate) fn name_of(row: &Row) -> Option<&'static str> {
-    KeyMetric::of(row.measure()).map(|key_metric| key_metric.name)
-}
-
-/// The same for titles.
-pub(crate) fn title_of(row: &Row) -> Option<String> {
-    name_of(row).map(capitalised)
 }
 
 /// A name at the beginning of a line.

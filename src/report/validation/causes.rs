@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 
 use super::measured_name;
 use crate::text::format::seconds;
-use edgelag_experiment::{GateVerdict, Observation, Validated};
+use edgelag_experiment::{Conformity, Observation, Validated};
 
 /// The values of one metric, at one location and for one operation. Percentiles are in ascending
 /// order.
@@ -58,7 +58,7 @@ pub(super) fn differences(values: &[Validated]) -> Vec<String> {
 }
 
 fn differs(group: Group) -> bool {
-    group.iter().any(|value| value.verdict == GateVerdict::Fail)
+    group.iter().any(|value| value.verdict == Conformity::Fail)
 }
 
 /// `reads in AMS`, `AMS hit ratio`.
@@ -163,7 +163,7 @@ fn cause(group: Group, groups: &[Group]) -> String {
     };
     let more = if shift > 0.0 { "longer" } else { "shorter" };
     let is_predicted_nearby = match nearer {
-        0 => all[0].verdict == GateVerdict::Fail && all[0].predicted.value == 0.0,
+        0 => all[0].verdict == Conformity::Fail && all[0].predicted.value == 0.0,
         _ => ratio(median) > 2.0,
     };
     let cause = match () {
@@ -179,7 +179,7 @@ fn cause(group: Group, groups: &[Group]) -> String {
              replica that the scenario lacks.",
             &all[nearer - 1].measured.stat[1..]
         ),
-        () if median.verdict != GateVerdict::Fail => {
+        () if median.verdict != Conformity::Fail => {
             "Only the slowest requests differ: check rare delays, such as pauses, lost packets and \
              retries."
         }

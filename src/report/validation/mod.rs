@@ -13,7 +13,7 @@ use crate::text::grid::Grid;
 use causes::differences;
 use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::dist::PercentileKey;
-use edgelag_experiment::{GateVerdict, Observation, Validated, overall_validation};
+use edgelag_experiment::{Conformity, Observation, Validated, overall_validation};
 
 /// The sentences and the table of a comparison with measurements.
 pub fn validation(title: &str, values: &[Validated]) -> Part {
@@ -159,7 +159,7 @@ fn sentences(values: &[Validated]) -> Vec<String> {
             .filter(|value| value.verdict == verdict)
             .count()
     };
-    let (agree, unclear) = (count(GateVerdict::Pass), count(GateVerdict::Inconclusive));
+    let (agree, unclear) = (count(Conformity::Pass), count(Conformity::Inconclusive));
     let agree = if agree == 1 {
         "1 value agrees".to_owned()
     } else {
@@ -171,15 +171,15 @@ fn sentences(values: &[Validated]) -> Vec<String> {
         String::new()
     };
     match overall_validation(values) {
-        GateVerdict::Pass => {
+        Conformity::Pass => {
             vec![format!(
                 "The simulation fits your measurements: {agree}{rest}."
             )]
         }
-        GateVerdict::Inconclusive => vec![
+        Conformity::Inconclusive => vec![
             format!("Too few samples to tell whether the simulation fits: {agree}{rest}."),
             "Measure for longer; if the predicted intervals are wide, add `--trials`.".to_owned(),
         ],
-        GateVerdict::Fail => differences(values),
+        Conformity::Fail => differences(values),
     }
 }

@@ -1,10 +1,13 @@
-//! Finds gates that cannot have a result, because the case lacks the feature that their metric
-//! measures. An example is a gate on `hit_ratio` in a case without caches.
+//! Finds goals that cannot have a result, because the case lacks the feature that their metric
+//! measures. An example is a goal on `hits` in a case without caches.
 
 use indexmap::IndexMap;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Probability};
-use edgelag_core::case::{Case, Metric, MetricName, OpLabel, Population, RowSelection, Stream};
+use edgelag_core::case::{
+    Case, Cities, EACH_LOCATION, Figure, Metric, MetricName, OpLabel, Population, RowSelection,
+    Selection, Stream,
+};
 use edgelag_core::model::workload::{Mix, OpKind};
 
 /// The metrics of servers and links, which cover all namespaces together.
@@ -15,9 +18,9 @@ const SITE_METRICS: [MetricName; 4] = [
     MetricName::Egress,
 ];
 
-/// The cases that have a gate with the same text.
+/// The cases that have a goal with the same text.
 #[derive(Default)]
-struct CasesWithGate<'c> {
+struct CasesWithGoal<'c> {
     count: usize,
     without_result: Vec<MissingResult<'c>>,
 }
@@ -27,30 +30,32 @@ struct MissingResult<'c> {
     reason: String,
 }
 
-/// A warning for each gate without a result in some case.
-pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
-    let mut cases_by_gate: IndexMap<&str, CasesWithGate> = IndexMap::new();
+/// A warning for each goal without a result in some case.
+pub(crate) fn goals_without_results(cases: &[Case]) -> Vec<String> {
+    let mut cases_by_goal: IndexMap<(&str, Figure), CasesWithGoal> = IndexMap::new();
     for case in cases {
-        for gate in &case.gates {
-            let cases = cases_by_gate.entry(&gate.text).or_default();
+        for goal in &case.goals {
+            let cases = cases_by_goal
+                .entry((&goal.text, goal.selection.figure))
+                .or_default();
             cases.count += 1;
-            if let Some(reason) = why_no_rows(case, &gate.rows) {
+            if let Some(reason) = why_no_value(case, &goal.selection) {
                 cases.without_result.push(MissingResult { case, reason });
             }
         }
     }
 
     let mut warnings = Vec::new();
-    for (gate, cases) in cases_by_gate {
+    for ((goal, _), cases) in cases_by_goal {
         let Some(MissingResult { case, reason }) = cases.without_result.first() else {
             continue;
         };
         let missing = cases.without_result.len();
         if missing == cases.count {
-            warnings.push(format!("the gate `{gate}` has no result: {reason}"));
+            warnings.push(format!("the goal `{goal}` has no result: {reason}"));
         } else {
             warnings.push(format!(
-                "the gate `{gate}` has no result in {missing} of {} cases, such as {}: {reason}",
+                "the goal `{goal}` has no result in {missing} of {} cases, such as {}: {reason}",
                 cases.count, case.label
             ));
         }
@@ -58,23 +63,56 @@ pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
     warnings
 }
 
+/// The reason why this case has no value for a figure; `None` if it may have one.
+pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
+    let location = match &selection.cities {
+        Cities::Together => None,
+        Cities::Each => Some(EACH_LOCATION.to_owned()),
+        Cities::One(code) => Some(code.clone()),
+    };
+
+    if selection.figure == Figure::Cost
+        && selection.namespace.is_none()
+        && let Some(free) = case
+            .namespaces
+            .iter()
+            .find(|namespace| namespace.price.is_none())
+    {
+        return Some(format!("`{}` has no price", free.name));
+    }
+
+    let mut first_reason = None;
+    for measure in selection.figure.measures() {
+        let rows = RowSelection {
+            metric: measure.definition(),
+            namespace: selection.namespace.clone(),
+            location: location.clone(),
+            op: Some(measure.op),
+            stat: measure.stat,
+        };
+        // If this measure has rows, there is no reason, and `?` returns `None`.
+        let reason = why_no_rows(case, &rows)?;
+        first_reason.get_or_insert(reason);
+    }
+    first_reason
+}
+
 /// The reason why the results of this case have no such rows; `None` if they may have some.
-pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
+fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.id;
     if SITE_METRICS.contains(&metric)
         || (metric == MetricName::Overloaded && rows.op == Some(OpLabel::All))
     {
         return why_no_site_rows(case, rows);
     }
-    if rows.namespace.as_deref() == Some("*") && metric != MetricName::Cost {
-        return Some(format!(
-            "`{metric}` is reported for each namespace separately"
-        ));
-    }
 
     let mut first_reason = None;
     for (position, namespace) in case.namespaces.iter().enumerate() {
-        if single_namespace(rows).is_some_and(|selected| selected != namespace.name) {
+        if rows
+            .namespace
+            .as_deref()
+            .is_some_and(|selected| selected != namespace.name)
+        {
             continue;
         }
         let index = NamespaceIx::from_position(position);
@@ -86,11 +124,6 @@ pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     first_reason
 }
 
-/// The namespace that `rows` selects; `None` if it selects all namespaces.
-fn single_namespace(rows: &RowSelection) -> Option<&str> {
-    rows.namespace.as_deref().filter(|name| *name != "*")
-}
-
 fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> bool {
     rows.single_location()
         .is_none_or(|selected| selected == case.locations[location].name)
@@ -100,12 +133,6 @@ fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> b
 /// servers or the link that the metric measures.
 fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.id;
-    if let Some(name) = single_namespace(rows) {
-        return Some(format!(
-            "`{metric}` is reported for all namespaces together, not for `{name}`"
-        ));
-    }
-
     let mut sites = (0..case.sites.len())
         .map(LocationIx::from_position)
         .filter(|&at| selects_location(case, rows, at))
@@ -215,6 +242,10 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
             "no clients with sessions",
         ),
 
+        MetricName::OutrankedWrites => (
+            namespace.conflicts.uses_clocks(),
+            "no clocks that order writes",
+        ),
         MetricName::ConcurrentUpdates => (namespace.conflicts.merges(), "no replicas that merge"),
         MetricName::LostWrites if namespace.conflicts.merges() => (false, "replicas that merge"),
         MetricName::LostWrites => (

@@ -6,6 +6,7 @@ use edgelag_core::base::Problem;
 use edgelag_core::base::limits::EXTENDS_DEPTH;
 
 use super::PLAY;
+use super::goal_keys::remove_replaced_objective;
 use crate::presets::{preset_named, suggest_preset};
 use crate::text::{Diagnostic, Document, Files, LoadError, Node, quoted};
 
@@ -51,7 +52,6 @@ pub(super) const CHOICES: &[&str] = &[
     "eviction",
     "admission",
     "conflicts",
-    "solve",
 ];
 
 /// Keys whose table is a set of weights. Mixing the weights of two layers would have no meaning, so
@@ -94,6 +94,9 @@ fn resolve_extends(
 pub(super) fn merge_into_base(mut base: Document, document: Document) -> Document {
     if let Some(clients) = document.get("client") {
         remove_replaced_traffic(&mut base, clients);
+    }
+    for entry in document.root().as_table().into_iter().flatten() {
+        remove_replaced_objective(&mut base, &entry.key);
     }
     Document::layer(base, document, &keys_not_merged())
 }

@@ -5,6 +5,7 @@ use edgelag_core::base::{Spanned, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
 
+use super::goal_keys::{check_former_keys, check_same_objective};
 use super::settings::{Setting, apply_settings};
 use super::{
     COMPARE, CaseCount, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations,
@@ -117,6 +118,7 @@ fn resolve_cases(
         })?;
         if let Some(first_case) = cases.first() {
             check_comparable(first_case, &case, document)
+                .and_then(|()| check_same_objective(&case, first_case, document))
                 .map_err(|error| document.failure(error))?;
         }
         cases.push(case);
@@ -201,6 +203,7 @@ impl<'a> ParsedVariant<'a> {
 
 /// Deserializes a document with the middle value of each uncertain number.
 fn deserialize_middle_values(document: &Document) -> Result<ScenarioFile, Diagnostics> {
+    check_former_keys(document)?;
     check_counts(document)?;
 
     let mut certain = document.clone();

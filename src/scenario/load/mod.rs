@@ -7,6 +7,7 @@ mod base;
 mod comparison;
 mod content;
 mod equal_workloads;
+mod goal_keys;
 mod misspelt_tables;
 mod play;
 mod provenance;
@@ -214,6 +215,7 @@ fn load_sweep(
 ) -> Result<Scenario, Diagnostics> {
     let merged_toml = document.to_toml();
     let sweep_table = document.take(SWEEP);
+    goal_keys::check_former_keys(document)?;
     check_counts(document)?;
     let mut limits = read_limits(document)?;
 
@@ -236,6 +238,9 @@ fn load_sweep(
     let mut title = String::new();
     for point in &sweep.points {
         let (case, file) = resolve_point(document, point, count, &mut common)?;
+        if let Some(first) = cases.first() {
+            goal_keys::check_same_objective(&case, first, document)?;
+        }
         cases.push(case);
 
         // Two cases may read a trace with different settings and still get the same rows. Share

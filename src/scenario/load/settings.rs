@@ -1,6 +1,7 @@
 //! Assignments from outside the scenario text, such as `--set horizon=60s`.
 
 use super::base::CHOICES;
+use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
 use super::{COMPARE, VARIANTS};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, split_assignment};
@@ -26,6 +27,26 @@ impl Setting {
     /// An assignment of the option `--set`.
     pub fn from_set(assignment: impl Into<String>) -> Setting {
         Setting::new("--set", assignment)
+    }
+
+    /// The goals of the option `--require`. They replace those of the scenario.
+    pub fn require(goals: &[String]) -> Setting {
+        Setting::of_option(REQUIRE, &toml::Value::from(goals.to_vec()))
+    }
+
+    /// The objective of the option `--minimise`. It replaces that of the scenario.
+    pub fn minimise(figure: &str) -> Setting {
+        Setting::of_option(MINIMISE, &toml::Value::from(figure))
+    }
+
+    /// The objective of the option `--maximise`. It replaces that of the scenario.
+    pub fn maximise(figure: &str) -> Setting {
+        Setting::of_option(MAXIMISE, &toml::Value::from(figure))
+    }
+
+    /// The assignment of an option that has the name of its key.
+    fn of_option(key: &str, value: &toml::Value) -> Setting {
+        Setting::new(format!("--{key}"), format!("{key}={value}"))
     }
 
     /// Whether it changes which variants or systems are compared, or the edits of a variant.
@@ -65,6 +86,7 @@ pub(super) fn apply_settings(
             let error = Diagnostic::unlabelled("expected `key.path=value`", 0..assignment.len());
             return Err(LoadError::in_text(origin, assignment, error));
         };
+        remove_replaced_objective(document, path.trim());
         if let Err(more) = document.apply_assignment(path, value, origin, CHOICES) {
             errors.extend(more);
         }

@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use indexmap::map::Entry;
 
 use super::Scenario;
-use crate::check::missing_results::gates_without_results;
+use crate::check::missing_results::goals_without_results;
 use crate::check::system_limits::beyond_limits;
 use crate::check::warnings::Warning;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
@@ -40,7 +40,7 @@ impl Scenario {
         for group in groups.by_subject.into_values() {
             warnings.push(group.into_text(self.cases.len()));
         }
-        warnings.extend(gates_without_results(&self.cases));
+        warnings.extend(goals_without_results(&self.cases));
         warnings.extend(limiting_upper_ttls(&self.cases));
         warnings
     }

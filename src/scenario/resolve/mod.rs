@@ -6,14 +6,14 @@
 //! 1. Everything that names locations, because that determines which locations the case has.
 //! 2. The namespaces, whose policies and caches need the network between these locations.
 //! 3. The checks that need the whole case.
-//! 4. The gates and the objective, which name parts of the case.
+//! 4. The goals and the objective, which name parts of the case.
 
 mod capacity;
 mod change_streams;
 mod checked_traces;
 mod clients;
 mod faults;
-pub(crate) mod gates;
+pub(crate) mod goals;
 mod locations;
 mod namespaces;
 mod networks;
@@ -37,7 +37,7 @@ use crate::resolve::change_streams::{check_change_streams, rebuild_change_popula
 use crate::resolve::checked_traces::TraceCache;
 use crate::resolve::clients::{resolve_population, set_client_keys};
 use crate::resolve::faults::FaultDrafts;
-use crate::resolve::gates::{GateNames, parse_gates, parse_objective};
+use crate::resolve::goals::set_goals;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
 use crate::resolve::networks::NetworkCache;
@@ -99,10 +99,7 @@ pub(crate) fn resolve(
     check_change_streams(&case, file, &mut errors);
     Diagnostics::check(errors)?;
 
-    case.gates = parse_gates(&file.gates, document, &GateNames::of(&case))?;
-    if let Some(solve) = &file.solve {
-        case.objective = Some(parse_objective(solve, document, &case)?);
-    }
+    set_goals(&mut case, file, document)?;
     Ok(case)
 }
 
@@ -190,7 +187,7 @@ impl<'f> CaseDraft<'f> {
     }
 
     /// Runs the second stage: resolves the namespaces, their outages and the keys of clients. The
-    /// returned case has no gates yet.
+    /// returned case has no goals yet.
     fn into_case(mut self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
         let file = self.file;
         let mut errors = Vec::new();
@@ -247,7 +244,7 @@ impl<'f> CaseDraft<'f> {
             sites: self.sites.by_location,
             capacities: self.sites.capacities,
             replaced_tables: self.sites.replaced_tables,
-            gates: Vec::new(),
+            goals: Vec::new(),
             objective: None,
             uncertainty: Uncertainty::default(),
         })

@@ -5,7 +5,7 @@
 //! has an unexpected type.
 
 use crate::check::names::unknown_namespace_error;
-use crate::resolve::gates::{GateNames, parse_gates};
+use crate::resolve::goals::{GoalContext, parse_goals};
 use crate::resolve::locations::LocationTable;
 use crate::spec::locations::LocationsSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
@@ -21,7 +21,7 @@ pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Di
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
     check_locations(document, &mut errors);
     check_namespaces(document, &namespaces, &mut errors);
-    check_gates(document, namespaces, &mut errors);
+    check_goals(document, namespaces, &mut errors);
     Diagnostics::check(errors).expect_err("there was at least one error")
 }
 
@@ -75,17 +75,17 @@ fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagno
     }
 }
 
-fn check_gates(document: &Document, namespaces: Vec<&str>, errors: &mut Vec<Diagnostic>) {
-    let Some(gates) = document.get("gates").and_then(Node::as_array) else {
+fn check_goals(document: &Document, namespaces: Vec<&str>, errors: &mut Vec<Diagnostic>) {
+    let Some(goals) = document.get("require").and_then(Node::as_array) else {
         return;
     };
-    let texts: Vec<Spanned<String>> = gates
+    let texts: Vec<Spanned<String>> = goals
         .iter()
-        .filter_map(|gate| Some(Spanned::new(gate.place.clone(), gate.as_str()?.to_owned())))
+        .filter_map(|goal| Some(Spanned::new(goal.place.clone(), goal.as_str()?.to_owned())))
         .collect();
 
-    let names = GateNames::without_locations(namespaces);
-    if let Err(errors_in_gates) = parse_gates(&texts, document, &names) {
-        errors.extend(errors_in_gates);
+    let context = GoalContext::without_case(namespaces);
+    if let Err(errors_in_goals) = parse_goals(&texts, document, &context) {
+        errors.extend(errors_in_goals);
     }
 }

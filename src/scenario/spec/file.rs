@@ -54,12 +54,17 @@ pub(crate) struct ScenarioFile {
     /// Servers, links and cache capacity of locations. The tables can have any name.
     #[serde(default)]
     pub(crate) site: IndexMap<Spanned<String>, SiteSpec>,
-    /// Conditions that the results must meet: a metric of `summary.csv`, a comparison and a value,
-    /// such as `latency{op="read"}.p99 < 50ms`.
+    /// Goals that the results must meet: a figure, a comparison and a limit, such as
+    /// `["stale_for < 5s", "read.p99 < 50ms"]`. With goals or an objective, servers must also keep
+    /// `busy <= 90%`, unless a goal sets another limit for `busy`.
     #[serde(default)]
-    pub(crate) gates: Vec<Spanned<String>>,
-    /// The metric that `edgelag solve` optimises among the points of the sweep that meet all gates.
-    pub(crate) solve: Option<SolveSpec>,
+    pub(crate) require: Vec<Spanned<String>>,
+    /// The objective: of the cases that meet all goals, choose the one in which this figure is
+    /// lowest, such as `"cost"` or `"read.p99"`.
+    pub(crate) minimise: Option<Spanned<String>>,
+    /// The objective, instead of `minimise`: choose the case in which this figure is highest, such
+    /// as `"load"` or `"hits"`.
+    pub(crate) maximise: Option<Spanned<String>>,
     /// Limits on the size of a run.
     #[serde(default)]
     pub(crate) limits: LimitsSpec,
@@ -117,16 +122,6 @@ pub(crate) enum StartSpec {
     Stationary,
     /// Empty, as after a deployment or a restart of all caches.
     Cold,
-}
-
-/// The metric that `edgelag solve` optimises.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub(crate) enum SolveSpec {
-    /// Minimise this metric, such as `latency{op="read"}.p99`.
-    Minimise(Spanned<String>),
-    /// Maximise this metric, such as `operations{op="read"}`.
-    Maximise(Spanned<String>),
 }
 
 /// Limits on the size of a run.

@@ -1,6 +1,6 @@
 //! Failures, retries and hedged reads, compared with exact results.
 
-use edgelag_experiment::{self as experiment, GateVerdict};
+use edgelag_experiment::{self as experiment, Status};
 use edgelag_world::Execution;
 
 use crate::lab::{RESOLUTION, agrees, agrees_in_resolution, agrees_within, load, millis, run};
@@ -75,17 +75,20 @@ fn retries_that_never_occurred_have_an_upper_bound() {
             "here",
             "arrivals.every = '100ms', timeout = '250ms', retries.retries = 1",
         )
-        .top_level("gates = ['retries < 1%', 'retries < 0.1%']");
+        .top_level("require = ['retries < 1%', 'retries < 0.1%']");
     let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    let gates = experiment::Results::of(&outcomes).gates;
-    let retries = gates[0].row.as_ref().unwrap().estimate;
+    let goals = experiment::Results::of(&outcomes)
+        .assessments
+        .remove(0)
+        .checks;
+    let retries = goals[0].value.as_ref().unwrap().estimate;
     assert_eq!((retries.value, retries.n), (0.0, 1000));
     let (_, bound) = retries.interval.unwrap();
     assert!((bound - (1.0 - 0.05f64.powf(1e-3))).abs() < 1e-9, "{bound}");
     assert_eq!(
-        [GateVerdict::Pass, GateVerdict::Inconclusive],
-        [gates[0].verdict, gates[1].verdict]
+        [Status::Meets, Status::Undecided],
+        [goals[0].status, goals[1].status]
     );
 }
 

@@ -3,7 +3,7 @@
 use edgelag_core::base::{RngStream, Time};
 use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::workload::OpKind;
-use edgelag_experiment::{self as experiment, GateVerdict};
+use edgelag_experiment::{self as experiment, Status};
 use edgelag_world::Execution;
 
 use crate::lab::{FindByName, agrees, load, millis, run, run_by};
@@ -221,12 +221,12 @@ fn a_fault_without_extra_requests_causes_no_surge() {
 }
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
-/// before the fault and stale ever after, in each trial. Gates on recovery fail, and the median is
+/// before the fault and stale ever after, in each trial. Goals on recovery are missed, and the median is
 /// beyond the horizon.
 #[test]
-fn a_gate_on_recovery_fails_without_recovery() {
+fn a_goal_on_recovery_is_missed_without_recovery() {
     let text = scenario()
-        .top_level("gates = ['recovery < 10s', 'recovered > 90%', 'recovery.max < 1h']")
+        .top_level("require = ['recovery < 10s', 'recovered > 90%', 'recovery.max < 1h']")
         .seed(13)
         .trials(10)
         .times("0s", "60s")
@@ -267,8 +267,8 @@ fn a_gate_on_recovery_fails_without_recovery() {
         find("recovery", "p50").interval,
         Some((33.9, f64::INFINITY))
     );
-    let verdicts: Vec<GateVerdict> = results.gates.iter().map(|judged| judged.verdict).collect();
-    assert_eq!(verdicts, [GateVerdict::Fail; 3]);
+    let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
+    assert_eq!(verdicts, [Status::Misses; 3]);
 }
 
 /// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before

@@ -101,7 +101,7 @@ error: unknown key `about`
 20 | about = "as it is"
    | ^^^^^ not a key of the scenario
    |
-   = help: available keys: title, seed, trials, start, warmup, horizon, locations, network, namespace, client, skip_bad_rows, fault, site, gates, solve, limits
+   = help: available keys: title, seed, trials, start, warmup, horizon, locations, network, namespace, client, skip_bad_rows, fault, site, require, minimise, maximise, limits
    = help: this error is in the variant `a`
 
 "#]],

@@ -22,10 +22,10 @@ fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
 /// time grew quadratically.
 #[test]
 fn counts_beyond_their_limits_are_refused_at_once() {
-    let gates = each(4_000, |i| {
+    let goals = each(4_000, |i| {
         format!("\"latency{{op=\\\"read\\\"}}.p99 < {}ms\",", i + 1)
     });
-    let bad_gates = each(30_000, |i| format!("\"x{i} < 1ms\","));
+    let bad_goals = each(30_000, |i| format!("\"x{i} < 1ms\","));
     let names = each(16_000, |i| format!("\"x{i}\","));
     let outage = |i| {
         format!("[[namespace.kv.outages]]\nreplicas = [\"FRA\"]\nat = \"{i}ms\"\nfor = \"1ms\"\n")
@@ -39,8 +39,8 @@ fn counts_beyond_their_limits_are_refused_at_once() {
 
     let mut messages = Transcript::default();
     for (case, text) in [
-        ("gates", format!("gates = [{gates}]\n{SMALL}")),
-        ("invalid gates", format!("gates = [{bad_gates}]\n{SMALL}")),
+        ("goals", format!("require = [{goals}]\n{SMALL}")),
+        ("invalid goals", format!("require = [{bad_goals}]\n{SMALL}")),
         (
             "locations of clients",
             small(&[("at = \"edges\"", &format!("at = [{names}]"))]),

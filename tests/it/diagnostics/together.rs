@@ -20,7 +20,7 @@ fn errors_of_all_kinds_are_reported_at_once() {
         ),
         ("namespace = \"kv\"", "namespace = \"vk\""),
         ("horizon = \"22s\"", "horizon = 22"),
-        ("seed = 7", "gates = ['stale_rat < 1%']\nseed = 7"),
+        ("seed = 7", "require = ['stale_rat < 1%']\nseed = 7"),
     ]);
     let errors = Folder::empty()
         .file("s.toml", text)
@@ -132,7 +132,7 @@ error: the value is missing
 fn unknown_metrics_get_the_nearest_name() {
     let mut messages = Transcript::default();
     for metric in ["latnecy", "staleness", "read_latency", "xyz"] {
-        let text = format!("gates = ['{metric} < 1s']\n{}", small(&[]));
+        let text = format!("require = ['{metric} < 1s']\n{}", small(&[]));
         let ran = Folder::empty()
             .file("s.toml", text)
             .edgelag("check s.toml")

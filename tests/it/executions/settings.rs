@@ -191,8 +191,9 @@ fn visit(
 /// else.
 const NOT_COMPARED: &[&str] = &[
     ".title",
-    ".gates",
-    ".solve",
+    ".require",
+    ".minimise",
+    ".maximise",
     ".limits",
     ".extends",
     ".sweep",

@@ -88,11 +88,20 @@ pub(super) fn files() -> String {
 
 /// The table of metrics.
 pub(super) fn metrics() -> String {
-    let about = "Gates, `solve` and `summary.csv` use these names. The first statistic is the \
+    let about = "Goals and objectives name a figure, or any metric of `summary.csv`. The first statistic is the \
                  default.\n\n*Independent* names the events that count as independent where a \
                  share is 0 or 1: one late write, for example, makes many stale reads. All other \
                  intervals rest on independent trials.";
     let mut page = head("Metrics", about);
+    page += "\n| Figure | Label in tables | With a fault or a peak |\n|---|---|---|\n";
+    for figure in edgelag_core::case::Figure::all_named() {
+        let period = if figure.is_taken_during_incidents() {
+            "during it"
+        } else {
+            ""
+        };
+        page += &format!("| `{}` | {} | {period} |\n", figure.name(), figure.label());
+    }
     page +=
         "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";
     page += "|---|---|---|---|---|---|---|---|\n";

@@ -5,13 +5,13 @@ use serde_json::Value;
 use crate::edgelag::{Folder, SMALL};
 use crate::snapshot::{assert_text, stored};
 
-/// Gates that pass, fail, and cannot be decided by a single interval.
-const GATES: &str = "gates = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
+/// Goals that pass, fail, and cannot be decided by a single interval.
+const GOALS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
                      'stale_rate{op=\"read\"} < BOUND']\n";
 
-/// A folder with the small scenario and the three gates. The bound of the last one is the measured
-/// value.
-fn with_gates() -> Folder {
+/// A folder with the small scenario and the three goals. The limit of the last one is just above the
+/// measured value.
+fn with_goals() -> Folder {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
     let summary = folder.text("results/small/summary.csv");
@@ -19,22 +19,25 @@ fn with_gates() -> Folder {
         .lines()
         .find(|line| line.contains(",*,read,stale_rate,"))
         .unwrap();
-    let gates = GATES.replace("BOUND", row.split(',').nth(7).unwrap());
-    folder.file("gates.toml", format!("{gates}{SMALL}"))
+    let header = summary.lines().next().unwrap();
+    let column = header.split(',').position(|name| name == "value").unwrap();
+    let value: f64 = row.split(',').nth(column).unwrap().parse().unwrap();
+    let goals = GOALS.replace("BOUND", &format!("{:.3}", value + 0.001));
+    folder.file("goals.toml", format!("{goals}{SMALL}"))
 }
 
 #[test]
-fn junit_has_a_test_for_each_gate() {
-    let folder = with_gates();
+fn junit_has_a_test_for_each_goal() {
+    let folder = with_goals();
     let xml = folder
-        .edgelag("run gates.toml --format junit")
+        .edgelag("run goals.toml --format junit")
         .run()
         .exits(1)
         .says_nothing()
         .stdout();
-    assert_text(&xml, stored("terminal/junit_of_gates"));
+    assert_text(&xml, stored("terminal/junit_of_goals"));
     assert!(
-        xml.contains("<testsuite name=\"gates\" tests=\"3\" failures=\"1\" errors=\"1\">"),
+        xml.contains("<testsuite name=\"goals\" tests=\"3\" failures=\"1\" errors=\"1\">"),
         "{xml}"
     );
 
@@ -53,8 +56,8 @@ fn junit_has_a_test_for_each_gate() {
 
 #[test]
 fn markdown_has_the_answer_and_tables() {
-    let text = with_gates()
-        .edgelag("run gates.toml --format markdown")
+    let text = with_goals()
+        .edgelag("run goals.toml --format markdown")
         .run()
         .exits(1)
         .stdout();
@@ -133,10 +136,9 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
 /// The schema describes every field of the output of each command.
 #[test]
 fn json_results_match_the_published_schema() {
-    let folder = with_gates();
-    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n[solve]\n\
-                 minimise = 'stale_rate{op=\"read\"}'\n";
-    let folder = folder.file("solve.toml", format!("{SMALL}{sweep}"));
+    let folder = with_goals();
+    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
+    let folder = folder.file("solve.toml", format!("minimise = 'stale'\n{SMALL}{sweep}"));
     let schema = folder
         .edgelag("schema results")
         .run()
@@ -146,9 +148,9 @@ fn json_results_match_the_published_schema() {
     let schema: Value = serde_json::from_str(&schema).unwrap();
     assert_eq!(schema["title"], "edgelag results");
     for (args, code, field) in [
-        ("run gates.toml", 1, "gates"),
+        ("run goals.toml", 1, "goals"),
         ("compare small.toml small.toml", 0, "comparison"),
-        ("solve solve.toml", 0, "solve"),
+        ("solve solve.toml", 0, "estimates"),
     ] {
         let ran = folder
             .edgelag(&format!("{args} --format json"))

@@ -120,9 +120,9 @@ def solve(
     tasks: int = 100,
     timeout: float | None = None,
 ) -> Results:
-    """Finds the best point of a sweep that meets all gates. It is `.best`; `.solve` has a row for each point.
+    """Finds the best point of a sweep that meets all goals. It is `.best`; `.solve` has a row for each point.
 
-    `minimise` or `maximise` names a metric as gates do, such as 'latency{op="read"}.p99', and replaces the [solve] table
+    `minimise` or `maximise` names a metric as goals do, such as 'latency{op="read"}.p99', and replaces the [solve] table
     of the scenario. The other arguments and the errors are those of `sweep`.
     """
     senses = {"minimise": minimise, "maximise": maximise}

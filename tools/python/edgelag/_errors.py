@@ -2,7 +2,7 @@
 
 
 class Error(Exception):
-    """A command has failed. The message is that of the program. A gate that fails is a result, not an error."""
+    """A command has failed. The message is that of the program. A goal that fails is a result, not an error."""
 
 
 class InputError(Error, ValueError):

@@ -13,7 +13,7 @@ from ._table import Table, as_html, as_text, read_table, swept_keys
 # How to get the tables that not all results have.
 HINTS = {
     "trials": "pass each_trial=True",
-    "gates": "add gates to the scenario",
+    "goals": "add goals to the scenario",
     "comparison": "use edgelag.compare",
     "sweep": "use edgelag.sweep",
     "solve": "use edgelag.solve",
@@ -34,7 +34,7 @@ class Picture:
 class Results:
     """The content of a results folder, in memory: later runs into the same folder do not change it.
 
-    Each CSV file is an attribute that gives a `Table`: `summary`, `sweep`, `gates`, `trials`, `latency_cdf` and the
+    Each CSV file is an attribute that gives a `Table`: `summary`, `sweep`, `goals`, `trials`, `latency_cdf` and the
     others in `tables`. After `sweep` and `solve`, each table with cases has a column for each swept key.
     """
 
@@ -42,7 +42,7 @@ class Results:
         self.files = files
         """The content of each file, by name."""
         self.exit_code = exit_code
-        """0: all gates pass, or `solve` found the best point; 1: they fail; 3: inconclusive. None after `load`."""
+        """0: all goals pass, or `solve` found the best point; 1: they fail; 3: inconclusive. None after `load`."""
         self.manifest: dict[str, Any] = json.loads(files["run.json"])
         """run.json: the version, the seed, the merged scenario, and the command that repeats the run."""
         self._tables: dict[str, Table] = {}

@@ -98,7 +98,7 @@ def swept_keys(columns: list[str]) -> list[str]:
     """The columns that sweep.csv and solve.csv have for the keys of the sweep."""
     if columns[:2] != ["scenario", "case"] or "metric" not in columns:
         return []
-    ends = [at for at, name in enumerate(columns) if name in ("namespace", "status", "gate")]
+    ends = [at for at, name in enumerate(columns) if name in ("namespace", "status", "goal")]
     return columns[2 : min(ends, default=2)]
 
 

@@ -11,13 +11,14 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = Path(sys.executable).with_name("edgelag")
 TTL = "namespace.kv.cache.edge.ttl"
-# Four points. The gate excludes the long TTLs. The others are so similar that `solve` needs several rounds.
+# Four points. The goal excludes the long TTLs. The others are so similar that `solve` needs several rounds.
 PLAN = f"""
 seed = 3
 trials = 12
 horizon = "20s"
 warmup = "2s"
-gates = ['stale_rate{{op="read"}} < 25%']
+require = ['stale_rate{{op="read"}} < 25%']
+maximise = 'hit_ratio'
 [network]
 rtt.constant = "80ms"
 [namespace.kv]
@@ -33,8 +34,6 @@ arrivals.poisson = "20/s"
 mix = {{ read = 0.9, write = 0.1 }}
 [sweep]
 "{TTL}" = ["300ms", "301ms", "2s", "4s"]
-[solve]
-maximise = 'hit_ratio'
 """
 
 

@@ -51,12 +51,12 @@ class Commands(InFolder):
         expected = {"unit": polars.String, "n": polars.Int64, "ci_lo": polars.Float64, TTL: polars.Float64}
         self.assertEqual({name: schema[name] for name in expected}, expected)
         self.assertEqual(pandas.DataFrame(results.summary).ci_lo.dtype, float)
-        self.assertEqual(results.gates["unit"], ["1"] * 4)
+        self.assertEqual(results.goals["unit"], ["1"] * 4)
 
     def test_swept_keys_are_columns_in_base_units(self):
         values = {TTL: [timedelta(milliseconds=500), "1min"], "namespace.kv.keys.count": numpy.array([2, 3])}
         results = edgelag.sweep("plan.toml", values, set={"trials": 2})
-        for table in (results.sweep, results.summary, results.gates, results.latency_cdf):
+        for table in (results.sweep, results.summary, results.goals, results.latency_cdf):
             points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
             self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
             self.assertEqual(points["ttl=1min count=2"], (60, 2))
@@ -69,9 +69,9 @@ class Commands(InFolder):
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
         numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
 
-    def test_a_failing_gate_is_a_result(self):
-        results = edgelag.run("plan.toml", set={**ONE, "gates": ['latency{op="write"}.p50 < 1ms']})
-        self.assertEqual((results.exit_code, results.gates["verdict"]), (1, ["fail"]))
+    def test_a_failing_goal_is_a_result(self):
+        results = edgelag.run("plan.toml", set={**ONE, "require": ['latency{op="write"}.p50 < 1ms']})
+        self.assertEqual((results.exit_code, results.goals["status"]), (1, ["misses"]))
 
     def test_solve_finds_the_ttl_with_the_fewest_stale_reads(self):
         results = edgelag.solve("plan.toml", {TTL: ["4s", "100ms"]}, minimise='stale_rate{op="read"}')

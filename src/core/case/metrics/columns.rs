@@ -7,13 +7,16 @@ use serde::{Serialize, Serializer};
 use crate::model::price::CostItem;
 use crate::model::workload::OpKind;
 
-/// What a row is about: the column `op` of tables, and the label `op` of gates.
+/// What a row is about: the column `op` of tables, and the label `op` of goals.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum OpLabel {
     /// All operations together, or none in particular. For costs, the whole bill.
     All,
     /// One kind of operation.
     Op(OpKind),
+    /// Writes, updates and deletes together. Only the latency has such rows, and only if more than
+    /// one of these kinds occurs.
+    AllWrites,
     /// One item of a bill.
     Cost(CostItem),
 }
@@ -30,11 +33,12 @@ impl OpLabel {
     /// Lists.
     pub const LIST: OpLabel = OpLabel::Op(OpKind::List);
 
-    /// The name in files and gates; `*` for all.
+    /// The name in files and goals; `*` for all.
     pub const fn name(self) -> &'static str {
         match self {
             OpLabel::All => "*",
             OpLabel::Op(op) => op.name(),
+            OpLabel::AllWrites => "all_writes",
             OpLabel::Cost(item) => item.name(),
         }
     }

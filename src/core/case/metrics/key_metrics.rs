@@ -1,5 +1,4 @@
-//! The key metrics, which appear in the first table of a report and in comparisons. Gates can refer
-//! to them by these names, too.
+//! The key metrics, which appear in the first table of a report and in comparisons.
 
 use super::{Measure, MetricName, Stat};
 use crate::model::workload::OpKind::{self, List, Read, Update, Write};

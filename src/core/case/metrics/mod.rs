@@ -1,15 +1,17 @@
-//! The metrics of `summary.csv`: meaning, unit, statistics and range. Gates, confidence bounds,
+//! The metrics of `summary.csv`: meaning, unit, statistics and range. Goals, confidence bounds,
 //! `edgelag metrics`, the page and the README use this table. `tests/it/metrics.rs` compares it
 //! with published results and the README.
 
 mod columns;
 mod key_metrics;
 mod measure;
+mod row_selection;
 mod table;
 
 pub use columns::{MetricUnit, OpLabel, Stat};
 pub use key_metrics::{KEY_METRICS, KeyMetric, QuantityKind};
 pub use measure::Measure;
+pub use row_selection::{EACH_LOCATION, RowSelection};
 pub use table::{METRICS, MetricName};
 
 /// Whether lower or higher values of a metric are better.
@@ -72,7 +74,7 @@ pub struct Metric {
     /// Unit of its values.
     pub unit: MetricUnit,
     /// Statistics over all locations; empty if it exists only for single locations. The first one
-    /// is the default in gates.
+    /// is the default in goals.
     pub stats: &'static [Stat],
     /// Statistics for single locations; empty if it exists only for all locations together.
     pub at_locations: &'static [Stat],
@@ -92,7 +94,7 @@ impl Metric {
         METRICS.iter().find(|metric| metric.name == name)
     }
 
-    /// The statistics for a location, or for all. The first one is the default in gates.
+    /// The statistics for a location, or for all. The first one is the default in goals.
     pub fn stats_at(&self, location: Option<&str>) -> &'static [Stat] {
         if location.is_some() || self.stats.is_empty() {
             self.at_locations

@@ -12,7 +12,7 @@ use super::{Better, IgnoredFailures, Independent, Metric, MetricUnit, OpLabel, S
 use crate::base::Failure;
 use crate::model::price::CostItem;
 
-// Statistics. The first one of a list is the default in gates.
+// Statistics. The first one of a list is the default in goals.
 const RATE: &[Stat] = &[Rate];
 const MEAN: &[Stat] = &[Mean];
 const TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, Max];
@@ -30,6 +30,14 @@ const ANY: &[OpLabel] = &[
     OpLabel::UPDATE,
     OpLabel::DELETE,
     OpLabel::LIST,
+];
+const ANY_OR_ALL_WRITES: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::WRITE,
+    OpLabel::UPDATE,
+    OpLabel::DELETE,
+    OpLabel::LIST,
+    OpLabel::AllWrites,
 ];
 const ANY_OR_SITE: &[OpLabel] = &[
     OpLabel::READ,
@@ -321,7 +329,7 @@ metrics! {
         .at_locations(MEAN)
         .less_is_better(),
 
-    Latency = all_locations_only("latency", Seconds, LATENCIES, ANY)
+    Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
         .means("Time from the intended start of an operation at the client to its answer")
         .at_locations(LATENCIES_OF_A_LOCATION)
         .ignores(IgnoredFailures::SameOperation)

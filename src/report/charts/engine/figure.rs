@@ -74,7 +74,7 @@ pub struct PointName {
     pub is_written: bool,
 }
 
-/// A reference line at a value of the y axis, such as the bound of a gate.
+/// A reference line at a value of the y axis, such as the bound of a goal.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ReferenceLine {
     /// The value.

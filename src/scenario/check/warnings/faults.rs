@@ -17,7 +17,7 @@ const FEW_OCCURRENCES: f64 = 3.0;
 /// A cloud region within this distance of a failed site is probably in the same city.
 const SAME_CITY_KM: f64 = 60.0;
 
-/// Warns of faults that hardly show in the results. Gates on them would pass for the wrong reason.
+/// Warns of faults that hardly show in the results. Goals on them would pass for the wrong reason.
 pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
     let mut warnings = rare_faults(case);
     warnings.extend(lost_disks_without_replicas(case));

@@ -1,0 +1,95 @@
+//! Checks of goals as users of the library get them.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use edgelag_core::case::Unit;
+use edgelag_experiment::{Assessment, Check, Status};
+
+/// How one case does against one goal, as in `goals.csv`. Of several namespaces or locations, it
+/// has the worst.
+#[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct GoalCheck {
+    /// Case of a sweep or variant; empty if there is only one.
+    pub case: String,
+    /// The goal as written. `failed < 1%` has two checks: for reads and for writes.
+    pub goal: String,
+    /// Whether edgelag added the goal, to keep servers from saturating.
+    pub is_default: bool,
+    /// Name of the figure in goals, such as `read.p99`.
+    pub figure: String,
+    /// Name of the figure for people, such as `read p99`.
+    pub label: String,
+    /// Namespace of the value; `None` for all together, or without a value.
+    pub namespace: Option<String>,
+    /// Location of the value; `None` for all together, or without a value.
+    pub location: Option<String>,
+    /// Time that the value covers, such as `during`; `None` for the whole run.
+    pub phase: Option<String>,
+    /// The value of the figure; `None` if the case has none.
+    pub value: Option<f64>,
+    /// Whether the value is only a lower bound, because the run was too short.
+    pub is_at_least: bool,
+    /// Unit of the value and the limit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
+    pub unit: &'static str,
+    /// Whether the value is a share, from 0 to 1.
+    pub is_share: bool,
+    /// Lower end of the 95 % confidence interval.
+    pub ci_lo: Option<f64>,
+    /// Upper end of the 95 % confidence interval.
+    pub ci_hi: Option<f64>,
+    /// How the value must compare with the limit: `<`, `<=`, `>`, `>=` or `==`.
+    pub operator: &'static str,
+    /// Limit of the figure. `availability > 99%` limits the failures to 0.01.
+    pub limit: f64,
+    /// Whether the case meets the goal.
+    pub status: Status,
+    /// Why the value does not decide: `too_few_samples`, `outlasts_run`, `not_simulated`,
+    /// `no_price`, `untested`, `no_answers`, `not_known`, or `not_allowed` if the case exceeds a
+    /// limit of its system.
+    pub reason: Option<&'static str>,
+    /// Number of trials behind the value.
+    pub trials: u32,
+    /// About how many trials in total decide an undecided goal, if known.
+    pub trials_needed: Option<u64>,
+}
+
+impl GoalCheck {
+    /// The checks of all goals, case by case.
+    pub(crate) fn all(results: &edgelag_experiment::Results) -> impl Iterator<Item = GoalCheck> {
+        results
+            .checks()
+            .map(|(assessment, check)| GoalCheck::new(assessment, check))
+    }
+
+    fn new(assessment: &Assessment, check: &Check) -> GoalCheck {
+        let goal = &check.goal;
+        let figure = goal.selection.figure;
+        let value = check.value.as_ref().ok();
+        let interval = value.and_then(|value| value.estimate.interval);
+
+        GoalCheck {
+            case: assessment.case.clone(),
+            goal: goal.text.clone(),
+            is_default: goal.is_default,
+            figure: figure.name(),
+            label: figure.label(),
+            namespace: value.and_then(|value| value.namespace.clone()),
+            location: value.and_then(|value| value.location.clone()),
+            phase: None,
+            value: value.map(|value| value.estimate.value),
+            is_at_least: value.is_some_and(|value| value.is_at_least),
+            unit: figure.unit().in_files().name(),
+            is_share: figure.unit() == Unit::Share,
+            ci_lo: interval.map(|(low, _)| low),
+            ci_hi: interval.map(|(_, high)| high),
+            operator: goal.operator.symbol(),
+            limit: goal.limit,
+            status: assessment.status_of(check),
+            reason: assessment.reason_of(check),
+            trials: assessment.trials,
+            trials_needed: check.trials_needed(),
+        }
+    }
+}

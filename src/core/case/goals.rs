@@ -1,0 +1,229 @@
+//! Goals and objectives: the limits that the results must meet, and what is optimised.
+
+use super::Figure;
+
+/// A figure with the part of a case for which it is taken.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Selection {
+    /// What is measured.
+    pub figure: Figure,
+    /// The name of a namespace. Without one, the worst namespace counts; costs and load are added.
+    pub namespace: Option<String>,
+    /// Where it is measured.
+    pub cities: Cities,
+    /// When it is measured.
+    pub period: Period,
+}
+
+/// The locations for which a figure is taken. For the load of servers, they are sites.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Cities {
+    /// The operations of all locations form one sample.
+    Together,
+    /// Each location has a value of its own, and the worst one counts.
+    Each,
+    /// The location with this code, such as `FRA`.
+    One(String),
+}
+
+/// The time for which a figure is taken. An *incident* is a fault at a fixed time, or a peak of
+/// traffic.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Period {
+    /// [`Period::During`] if the case has incidents and [`Figure::is_taken_during_incidents`];
+    /// otherwise [`Period::WholeRun`].
+    Usual,
+    /// From the end of the warm-up to the horizon.
+    WholeRun,
+    /// Before the first incident.
+    Before,
+    /// During the incidents.
+    During,
+    /// After the last incident.
+    After,
+    /// During the incident with this name.
+    Incident(String),
+}
+
+impl Selection {
+    /// The figure of a whole case, in its usual period.
+    pub fn of(figure: Figure) -> Selection {
+        Selection {
+            figure,
+            namespace: None,
+            cities: Cities::Together,
+            period: Period::Usual,
+        }
+    }
+
+    /// Restricts the selection to the namespace with this name.
+    #[must_use]
+    pub fn in_namespace(self, name: &str) -> Selection {
+        Selection {
+            namespace: Some(name.to_owned()),
+            ..self
+        }
+    }
+
+    /// Replaces the locations.
+    #[must_use]
+    pub fn in_cities(self, cities: Cities) -> Selection {
+        Selection { cities, ..self }
+    }
+
+    /// Replaces the period.
+    #[must_use]
+    pub fn in_period(self, period: Period) -> Selection {
+        Selection { period, ..self }
+    }
+
+    /// The code of the location, if a single one is selected.
+    pub fn single_city(&self) -> Option<&str> {
+        match &self.cities {
+            Cities::One(code) => Some(code),
+            Cities::Together | Cities::Each => None,
+        }
+    }
+}
+
+impl From<Figure> for Selection {
+    fn from(figure: Figure) -> Selection {
+        Selection::of(figure)
+    }
+}
+
+impl From<&Selection> for Selection {
+    fn from(selection: &Selection) -> Selection {
+        selection.clone()
+    }
+}
+
+/// A limit on one figure.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Goal {
+    /// The goal as the user wrote it, with single spaces. Several goals can share a text:
+    /// `failed < 1%` limits both failed reads and failed writes.
+    pub text: String,
+    /// The left side of the comparison.
+    pub selection: Selection,
+    /// How the value must compare with the limit.
+    pub operator: Operator,
+    /// The right side of the comparison, in the unit of the figure.
+    pub limit: f64,
+    /// Whether edgelag added the goal; see [`Goal::against_saturation`].
+    pub is_default: bool,
+}
+
+impl Goal {
+    /// `busy <= 90%`, which a case with servers has besides the user's goals. Without it, the
+    /// cheapest choice or the highest load would often be one whose queues are about to explode.
+    pub fn against_saturation() -> Goal {
+        let limit = Figure::Busy.floor();
+        Goal {
+            text: format!("{} <= {:.0}%", Figure::Busy.name(), 100.0 * limit),
+            selection: Selection::of(Figure::Busy),
+            operator: Operator::LessOrEqual,
+            limit,
+            is_default: true,
+        }
+    }
+
+    /// Whether this value is within the limit.
+    pub fn allows(&self, value: f64) -> bool {
+        self.operator.holds(value, self.limit)
+    }
+}
+
+/// How a goal compares a value with its limit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Operator {
+    /// `<`
+    Less,
+    /// `<=`
+    LessOrEqual,
+    /// `>`
+    Greater,
+    /// `>=`
+    GreaterOrEqual,
+    /// `==`: demands that an event never occurred, or that it always occurred.
+    Equal,
+}
+
+impl Operator {
+    /// As goals write it, such as `<=`.
+    pub fn symbol(self) -> &'static str {
+        match self {
+            Operator::Less => "<",
+            Operator::LessOrEqual => "<=",
+            Operator::Greater => ">",
+            Operator::GreaterOrEqual => ">=",
+            Operator::Equal => "==",
+        }
+    }
+
+    /// Whether `value OPERATOR limit` is true.
+    pub fn holds(self, value: f64, limit: f64) -> bool {
+        match self {
+            Operator::Less => value < limit,
+            Operator::LessOrEqual => value <= limit,
+            Operator::Greater => value > limit,
+            Operator::GreaterOrEqual => value >= limit,
+            Operator::Equal => value == limit,
+        }
+    }
+
+    /// Whether the limit is a minimum: `>` or `>=`.
+    pub fn sets_minimum(self) -> bool {
+        matches!(self, Operator::Greater | Operator::GreaterOrEqual)
+    }
+
+    /// The operator that says the same if both sides change their sign.
+    #[must_use]
+    pub fn reversed(self) -> Operator {
+        match self {
+            Operator::Less => Operator::Greater,
+            Operator::LessOrEqual => Operator::GreaterOrEqual,
+            Operator::Greater => Operator::Less,
+            Operator::GreaterOrEqual => Operator::LessOrEqual,
+            Operator::Equal => Operator::Equal,
+        }
+    }
+}
+
+/// The figure that decides among the cases that meet their goals.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Objective {
+    /// The figure as the user wrote it.
+    pub text: String,
+    /// What is optimised.
+    pub selection: Selection,
+    /// Whether the lowest value is the best; otherwise the highest is.
+    pub minimise: bool,
+}
+
+impl Objective {
+    /// `minimise` or `maximise`.
+    pub fn sense(&self) -> &'static str {
+        if self.minimise {
+            "minimise"
+        } else {
+            "maximise"
+        }
+    }
+
+    /// The value, negated if it is maximised, so that lower is always better.
+    pub fn cost(&self, value: f64) -> f64 {
+        if self.minimise { value } else { -value }
+    }
+}
+
+/// The precision at which a run stops adding trials.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Precision {
+    /// The figures whose confidence intervals count; the main figures if this is empty.
+    pub selections: Vec<Selection>,
+    /// The greatest half-width of an interval.
+    pub half_width: f64,
+    /// Whether `half_width` is relative to the value; otherwise it has the unit of the figure.
+    pub is_relative: bool,
+}

@@ -1,0 +1,183 @@
+//! Checks a goal against the figures of one case.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::figures::{FigureValue, Figures, Missing};
+use edgelag_core::base::{Span, Time};
+use edgelag_core::case::{Case, Goal, Operator};
+use edgelag_core::stats::additional_trials_needed;
+
+/// If a time outlasts the run, a horizon of this many times the length is suggested.
+const HORIZON_FACTOR: u64 = 4;
+
+edgelag_core::named! {
+    /// Whether a case meets a goal. The greatest of several is the worst.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Status {
+        /// The whole confidence interval is within the limit.
+        Meets = "meets",
+        /// The value is within the limit but may be beyond it in truth, or there is no value.
+        Undecided = "undecided",
+        /// The value is beyond the limit.
+        Misses = "misses",
+    }
+}
+
+/// Why a goal is undecided.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Doubt {
+    /// The confidence interval reaches beyond the limit, or there is none.
+    TooFewSamples {
+        /// About how many trials in total decide the goal if the value persists; `None` if that is
+        /// unknown, as after a single trial.
+        trials: Option<u64>,
+    },
+    /// The value is only a lower bound, because the run ended before the measured time did.
+    OutlastsRun {
+        /// A horizon to try next.
+        horizon: Span,
+    },
+    /// The case has no such figure.
+    NoValue(Missing),
+}
+
+impl Doubt {
+    /// Its name in `goals.csv`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Doubt::TooFewSamples { .. } => "too_few_samples",
+            Doubt::OutlastsRun { .. } => "outlasts_run",
+            Doubt::NoValue(missing) => missing.name(),
+        }
+    }
+}
+
+/// How one case does against one goal.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Check {
+    /// The limit, and the figure that it applies to.
+    pub goal: Goal,
+    /// The figure. Of several namespaces or cities, it is that of the worst status.
+    pub value: Result<FigureValue, Missing>,
+    /// Whether the value meets the goal.
+    pub status: Status,
+    /// The reason if the goal is undecided; otherwise `None`.
+    pub doubt: Option<Doubt>,
+    /// How much of the limit the value uses: 1 at the limit, more beyond it. Infinite without a
+    /// value.
+    pub used: f64,
+}
+
+impl Check {
+    /// Checks the goal in each namespace and city that it selects, and returns the worst result.
+    pub(super) fn of(goal: &Goal, figures: &Figures) -> Check {
+        figures
+            .parts(&goal.selection)
+            .into_iter()
+            .map(|part| Check::of_part(goal, part, figures.case()))
+            .max_by(Check::by_gravity)
+            .expect("a selection has at least one part")
+    }
+
+    fn of_part(goal: &Goal, value: Result<FigureValue, Missing>, case: &Case) -> Check {
+        let finding = match &value {
+            Ok(value) => judge(goal, value, case),
+            Err(missing) => Err(Doubt::NoValue(*missing)),
+        };
+        let used = match &value {
+            Ok(value) => share_of_limit(goal, value.value()),
+            Err(_) => f64::INFINITY,
+        };
+
+        Check {
+            goal: goal.clone(),
+            value,
+            status: finding.unwrap_or(Status::Undecided),
+            doubt: finding.err(),
+            used,
+        }
+    }
+
+    /// About how many trials in total decide an undecided goal, if that is known.
+    pub fn trials_needed(&self) -> Option<u64> {
+        match self.doubt? {
+            Doubt::TooFewSamples { trials } => trials,
+            Doubt::OutlastsRun { .. } | Doubt::NoValue(_) => None,
+        }
+    }
+
+    /// The greater check has the worse status or, with the same status, uses more of its limit.
+    pub(super) fn by_gravity(&self, other: &Check) -> std::cmp::Ordering {
+        let by_status = self.status.cmp(&other.status);
+        by_status.then(self.used.total_cmp(&other.used))
+    }
+
+    /// Whether the goal is missed by so much that further trials would not change the status.
+    pub(super) fn is_surely_missed(&self) -> bool {
+        let (Status::Misses, Ok(value)) = (self.status, &self.value) else {
+            return false;
+        };
+
+        // Further trials cannot undo an event that was observed, nor lower a maximum.
+        let only_gets_worse = self.goal.operator == Operator::Equal
+            || (self.goal.selection.figure.is_maximum() && !self.goal.operator.sets_minimum());
+        only_gets_worse
+            || value
+                .estimate
+                .interval
+                .is_some_and(|(low, high)| !self.goal.allows(low) && !self.goal.allows(high))
+    }
+}
+
+/// Whether the value meets or misses the goal, or why that is open.
+fn judge(goal: &Goal, value: &FigureValue, case: &Case) -> Result<Status, Doubt> {
+    let is_allowed = goal.allows(value.value());
+
+    // The true value lies anywhere above a lower bound.
+    if value.is_at_least && is_allowed != goal.allows(f64::INFINITY) {
+        let horizon = case.horizon.since(Time::ZERO).as_nanos();
+        return Err(Doubt::OutlastsRun {
+            horizon: Span::from_nanos(horizon.saturating_mul(HORIZON_FACTOR)),
+        });
+    }
+    if !is_allowed {
+        return Ok(Status::Misses);
+    }
+
+    // `==` and maxima ask about what was observed. The default goal only guards against saturation,
+    // and must not demand trials that the user's own goals do not need.
+    let needs_no_interval =
+        goal.operator == Operator::Equal || goal.selection.figure.is_maximum() || goal.is_default;
+    let interval_is_allowed = value
+        .estimate
+        .interval
+        .is_some_and(|(low, high)| goal.allows(low) && goal.allows(high));
+    if needs_no_interval || interval_is_allowed {
+        return Ok(Status::Meets);
+    }
+
+    let additional = additional_trials_needed(&value.estimate, &value.variation, goal.limit);
+    let so_far = u64::from(value.estimate.trials);
+    Err(Doubt::TooFewSamples {
+        trials: additional.map(|additional| additional.saturating_add(so_far)),
+    })
+}
+
+/// See [`Check::used`].
+fn share_of_limit(goal: &Goal, value: f64) -> f64 {
+    // These goals leave no room to take a share of.
+    if goal.limit == 0.0 || goal.operator == Operator::Equal {
+        if goal.allows(value) {
+            return 0.0;
+        }
+        return 1.0 + (value - goal.limit).abs();
+    }
+
+    if goal.operator.sets_minimum() {
+        goal.limit / value
+    } else {
+        value / goal.limit
+    }
+}

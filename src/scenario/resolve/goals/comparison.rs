@@ -1,0 +1,169 @@
+//! Parses the second half of a goal: the operator, and the limit in the unit of the figure.
+
+use std::ops::Range;
+
+use crate::resolve::goals::subject::Subject;
+use crate::resolve::goals::syntax::{GoalError, Lexeme, Scanner};
+use crate::text::parse_quantity;
+use edgelag_core::base::{Bytes, Problem, Rate, Span};
+use edgelag_core::case::{Operator, Unit};
+
+/// Parses the rest of a goal about `subject`, such as `< 50ms`, into the operator and the limit.
+pub(super) fn parse_comparison(
+    scanner: &mut Scanner,
+    subject: &Subject,
+) -> Result<(Operator, f64), GoalError> {
+    let symbol = scanner.take_operator();
+    let operator = parse_operator(&symbol, scanner)?;
+
+    let value = scanner.take_remainder();
+    if value.text.is_empty() {
+        return Err(GoalError::new(
+            value.range,
+            "expected a value after the comparison",
+        ));
+    }
+    let limit = parse_limit(value.text, value.range.clone(), subject.unit())?;
+
+    if matches!(operator, Operator::Equal) {
+        check_equality(limit, subject, symbol.range)?;
+    } else {
+        check_inequality(operator, limit, subject, value.range)?;
+    }
+    Ok((operator, limit))
+}
+
+fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, GoalError> {
+    let help = "a goal compares with <, <=, >, >= or ==";
+    match symbol.text {
+        "<" => Ok(Operator::Less),
+        "<=" => Ok(Operator::LessOrEqual),
+        ">" => Ok(Operator::Greater),
+        ">=" => Ok(Operator::GreaterOrEqual),
+        "==" => Ok(Operator::Equal),
+        "" => Err(scanner.expected_error("a comparison").help(help)),
+        unknown => {
+            let message = format!("expected a comparison, found `{unknown}`");
+            Err(GoalError::new(symbol.range.clone(), message).help(help))
+        }
+    }
+}
+
+/// Whether the figure is a share and the limit is 100 %, so that no result can exceed the limit.
+fn is_maximum(limit: f64, subject: &Subject) -> bool {
+    limit == 1.0 && subject.unit() == Unit::Share
+}
+
+/// Rejects `==` with any limit other than 0 or 100 %. Results are random estimates, so no number of
+/// trials can show that they equal another value exactly.
+fn check_equality(limit: f64, subject: &Subject, range: Range<usize>) -> Result<(), GoalError> {
+    if limit == 0.0 || is_maximum(limit, subject) {
+        return Ok(());
+    }
+
+    let message = format!("`{}` cannot be tested for exactly this value", subject.name);
+    Err(GoalError::new(range, message)
+        .help("`==` works only with 0 (none was observed) and, for shares, with 100% (all were)")
+        .help("otherwise use <, <=, > or >="))
+}
+
+/// Rejects inequalities that always or never hold.
+fn check_inequality(
+    operator: Operator,
+    limit: f64,
+    subject: &Subject,
+    range: Range<usize>,
+) -> Result<(), GoalError> {
+    let (side, outcome) = match operator {
+        Operator::Less if limit == 0.0 => ("below", "missed"),
+        Operator::GreaterOrEqual if limit == 0.0 => ("below", "met"),
+        Operator::Greater if is_maximum(limit, subject) => ("above", "missed"),
+        Operator::LessOrEqual if is_maximum(limit, subject) => ("above", "met"),
+        _ => return Ok(()),
+    };
+
+    let name = &subject.name;
+    let message = format!("`{name}` is never {side} this value, so the goal is always {outcome}");
+    let help = if subject.unit() == Unit::Share {
+        "use `== 0` to require that none was observed, and `== 100%` for all"
+    } else {
+        "use a value above 0"
+    };
+    Err(GoalError::new(range, message).help(help))
+}
+
+/// Parses a value in this unit. An error points at `range`.
+pub(super) fn parse_limit(text: &str, range: Range<usize>, unit: Unit) -> Result<f64, GoalError> {
+    parse_value(text, unit).map_err(|problem| {
+        let error = GoalError::new(range, problem.message);
+        match problem.help {
+            // The help puts its examples in quotes, as TOML requires. A value in a goal has no
+            // quotes.
+            Some(help) => error.help(help.replace('"', "")),
+            None => error,
+        }
+    })
+}
+
+fn parse_value(text: &str, unit: Unit) -> Result<f64, Problem> {
+    // 0 needs no unit.
+    if text == "0" {
+        return Ok(0.0);
+    }
+
+    match unit {
+        Unit::Seconds => parse_quantity(text).map(Span::as_secs_f64),
+        Unit::PerSecond => parse_quantity(text).map(Rate::as_per_second),
+        Unit::Bytes => parse_bytes(text),
+        Unit::BytesPerSecond => parse_byte_rate(text),
+        Unit::Dollars => parse_dollars(text),
+        Unit::Share => parse_share(text),
+        Unit::Count => parse_number(text, "1.5"),
+    }
+}
+
+fn parse_bytes(text: &str) -> Result<f64, Problem> {
+    let bytes: Bytes = parse_quantity(text)?;
+    Ok(bytes.as_u64() as f64)
+}
+
+fn parse_byte_rate(text: &str) -> Result<f64, Problem> {
+    let Some(bytes) = text.strip_suffix("/s") else {
+        let problem = Problem::new(format!("`{text}` is not a byte rate"));
+        return Err(problem.help("write e.g. 250kB/s"));
+    };
+    parse_bytes(bytes.trim_end())
+}
+
+fn parse_dollars(text: &str) -> Result<f64, Problem> {
+    let Some(amount) = text.strip_suffix("USD").or_else(|| text.strip_prefix('$')) else {
+        let problem = Problem::new(format!("`{text}` is not an amount of money"));
+        return Err(problem.help("write e.g. 500 USD"));
+    };
+    parse_number(amount.trim(), "1.5")
+}
+
+fn parse_share(text: &str) -> Result<f64, Problem> {
+    let share = parse_number(text, "0.1%")?;
+    if !(0.0..=1.0).contains(&share) {
+        let message = format!("`{text}` is not between 0 and 1 (or 0% and 100%)");
+        return Err(Problem::new(message));
+    }
+    Ok(share)
+}
+
+/// Parses a finite number or percentage. The help of an error shows `example`.
+fn parse_number(text: &str, example: &str) -> Result<f64, Problem> {
+    let (digits, divisor) = match text.strip_suffix('%') {
+        Some(digits) => (digits.trim_end(), 100.0),
+        None => (text, 1.0),
+    };
+
+    match digits.parse::<f64>() {
+        Ok(number) if number.is_finite() => Ok(number / divisor),
+        _ => {
+            let problem = Problem::new(format!("`{text}` is not a number"));
+            Err(problem.help(format!("write e.g. {example}")))
+        }
+    }
+}

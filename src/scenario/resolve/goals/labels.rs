@@ -1,0 +1,188 @@
+//! Resolves the labels in the braces of a goal: `{namespace="kv", location="Frankfurt"}`.
+
+use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
+use crate::text::nearest;
+use edgelag_core::case::{Case, Cities, EACH_LOCATION, Figure, Period, Selection};
+use edgelag_core::model::topology::locations_named;
+
+/// Maximum number of names that a line of help lists.
+const MAX_LISTED_NAMES: usize = 12;
+
+const KEYS: [&str; 4] = ["namespace", "location", "op", "during"];
+
+/// Stands for all namespaces, or for the whole run, as in `summary.csv`.
+const STAR: &str = "*";
+
+/// What a goal may name.
+pub(crate) struct GoalContext<'c> {
+    namespaces: Vec<&'c str>,
+    /// `None` if an earlier error kept the case from being resolved. Every name of a location or an
+    /// incident is then accepted.
+    pub(super) case: Option<&'c Case>,
+}
+
+impl<'c> GoalContext<'c> {
+    pub(crate) fn of(case: &'c Case) -> GoalContext<'c> {
+        let namespaces = case.namespaces.iter();
+        GoalContext {
+            namespaces: namespaces
+                .map(|namespace| namespace.name.as_str())
+                .collect(),
+            case: Some(case),
+        }
+    }
+
+    pub(crate) fn without_case(namespaces: Vec<&'c str>) -> GoalContext<'c> {
+        GoalContext {
+            namespaces,
+            case: None,
+        }
+    }
+}
+
+/// The labels of a goal, by their keys.
+#[derive(Default)]
+pub(super) struct GoalLabels<'t> {
+    namespace: Option<LabelMatcher<'t>>,
+    location: Option<LabelMatcher<'t>>,
+    during: Option<LabelMatcher<'t>>,
+    /// It helps to determine the figure, so the caller resolves it.
+    pub(super) op: Option<LabelMatcher<'t>>,
+}
+
+impl<'t> GoalLabels<'t> {
+    pub(super) fn new(matchers: Vec<LabelMatcher<'t>>) -> Result<GoalLabels<'t>, GoalError> {
+        let mut labels = GoalLabels::default();
+        for matcher in matchers {
+            let slot = match matcher.key.text {
+                "namespace" => &mut labels.namespace,
+                "location" => &mut labels.location,
+                "op" => &mut labels.op,
+                "during" => &mut labels.during,
+                _ => return Err(unknown_label_error(&matcher.key)),
+            };
+            if slot.is_some() {
+                let message = format!("`{}` is given twice", matcher.key.text);
+                return Err(GoalError::new(matcher.key.range, message));
+            }
+            *slot = Some(matcher);
+        }
+        Ok(labels)
+    }
+
+    /// The value of the label `location` as written, if there is one.
+    pub(super) fn location(&self) -> Option<&str> {
+        Some(&self.location.as_ref()?.value)
+    }
+
+    /// Narrows a figure to what the labels select. `name` is how the goal calls the figure.
+    pub(super) fn select(
+        &self,
+        figure: Figure,
+        name: &str,
+        context: &GoalContext,
+    ) -> Result<Selection, GoalError> {
+        let mut selection = Selection::of(figure);
+
+        if let Some(label) = &self.namespace
+            && label.value != STAR
+        {
+            if figure.is_of_sites() {
+                return Err(needless_label_error(label, name, "all namespaces together"));
+            }
+            if !context.namespaces.contains(&label.value.as_str()) {
+                return Err(unknown_name_error(label, "namespace", &context.namespaces));
+            }
+            selection = selection.in_namespace(&label.value);
+        }
+
+        if let Some(label) = &self.location {
+            selection.cities = find_cities(label, context)?;
+            if figure.main_measure().definition().at_locations.is_empty() {
+                return Err(needless_label_error(label, name, "all locations together"));
+            }
+        }
+
+        if let Some(label) = &self.during {
+            selection.period = find_period(label);
+        }
+        Ok(selection)
+    }
+}
+
+fn unknown_label_error(key: &Lexeme) -> GoalError {
+    let help = match nearest(key.text, &KEYS) {
+        Some(similar) => format!("did you mean `{similar}`?"),
+        None => "labels are namespace, location, op and during".to_owned(),
+    };
+    GoalError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
+}
+
+/// The error for a label that the figure `name` does not have, as it always covers `extent`.
+fn needless_label_error(label: &LabelMatcher, name: &str, extent: &str) -> GoalError {
+    let message = format!("`{name}` is reported only for {extent}");
+    GoalError::new(label.value_range.clone(), message).help(format!("remove `{}`", label.key.text))
+}
+
+fn find_cities(label: &LabelMatcher, context: &GoalContext) -> Result<Cities, GoalError> {
+    let name = label.value.as_str();
+    if name == STAR {
+        let message = "`*` could mean all locations together, or each of them";
+        let help = "remove `location` for all together, or write location=\"each\"";
+        return Err(GoalError::new(label.value_range.clone(), message).help(help));
+    }
+    if name == EACH_LOCATION {
+        return Ok(Cities::Each);
+    }
+    let Some(case) = context.case else {
+        return Ok(Cities::One(name.to_owned()));
+    };
+
+    let codes: Vec<&str> = case
+        .locations
+        .iter()
+        .map(|location| location.name.as_str())
+        .collect();
+    match location_code(name, &codes) {
+        Some(code) => Ok(Cities::One(code.to_owned())),
+        None => Err(unknown_name_error(label, "location", &codes)),
+    }
+}
+
+/// Finds `name` among the `codes` that results use. For example, both `FRA` and `Frankfurt` give
+/// `FRA`.
+fn location_code<'n>(name: &'n str, codes: &[&str]) -> Option<&'n str> {
+    if codes.contains(&name) {
+        return Some(name);
+    }
+    locations_named(name)
+        .into_iter()
+        .map(|city| city.name)
+        .find(|code| codes.contains(code))
+}
+
+fn find_period(label: &LabelMatcher) -> Period {
+    if label.value == STAR {
+        return Period::WholeRun;
+    }
+    Period::Incident(label.value.clone())
+}
+
+/// The error for a label whose value is none of the `known` names of this `kind` of thing.
+fn unknown_name_error(label: &LabelMatcher, kind: &str, known: &[&str]) -> GoalError {
+    let help = if let Some(similar) = nearest(&label.value, known) {
+        format!("did you mean `{similar}`?")
+    } else if known.len() > MAX_LISTED_NAMES {
+        let (listed, more) = known.split_at(MAX_LISTED_NAMES);
+        format!(
+            "available names: {} and {} more",
+            listed.join(", "),
+            more.len()
+        )
+    } else {
+        format!("available names: {}", known.join(", "))
+    };
+
+    let message = format!("the scenario has no {kind} `{}`", label.value);
+    GoalError::new(label.value_range.clone(), message).help(help)
+}

@@ -1,0 +1,283 @@
+//! Splits the text of a goal into its parts: `figure{label="value", …}.stat < bound`.
+
+use std::ops::Range;
+
+use crate::text::{Diagnostic, Document};
+use edgelag_core::base::Spanned;
+
+const LABELS_HELP: &str = "write labels as {namespace=\"NAME\", location=\"NAME\", op=\"read\"}";
+
+/// An error in the text of a goal.
+pub(super) struct GoalError {
+    /// Where the error is, in bytes from the start of the goal rather than of the scenario.
+    range: Range<usize>,
+    message: String,
+    help: Vec<String>,
+}
+
+impl GoalError {
+    pub(super) fn new(range: Range<usize>, message: impl Into<String>) -> GoalError {
+        GoalError {
+            range,
+            message: message.into(),
+            help: Vec::new(),
+        }
+    }
+
+    /// Adds a line of help.
+    pub(super) fn help(mut self, help: impl Into<String>) -> GoalError {
+        self.help.push(help.into());
+        self
+    }
+
+    /// Places the error inside `text`, which is a string of `document`.
+    pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
+        let place = document.place_within_string(&text.span(), text.get_ref(), &self.range);
+        let mut diagnostic = Diagnostic::unlabelled(self.message, place);
+        diagnostic.help = self.help;
+        diagnostic
+    }
+
+    /// Formats the error for a text from the command line. The layout is the same as for a
+    /// diagnostic, but has no excerpt of the source.
+    pub(super) fn into_terminal_text(self) -> String {
+        let mut text = self.message;
+        for help in self.help {
+            text.push_str(&format!("\n  = help: {help}"));
+        }
+        text
+    }
+}
+
+/// A piece of the text of a goal, with its position. It is empty if the scanner found nothing.
+pub(super) struct Lexeme<'t> {
+    pub(super) text: &'t str,
+    pub(super) range: Range<usize>,
+}
+
+/// A label and the value that it selects: `op="read"`.
+pub(super) struct LabelMatcher<'t> {
+    pub(super) key: Lexeme<'t>,
+    /// Without quotes and escapes.
+    pub(super) value: String,
+    pub(super) value_range: Range<usize>,
+}
+
+/// Reads a text from left to right. Spaces are allowed before each part.
+pub(super) struct Scanner<'t> {
+    text: &'t str,
+    /// The offset of the first byte that is not taken yet.
+    position: usize,
+}
+
+impl<'t> Scanner<'t> {
+    pub(super) fn new(text: &'t str) -> Scanner<'t> {
+        Scanner { text, position: 0 }
+    }
+
+    /// Takes the name of a figure or a metric.
+    pub(super) fn take_name(&mut self) -> Result<Lexeme<'t>, GoalError> {
+        let name = self.take_word("_");
+        if name.text.is_empty() {
+            let help = "write e.g. 'stale < 0.1%' or 'read.p99 < 50ms'";
+            return Err(self.expected_error("a figure").help(help));
+        }
+        Ok(name)
+    }
+
+    /// Takes the labels in braces, if there are any. A comma may follow the last one.
+    pub(super) fn take_labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, GoalError> {
+        let mut labels = Vec::new();
+        if !self.take_char('{') {
+            return Ok(labels);
+        }
+
+        let mut label_may_follow = true;
+        while !self.take_char('}') {
+            if !label_may_follow {
+                return Err(self.expected_error("`,` or `}`").help(LABELS_HELP));
+            }
+            labels.push(self.take_label()?);
+            label_may_follow = self.take_char(',');
+        }
+        Ok(labels)
+    }
+
+    /// Takes the statistic after a dot, if there is one. It may contain dots itself: `p99.9`.
+    pub(super) fn take_stat(&mut self) -> Option<Lexeme<'t>> {
+        if !self.take_char('.') {
+            return None;
+        }
+        Some(self.take_word("_."))
+    }
+
+    /// Takes the characters of a comparison operator, whether they make a valid one or not.
+    pub(super) fn take_operator(&mut self) -> Lexeme<'t> {
+        self.take_while(|c| "<>=!".contains(c))
+    }
+
+    /// Takes the rest of the text, without surrounding spaces.
+    pub(super) fn take_remainder(&mut self) -> Lexeme<'t> {
+        self.skip_spaces();
+        self.take_bytes(self.rest().trim_end().len())
+    }
+
+    /// The error "expected `what`". It points at the next character, or at the end of the text.
+    pub(super) fn expected_error(&self, what: &str) -> GoalError {
+        let length = self.rest().chars().next().map_or(0, char::len_utf8);
+        GoalError::new(
+            self.position..self.position + length,
+            format!("expected {what}"),
+        )
+    }
+
+    fn take_label(&mut self) -> Result<LabelMatcher<'t>, GoalError> {
+        let key = self.take_word("_");
+        if key.text.is_empty() {
+            return Err(self.expected_error("a label").help(LABELS_HELP));
+        }
+        if !self.take_char('=') {
+            return Err(self.expected_error("`=`").help(LABELS_HELP));
+        }
+
+        self.skip_spaces();
+        let start = self.position;
+        let value = if self.take_char('"') {
+            self.take_quoted_value(start)?
+        } else {
+            self.take_word("_-.:*").text.to_owned()
+        };
+        let value_range = start..self.position;
+        if value_range.is_empty() {
+            return Err(self.expected_error("a name").help(LABELS_HELP));
+        }
+
+        Ok(LabelMatcher {
+            key,
+            value,
+            value_range,
+        })
+    }
+
+    /// Takes the rest of the value that begins with the quote at `opening_quote`. `\"` and `\\`
+    /// stand for a quote and a backslash.
+    fn take_quoted_value(&mut self, opening_quote: usize) -> Result<String, GoalError> {
+        let mut value = String::new();
+        let mut chars = self.rest().char_indices();
+
+        while let Some((offset, c)) = chars.next() {
+            let position = self.position + offset;
+            match c {
+                '"' => {
+                    self.position = position + 1;
+                    return Ok(value);
+                }
+                '\\' => {
+                    let Some((_, escaped @ ('"' | '\\'))) = chars.next() else {
+                        let message = "invalid escape in the name";
+                        let help = r#"write \\ for a backslash and \" for a quote in a name"#;
+                        return Err(GoalError::new(position..position + 1, message).help(help));
+                    };
+                    value.push(escaped);
+                }
+                _ => value.push(c),
+            }
+        }
+
+        Err(GoalError::new(
+            opening_quote..opening_quote + 1,
+            "the name has no closing quote",
+        ))
+    }
+
+    fn rest(&self) -> &'t str {
+        &self.text[self.position..]
+    }
+
+    fn skip_spaces(&mut self) {
+        self.position = self.text.len() - self.rest().trim_start().len();
+    }
+
+    /// Takes the next character if it is `expected`, and returns whether it was.
+    fn take_char(&mut self, expected: char) -> bool {
+        self.skip_spaces();
+        let is_next = self.rest().starts_with(expected);
+        if is_next {
+            self.position += expected.len_utf8();
+        }
+        is_next
+    }
+
+    /// Takes letters, digits and the characters in `extra`.
+    fn take_word(&mut self, extra: &str) -> Lexeme<'t> {
+        self.take_while(|c| c.is_alphanumeric() || extra.contains(c))
+    }
+
+    fn take_while(&mut self, accepts: impl Fn(char) -> bool) -> Lexeme<'t> {
+        self.skip_spaces();
+        let rest = self.rest();
+        let length = rest.find(|c| !accepts(c)).unwrap_or(rest.len());
+        self.take_bytes(length)
+    }
+
+    fn take_bytes(&mut self, length: usize) -> Lexeme<'t> {
+        let range = self.position..self.position + length;
+        self.position = range.end;
+        Lexeme {
+            text: &self.text[range.clone()],
+            range,
+        }
+    }
+}
+
+/// Removes all white space outside quotes, so that two spellings of a goal can be compared.
+pub(super) fn remove_spaces(text: &str) -> String {
+    replace_spaces(text, "")
+}
+
+/// Trims the text, and replaces each run of white space outside quotes with a single space.
+pub(super) fn collapse_spaces(text: &str) -> String {
+    replace_spaces(text, " ")
+}
+
+/// Trims the text, and replaces each run of white space outside quotes with `separator`.
+fn replace_spaces(text: &str, separator: &str) -> String {
+    let mut normalised = String::new();
+    let mut in_quotes = false;
+    let mut after_backslash = false;
+    let mut after_space = false;
+
+    for c in text.trim().chars() {
+        if c.is_whitespace() && !in_quotes {
+            after_space = true;
+            continue;
+        }
+        if after_space {
+            normalised.push_str(separator);
+            after_space = false;
+        }
+        normalised.push(c);
+
+        if after_backslash {
+            after_backslash = false;
+        } else if c == '"' {
+            in_quotes = !in_quotes;
+        } else if c == '\\' && in_quotes {
+            after_backslash = true;
+        }
+    }
+    normalised
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spaces_are_kept_only_in_quotes() {
+        let text = " a{b =\n\"x  \\\" y\"}  <\t1 ms\n";
+
+        assert_eq!(collapse_spaces(text), "a{b = \"x  \\\" y\"} < 1 ms");
+        assert_eq!(remove_spaces(text), "a{b=\"x  \\\" y\"}<1ms");
+    }
+}

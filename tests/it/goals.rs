@@ -1,0 +1,315 @@
+//! Goals: exact error messages, verdicts, and exit codes in scenarios with known results.
+
+mod looks;
+mod verdicts;
+
+use std::collections::BTreeSet;
+
+use edgelag_core::case::METRICS;
+use snapbox::{IntoData, str};
+
+use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{Transcript, assert_text, stored};
+
+/// The error message of `check` for a goal in single quotes.
+#[track_caller]
+fn refused(goal: &str) -> String {
+    let folder = Folder::empty().file("s.toml", format!("require = ['{goal}']\n{SMALL}"));
+    let ran = folder.edgelag("check s.toml").run();
+    ran.exits(2).prints_nothing().stderr()
+}
+
+#[track_caller]
+fn says(goal: &str, expected: impl IntoData) {
+    assert_text(refused(goal), expected);
+}
+
+#[test]
+fn a_mistyped_metric() {
+    says(
+        "stale_rat < 0.1%",
+        str![[r#"
+error: unknown metric `stale_rat`
+ --> s.toml:1:11
+  |
+1 | require = ['stale_rat < 0.1%']
+  |           ^^^^^^^^^
+  |
+  = help: did you mean `stale_rate`?
+
+"#]],
+    );
+}
+
+/// Tables name some metrics in words, and details by operation, metric and statistic.
+#[test]
+fn names_from_tables_are_translated() {
+    let mut messages = Transcript::default();
+    for (name, metric) in [
+        ("stale reads", "stale_rate{op=read}"),
+        ("Read  p99", "latency{op=read}.p99"),
+        ("read p95", "latency{op=read}.p95"),
+        ("read latency p99", "latency{op=read}.p99"),
+        ("read latency", "latency{op=read}"),
+        ("visible everywhere p99", "propagation_100.p99"),
+        ("monthly cost", "cost"),
+        ("useful operations", "useful"),
+        ("read stale_rate", "stale_rate{op=read}"),
+    ] {
+        let said = refused(&format!("{name} < 5"));
+        assert!(said.contains(&format!("write it as `{metric}`")), "{said}");
+        messages.add(name, said);
+
+        // The suggested name needs no further translation.
+        let said = refused(&format!("{metric} < x"));
+        assert!(!said.contains("write it as"), "{said}");
+    }
+    messages.assert_eq(stored("goals/names_from_tables_are_translated"));
+}
+
+/// The marker covers the name with its quotes, or a string with escapes.
+#[test]
+fn a_mistyped_location() {
+    says(
+        r#"stale_rate{location="SNI"} < 0.1%"#,
+        str![[r#"
+error: the scenario has no location `SNI`
+ --> s.toml:1:31
+  |
+1 | require = ['stale_rate{location="SNI"} < 0.1%']
+  |                               ^^^^^
+  |
+  = help: did you mean `SIN`?
+
+"#]],
+    );
+    let escaped = format!("require = [\"stale_rate{{location=\\\"XXX\\\"}} < 0.1%\"]\n{SMALL}");
+    let said = Folder::empty()
+        .file("s.toml", escaped)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr();
+    assert_text(
+        said,
+        str![[r#"
+error: the scenario has no location `XXX`
+ --> s.toml:1:10
+  |
+1 | require = ["stale_rate{location=\"XXX\"} < 0.1%"]
+  |          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: available names: FRA, IAD, SIN
+
+"#]],
+    );
+}
+
+#[test]
+fn unknown_labels_and_statistics() {
+    says(
+        r#"latency{loc="SIN"}.p99 < 1s"#,
+        str![[r#"
+error: unknown label `loc`
+ --> s.toml:1:19
+  |
+1 | require = ['latency{loc="SIN"}.p99 < 1s']
+  |                   ^^^
+  |
+  = help: labels are namespace, location and op
+
+"#]],
+    );
+    says(
+        r#"latency{location="SIN"}.p90 < 1s"#,
+        str![[r#"
+error: `latency` has no statistic `p90` for single locations
+ --> s.toml:1:35
+  |
+1 | require = ['latency{location="SIN"}.p90 < 1s']
+  |                                   ^^^
+  |
+  = help: available statistics for single locations: mean, p50, p95, p99, max
+
+"#]],
+    );
+    says(
+        r#"stale_rate{op="write"} < 1%"#,
+        str![[r#"
+error: `stale_rate` is not reported for the operation `write`
+ --> s.toml:1:25
+  |
+1 | require = ['stale_rate{op="write"} < 1%']
+  |                         ^^^^^^^
+  |
+  = help: available operations: read, update, list
+
+"#]],
+    );
+    says(
+        r#"propagation_99{location="SIN"}.p50 < 1s"#,
+        str![[r#"
+error: `propagation_99` is reported only for all locations together
+ --> s.toml:1:35
+  |
+1 | require = ['propagation_99{location="SIN"}.p50 < 1s']
+  |                                   ^^^^^
+  |
+  = help: remove `location`
+
+"#]],
+    );
+}
+
+#[test]
+fn invalid_values_and_comparisons() {
+    says(
+        "latency.p99 < 50",
+        str![[r#"
+error: `50` has no unit
+ --> s.toml:1:25
+  |
+1 | require = ['latency.p99 < 50']
+  |                         ^^
+  |
+  = help: write 50s, or a time with a unit, such as 250ms, 60s or 1h30m
+
+"#]],
+    );
+    says(
+        "stale_rate < 101%",
+        str![[r#"
+error: `101%` is not between 0 and 1 (or 0% and 100%)
+ --> s.toml:1:24
+  |
+1 | require = ['stale_rate < 101%']
+  |                        ^^^^
+
+"#]],
+    );
+    says(
+        "stale_rate = 0",
+        str![[r#"
+error: expected a comparison, found `=`
+ --> s.toml:1:22
+  |
+1 | require = ['stale_rate = 0']
+  |                      ^
+  |
+  = help: a goal compares with <, <=, >, >= or ==
+
+"#]],
+    );
+    says(
+        "stale_rate == 1%",
+        str![[r#"
+error: `stale_rate` cannot be tested for exactly this value
+ --> s.toml:1:22
+  |
+1 | require = ['stale_rate == 1%']
+  |                      ^^
+  |
+  = help: `==` works only with 0 (none was observed) and, for shares, with 100% (all were)
+  = help: otherwise use <, <=, > or >=
+
+"#]],
+    );
+    says(
+        "stale_rate >= 0%",
+        str![[r#"
+error: `stale_rate` is never below this value, so the goal always passes
+ --> s.toml:1:25
+  |
+1 | require = ['stale_rate >= 0%']
+  |                         ^^
+  |
+  = help: use `== 0` to require that none was observed, and `== 100%` for all
+
+"#]],
+    );
+}
+
+/// A time or a share below 0 is impossible, so these goals fail whatever happens.
+#[test]
+fn impossible_goals_are_refused() {
+    let mut messages = Transcript::default();
+    for goal in ["stale_rate < 0%", "latency{op=read}.p99 < 0ms"] {
+        messages.add(goal, refused(goal));
+    }
+    messages.assert_eq(stored("goals/impossible_goals_are_refused"));
+}
+
+/// All errors at once, including a duplicate goal.
+#[test]
+fn errors_of_all_goals_are_reported() {
+    let text = format!(
+        "require = ['behind < 1', 'behind<', '', 'behind < 1', 'latency{{op=\"read}} < 1s']\n{SMALL}"
+    );
+    let said = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr();
+    assert_text(said, stored("goals/errors_of_all_goals"));
+}
+
+/// Goals on quantities that the scenario does not have are reported before the run, with the
+/// reason.
+#[test]
+fn goals_on_quantities_without_results() {
+    let mut messages = Transcript::default();
+    for goal in [
+        r#"stale_rate{location="IAD"} < 1%"#,
+        "ryw_violations == 0",
+        r#"latency{op="delete"}.p99 < 1s"#,
+        "cost < 5 USD",
+        r#"utilisation{location="IAD"} < 50%"#,
+        "recovery < 5s",
+        "upper_hit_ratio > 50%",
+    ] {
+        let folder = Folder::empty().file(
+            "s.toml",
+            format!("require = ['{goal}', 'stale_rate < 90%']\n{SMALL}"),
+        );
+        let said = folder.edgelag("check s.toml").run().exits(0).stderr();
+        messages.add(goal, said);
+    }
+    messages.assert_eq(stored("goals/goals_on_quantities_without_results"));
+}
+
+/// A goal can name every row of every published summary, with its unit.
+#[test]
+fn goals_can_name_every_row_of_a_summary() {
+    let mut wrong = BTreeSet::new();
+    for folder in std::fs::read_dir(crate::repository::root().join("results/published")).unwrap() {
+        let summary = folder.unwrap().path().join("summary.csv");
+        let mut table = csv::Reader::from_path(summary).unwrap();
+        let column =
+            |header: &csv::StringRecord, name| header.iter().position(|cell| cell == name).unwrap();
+        let header = table.headers().unwrap().clone();
+        for row in table.records() {
+            let row = row.unwrap();
+            let cell = |name| &row[column(&header, name)];
+            let known = METRICS.iter().find(|metric| metric.name == cell("metric"));
+            let is_told = known.is_some_and(|metric| {
+                let stats = if cell("location") == "*" {
+                    metric.stats
+                } else {
+                    metric.at_locations
+                };
+                metric.unit.name() == cell("unit")
+                    && stats.iter().any(|stat| stat.name() == cell("stat"))
+                    && metric.ops.iter().any(|op| op.name() == cell("op"))
+            });
+            if !is_told {
+                wrong.insert(["metric", "op", "stat", "unit"].map(cell).join(" "));
+            }
+        }
+    }
+    assert_eq!(
+        wrong,
+        BTreeSet::new(),
+        "scenario/case/metrics/table.rs does not list these"
+    );
+}
