@@ -152,8 +152,6 @@ pub(crate) enum ObserverEvent {
     /// Checks whether a location would serve a followed write. The second value is the index of the
     /// location.
     CheckVisibility(FollowedWriteId, u16),
-    /// Checks whether users would see their own writes to a key that read-backs have missed.
-    CheckOwnWrites(NamespaceIx, KeyId),
     /// Starts the hypothetical reads of a [`Question`](crate::Question).
     AskQuestion,
     /// The next step of an observer's read, by its index in the list of planned steps.

@@ -45,9 +45,9 @@ impl World<'_> {
         );
         let case = self.context.trial.case;
         count_session_violations(case, &mut self.namespaces, history);
-        self.namespaces
-            .iter_mut()
-            .for_each(|state| state.count_lost_writes(case.warmup));
+        for state in &mut self.namespaces {
+            state.count_lost_writes(case.warmup, case.horizon);
+        }
         self.tiers.count_bounded_caches(&mut self.namespaces);
         let mut observations = Observations {
             fingerprint: self.context.fingerprint,
@@ -64,7 +64,7 @@ impl World<'_> {
             sites: self.stations.into_tallies(),
         };
         if let Some(observers) = self.observers {
-            observers.report(&mut observations);
+            observers.report(self.context.trial, &mut observations);
         }
         observations
     }

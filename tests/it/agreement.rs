@@ -77,8 +77,14 @@ fn edge(rules: &str) -> Finding {
 fn spread_by(found: &Finding, seconds: f64) -> edgelag_core::stats::Estimate {
     let nanos = (seconds * 1e9) as u64;
     found.share(|tally| {
-        let locations = &tally.propagation.locations;
-        (locations.count_up_to(nanos), locations.count())
+        let mut counts = (0, 0);
+        for location in tally.locations.iter().flatten() {
+            for (time, count) in location.stale_times.sample.ended.buckets() {
+                counts.0 += if time <= nanos { count } else { 0 };
+                counts.1 += count;
+            }
+        }
+        counts
     })
 }
 

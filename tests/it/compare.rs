@@ -272,7 +272,7 @@ fn some_metrics_have_no_better_direction() {
         "{}",
         ran.stdout()
     );
-    let few = "write p99, visible everywhere p99: inconclusive; too few values above this \
+    let few = "write p99: inconclusive; too few values above this \
                percentile in each trial\n";
     assert!(
         ran.stdout().replace("\n    ", " ").contains(few),

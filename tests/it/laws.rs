@@ -4,6 +4,7 @@
 mod lists;
 mod observers;
 mod purge;
+mod stale_for;
 mod unrelated;
 
 use edgelag_core::model::workload::OpKind;
@@ -372,7 +373,12 @@ fn an_additional_location_does_not_affect_others() {
         .mixes(&["read = 1"])
         .replace("client.writers", fields(writers));
 
-    scenarios.check(40, |before| {
+    scenarios.check(40, |sample| {
+        // By default, the share of the observed writes depends on the number of locations.
+        let before = &sample
+            .without("namespace.kv.visibility")
+            .with("namespace.kv.visibility.writes = 0.2");
+
         // Placed before all others, so that indices change too.
         let mut edges = before.locations("locations.edges");
         edges.insert(0, "BOM");

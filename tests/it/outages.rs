@@ -57,13 +57,13 @@ fn no_hints_are_stored_beyond_the_hint_window() {
     assert_eq!(behind(""), [0, 0]);
 }
 
-/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s; then it reads
-/// from the primary. Back up, the replica has caught up after five round trips of 40 ms. If it
+/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s. Until then
+/// its reads fail, which is not stale; then it reads from the primary. Back up, the replica has caught up after five round trips of 40 ms. If it
 /// serves until then, the reader loses the write again.
 #[test]
 fn propagation_follows_the_replica_that_a_location_reads() {
     for (written, serves, seconds) in [
-        (1.2, false, 0.3),
+        (1.2, false, 0.0),
         (2.0, false, 0.0),
         (1.2, true, 5.0),
         (2.0, true, 4.2),
@@ -81,7 +81,7 @@ fn propagation_follows_the_replica_that_a_location_reads() {
             &format!("time,key,op\n{written},k,set\n"),
         ))
         .remove(0);
-        let measured = found.write("propagation_100", "mean").value;
+        let measured = found.read("stale_for", "mean").value;
         assert!(
             (measured - seconds).abs() < 1e-4,
             "{measured} s instead of {seconds} s:\n{text}"
@@ -89,10 +89,10 @@ fn propagation_follows_the_replica_that_a_location_reads() {
     }
 }
 
-/// By hand. The write at 2 s still spreads to Tokyo when the reader's replica loses it with its
-/// disk at 5 s. That replica returns at 6 s and has copied it one round trip later.
+/// By hand. The reader's replica has the write at 2 s after 20 ms. The write still spreads to Tokyo
+/// when that replica loses it with its disk at 5 s. But it answers no reads until it has a copy.
 #[test]
-fn propagation_notices_a_lost_disk() {
+fn a_replica_without_its_disk_is_not_stale() {
     let text = "trials = 1\nhorizon = \"12s\"\nnetwork.rtt.constant = \"40ms\"\n\
                 client.w = { at = \"FRA\", namespace = \"kv\", trace = { file = \"t.csv\", start = \"0\" } }\n\
                 client.r = { at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }\n\
@@ -100,7 +100,7 @@ fn propagation_notices_a_lost_disk() {
                 keys.count = 1\nvisibility.writes = 1\noutages = [{ replicas = [\"NRT\"], at = \"1s\", for = \"8s\" }, \
                 { replicas = [\"IAD\"], at = \"5s\", for = \"1s\", noticed_after = \"2s\", disk = \"lost\" }]\n";
     let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
-    assert!((found.write("propagation_100", "mean").value - 4.04).abs() < 1e-4);
+    assert!((found.read("stale_for", "mean").value - 0.02).abs() < 1e-4);
 }
 
 /// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a

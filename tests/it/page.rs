@@ -166,13 +166,13 @@ fn the_title_on_propagation_has_the_time_of_the_table() {
         .stdout();
     let time = output
         .lines()
-        .find_map(|line| line.strip_prefix("visible everywhere p99"))
+        .find_map(|line| line.strip_prefix("max staleness"))
         .expect("it is in the table");
     let title = title_of(&folder, "out/propagation.svg");
     assert_eq!(
         title,
         format!(
-            "99 % of writes are visible everywhere after {}",
+            "Old values can be read for up to {} after a write",
             time.trim()
         )
     );

@@ -102,7 +102,7 @@ fn another_distribution_replaces_that_of_the_preset() {
         "namespace.kv.replication.primary-backup.lag.constant='1s'",
     ];
     let last = show("redis-replicas", &settings)
-        .write("propagation_100", "p50")
+        .read("stale_for", "p50")
         .value;
     assert!((1.0..1.2).contains(&last), "{last} s");
 }
@@ -238,7 +238,7 @@ fn writes_are_visible_everywhere_within_published_limits() {
     ];
     for (name, limit) in limits {
         let found = show(name, &["trials=1"]);
-        let last = found.write("propagation_100", "p99").value;
+        let last = found.read("stale_for", "p99").value;
         assert!(
             last <= limit && last > 0.01 * limit,
             "{name}: {last} s, of at most {limit} s"
@@ -377,12 +377,12 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
 fn purge_times_match_published_figures() {
     let median = 1e3
         * show("cdn-purge", &["trials=20"])
-            .write("propagation_100", "p50")
+            .read("stale_for", "p50")
             .value;
     assert!((100.0..150.0).contains(&median), "{median} ms");
     let mean = 1e3
         * show("cdn-purge-fastly", &["trials=20"])
-            .write("propagation_100", "mean")
+            .read("stale_for", "mean")
             .value;
     assert!((140.0..160.0).contains(&mean), "{mean} ms");
 }

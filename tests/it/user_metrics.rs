@@ -91,12 +91,8 @@ fn read_backs_match_the_history() {
         found.read("stale_read_backs", "rate").value,
         stale as f64 / read_backs.len() as f64
     );
-    // Singapore misses some writes for ever, because it was down.
-    let visible_later = found.read("read_back_lag", "mean").n;
-    assert!(
-        visible_later > 100 && visible_later <= stale as u64,
-        "{visible_later} of {stale}"
-    );
+    assert!(stale > 100, "{stale}");
+    assert!(found.read("stale_for", "max").value >= after.as_secs_f64());
 
     let violations = history.records.iter().zip(history.violations());
     let went_back = violations.filter(|(record, broken)| {

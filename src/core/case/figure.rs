@@ -202,7 +202,7 @@ impl Figure {
             Figure::Busy => vec![Measure::UTILISATION],
             Figure::OwnMissed => of_reads(MetricName::StaleReadBacks),
             Figure::Stale => vec![Measure::STALE_READS],
-            Figure::StaleFor(stat) => vec![Measure::new(OpKind::Read, MetricName::Overdue, stat)],
+            Figure::StaleFor(stat) => vec![Measure::new(OpKind::Read, MetricName::StaleFor, stat)],
             Figure::WentBack => of_reads(MetricName::MonotonicReadsViolations),
             Figure::LostUpdates => vec![Measure::rate(OpKind::Update, MetricName::LostUpdates)],
             Figure::Read(stat) => vec![Measure::latency(OpKind::Read, stat)],

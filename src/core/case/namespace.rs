@@ -132,7 +132,7 @@ impl CacheGroup {
 ///
 /// - *Probes* read a key at fixed delays after a commit.
 /// - *Isolated writes* are additional writes, each with one read.
-/// - *Followed writes* are watched until every location that reads would serve them.
+/// - *Followed writes* are watched until no location that reads can return an older value.
 #[derive(Clone, Debug)]
 pub struct VisibilityPlan {
     /// Delays between a commit and its probes.
@@ -144,12 +144,13 @@ pub struct VisibilityPlan {
     /// Number of isolated writes per trial. If there are any, `t_visibility` is estimated from them
     /// alone.
     pub isolated_writes: u64,
-    /// All locations that read. The spread of a followed write is observed there.
+    /// All locations that read, or read back. The spread of a followed write is observed there.
     pub readers: Vec<LocationIx>,
     /// Share of the writes that are followed until they have spread.
     pub followed_share: Probability,
-    /// Writes that commit later are not followed: the trial would end before they have spread.
-    pub follow_until: Time,
+    /// Writes that begin later are not shown as examples. Only the quick ones among them spread
+    /// within the trial.
+    pub examples_until: Time,
 }
 
 impl VisibilityPlan {

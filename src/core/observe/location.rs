@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::timeline::SLICES;
 use super::{
-    AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, SessionTally, TierTally,
-    merge_fields,
+    AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, SessionTally, StaleTimes,
+    TierTally, merge_fields,
 };
 use crate::base::{Failure, LocationIx, Span, Time, array};
 use crate::model::workload::OpKind;
@@ -47,9 +47,9 @@ pub struct LocationTally {
     pub by_age: AgeBins,
     /// Fresh probes by the index of their delay, then by [`ProbeOrigin`]. Empty without probes.
     pub probes: Vec<[Fraction; 2]>,
-    /// Time from the commit of each sampled write until this location serves it. For all locations
-    /// see [`NamespaceTally::propagation`](super::NamespaceTally).
-    pub propagation: LogHistogram,
+    /// How long this location could return an older value after each followed write. In the totals:
+    /// how long any location could.
+    pub stale_times: StaleTimes,
     /// Reads over time, including the warm-up.
     #[serde(with = "array")]
     pub timeline: [LocationSlice; SLICES],
@@ -79,7 +79,7 @@ impl LocationTally {
             overdue: LogHistogram::default(),
             by_age: AgeBins::default(),
             probes: Vec::new(),
-            propagation: LogHistogram::default(),
+            stale_times: StaleTimes::default(),
             timeline: [LocationSlice::default(); SLICES],
         }
     }
@@ -182,8 +182,8 @@ impl LocationTally {
         }
     }
 
-    /// Adds the counts of another tally, but not its latencies and its propagation. This builds the
-    /// totals over all locations, which record those two separately, at a finer resolution.
+    /// Adds the counts of another tally, but not its latencies and its stale times. This builds the
+    /// totals over all locations, which record those two separately.
     pub fn add_counts(&mut self, other: &LocationTally) {
         for (op, other) in self.ops.iter_mut().zip(&other.ops) {
             op.judged.merge(&other.judged);
@@ -215,7 +215,7 @@ impl LocationTally {
             .all(|op| op.latency.is_valid_for(resolution))
             && self.by_missed_versions.len() <= MAX_VERSIONS_BEHIND + 1
             && self.overdue.is_valid()
-            && self.propagation.is_valid()
+            && self.stale_times.is_valid()
     }
 }
 
@@ -226,7 +226,7 @@ impl Merge for LocationTally {
         for (op, other) in self.ops.iter_mut().zip(&other.ops) {
             op.latency.merge(&other.latency);
         }
-        self.propagation.merge(&other.propagation);
+        self.stale_times.merge(&other.stale_times);
     }
 }
 
@@ -305,15 +305,20 @@ pub struct VerdictTally {
     pub behind: u64,
     /// Sum of the times overdue in nanoseconds.
     pub overdue: u128,
+    /// The longest of these times.
+    pub max_overdue: u64,
 }
 
-merge_fields!(VerdictTally {
-    reads,
-    stale,
-    ahead,
-    behind,
-    overdue
-});
+impl Merge for VerdictTally {
+    fn merge(&mut self, other: &VerdictTally) {
+        self.reads += other.reads;
+        self.stale += other.stale;
+        self.ahead += other.ahead;
+        self.behind += other.behind;
+        self.overdue += other.overdue;
+        self.max_overdue = self.max_overdue.max(other.max_overdue);
+    }
+}
 
 impl VerdictTally {
     #[inline]
@@ -324,7 +329,10 @@ impl VerdictTally {
         if verdict.is_stale() {
             self.stale += 1;
             self.behind += u64::from(verdict.behind);
-            self.overdue += u128::from(verdict.overdue(invoked).as_nanos());
+
+            let overdue = verdict.overdue(invoked).as_nanos();
+            self.overdue += u128::from(overdue);
+            self.max_overdue = self.max_overdue.max(overdue);
         }
     }
 }

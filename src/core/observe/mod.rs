@@ -36,11 +36,11 @@ pub use merge::Merge;
 use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};
 pub use operation::{CompletedRead, EndedOperation};
-pub use sessions::{GuaranteeTally, SessionTally, SessionTimes};
+pub use sessions::{GuaranteeTally, SessionTally};
 pub use site::{SiteSlice, SiteTally};
 pub use spread::{SpreadSample, SpreadWrite};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
-pub use visibility::{PROPAGATION_SHARES, Propagation, Thresholds};
+pub use visibility::{StaleTimes, Thresholds};
 
 /// All measurements of one trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -7,8 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AnswerTally, BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction,
-    LocationTally, Propagation, SessionTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds,
-    Timeline, merge_fields,
+    LocationTally, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline, merge_fields,
 };
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
@@ -27,13 +26,11 @@ pub struct NamespaceTally {
     pub overdue: Histogram,
     /// Measured reads by their key and their answer.
     pub answers: AnswerTally,
-    /// By how much time session guarantees were violated.
-    pub session_times: SessionTimes,
+    /// The size of the step back in time of each violation of monotonic reads, in nanoseconds.
+    pub step_back: Histogram,
     /// For sampled or isolated writes: the time after the commit from which a random read is fresh.
     pub thresholds: Thresholds,
-    /// Propagation of sampled writes.
-    pub propagation: Propagation,
-    /// A few of the sampled writes.
+    /// A few of the followed writes.
     pub spread: SpreadSample,
     /// Reads and writes over time, including the warm-up.
     pub timeline: Timeline,
@@ -71,9 +68,8 @@ merge_fields!(NamespaceTally {
     locations,
     overdue,
     answers,
-    session_times,
+    step_back,
     thresholds,
-    propagation,
     spread,
     timeline,
     commits,
@@ -316,15 +312,28 @@ impl NamespaceTally {
         }
     }
 
-    /// Counts a write that all `readers` serve. `write.since` has the same order as `readers`.
-    pub fn count_spread(&mut self, readers: &[LocationIx], write: SpreadWrite) {
-        let delays: Vec<Span> = write.delays().collect();
-        for (&reader, &delay) in readers.iter().zip(&delays) {
-            self.location(reader).propagation.record_times(delay, 1);
+    /// Counts a followed write that commits before the `horizon`. `write.since` has the same order
+    /// as `readers`.
+    pub fn count_followed(&mut self, readers: &[LocationIx], write: &SpreadWrite, horizon: Time) {
+        let mut everywhere = write.committed;
+        for (&reader, &since) in readers.iter().zip(&write.since) {
+            let times = &mut self.location(reader).stale_times;
+            times.count(write.committed, since, horizon);
+            everywhere = everywhere.max(since);
         }
 
-        self.propagation.count_write(delays);
-        self.spread.insert(write);
+        let times = &mut self.all.stale_times;
+        times.count(write.committed, everywhere, horizon);
+    }
+
+    /// Notes a lost write that nothing has replaced, with its `age` at the horizon. All `readers`
+    /// would return an older value for ever.
+    pub fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Span) {
+        for &reader in readers {
+            let times = &mut self.location(reader).stale_times;
+            times.note_outliving(age, Span::MAX);
+        }
+        self.all.stale_times.note_outliving(age, Span::MAX);
     }
 
     /// Ends the trial or a part of it: computes the totals over all locations.
@@ -359,8 +368,7 @@ impl NamespaceTally {
             && self.all.is_valid_for(Resolution::Fine)
             && self.overdue.is_valid_for(Resolution::Fine)
             && self.thresholds.later.is_valid_for(Resolution::Fine)
-            && self.propagation.is_valid()
-            && self.session_times.is_valid()
+            && self.step_back.is_valid_for(Resolution::Fine)
             && self.spread.is_valid_for(location_count)
             && self.timeline.is_compatible_with(&other.timeline)
     }

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Fraction, merge_fields};
-use crate::stats::{Histogram, Resolution};
 use crate::truth::{Guarantee, ViolatedGuarantees};
 
 /// Operations of users with sessions, and their violations of session guarantees.
@@ -41,28 +40,5 @@ impl GuaranteeTally {
             self.judged[guarantee as usize] += 1;
             self.broken[guarantee as usize] += u64::from(violated.contains(guarantee));
         }
-    }
-}
-
-/// By how much time session guarantees were violated, in nanoseconds.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct SessionTimes {
-    /// For each stale read-back: the time from the answer to the write until reads at the location
-    /// of the read-back returned the written version.
-    pub read_back_lag: Histogram,
-    /// The size of the step back in time of each monotonic-read violation.
-    pub step_back: Histogram,
-}
-
-merge_fields!(SessionTimes {
-    read_back_lag,
-    step_back
-});
-
-impl SessionTimes {
-    /// Whether the dimensions are valid.
-    pub(super) fn is_valid(&self) -> bool {
-        self.read_back_lag.is_valid_for(Resolution::Fine)
-            && self.step_back.is_valid_for(Resolution::Fine)
     }
 }

@@ -8,7 +8,7 @@ use crate::base::{KeyId, LocationIx, Span, Time, Version};
 /// Maximum number of writes in the sample.
 const MAX_WRITES: usize = 32;
 
-/// A sampled write that all observed locations serve.
+/// A followed write, with its spread over the observed locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SpreadWrite {
     /// Random number from the write's own stream. The writes with the lowest numbers form the
@@ -25,13 +25,14 @@ pub struct SpreadWrite {
     pub began: Time,
     /// Commit time.
     pub committed: Time,
-    /// For each observed location, the time from which it serves the write.
+    /// For each observed location, the time from which it serves the write; [`Time::NEVER`] if it
+    /// never does.
     pub since: Vec<Time>,
 }
 
 impl SpreadWrite {
     /// For each observed location, the time from the commit until it serves the write.
-    pub(super) fn delays(&self) -> impl Iterator<Item = Span> {
+    fn delays(&self) -> impl Iterator<Item = Span> {
         self.since.iter().map(|served| served.since(self.committed))
     }
 
@@ -51,7 +52,7 @@ pub struct SpreadSample {
 
 impl SpreadSample {
     /// Adds a write if its number is among the lowest.
-    pub(super) fn insert(&mut self, write: SpreadWrite) {
+    pub fn insert(&mut self, write: SpreadWrite) {
         let position = self
             .writes
             .partition_point(|sampled| sampled.sort_key() < write.sort_key());

@@ -2,12 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::merge_fields;
-use crate::base::Span;
-use crate::stats::{Histogram, Resolution};
-
-/// Shares of locations for which the time to visibility is reported.
-pub const PROPAGATION_SHARES: [f64; 4] = [0.5, 0.9, 0.99, 1.0];
+use super::{Merge, merge_fields};
+use crate::base::{Span, Time};
+use crate::stats::{CensoredSample, Histogram};
 
 /// The distribution of the *threshold*: the time after a commit from which a random read is fresh.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -57,53 +54,52 @@ impl Thresholds {
     }
 }
 
-/// Time until locations serve the sampled writes.
+/// How long reads could still return an older value after the commits of followed writes, at one
+/// location or anywhere. All times are in nanoseconds from the commit.
+///
+/// Traffic and faults end at the horizon. What happens later is not typical: no read renews a cache
+/// entry, and no write repeats a lost purge. So of later times only a lower bound counts.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Propagation {
-    /// Time from the commit until a location serves the write, in nanoseconds, over all writes and
-    /// locations.
-    pub locations: Histogram,
-    /// Time from the commit until a share of the locations serves the write, by
-    /// [`PROPAGATION_SHARES`].
-    pub shares: [Histogram; PROPAGATION_SHARES.len()],
-    /// Sampled writes that reached all locations.
-    pub writes: u64,
-    /// Sampled writes that had not reached all locations at the end of the trial. The histograms
-    /// exclude them.
-    pub unfinished: u64,
+pub struct StaleTimes {
+    /// One time for each followed write.
+    pub sample: CensoredSample,
+    /// Among the old values that outlived the trial, the greatest age at the horizon.
+    pub oldest_at_horizon: u64,
+    /// The longest time for which one of them could be read if no traffic followed.
+    pub projected: u64,
 }
 
-merge_fields!(Propagation {
-    locations,
-    shares,
-    writes,
-    unfinished
-});
-
-impl Propagation {
-    /// Counts a write that reached all locations. `delays` has the time from the commit to each
-    /// location, and must not be empty.
-    pub(super) fn count_write(&mut self, mut delays: Vec<Span>) {
-        self.writes += 1;
-
-        delays.sort_unstable();
-        for delay in &delays {
-            self.locations.record(delay.as_nanos());
+impl StaleTimes {
+    /// Counts a write that commits before the `horizon`. No read returns an older value from
+    /// `fresh_from` on, which may be [`Time::NEVER`].
+    pub(super) fn count(&mut self, committed: Time, fresh_from: Time, horizon: Time) {
+        if fresh_from <= horizon {
+            let duration = fresh_from.since(committed);
+            self.sample.ended.record(duration.as_nanos());
+            return;
         }
 
-        for (share, histogram) in PROPAGATION_SHARES.iter().zip(&mut self.shares) {
-            let needed_locations = (share * delays.len() as f64).ceil() as usize;
-            let slowest_needed = delays[needed_locations.max(1) - 1];
-            histogram.record(slowest_needed.as_nanos());
-        }
+        let age = horizon.since(committed);
+        self.sample.censored.record(age.as_nanos());
+        self.note_outliving(age, fresh_from.since(committed));
     }
 
-    /// Whether all histograms are valid for the fine resolution.
+    /// Notes an old value that has this `age` at the horizon, whether its write is followed or not.
+    pub(super) fn note_outliving(&mut self, age: Span, projected: Span) {
+        self.oldest_at_horizon = self.oldest_at_horizon.max(age.as_nanos());
+        self.projected = self.projected.max(projected.as_nanos());
+    }
+
     pub(super) fn is_valid(&self) -> bool {
-        self.locations.is_valid_for(Resolution::Fine)
-            && self
-                .shares
-                .iter()
-                .all(|times| times.is_valid_for(Resolution::Fine))
+        self.sample.ended.is_valid() && self.sample.censored.is_valid()
+    }
+}
+
+impl Merge for StaleTimes {
+    fn merge(&mut self, other: &StaleTimes) {
+        self.sample.ended.merge(&other.sample.ended);
+        self.sample.censored.merge(&other.sample.censored);
+        self.oldest_at_horizon = self.oldest_at_horizon.max(other.oldest_at_horizon);
+        self.projected = self.projected.max(other.projected);
     }
 }

@@ -28,6 +28,21 @@ impl Estimate {
         }
     }
 
+    /// The same value as a lower bound: the trials ended before they could show how much greater
+    /// the truth is. Its interval reaches from the value to infinity.
+    #[must_use]
+    pub const fn into_lower_bound(self) -> Estimate {
+        Estimate {
+            interval: Some((self.value, f64::INFINITY)),
+            ..self
+        }
+    }
+
+    /// Whether the truth is only known to be at least the value.
+    pub fn is_lower_bound(&self) -> bool {
+        self.interval == Some((self.value, f64::INFINITY))
+    }
+
     /// Converts to a unit that is `size` times as large: 1e9 turns nanoseconds into seconds.
     #[must_use]
     pub fn in_unit(self, size: f64) -> Estimate {
@@ -121,7 +136,8 @@ impl SampledEstimate {
         }
 
         self.variation.analyses = analyses;
-        if self.estimate.interval.is_some() {
+        let is_observed_bound = self.estimate.is_lower_bound() && self.variation.censored.is_none();
+        if self.estimate.interval.is_some() && !is_observed_bound {
             self.update_interval();
         }
         self

@@ -13,9 +13,11 @@ mod histogram;
 mod interim;
 mod paired;
 mod quantiles;
+mod redistribution;
 mod regression;
 mod sample_size;
 mod sampling_distributions;
+mod sparse;
 mod variation;
 
 pub use buckets::Resolution;
@@ -26,8 +28,10 @@ pub use histogram::Histogram;
 pub use interim::InterimAnalyses;
 pub use paired::{Difference, Outcomes, difference, interim_difference};
 pub use quantiles::{pooled_quantiles, quantiles, sampled_quantiles};
+pub use redistribution::{CensoredSample, Redistribution};
 pub use regression::{ExplainedShare, explained_shares};
 pub use sample_size::additional_trials_needed;
+pub use sparse::SparseHistogram;
 pub use variation::TrialVariation;
 
 /// The confidence level of all reported intervals.

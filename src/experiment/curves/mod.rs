@@ -15,6 +15,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, LogHistogram, NamespaceTally};
 use edgelag_core::stats::{Estimate, Histogram, Resolution, pooled_quantiles};
 use edgelag_core::truth::Cause;
+use propagation::Propagation;
 
 /// The curves of one namespace of one case.
 #[derive(Clone, Debug)]
@@ -182,6 +183,7 @@ pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
             let tallies = outcome.namespace_tallies(index);
             let all = per_trial(&tallies, |tally| &tally.all);
             let sample = EffectiveSample::of(outcome, index);
+            let propagation = Propagation::new(outcome, index);
             let locations =
                 outcome
                     .case
@@ -191,11 +193,14 @@ pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
                     .filter_map(|(at, location)| {
                         let location_tallies = outcome.location_tallies(index, at)?;
                         let place = (&*outcome.case.label, namespace, &*location.name);
+                        let sample = sample.at(&location_tallies);
+                        let spread = propagation.of_location(at, &sample);
                         Some(of_location(
                             place,
                             &location_tallies,
-                            sample.at(&location_tallies),
+                            sample,
                             &tallies,
+                            spread,
                         ))
                     });
             Curves {
@@ -206,7 +211,7 @@ pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
                 overdue: overdue(&tallies, &sample),
                 behind: behind(&all, &sample, 1..=max_behind(&all)),
                 visibility: visibility::everywhere(namespace, &tallies, &sample),
-                propagation: propagation(&tallies, &sample),
+                propagation: propagation.of_pairs(&sample),
                 causes: causes(&all, &sample),
                 timeline: timeline::everywhere(&tallies, &sample),
                 spread: propagation::typical_and_slowest(outcome, index),
@@ -227,6 +232,7 @@ fn of_location(
     location_tallies: &[&LocationTally],
     sample: EffectiveSample,
     tallies: &[&NamespaceTally],
+    propagation: Vec<CurvePoint>,
 ) -> Curves {
     let mut causes = causes(location_tallies, &sample);
     causes.retain(|point| point.count > 0);
@@ -246,7 +252,7 @@ fn of_location(
             versions.chain((max_behind > 0).then_some(max_behind)),
         ),
         visibility: visibility::of_location(namespace, location_tallies, &sample),
-        propagation: propagation_of_location(location_tallies, &sample),
+        propagation,
         causes,
         timeline: timeline::of_location(location_tallies, &tallies[0].timeline, &sample),
         spread: Vec::new(),
@@ -364,10 +370,7 @@ fn overdue_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> 
         point(at, sample.share(MetricName::StaleRate, &counts))
     };
     // Only fresh reads are counted at 0.
-    let steps: BTreeSet<usize> = steps(tallies, |tally| &tally.overdue)
-        .iter()
-        .map(|&step| step.max(1))
-        .collect();
+    let steps: BTreeSet<usize> = steps(tallies).iter().map(|&step| step.max(1)).collect();
     std::iter::once(None)
         .chain(steps.into_iter().map(Some))
         .filter_map(share_at)
@@ -375,8 +378,8 @@ fn overdue_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> 
 }
 
 /// The histogram steps with values and the steps before them, which is where the curve changes.
-fn steps(tallies: &[&LocationTally], of: fn(&LocationTally) -> &LogHistogram) -> BTreeSet<usize> {
-    let steps = tallies.iter().flat_map(|tally| of(tally).steps());
+fn steps(tallies: &[&LocationTally]) -> BTreeSet<usize> {
+    let steps = tallies.iter().flat_map(|tally| tally.overdue.steps());
     steps
         .flat_map(|step| step.saturating_sub(1)..=step)
         .collect()
@@ -409,56 +412,6 @@ fn behind(
     };
     std::iter::once(0)
         .chain(limits)
-        .filter_map(share_at)
-        .collect()
-}
-
-fn propagation(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
-    let trials: Vec<&Histogram> = tallies
-        .iter()
-        .map(|tally| &tally.propagation.locations)
-        .collect();
-    let share = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
-        point(
-            nanos as f64 / 1e9,
-            sample.share(MetricName::PropagationUnfinished, &counts),
-        )
-    };
-    let at_once = || {
-        (
-            0,
-            trials
-                .iter()
-                .map(|trial| (trial.count_up_to(0), trial.count()))
-                .collect(),
-        )
-    };
-    let from_zero = trials
-        .iter()
-        .any(|trial| trial.min() == Some(0))
-        .then(at_once);
-    from_zero
-        .into_iter()
-        .chain(counts_on_grid(&trials))
-        .filter_map(share)
-        .collect()
-}
-
-fn propagation_of_location(
-    tallies: &[&LocationTally],
-    sample: &EffectiveSample,
-) -> Vec<CurvePoint> {
-    let share_at = |step: usize| {
-        let counts = per_trial(tallies, |it| {
-            (it.propagation.count_up_to(step), it.propagation.count())
-        });
-        point(
-            LogHistogram::upper_bound(step).as_secs_f64(),
-            sample.share(MetricName::PropagationUnfinished, &counts),
-        )
-    };
-    steps(tallies, |tally| &tally.propagation)
-        .into_iter()
         .filter_map(share_at)
         .collect()
 }

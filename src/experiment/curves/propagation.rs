@@ -1,9 +1,104 @@
-//! The propagation of individual writes.
+//! How writes spread: the share that each location serves by some time, and single writes.
 
-use super::SpreadPoint;
-use crate::trials::CaseTrials;
-use edgelag_core::base::{LocationIx, NamespaceIx, Time};
-use edgelag_core::observe::SpreadWrite;
+use std::collections::BTreeSet;
+
+use super::{CurvePoint, SpreadPoint, grid};
+use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::case::MetricName;
+use edgelag_core::observe::{LogHistogram, SpreadWrite};
+use edgelag_core::stats::{Histogram, Redistribution, Resolution};
+
+/// The distribution of `stale_for` at each location of a case. If it is partly hidden, the curves
+/// count only what is known, and stay below 100 %.
+pub(super) struct Propagation {
+    trials: usize,
+    /// `None` for locations without counts.
+    by_location: Vec<Option<Redistribution>>,
+}
+
+impl Propagation {
+    /// For the namespace at this position.
+    pub(super) fn new(outcome: &CaseTrials, index: usize) -> Propagation {
+        let case = outcome.case;
+        let namespace = &case.namespaces[index];
+        let anywhere = LongestStale::anywhere(case, namespace, &outcome.namespace_tallies(index));
+
+        let by_location = (0..case.locations.len()).map(|location| {
+            let tallies = outcome.location_tallies(index, location)?;
+            let longest = anywhere.at(case, namespace, &tallies);
+            Some(longest.distribution(&per_trial(&tallies, |tally| &tally.stale_times)))
+        });
+
+        Propagation {
+            trials: outcome.trials.len(),
+            by_location: by_location.collect(),
+        }
+    }
+
+    /// The share of the pairs of a write and a location, by the time since the commit.
+    pub(super) fn of_pairs(&self, sample: &EffectiveSample) -> Vec<CurvePoint> {
+        let locations: Vec<&Redistribution> = self.by_location.iter().flatten().collect();
+
+        let mut lengths = Histogram::new(Resolution::Fine);
+        for nanos in locations.iter().flat_map(|location| location.lengths()) {
+            lengths.record(nanos);
+        }
+
+        let mut times = grid(&[&lengths]);
+        if lengths.min() == Some(0) {
+            times.insert(0, 0);
+        }
+        self.curve(&locations, &times, sample)
+    }
+
+    /// The share of the writes for the location at this position, with fewer points.
+    pub(super) fn of_location(&self, location: usize, sample: &EffectiveSample) -> Vec<CurvePoint> {
+        let Some(distribution) = &self.by_location[location] else {
+            return Vec::new();
+        };
+
+        let mut lengths = LogHistogram::default();
+        for nanos in distribution.lengths() {
+            lengths.record_times(Span::from_nanos(nanos), 1);
+        }
+
+        // The curve changes between a step with values and the one before it.
+        let steps = lengths
+            .steps()
+            .flat_map(|step| step.saturating_sub(1)..=step);
+        let times: BTreeSet<u64> = steps
+            .map(|step| LogHistogram::upper_bound(step).as_nanos())
+            .collect();
+        self.curve(&[distribution], &Vec::from_iter(times), sample)
+    }
+
+    /// The shares over all `locations` at ascending `times` in nanoseconds.
+    fn curve(
+        &self,
+        locations: &[&Redistribution],
+        times: &[u64],
+        sample: &EffectiveSample,
+    ) -> Vec<CurvePoint> {
+        let mut points = Vec::new();
+        for &nanos in times {
+            let mut counts = vec![(0, 0); self.trials];
+            for location in locations {
+                let here = location.ended_within(Resolution::Fine.bucket_max(nanos));
+                for ((ended, all), (ended_here, all_here)) in counts.iter_mut().zip(here) {
+                    *ended += ended_here;
+                    *all += all_here;
+                }
+            }
+
+            if let Some(estimate) = sample.share(MetricName::FreshAtCommit, &counts) {
+                let at = nanos as f64 / 1e9;
+                points.push(CurvePoint { at, estimate });
+            }
+        }
+        points
+    }
+}
 
 /// A typical write and the slowest one of the sample of the first trial; empty without samples.
 pub(super) fn typical_and_slowest(outcome: &CaseTrials, namespace: usize) -> Vec<SpreadPoint> {

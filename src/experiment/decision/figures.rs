@@ -52,7 +52,7 @@ impl FigureValue {
         FigureValue {
             estimate,
             variation: sampled.variation,
-            is_at_least: estimate.interval == Some((estimate.value, f64::INFINITY)),
+            is_at_least: estimate.is_lower_bound(),
             namespace: scope.namespace().map(str::to_owned),
             location: scope.location().map(str::to_owned),
         }

@@ -9,10 +9,11 @@ use super::{
     caches, conflicts, cost, durations, failures, servers, sessions, staleness, time_stale,
 };
 use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_core::stats::Resolution;
 use edgelag_world::LatencyControl;
 
 /// The scopes that get rows.
@@ -89,13 +90,10 @@ impl<'a> NamespaceTrials<'a> {
 
         self.add_common_rows(&mut table, &per_trial(tallies, |tally| &tally.all), None);
 
-        time_stale::add_overdue_distribution(&mut table, tallies);
         staleness::add_hot_keys(&mut table, tallies);
         staleness::add_not_found(&mut table, tallies);
         caches::add_origin_peak(&mut table, tallies);
-        time_stale::add_read_back_lag(&mut table, tallies);
         sessions::add_step_back(&mut table, tallies);
-        time_stale::add_propagation(&mut table, tallies);
         conflicts::add_siblings(&mut table, tallies);
         caches::add_purges(&mut table, tallies);
         conflicts::add_increments_kept(&mut table, tallies);
@@ -147,16 +145,39 @@ impl<'a> NamespaceTrials<'a> {
             failures::add_throughput(table, op, tallies);
             if matches!(op, OpKind::Read | OpKind::Update | OpKind::List) {
                 staleness::add_staleness(table, op, tallies);
-                time_stale::add_mean_overdue(table, op, tallies);
             }
             durations::add_latency(table, op, tallies, correction);
         }
 
         durations::add_latency_of_all_writes(table, tallies);
+        self.add_stale_for(table, tallies, location);
         staleness::add_lists(table, tallies);
         conflicts::add_updates(table, self.namespace, tallies);
         caches::add_hits(table, tallies);
         sessions::add_violations(table, tallies);
         caches::add_capacity(table, &self.tallies, location);
+    }
+
+    fn add_stale_for(
+        &self,
+        table: &mut ScopeTable,
+        tallies: &[&LocationTally],
+        location: Option<usize>,
+    ) {
+        let case = self.outcome.case;
+        let anywhere = LongestStale::anywhere(case, self.namespace, &self.tallies);
+
+        // Without writes, 0 s would say nothing about the system.
+        let is_written = self.tallies.iter().any(|tally| tally.commits > 0);
+        if !is_written && anywhere.nanos == 0 {
+            return;
+        }
+
+        if location.is_some() {
+            let longest = anywhere.at(case, self.namespace, tallies);
+            time_stale::add_stale_for(table, tallies, longest, Resolution::Coarse);
+        } else {
+            time_stale::add_stale_for(table, tallies, anywhere, Resolution::Fine);
+        }
     }
 }

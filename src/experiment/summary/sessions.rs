@@ -34,7 +34,7 @@ pub(super) fn add_violations(table: &mut ScopeTable, tallies: &[&LocationTally])
 
 /// Adds how far reads go back in time.
 pub(super) fn add_step_back(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let steps = per_trial(tallies, |tally| &tally.session_times.step_back);
+    let steps = per_trial(tallies, |tally| &tally.step_back);
     durations::add_distribution(table, OpLabel::READ, MetricName::StepBack, &steps);
 }
 

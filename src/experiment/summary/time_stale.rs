@@ -2,58 +2,100 @@
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::per_trial;
-use edgelag_core::case::{Measure, MetricName, OpLabel};
+use crate::trials::{LongestStale, per_trial};
+use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally, PROPAGATION_SHARES};
-use edgelag_core::stats::{Estimate, Histogram};
+use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_core::stats::{Estimate, Histogram, Redistribution, Resolution};
 
-/// The metric of each share of the locations.
-const PROPAGATION: [MetricName; PROPAGATION_SHARES.len()] = [
-    MetricName::Propagation50,
-    MetricName::Propagation90,
-    MetricName::Propagation99,
-    MetricName::Propagation100,
-];
+/// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
+const SAME_BUCKET: f64 = 1.01;
 
-/// Adds the mean age of the staleness that an operation saw.
-pub(super) fn add_mean_overdue(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
-    let sums = per_trial(tallies, |tally| {
-        let judged = tally.op(op).judged;
-        (judged.overdue as f64 / NANOS_PER_SECOND, judged.stale)
-    });
-    table.add_mean(Measure::mean(op, MetricName::Overdue), &sums);
-}
-
-/// Adds the percentiles and the maximum of the age of the staleness that reads saw.
-pub(super) fn add_overdue_distribution(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let overdue = per_trial(tallies, |tally| &tally.overdue);
-    durations::add_percentiles(table, OpLabel::READ, MetricName::Overdue, &overdue);
-    durations::add_maximum(table, OpLabel::READ, MetricName::Overdue, &overdue);
-}
-
-/// Adds how long users miss their own writes.
-pub(super) fn add_read_back_lag(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let lags = per_trial(tallies, |tally| &tally.session_times.read_back_lag);
-    durations::add_distribution(table, OpLabel::READ, MetricName::ReadBackLag, &lags);
-}
-
-/// Adds the times until shares of the locations serve a write, and how many writes never got there.
-pub(super) fn add_propagation(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let followed = per_trial(tallies, |tally| &tally.propagation);
-
-    for (index, metric) in PROPAGATION.into_iter().enumerate() {
-        let times = per_trial(&followed, |trial| &trial.shares[index]);
-        durations::add_distribution(table, OpLabel::WRITE, metric, &times);
+/// Adds all statistics of `stale_for`, unless nothing was read or followed. `longest` is its
+/// maximum in the scope of the table.
+pub(super) fn add_stale_for(
+    table: &mut ScopeTable,
+    tallies: &[&LocationTally],
+    longest: LongestStale,
+    resolution: Resolution,
+) {
+    let observations = tallies.iter().map(|tally| observations(tally)).sum();
+    if observations == 0 {
+        return;
     }
 
-    let unfinished = per_trial(&followed, |trial| {
-        (trial.unfinished, trial.unfinished + trial.writes)
-    });
-    table.add_share(
-        Measure::rate(OpKind::Write, MetricName::PropagationUnfinished),
-        &unfinished,
+    let seconds = longest.nanos as f64 / NANOS_PER_SECOND;
+    let mut maximum = Estimate::without_interval(seconds, tallies.len(), observations);
+    if longest.is_lower_bound {
+        maximum = maximum.into_lower_bound();
+    }
+    table.add_observed(stale_for(Stat::Max), maximum);
+
+    let distribution = longest.distribution(&per_trial(tallies, |tally| &tally.stale_times));
+    if distribution.has_hidden() {
+        add_partly_hidden(table, distribution, longest, resolution);
+        return;
+    }
+
+    let histograms = distribution.histograms(resolution);
+    let times: Vec<&Histogram> = histograms.iter().collect();
+    durations::add_mean(table, OpLabel::READ, MetricName::StaleFor, &times);
+    durations::add_percentiles(table, OpLabel::READ, MetricName::StaleFor, &times);
+}
+
+/// The number of reads, probes and followed writes that could have shown an old value.
+fn observations(tally: &LocationTally) -> u64 {
+    let reads = tally.op(OpKind::Read).judged.reads + tally.op(OpKind::Update).judged.reads;
+    let probes: u64 = tally.probes.iter().flatten().map(|fresh| fresh.of).sum();
+    let followed = &tally.stale_times.sample;
+
+    reads + probes + followed.ended.count() + followed.censored.count()
+}
+
+/// Adds the mean and the percentiles of times of which some may be far longer than was seen. A
+/// statistic that depends on their length is a lower bound.
+fn add_partly_hidden(
+    table: &mut ScopeTable,
+    distribution: Redistribution,
+    longest: LongestStale,
+    resolution: Resolution,
+) {
+    let as_seen = distribution.histograms(resolution);
+    let far_longer = distribution
+        .with_hidden_ending_at(longest.nanos.saturating_mul(2))
+        .histograms(resolution);
+
+    let sum: f64 = as_seen.iter().map(|trial| trial.sum() as f64).sum();
+    let count: u64 = as_seen.iter().map(Histogram::count).sum();
+    let mean = Estimate::without_interval(sum / count as f64, as_seen.len(), count);
+    table.add_observed(
+        stale_for(Stat::Mean),
+        mean.in_unit(NANOS_PER_SECOND).into_lower_bound(),
     );
+
+    let least = percentiles(table, &as_seen);
+    let most = percentiles(table, &far_longer);
+    for (least, most) in least.into_iter().zip(most) {
+        let measure = stale_for(least.stat);
+        let estimate = least.nanos.estimate;
+
+        let high = estimate.interval.map_or(estimate.value, |(_, high)| high);
+        if most.nanos.estimate.value > SAME_BUCKET * high {
+            let bound = estimate.in_unit(NANOS_PER_SECOND).into_lower_bound();
+            table.add_observed(measure, bound);
+        } else {
+            table.add(measure, Some(least.nanos.in_unit(NANOS_PER_SECOND)));
+        }
+    }
+}
+
+fn percentiles(table: &ScopeTable, trials: &[Histogram]) -> Vec<Percentile> {
+    let trials: Vec<&Histogram> = trials.iter().collect();
+    durations::percentiles(table, MetricName::StaleFor, &trials)
+}
+
+fn stale_for(stat: Stat) -> Measure {
+    Measure::new(OpKind::Read, MetricName::StaleFor, stat)
 }
 
 /// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.

@@ -23,7 +23,7 @@ pub struct Sensitivity {
 }
 
 /// The estimates of a case. With uncertain inputs, each is the mean of its values in the
-/// realisations, so a realisation with more traffic does not count more. Maxima and times until
+/// realisations, so a realisation with more traffic does not count more. Maxima, lower bounds and times until
 /// recovery, which may be infinite, are those of all trials together.
 pub(super) fn mean_over_realisations(
     outcome: &CaseTrials,
@@ -41,7 +41,10 @@ pub(super) fn mean_over_realisations(
 
     let mut rows = estimate(outcome);
     for row in &mut rows {
-        if row.stat() == Stat::Max || row.variation.censored.is_some() {
+        if row.stat() == Stat::Max
+            || row.variation.censored.is_some()
+            || row.estimate.is_lower_bound()
+        {
             continue;
         }
         if let Some(values) = values_by_key.get(&row.key)

@@ -2,6 +2,7 @@
 
 mod case_trials;
 mod effective_sample;
+mod longest_stale;
 mod plan;
 mod running;
 mod saved;
@@ -9,6 +10,7 @@ mod saved;
 pub use case_trials::CaseTrials;
 pub(crate) use case_trials::per_trial;
 pub(crate) use effective_sample::EffectiveSample;
+pub(crate) use longest_stale::LongestStale;
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
 pub use saved::{CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case};

@@ -198,7 +198,8 @@ pub(super) fn visibility(report: &Report) -> Option<String> {
     let all: Vec<(f64, f64)> = report.curves.iter().filter_map(seen).collect();
     let (last, _) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
     let (at, share, scope) = match *all.iter().min_by(|a, b| a.1.total_cmp(&b.1))? {
-        (at, share) if report.curves.len() == 1 => (at, share, ""),
+        // A sample cannot show that all reads see it.
+        (at, share) if report.curves.len() == 1 => (at, share.min(NEARLY_ALL), ""),
         (at, share) if share < NEARLY_ALL => (at, share, " in the slowest case"),
         _ => (*last, NEARLY_ALL, " in each case"),
     };
@@ -210,17 +211,20 @@ pub(super) fn visibility(report: &Report) -> Option<String> {
 }
 
 pub(super) fn propagation(report: &Report) -> Option<String> {
-    let key = Measure::new(OpKind::Write, MetricName::Propagation100, Stat::P99);
-    match single(report)
-        .and_then(|curves| find_row(report, curves, key))
-        .map(|row| row.estimate.value)
-    {
-        Some(p99) if p99.is_finite() => Some(format!(
-            "99 % of writes are visible everywhere after {}",
-            seconds(p99)
-        )),
-        _ => range_of_cases(report, key),
-    }
+    let key = Measure::new(OpKind::Read, MetricName::StaleFor, Stat::Max);
+    let Some(row) = single(report).and_then(|curves| find_row(report, curves, key)) else {
+        return range_of_cases(report, key);
+    };
+
+    let bound = if row.estimate.is_lower_bound() {
+        "at least"
+    } else {
+        "up to"
+    };
+    Some(format!(
+        "Old values can be read for {bound} {} after a write",
+        seconds(row.estimate.value)
+    ))
 }
 
 pub(super) fn main_cause(report: &Report) -> Option<String> {

@@ -176,6 +176,9 @@ pub(crate) fn format_estimate(estimate: &Estimate, format_value: fn(f64) -> Stri
     let Some((lo, hi)) = estimate.interval else {
         return value;
     };
+    if estimate.is_lower_bound() {
+        return format!("at least {value}");
+    }
     if hi.is_infinite() {
         return format!("{value} (> {})", format_value(lo));
     }

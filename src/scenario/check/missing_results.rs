@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use edgelag_core::base::{LocationIx, NamespaceIx, Probability};
 use edgelag_core::case::{
     Case, Cities, EACH_LOCATION, Figure, Metric, MetricName, OpLabel, Population, RowSelection,
-    Selection, Stream,
+    Selection, Stat, Stream,
 };
 use edgelag_core::model::workload::{Mix, OpKind};
 
@@ -168,6 +168,15 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         return Some(format!("`{name}` has {missing}"));
     }
 
+    if rows.metric.id == MetricName::StaleFor
+        && rows.stat != Stat::Max
+        && namespace.visibility.followed_share == Probability::ZERO
+    {
+        return Some(format!(
+            "`{name}` has no writes that are followed, so `stale_for` has only a maximum"
+        ));
+    }
+
     // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
     if rows.metric.id == MetricName::Cost
         && let Some(OpLabel::Cost(item)) = rows.op
@@ -218,20 +227,12 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
             "no edge caches of limited capacity",
         ),
 
-        MetricName::Propagation50
-        | MetricName::Propagation90
-        | MetricName::Propagation99
-        | MetricName::Propagation100
-        | MetricName::PropagationUnfinished => (
-            namespace.visibility.followed_share != Probability::ZERO,
-            "no writes that are followed",
-        ),
         MetricName::HotKeysStaleRate | MetricName::OtherKeysStaleRate => (
             namespace.catalogue.hottest_count() > 0,
             "no keys that are hotter than others",
         ),
 
-        MetricName::StaleReadBacks | MetricName::ReadBackLag => (
+        MetricName::StaleReadBacks => (
             case.clients(index)
                 .any(|clients| clients.read_backs_per_second() > 0.0),
             "no clients who read back their writes",
@@ -330,7 +331,7 @@ fn counts_client_operations(metric: &Metric) -> bool {
     !metric.at_locations.is_empty()
         && metric.ops[0] != OpLabel::All
         // A read-back can start at a location that has no clients.
-        && metric.id != MetricName::StaleReadBacks
+        && !matches!(metric.id, MetricName::StaleReadBacks | MetricName::StaleFor)
         && !matches!(metric.id, MetricName::ByteHitRatio | MetricName::UpperByteHitRatio)
 }
 

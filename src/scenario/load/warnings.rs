@@ -1,6 +1,6 @@
 //! Warnings about a scenario, to read before trusting the results.
 
-use edgelag_core::base::{NamespaceIx, Probability, Span};
+use edgelag_core::base::Span;
 use edgelag_core::case::Case;
 use indexmap::IndexMap;
 use indexmap::map::Entry;
@@ -153,20 +153,6 @@ fn warnings_without_subject(case: &Case) -> Vec<String> {
     for population in &case.populations {
         if let Some(trace) = &population.trace {
             texts.extend(trace_warnings(&population.name, trace, case.horizon));
-        }
-    }
-
-    for (position, namespace) in case.namespaces.iter().enumerate() {
-        let mut clients = case.clients(NamespaceIx::from_position(position));
-        let is_written = clients.any(|population| population.writes_per_second() > 0.0);
-        let visibility = &namespace.visibility;
-        let follows_writes = is_written && visibility.followed_share > Probability::ZERO;
-
-        if follows_writes && visibility.follow_until <= case.warmup {
-            texts.push(format!(
-                "the horizon is too short to follow writes of `{}` until they have spread",
-                namespace.name
-            ));
         }
     }
 

@@ -93,17 +93,23 @@ impl VisibilityContext<'_> {
             isolated_writes,
             readers,
             followed_share,
-            follow_until: self.horizon.earlier_by(lifetime).max(Time::ZERO),
+            examples_until: self.horizon.earlier_by(lifetime).max(Time::ZERO),
         }
     }
 
-    /// The locations of the clients that read, in ascending order. If no client reads, the
+    /// The locations at which clients read or read back, in ascending order. If no client reads, the
     /// locations of all clients are used instead.
     fn reading_locations(&self) -> Vec<LocationIx> {
         let mut locations = BTreeSet::new();
         for clients in &self.populations {
             if clients.mix.share(OpKind::Read) + clients.mix.share(OpKind::Update) > 0.0 {
                 locations.extend(&clients.at);
+            }
+
+            if let Some(sessions) = &clients.sessions
+                && let Some(read_back) = &sessions.read_back
+            {
+                locations.insert(read_back.at);
             }
         }
 

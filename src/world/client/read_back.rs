@@ -3,9 +3,10 @@
 
 use crate::event::{Event, ReadBackId};
 use crate::requests::{Arrival, Operation, sub_cache};
-use crate::session::recorder::{OwnWrite, PendingReadBack};
+use crate::session::recorder::PendingReadBack;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
+use edgelag_core::base::Version;
 use edgelag_core::model::workload::OpKind;
 
 impl World<'_> {
@@ -38,15 +39,11 @@ impl World<'_> {
             sub,
             kind: OpKind::Read,
         };
-        let write = OwnWrite {
-            version: operation.snapshot.version,
-            answered: now,
-        };
         let id = recorder.read_backs.insert(PendingReadBack {
             client,
             location: read_back.at,
             arrival,
-            write,
+            written: operation.snapshot.version,
         });
         self.context.at(
             at,
@@ -72,15 +69,13 @@ impl World<'_> {
         self.begin(client.population, location, arrival);
     }
 
-    /// Counts an answered read-back. If it returned an older value than the user had written,
-    /// observers measure when its location returns the written one.
-    pub(crate) fn count_read_back(&mut self, operation: &Operation, write: OwnWrite) {
+    /// Counts an answered read-back, and whether it returned an older value than the user had
+    /// written.
+    pub(crate) fn count_read_back(&mut self, operation: &Operation, written: Version) {
         let Operation {
             namespace,
             location,
-            key,
             snapshot,
-            rng_stream,
             client,
             ..
         } = *operation;
@@ -88,17 +83,12 @@ impl World<'_> {
             return;
         }
         let state = &mut self.namespaces[namespace];
-        let is_stale = !state.replicas.covers(snapshot.version, write.version);
+        let is_stale = !state.replicas.covers(snapshot.version, written);
         state
             .tally
             .location(location)
             .sessions
             .read_backs
             .count(is_stale);
-        if is_stale {
-            self.notify_observers(|observers, world| {
-                observers.read_back_was_stale(world, (namespace, location, key), write, rng_stream);
-            });
-        }
     }
 }

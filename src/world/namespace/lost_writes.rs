@@ -101,10 +101,24 @@ impl NamespaceState<'_> {
         }
     }
 
-    /// Counts the measured writes that were lost with a disk.
-    pub(crate) fn count_lost_writes(&mut self, warmup: Time) {
-        if let (Some(membership), Truth::Live(ledger)) = (&self.membership, &self.truth) {
-            self.tally.lost_writes = membership.lost_writes.count(ledger, warmup);
+    /// Counts the measured writes that were lost with a disk, and notes those that no later write
+    /// has replaced.
+    pub(crate) fn count_lost_writes(&mut self, warmup: Time, horizon: Time) {
+        let (Some(membership), Truth::Live(ledger)) = (&self.membership, &self.truth) else {
+            return;
+        };
+        self.tally.lost_writes = membership.lost_writes.count(ledger, warmup);
+
+        let ranges = &membership.lost_writes.ranges_by_key;
+        let keys: Vec<KeyId> = ranges.keys().copied().collect();
+        for key in keys {
+            let newest = self.replicas.join_of_all(key);
+            let verdict = self.ledger().judge(key, newest, horizon, horizon);
+            if verdict.is_stale() {
+                let readers = &self.spec.visibility.readers;
+                let age = verdict.overdue(horizon);
+                self.tally.note_lasting_loss(readers, age);
+            }
         }
     }
 }

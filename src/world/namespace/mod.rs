@@ -209,6 +209,7 @@ impl<'a> NamespaceState<'a> {
                 .clone()
                 .flat_map(|clients| &clients.at)
                 .chain(&namespace.visibility.from)
+                .chain(&namespace.visibility.readers)
                 .copied(),
             case.horizon,
         );

@@ -1,8 +1,8 @@
-//! Measures how writes spread. A sample of the writes is followed until all locations that read
-//! would serve them.
+//! Measures how long old values can be read. A sample of the writes is followed until no location
+//! that reads can return an older version.
 
 use super::followed_writes::{
-    FollowedWrite, FollowedWrites, NOT_CHECKED, ReaderState, ServedSince, StartedWrite,
+    FollowedWrite, FollowedWrites, NOT_CHECKED, ReaderState, StartedWrite,
 };
 use super::{Observers, scheduled_event};
 use crate::World;
@@ -53,8 +53,7 @@ impl Observers {
             .visibility
             .followed_share
             .occurs(Purpose::Sample.nth(write.stream, 1).bits());
-        if !sampled || now < world.context.trial.case.warmup || now >= spec.visibility.follow_until
-        {
+        if !sampled || now < world.context.trial.case.warmup {
             return;
         }
         let applied = vec![Time::NEVER; usize::from(spec.placement.count())];
@@ -78,7 +77,6 @@ impl Observers {
             held,
             at,
         } = applied;
-        self.recheck_own_writes(world, namespace, key, |_| true);
         let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace];
         let Some(ids) = by_key.get(&key) else { return };
         let replicas = &world.namespaces[namespace].replicas;
@@ -194,7 +192,6 @@ impl Observers {
             let write = self.followed_writes[namespace].of_key(key)[at];
             self.schedule_checks(world, FollowedWriteId { namespace, write }, &changed);
         }
-        self.recheck_own_writes(world, namespace, key, changed);
     }
 
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
@@ -211,13 +208,10 @@ impl Observers {
                 );
             }
         }
-        let followed = self.followed_writes[namespace].by_key.keys();
-        let mut keys: Vec<KeyId> = followed
-            .chain(self.missed_writes[namespace].keys())
-            .copied()
-            .collect();
+
+        let by_key = &self.followed_writes[namespace].by_key;
+        let mut keys: Vec<KeyId> = by_key.keys().copied().collect();
         keys.sort_unstable();
-        keys.dedup();
         for key in keys {
             self.serving_changed(world, namespace, key, |_| true);
         }
@@ -245,45 +239,36 @@ impl Observers {
         followed_writes[id.namespace].mark_due(id.write, now, changed, schedule);
     }
 
-    /// Checks whether a watched location would serve a followed write now.
+    /// Checks whether a watched location could return an older version than a followed write now.
     pub(super) fn check_visibility(&mut self, world: &World, id: FollowedWriteId, reader: u16) {
         let now = world.context.now();
-        let FollowedWriteId { namespace, write } = id;
-        let state = &world.namespaces[namespace];
-        let followed_writes = &mut self.followed_writes[namespace];
-        let Some(followed) = followed_writes.writes.get_mut(write as usize) else {
+        let followed_writes = &mut self.followed_writes[id.namespace];
+        let Some(followed) = followed_writes.writes.get_mut(id.write as usize) else {
             return;
         };
-        followed.readers[usize::from(reader)].is_due = false;
-        let (
-            StartedWrite {
-                key,
-                version,
-                stream,
-                ..
-            },
-            is_applied,
-        ) = (followed.write, followed.is_applied(now));
-        if followed.committed > now || followed.readers[usize::from(reader)].settled {
+        let is_applied = followed.is_applied(now);
+
+        let state = &mut followed.readers[usize::from(reader)];
+        state.is_due = false;
+        if followed.committed > now || state.settled {
             return;
         }
+
         let position = followed_writes.watched[usize::from(reader)];
-        let location = state.spec.visibility.readers[usize::from(position)];
-        let stream = Purpose::Follow
-            .of(stream)
-            .substream(world.context.trial.streams.location(location));
-        let serving = state.would_serve(location, key, version, now, stream);
-        let settled = serving.settled && is_applied;
-        let state = &mut followed.readers[usize::from(reader)];
-        state.since = match (serving.fresh, state.since) {
-            (true, Time::NEVER) => now,
-            (true, since) => since,
-            (false, _) => Time::NEVER,
+        let readers = &world.namespaces[id.namespace].spec.visibility.readers;
+        let location = readers[usize::from(position)];
+        let serving = world.would_serve(id.namespace, location, &followed.write);
+
+        state.since = if serving.fresh {
+            state.since.min(now)
+        } else {
+            Time::NEVER
         };
-        state.settled = settled;
-        if settled {
+        state.settled = serving.settled && is_applied;
+        if state.settled {
             return self.finish_if_settled(world, id);
         }
+
         let next_expiry = serving.next_expiry;
         let is_scheduled = state.next_check > now && state.next_check <= next_expiry;
         if next_expiry != Time::NEVER && !is_scheduled {
@@ -297,34 +282,21 @@ impl Observers {
     fn finish_if_settled(&mut self, world: &World, id: FollowedWriteId) {
         let FollowedWriteId { namespace, write } = id;
         let followed_writes = &mut self.followed_writes[namespace];
-        if !followed_writes.writes[write as usize]
-            .readers
-            .iter()
-            .all(|reader| reader.settled)
-        {
+        let readers = &followed_writes.writes[write as usize].readers;
+        if !readers.iter().all(|reader| reader.settled) {
             return;
         }
+
         followed_writes.remove_from_key(write);
         let followed = followed_writes.writes.remove(write as usize);
         if world.context.part == Part::Reads {
-            let FollowedWrites {
-                watched,
-                served_since,
-                ..
-            } = followed_writes;
-            let readers = watched.iter().zip(&followed.readers);
-            served_since.extend(readers.map(|(&reader, state)| ServedSince {
-                write,
-                reader,
-                since: state.since,
-            }));
-        } else {
-            let since: Vec<Time> = followed.readers.iter().map(|reader| reader.since).collect();
-            let spec = &world.context.trial.case.namespaces[namespace];
-            world
-                .context
-                .trial
-                .spread(spec, &followed, &since, &mut self.tallies[namespace]);
+            followed_writes.keep_results(write, &followed);
+            return;
         }
+
+        let trial = world.context.trial;
+        let spec = &trial.case.namespaces[namespace];
+        let tally = &mut self.tallies[namespace];
+        trial.count_followed(spec, &followed, followed.served_since(), tally);
     }
 }

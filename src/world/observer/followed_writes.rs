@@ -58,8 +58,7 @@ pub(crate) struct FollowedWrite {
 /// Whether a location serves a followed write.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ReaderState {
-    /// Since when it serves the write without interruption; [`Time::NEVER`] if it does not serve it
-    /// now.
+    /// Since when it has returned no older version; [`Time::NEVER`] if it would return one now.
     pub(super) since: Time,
     /// Whether all replicas have the write, and no cache on its way an older version. It is then no
     /// longer checked.
@@ -96,6 +95,11 @@ impl FollowedWrite {
         has_changed
     }
 
+    /// For each watched location, since when it returns no older version.
+    pub(super) fn served_since(&self) -> Vec<Time> {
+        self.readers.iter().map(|reader| reader.since).collect()
+    }
+
     /// Whether all replicas have this version or a newer one.
     pub(super) fn is_applied(&self, now: Time) -> bool {
         self.applied.iter().all(|&at| at <= now)
@@ -118,20 +122,6 @@ impl FollowedWrites {
         );
     }
 
-    /// Removes all writes.
-    pub(super) fn restart(&mut self) {
-        self.writes.clear();
-        self.by_key.clear();
-    }
-
-    /// Number of writes that have committed, but have not spread to all watched locations.
-    pub(super) fn unfinished(&self) -> u64 {
-        self.writes
-            .iter()
-            .filter(|(_, followed)| followed.committed != Time::NEVER)
-            .count() as u64
-    }
-
     pub(super) fn into_writes(self) -> Vec<FollowedWrite> {
         self.writes
             .into_iter()
@@ -139,8 +129,25 @@ impl FollowedWrites {
             .collect()
     }
 
-    /// Removes and returns the results for writes that were simulated before the reads.
+    /// Keeps the results for a write that was simulated before the reads.
+    pub(super) fn keep_results(&mut self, write: u32, followed: &FollowedWrite) {
+        for (&reader, state) in self.watched.iter().zip(&followed.readers) {
+            self.served_since.push(ServedSince {
+                write,
+                reader,
+                since: state.since,
+            });
+        }
+    }
+
+    /// Removes all writes that were simulated before the reads, settled or not, and returns their
+    /// results.
     pub(super) fn take_served_since(&mut self) -> Vec<ServedSince> {
+        for (write, followed) in std::mem::take(&mut self.writes) {
+            self.keep_results(write as u32, &followed);
+        }
+        self.by_key.clear();
+
         std::mem::take(&mut self.served_since)
     }
 

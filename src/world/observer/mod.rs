@@ -10,7 +10,6 @@ pub(crate) mod exchange;
 pub(crate) mod follow;
 pub(crate) mod followed_writes;
 pub(crate) mod isolated;
-pub(crate) mod own_writes;
 pub(crate) mod probe;
 pub(crate) mod propagation;
 pub(crate) mod read;
@@ -25,15 +24,14 @@ use slab::Slab;
 
 use crate::event::{Event, FetchId, ObserverEvent, ProbedWriteId};
 use crate::namespace::version_waiters::VersionWaiters;
-use crate::trial::Part;
+use crate::trial::{Part, Trial};
 use crate::write_log::ScheduledEvent;
 use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
-use edgelag_core::case::{Case, VisibilityPlan};
+use edgelag_core::case::Case;
 use edgelag_core::model::replication::Effects;
 use edgelag_core::observe::{Merge, NamespaceTally, Observations};
 use followed_writes::FollowedWrites;
-use own_writes::MissedWrites;
 use probe::ProbedWrite;
 use read::ReadStep;
 use reads::{ObserverReads, ReadId};
@@ -47,8 +45,6 @@ pub(crate) struct Observers {
     probes: Vec<ProbedWrite>,
     /// The followed writes of each namespace.
     followed_writes: Vec<FollowedWrites>,
-    /// The own writes of users that read-backs have missed, for each namespace.
-    missed_writes: Vec<MissedWrites>,
     question: Option<Question>,
     answers: Vec<HypotheticalRead>,
     /// Reads in progress.
@@ -90,28 +86,21 @@ impl ObservedWrites {
 }
 
 impl Observers {
-    /// Creates the observers of a case; `None` if it observes no writes and users do not read back
-    /// theirs.
+    /// Creates the observers of a case; `None` if it observes no writes.
     pub(crate) fn of_case(case: &Case, part: Part) -> Option<Box<Observers>> {
-        let is_positive = |share: Probability| share != Probability::ZERO;
-        let visibility = || {
-            case.namespaces
-                .iter()
-                .map(|namespace| &namespace.visibility)
-        };
-        let has_read_backs = case
-            .populations
-            .iter()
-            .any(|clients| clients.read_backs_per_second() > 0.0);
-        let is_observed =
-            |it: &VisibilityPlan| is_positive(it.probed_share) || is_positive(it.followed_share);
-        if !has_read_backs && !visibility().any(is_observed) {
+        let observes_writes = case.namespaces.iter().any(|namespace| {
+            let plan = &namespace.visibility;
+            plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
+        });
+        if !observes_writes {
             return None;
         }
+
         let mut observers = Observers::idle(case);
         if part == Part::Everything {
-            let followed_writes = observers.followed_writes.iter_mut().zip(visibility());
-            followed_writes.for_each(|(writes, visibility)| writes.watch(visibility, |_| true));
+            for (writes, namespace) in observers.followed_writes.iter_mut().zip(&case.namespaces) {
+                writes.watch(&namespace.visibility, |_| true);
+            }
         }
         Some(Box::new(observers))
     }
@@ -131,11 +120,6 @@ impl Observers {
                 .iter()
                 .map(|_| FollowedWrites::default())
                 .collect(),
-            missed_writes: case
-                .namespaces
-                .iter()
-                .map(|_| MissedWrites::default())
-                .collect(),
             version_waiters: case
                 .namespaces
                 .iter()
@@ -152,9 +136,6 @@ impl Observers {
             ObserverEvent::Follow(write) => self.follow_from_commit(write),
             ObserverEvent::CheckVisibility(write, reader) => {
                 self.check_visibility(world, write, reader);
-            }
-            ObserverEvent::CheckOwnWrites(namespace, key) => {
-                self.check_own_writes(world, namespace, key);
             }
             ObserverEvent::AskQuestion => self.send_question(world),
             ObserverEvent::ReadStep(index) => {
@@ -180,7 +161,6 @@ impl Observers {
         let mut events = Vec::new();
         for (at, followed) in observed.followed.iter().enumerate() {
             let visibility = &world.context.trial.case.namespaces[at].visibility;
-            self.followed_writes[at].restart();
             self.followed_writes[at].watch(visibility, |location| group.contains(&location));
             self.follow_recorded(NamespaceIx::from_position(at), followed, &mut events);
         }
@@ -206,21 +186,24 @@ impl Observers {
     /// Removes the followed writes of each namespace, and returns since when the watched locations
     /// serve them.
     pub(crate) fn take_served_since(&mut self) -> impl Iterator<Item = Vec<ServedSince>> {
-        self.followed_writes.iter_mut().map(|writes| {
-            let served_since = writes.take_served_since();
-            writes.restart();
-            served_since
-        })
+        self.followed_writes
+            .iter_mut()
+            .map(FollowedWrites::take_served_since)
     }
 
     /// Adds the observers' counts to the observations at the end of a trial.
-    pub(crate) fn report(self, observations: &mut Observations) {
+    pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
         observations.events += self.messages;
-        let tallies = self.tallies.into_iter().zip(&self.followed_writes);
-        for (total, (mut tally, writes)) in observations.namespaces.iter_mut().zip(tallies) {
-            tally.propagation.unfinished += writes.unfinished();
+
+        for (index, tally) in self.tallies.iter_mut().enumerate() {
+            // Writes that have not settled, such as those that a replica has missed for good.
+            for (_, followed) in &self.followed_writes[index].writes {
+                let namespace = &trial.case.namespaces[index];
+                trial.count_followed(namespace, followed, followed.served_since(), tally);
+            }
+
             tally.finish();
-            total.merge(&tally);
+            observations.namespaces[index].merge(tally);
         }
     }
 }

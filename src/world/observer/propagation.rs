@@ -1,7 +1,6 @@
 //! Records the results of followed writes: when each location serves them, and from when on reads
 //! are fresh.
 
-use super::followed_writes::StartedWrite;
 use super::threshold::threshold;
 use crate::observer::FollowedWrite;
 use crate::trial::Trial;
@@ -13,34 +12,38 @@ use edgelag_core::model::replication::{Exchange, ExchangeKind, ReadPath, Replica
 use edgelag_core::observe::{NamespaceTally, SpreadWrite, Thresholds};
 
 impl Trial<'_> {
-    /// Records a followed write that has spread to all reading locations. `since` contains the time
-    /// from which each of them serves it.
-    pub(crate) fn spread(
+    /// Records the results of a followed write. `since` has, for each reading location, the time
+    /// from which it returns no older version; [`Time::NEVER`] if there is none.
+    pub(crate) fn count_followed(
         &self,
         namespace: &Namespace,
         followed: &FollowedWrite,
-        since: &[Time],
+        since: Vec<Time>,
         tally: &mut NamespaceTally,
     ) {
-        let StartedWrite {
-            key,
-            version,
-            stream,
-            from,
-            began,
-        } = followed.write;
-        let (order, committed, since) = (stream.bits(), followed.committed, since.to_vec());
+        let horizon = self.case.horizon;
+        if followed.committed >= horizon {
+            return;
+        }
+
         let write = SpreadWrite {
-            order,
-            key,
-            version,
-            from,
-            began,
-            committed,
+            order: followed.write.stream.bits(),
+            key: followed.write.key,
+            version: followed.write.version,
+            from: followed.write.from,
+            began: followed.write.began,
+            committed: followed.committed,
             since,
         };
-        tally.count_spread(&namespace.visibility.readers, write);
-        self.draw_thresholds(namespace, followed, &mut tally.thresholds);
+        tally.count_followed(&namespace.visibility.readers, &write, horizon);
+
+        let has_spread = write.since.iter().all(|&since| since <= horizon);
+        if has_spread && write.began < namespace.visibility.examples_until {
+            tally.spread.insert(write);
+        }
+        if !followed.applied.contains(&Time::NEVER) {
+            self.draw_thresholds(namespace, followed, &mut tally.thresholds);
+        }
     }
 
     /// If reads go straight to the replicas: draws one read from each probing location and records

@@ -1,144 +1,264 @@
-//! Whether a location would serve a write, according to the present content of its caches and the
-//! replicas.
+//! Whether a location could return an older version than a write, according to the present content
+//! of its caches and the replicas. A read that fails returns no older version.
 
+use super::followed_writes::StartedWrite;
+use crate::World;
 use crate::event::FetchId;
 use crate::namespace::NamespaceState;
 use crate::namespace::caches::LocalValue;
-use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
+use crate::trial::streams::Purpose;
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Time, Version};
 use edgelag_core::model::cache::{Cache, LocalCache, TierSpec};
-use edgelag_core::model::replication::{Exchange, ExchangeKind};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant};
 
-/// Whether a location would serve a version or a newer one.
+/// What reads at a location return, compared with a write.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Serving {
-    /// Whether it would do so now.
+    /// Whether no read that begins now returns an older version.
     pub(super) fresh: bool,
-    /// Whether no older version is left that it could serve later.
+    /// Whether no older version is left that a read could return later.
     pub(super) settled: bool,
     /// The next expiry of a cache entry, which may change the result; [`Time::NEVER`] if there is
     /// no entry.
     pub(super) next_expiry: Time,
 }
 
-impl Serving {
-    /// Takes the caches of one tier into account. Returns whether each of them would answer from an
-    /// entry.
-    fn add_tier(
-        &mut self,
-        caches: &[Cache<FetchId>],
-        rules: Option<&TierSpec>,
-        key: KeyId,
-        is_fresh: impl Fn(Version) -> bool,
-        now: Time,
-    ) -> bool {
-        let Some(rules) = rules else { return false };
-        let mut all_answer = true;
-        for cache in caches {
-            self.settled &= !cache.is_fetching(key);
-            let usable = cache
-                .entry(key)
-                .map(|entry| (entry, entry.expires + rules.stale_while_revalidate))
-                .filter(|&(_, end)| now < end);
-            let Some((entry, end)) = usable else {
-                all_answer = false;
-                continue;
-            };
-            self.next_expiry = self.next_expiry.min(end);
-            if !is_fresh(entry.snapshot.version) {
-                self.fresh = false;
-                self.settled = false;
-            }
+/// What the caches of one tier on the way of a read hold.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent, because a tier has several caches"
+)]
+struct TierContent {
+    /// Whether one of them has no entry to answer from, and would pass the read on.
+    passes_on: bool,
+    /// Whether one of them would answer with an older version.
+    answers_old: bool,
+    /// Whether one of them has an expired older version that it serves if its fetch fails.
+    falls_back_to_old: bool,
+    /// Whether one of them waits for a fetch, which may bring an older version.
+    is_fetching: bool,
+    next_expiry: Time,
+}
+
+impl TierContent {
+    /// A tier that passes all reads on.
+    const ABSENT: TierContent = TierContent {
+        passes_on: true,
+        answers_old: false,
+        falls_back_to_old: false,
+        is_fetching: false,
+        next_expiry: Time::NEVER,
+    };
+
+    /// What a read gets from this tier, if the next one would give it `behind`.
+    fn answer(&self, behind: Answer) -> Answer {
+        if self.answers_old {
+            Answer::Old
+        } else if !self.passes_on {
+            Answer::Fresh
+        } else if behind == Answer::Failure && self.falls_back_to_old {
+            Answer::Old
+        } else {
+            behind
         }
-        all_answer
     }
 
-    /// Takes the local caches into account, which are in front of the others.
-    fn add_local_caches(
-        &mut self,
-        caches: &[LocalCache<LocalValue>],
-        key: KeyId,
-        is_fresh: impl Fn(Version) -> bool,
-        now: Time,
-    ) {
-        let entries = || caches.iter().filter_map(|cache| cache.entry(key, now));
-        let all_answer = !caches.is_empty() && entries().count() == caches.len();
-        let are_fresh = entries().all(|entry| is_fresh(entry.value.snapshot.version));
-        self.fresh = are_fresh && (all_answer || self.fresh);
-        self.settled &= are_fresh;
-        self.next_expiry = entries()
-            .map(|entry| entry.expires)
-            .fold(self.next_expiry, Time::min);
+    fn is_settled(&self) -> bool {
+        !self.answers_old && !self.falls_back_to_old && !self.is_fetching
     }
 }
 
-impl NamespaceState<'_> {
-    /// Whether a read that starts now at a location would return `version` or a newer one.
-    /// Considers what the caches and the replicas on its way contain at this instant. `stream`
-    /// selects the replicas if the policy chooses them at random.
+/// The worst that a read can get.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Answer {
+    Fresh,
+    Old,
+    Failure,
+}
+
+/// A comparison of the content of a namespace with one write.
+struct Inspection<'w, 'a> {
+    world: &'w World<'a>,
+    namespace: &'w NamespaceState<'a>,
+    write: &'w StartedWrite,
+    now: Time,
+}
+
+impl World<'_> {
+    /// What a read that starts now at a location would return, compared with a write. Considers
+    /// what the caches and the replicas on its way contain at this instant.
     pub(super) fn would_serve(
         &self,
+        namespace: NamespaceIx,
         location: LocationIx,
-        key: KeyId,
-        version: Version,
-        now: Time,
-        stream: RngStream,
+        write: &StartedWrite,
     ) -> Serving {
-        let (edge, upper) = (self.spec.edge.as_ref(), self.spec.upper.as_ref());
-        let mut serving = Serving {
-            fresh: true,
-            settled: true,
-            next_expiry: Time::NEVER,
+        let state = &self.namespaces[namespace];
+        let inspection = Inspection {
+            world: self,
+            namespace: state,
+            write,
+            now: self.context.now(),
         };
-        let mut from_upper = serving;
-        let is_fresh = |held| self.replicas.covers(held, version);
-        let edge_answers = serving.add_tier(self.edge_caches(location), edge, key, is_fresh, now);
-        let upper = upper.map(|upper| &upper.rules);
-        let upper_answers =
-            from_upper.add_tier(self.upper_caches(location), upper, key, is_fresh, now);
-        let holds_fresh = |replica| is_fresh(self.replicas.version_at(replica, key, now));
-        let are_replicas_fresh = self.is_fresh_at_nearest((location, key), stream, holds_fresh);
-        if !edge_answers {
-            serving.fresh &= from_upper.fresh && (upper_answers || are_replicas_fresh);
+
+        let upper_rules = state.spec.upper.as_ref().map(|upper| &upper.rules);
+        let tiers = [
+            inspection.shared_tier(state.upper_caches(location), upper_rules),
+            inspection.shared_tier(state.edge_caches(location), state.spec.edge.as_ref()),
+            inspection.local_tier(state.local_caches(location)),
+        ];
+
+        // Follow the answer from the replicas back to the client.
+        let mut answer = inspection.answer_of_replicas(location);
+        let mut settled = answer != Answer::Old;
+        let mut next_expiry = Time::NEVER;
+        for tier in &tiers {
+            answer = tier.answer(answer);
+            settled &= tier.is_settled();
+            next_expiry = next_expiry.min(tier.next_expiry);
         }
-        serving.settled &= from_upper.settled && are_replicas_fresh;
-        serving.next_expiry = serving.next_expiry.min(from_upper.next_expiry);
-        serving.add_local_caches(self.local_caches(location), key, is_fresh, now);
-        serving
+
+        Serving {
+            fresh: answer != Answer::Old || self.context.is_closed(namespace, location),
+            settled,
+            next_expiry,
+        }
+    }
+}
+
+impl Inspection<'_, '_> {
+    fn is_old(&self, held: Version) -> bool {
+        !self.namespace.replicas.covers(held, self.write.version)
     }
 
-    /// Whether one of the R nearest replicas that a read from a location asks has a fresh version.
-    /// R is the number of answers that it waits for.
-    fn is_fresh_at_nearest(
-        &self,
-        (location, key): (LocationIx, KeyId),
-        stream: RngStream,
-        is_fresh: impl Fn(ReplicaIx) -> bool,
-    ) -> bool {
-        let placement = &*self.placement;
-        let at = match &self.spec.upper {
+    /// The content of edge caches or upper caches; `rules` is `None` if the tier does not exist.
+    fn shared_tier(&self, caches: &[Cache<FetchId>], rules: Option<&TierSpec>) -> TierContent {
+        let Some(rules) = rules else {
+            return TierContent::ABSENT;
+        };
+
+        let mut content = TierContent {
+            passes_on: false,
+            ..TierContent::ABSENT
+        };
+        for cache in caches {
+            content.is_fetching |= cache.is_fetching(self.write.key);
+            let Some(entry) = cache.entry(self.write.key) else {
+                content.passes_on = true;
+                continue;
+            };
+
+            let is_old = self.is_old(entry.snapshot.version);
+            let served_until = entry.expires + rules.stale_while_revalidate;
+            if self.now < served_until {
+                content.answers_old |= is_old;
+                content.next_expiry = content.next_expiry.min(served_until);
+                continue;
+            }
+
+            content.passes_on = true;
+            let kept_until = entry.expires + rules.stale_if_error;
+            if is_old && self.now < kept_until {
+                content.falls_back_to_old = true;
+                content.next_expiry = content.next_expiry.min(kept_until);
+            }
+        }
+        content
+    }
+
+    fn local_tier(&self, caches: &[LocalCache<LocalValue>]) -> TierContent {
+        let mut content = TierContent {
+            passes_on: caches.is_empty(),
+            ..TierContent::ABSENT
+        };
+        for cache in caches {
+            let Some(entry) = cache.entry(self.write.key, self.now) else {
+                content.passes_on = true;
+                continue;
+            };
+
+            content.answers_old |= self.is_old(entry.value.snapshot.version);
+            content.next_expiry = content.next_expiry.min(entry.expires);
+        }
+        content
+    }
+
+    /// What the R nearest replicas answer to a read from a location, among those that it asks and
+    /// that respond. R is the number of answers that it waits for.
+    fn answer_of_replicas(&self, location: LocationIx) -> Answer {
+        let policy = &self.namespace.spec.policy;
+        let placement = &*self.namespace.placement;
+        let sender = match &self.namespace.spec.upper {
             Some(upper) => upper.at[usize::from(upper.serving[location])],
             None => location,
         };
-        let coordinator = self
-            .spec
-            .policy
-            .coordinator(ExchangeKind::Read, at, placement);
-        let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, stream);
-        let (mut asked, mut fresh) = (0, 0);
-        let r = self
-            .spec
-            .policy
-            .for_each_read_target(&exchange, placement, |replica| {
-                (asked, fresh) = (asked + 1, fresh + u16::from(is_fresh(replica)));
-            });
-        // Which replicas are nearest rarely matters.
-        let nearest = || {
-            self.spec
-                .policy
-                .read_targets_by_preference(&exchange, placement)
-                .into_iter()
-                .take(usize::from(r))
+
+        // The stream selects the replicas if the policy chooses them at random.
+        let stream = Purpose::Follow
+            .of(self.write.stream)
+            .substream(self.world.context.trial.streams.location(location));
+        let coordinator = policy.coordinator(ExchangeKind::Read, sender, placement);
+        let read = Exchange::new(self.write.key, ExchangeKind::Read, coordinator, stream);
+        if !self.is_coordinated(sender, &read) {
+            return Answer::Failure;
+        }
+
+        let mut responding = 0;
+        let mut old = 0;
+        let awaited = policy.for_each_read_target(&read, placement, |replica| {
+            if self.responds(replica, coordinator) {
+                responding += 1;
+                old += u16::from(self.holds_old(replica));
+            }
+        });
+
+        if responding < awaited {
+            return Answer::Failure;
+        }
+        if old < awaited {
+            return Answer::Fresh;
+        }
+        if old == responding {
+            return Answer::Old;
+        }
+
+        // Only here does it matter which replicas are nearest, which takes longer to find out.
+        let mut nearest = policy
+            .read_targets_by_preference(&read, placement)
+            .into_iter()
+            .filter(|&replica| self.responds(replica, coordinator))
+            .take(usize::from(awaited));
+        if nearest.all(|replica| self.holds_old(replica)) {
+            Answer::Old
+        } else {
+            Answer::Fresh
+        }
+    }
+
+    fn holds_old(&self, replica: ReplicaIx) -> bool {
+        let replicas = &self.namespace.replicas;
+        self.is_old(replicas.version_at(replica, self.write.key, self.now))
+    }
+
+    /// Whether a read from `sender` reaches a coordinator that may answer it.
+    fn is_coordinated(&self, sender: LocationIx, read: &Exchange) -> bool {
+        let state = self.namespace;
+        self.are_connected(sender, read.coordinator)
+            && state.is_up(Participant::Coordinator, read.coordinator)
+            && !state.lease_expired(read, self.now)
+    }
+
+    fn responds(&self, replica: ReplicaIx, coordinator: LocationIx) -> bool {
+        let state = self.namespace;
+        let node = Participant::Replica(replica);
+        self.are_connected(coordinator, state.placement.at[replica])
+            && state.responds_to(node, Message::Read, coordinator, self.now)
+    }
+
+    fn are_connected(&self, one: LocationIx, other: LocationIx) -> bool {
+        let Some(faults) = &self.world.context.faults else {
+            return true;
         };
-        fresh > 0 && (asked - fresh < r || nearest().any(&is_fresh))
+        !faults.is_partitioned(one, other) && !faults.is_partitioned(other, one)
     }
 }

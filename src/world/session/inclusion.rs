@@ -145,6 +145,6 @@ pub(crate) fn count_session_violations(
     }
     for (place, step) in steps_back(history, &went_back) {
         let tally = &mut namespaces[history.records[place].namespace.index()].tally;
-        tally.session_times.step_back.record(step.as_nanos());
+        tally.step_back.record(step.as_nanos());
     }
 }

@@ -42,7 +42,7 @@ pub(crate) struct Recorder {
     /// tokens.
     seen: FxHashMap<(ClientId, KeyId), Version>,
     /// For each read-back in progress, the write that it follows, by the random stream of the read.
-    own_writes: FxHashMap<u64, OwnWrite>,
+    own_writes: FxHashMap<u64, Version>,
 }
 
 /// The operations of a population that are recorded.
@@ -61,15 +61,7 @@ pub(crate) struct PendingReadBack {
     pub(crate) client: ClientId,
     pub(crate) location: LocationIx,
     pub(crate) arrival: Arrival,
-    pub(crate) write: OwnWrite,
-}
-
-/// A write that its user reads back.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct OwnWrite {
-    pub(crate) version: Version,
-    /// When the user received the answer to the write.
-    pub(crate) answered: Time,
+    pub(crate) written: Version,
 }
 
 impl Recorder {
@@ -222,10 +214,10 @@ impl Recorder {
             client,
             location,
             arrival,
-            write,
+            written,
         } = read_back;
         self.open(case, *client, *location, arrival);
-        self.own_writes.insert(arrival.rng_stream.bits(), *write);
+        self.own_writes.insert(arrival.rng_stream.bits(), *written);
     }
 
     /// Adds the record of an operation that begins.
@@ -352,7 +344,7 @@ impl Recorder {
         rng_stream: RngStream,
         read: &JudgedRead,
         (verdict, cause): (Verdict, Option<Cause>),
-    ) -> Option<OwnWrite> {
+    ) -> Option<Version> {
         let place = self.open.remove(&rng_stream.bits())?;
         self.records[place as usize].version = read.snapshot.version;
         self.update_token(place);

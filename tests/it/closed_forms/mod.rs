@@ -18,6 +18,7 @@ mod purge;
 mod queues;
 mod quorum;
 mod sessions;
+mod stale_for;
 mod staleness;
 mod tiers;
 mod ttl;

@@ -119,7 +119,7 @@ fn a_write_has_spread_when_the_next_purge_arrives() {
     let found = run(&text.visibility("delays = [], writes = 1").text());
     agrees(
         "propagation",
-        found.write("propagation_100", "mean"),
+        found.read("stale_for", "mean"),
         0.823_951_122_372_809_9,
     );
 }

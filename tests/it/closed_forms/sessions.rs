@@ -16,18 +16,13 @@ use crate::scenario_text::scenario;
 /// are of such users, also in a Poisson process. Hardly any user writes twice within T.
 ///
 /// The time E from the write until the entry expires is uniform up to T. The edge returns the write
-/// from then on. So users who miss it do so for E[E | E > d] = (T + d)/2 on average, and for an
-/// exponential d for (T²/2 − 1/θ² + e^(−θT)(T/θ + 1/θ²))/(T − (1 − e^(−θT))/θ).
+/// from then on. An entry exists in 30 of 31 cases, so the old value lasts 30/31 · T/2 on average.
 #[test]
 #[ignore = "slow: 4 s"]
 fn a_user_misses_its_own_write_behind_a_ttl() {
-    for (after, expected, lag) in [
-        ("constant = '10s'", 0.806_451_612_903_225_8, 35.0),
-        (
-            "exponential.mean = '10s'",
-            0.806_851_411_641_397_7,
-            34.017_838_172_390_27,
-        ),
+    for (after, expected) in [
+        ("constant = '10s'", 0.806_451_612_903_225_8),
+        ("exponential.mean = '10s'", 0.806_851_411_641_397_7),
     ] {
         let sessions = format!("users = 1_000_000, read_back = {{ at = 'edge', after.{after} }}");
         let writers =
@@ -42,7 +37,8 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
             found.read("stale_read_backs", "rate"),
             expected,
         );
-        agrees_within(0.01, "lag", found.read("read_back_lag", "mean"), lag, 0.0);
+        let mean = found.read("stale_for", "mean");
+        agrees_within(0.01, "stale for", mean, 30.0 / 31.0 * 30.0, 0.0);
         agrees("hits", found.read("hit_ratio", "rate"), 30.0 / 31.0);
     }
 }

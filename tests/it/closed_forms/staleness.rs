@@ -43,7 +43,7 @@ fn instant_fetch(
     agrees("mean overdue of hits", of_hits, known.mean_overdue_of_hits);
     agrees(
         "mean overdue of stale",
-        found.read("overdue", "mean"),
+        found.ratio(|tally| (judged(tally).overdue as f64 / 1e9, judged(tally).stale)),
         known.mean_overdue_of_stale,
     );
     lag(&found, &known.lag);

@@ -82,7 +82,8 @@ fn the_tier_that_held_an_overwritten_value_is_the_cause() {
         agrees_within(0.05, cause.name(), point.of_reads, share, 0.0);
     }
     // The last read of a cycle returns a value of 26 s, less than the sum of the TTLs, 29.5 s.
-    let longest = found.read("overdue", "max").value;
+    let longest = found.each(|tally| tally.overdue.max()).max().flatten();
+    let longest = longest.expect("reads are stale") as f64 / 1e9;
     assert!((25.0..=26.03).contains(&longest), "{longest}");
 }
 
@@ -96,7 +97,7 @@ fn writes_are_visible_when_the_last_tier_has_expired() {
         .visibility("delays = [], writes = 1")
         .text();
     for execution in [Execution::General, Execution::Direct] {
-        let spread = run_by(execution, &text).write("propagation_100", "mean");
+        let spread = run_by(execution, &text).read("stale_for", "mean");
         agrees_within(0.03, "visible", spread, 26.5 * 26.5 / 54.0, 0.0);
     }
 }

@@ -239,9 +239,8 @@ fn intervals_of_t_visibility_have_the_expected_width() {
     );
 }
 
-/// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. Half of
-/// them have it after Σ 20/i over i = 6..10 on average, all of them after Σ 20/i over i = 1..10.
-/// The 99th percentile of the latter is −20 ln(1 − 0.99^(1/10)).
+/// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. All of
+/// them have it after Σ 20/i over i = 1..10 on average. The 99th percentile is −20 ln(1 − 0.99^(1/10)).
 #[test]
 #[ignore = "slow: 14 s"]
 fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
@@ -259,18 +258,13 @@ fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
         .clients("writers", "primary", "arrivals.every = '2s', mix.write = 1");
     let found = run(&text.text());
     agrees(
-        "half of them",
-        millis(found.write("propagation_50", "mean")),
-        12.912_698_412_698_413,
-    );
-    agrees(
         "all of them",
-        millis(found.write("propagation_100", "mean")),
+        millis(found.read("stale_for", "mean")),
         58.579_365_079_365_076,
     );
     agrees_in_resolution(
         "p99",
-        millis(found.write("propagation_100", "p99")),
+        millis(found.read("stale_for", "p99")),
         138.064_735_889_521_96,
     );
     let curve = &found.curves.propagation;

@@ -43,7 +43,6 @@ fn without_observers(mut seen: Observations, other: &Observations) -> String {
     seen.events = other.events;
     for (here, there) in seen.namespaces.iter_mut().zip(&other.namespaces) {
         here.thresholds.clone_from(&there.thresholds);
-        here.propagation.clone_from(&there.propagation);
         here.spread.clone_from(&there.spread);
 
         copy_observed(&mut here.all, &there.all);
@@ -58,7 +57,7 @@ fn without_observers(mut seen: Observations, other: &Observations) -> String {
 
 fn copy_observed(to: &mut LocationTally, from: &LocationTally) {
     to.probes.clone_from(&from.probes);
-    to.propagation.clone_from(&from.propagation);
+    to.stale_times.clone_from(&from.stale_times);
 }
 
 /// Compares a trial without observers with one in which every write is probed and sampled, every

@@ -99,8 +99,8 @@ pub static KEY_METRICS: [KeyMetric; 23] = [
     share("edge byte hits", Read, MetricName::ByteHitRatio).with_heading("byte hits"),
     share("fresh at commit", Read, MetricName::FreshAtCommit),
     seconds(
-        "visible everywhere p99",
-        Measure::new(Write, MetricName::Propagation100, Stat::P99),
+        "max staleness",
+        Measure::new(Read, MetricName::StaleFor, Stat::Max),
     ),
     share("read availability", Read, MetricName::Availability),
     share("write availability", Write, MetricName::Availability),

@@ -16,6 +16,7 @@ use crate::model::price::CostItem;
 const RATE: &[Stat] = &[Rate];
 const MEAN: &[Stat] = &[Mean];
 const TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, Max];
+const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
 const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
 const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
 const THRESHOLDS: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
@@ -321,12 +322,11 @@ metrics! {
         .means("Mean number of committed versions that a read is behind")
         .less_is_better(),
 
-    Overdue = all_locations_only("overdue", Seconds, TIMES, READING_OR_LISTING)
+    StaleFor = all_and_each_location("stale_for", Seconds, STALE_TIMES, READ)
         .means(
-            "Age of staleness: time from the first commit that a stale read missed to the start \
-             of the read"
+            "Time from the commit of a write or delete until no read can return an older value. \
+             An interval up to infinity means \"at least\": old values outlived the trials"
         )
-        .at_locations(MEAN)
         .less_is_better(),
 
     Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
@@ -408,13 +408,6 @@ metrics! {
             "Share of read-backs that returned an older value than the one their user had written"
         ),
 
-    ReadBackLag = all_locations_only("read_back_lag", Seconds, TIMES, READ)
-        .means(
-            "For stale read-backs: time from the answer to the write until reads at that location \
-             return it"
-        )
-        .less_is_better(),
-
     MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
         .means(
             "Monotonic-read violations: share of session reads that returned an older version \
@@ -438,30 +431,6 @@ metrics! {
             "Writes-follow-reads violations: share of session operations that saw a write without \
              what its writer had read"
         ),
-
-    Propagation50 = all_locations_only("propagation_50", Seconds, TIMES, WRITE)
-        .means("Time from a commit until half of the locations would serve the write")
-        .less_is_better(),
-
-    Propagation90 = all_locations_only("propagation_90", Seconds, TIMES, WRITE)
-        .means("Time from a commit until 90 % of the locations would serve the write")
-        .less_is_better(),
-
-    Propagation99 = all_locations_only("propagation_99", Seconds, TIMES, WRITE)
-        .means("Time from a commit until 99 % of the locations would serve the write")
-        .less_is_better(),
-
-    Propagation100 = all_locations_only("propagation_100", Seconds, TIMES, WRITE)
-        .means("Time from a commit until all locations would serve the write")
-        .less_is_better(),
-
-    PropagationUnfinished = all_locations_only("propagation_unfinished", Number, RATE, WRITE)
-        .means(
-            "Share of followed writes that some location would still not serve at the end of the \
-             trial"
-        )
-        .independent_events(Writes)
-        .less_is_better(),
 
     Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)
         .means(

@@ -43,7 +43,7 @@ pub(super) fn figure_of_row(measure: Measure) -> Figure {
     match (measure.metric, measure.op) {
         (MetricName::Latency, OpLabel::READ) => Figure::Read(measure.stat),
         (MetricName::Latency, OpLabel::AllWrites) => Figure::Write(measure.stat),
-        (MetricName::Overdue, OpLabel::READ) => Figure::StaleFor(measure.stat),
+        (MetricName::StaleFor, OpLabel::READ) => Figure::StaleFor(measure.stat),
         (MetricName::LostWrites, _) => Figure::LostWrites,
         _ => Figure::all_named()
             .find(|figure| figure.measures() == [measure])
@@ -54,6 +54,11 @@ pub(super) fn figure_of_row(measure: Measure) -> Figure {
 /// The error for a name that is neither a figure nor a metric.
 pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
     let help = match probable_name(&name.text.to_lowercase()) {
+        _ if is_former_name_of_stale_for(name.text) => {
+            "use `stale_for`, the longest time for which an old value can be read, or a percentile \
+             such as `stale_for.p99`"
+                .to_owned()
+        }
         Some(similar) => format!("did you mean `{similar}`?"),
         None => "`edgelag metrics` lists all figures and metrics".to_owned(),
     };
@@ -62,6 +67,10 @@ pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
         format!("unknown figure `{}`", name.text),
     )
     .help(help)
+}
+
+fn is_former_name_of_stale_for(name: &str) -> bool {
+    name.starts_with("propagation_") || ["overdue", "read_back_lag"].contains(&name)
 }
 
 /// The figure or metric that somebody who writes an unknown name probably means.

@@ -67,8 +67,7 @@ pub(crate) fn run(
     Ok(observations)
 }
 
-/// Counts how long each followed write took to reach all reading locations. Writes that did not are
-/// counted as unfinished.
+/// Counts how long each followed write took to reach the reading locations.
 fn count_followed_writes(
     trial: &Trial,
     namespace: NamespaceIx,
@@ -85,11 +84,7 @@ fn count_followed_writes(
     }
     let tally = &mut observations.namespaces[namespace];
     for (followed, since) in followed.iter().zip(since.chunks_exact(readers.max(1))) {
-        if since.contains(&Time::NEVER) {
-            tally.propagation.unfinished += 1;
-        } else {
-            trial.spread(spec, followed, since, tally);
-        }
+        trial.count_followed(spec, followed, since.to_vec(), tally);
     }
 }
 

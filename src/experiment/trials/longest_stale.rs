@@ -1,0 +1,136 @@
+//! The longest time for which an old value could be read, from all that the trials saw.
+
+use super::case_trials::per_trial;
+use edgelag_core::case::{Case, Namespace};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{LocationTally, NamespaceTally, StaleTimes};
+use edgelag_core::stats::Redistribution;
+
+/// A time is clearly longer than another if it exceeds it by this factor.
+const CLEARLY_LONGER: f64 = 1.2;
+
+/// The maximum of `stale_for`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LongestStale {
+    pub(crate) nanos: u64,
+    /// Whether the trials were too short to show the true maximum.
+    pub(crate) is_lower_bound: bool,
+}
+
+impl LongestStale {
+    /// At any location. `tallies` has one element for each trial.
+    pub(crate) fn anywhere(
+        case: &Case,
+        namespace: &Namespace,
+        tallies: &[&NamespaceTally],
+    ) -> LongestStale {
+        let mut evidence = Evidence::new(namespace, &per_trial(tallies, |tally| &tally.all));
+        for tally in tallies {
+            let threshold = tally.thresholds.later.max().unwrap_or(0);
+            evidence.ended = evidence.ended.max(threshold);
+        }
+
+        evidence.longest(evidence.is_cut_short(case))
+    }
+
+    /// At one location, if `self` is the maximum at any location.
+    pub(crate) fn at(
+        self,
+        case: &Case,
+        namespace: &Namespace,
+        tallies: &[&LocationTally],
+    ) -> LongestStale {
+        // A location has fewer observations, so by chance they may look as if they were cut short.
+        let evidence = Evidence::new(namespace, tallies);
+        evidence.longest(self.is_lower_bound && evidence.is_cut_short(case))
+    }
+
+    /// The distribution of the times of followed writes, if `self` is their maximum.
+    pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> Redistribution {
+        let distribution = Redistribution::new(&per_trial(trials, |times| &times.sample));
+        if self.is_lower_bound {
+            distribution
+        } else {
+            distribution.with_hidden_ending_at(self.nanos)
+        }
+    }
+}
+
+/// The longest times that each kind of observation showed, in nanoseconds; 0 if it showed none.
+#[derive(Default)]
+struct Evidence {
+    /// The age of a stale read or a stale probe. How much longer its value lasted is not known.
+    read: u64,
+    /// A time whose end was seen.
+    ended: u64,
+    /// The age of an old value at the horizon.
+    outliving: u64,
+    /// How long such a value would last without further traffic.
+    projected: u64,
+}
+
+impl Evidence {
+    fn new(namespace: &Namespace, tallies: &[&LocationTally]) -> Evidence {
+        let mut evidence = Evidence::default();
+        for tally in tallies {
+            let times = &tally.stale_times;
+            evidence.read = evidence.read.max(oldest_read(namespace, tally));
+            evidence.ended = evidence.ended.max(times.sample.ended.max());
+            evidence.outliving = evidence.outliving.max(times.oldest_at_horizon);
+            evidence.projected = evidence.projected.max(times.projected);
+        }
+        evidence
+    }
+
+    fn seen(&self) -> u64 {
+        self.read.max(self.ended).max(self.outliving)
+    }
+
+    /// Whether longer trials may show much longer times.
+    ///
+    /// Old values of the last writes nearly always outlive a trial. That matters only if they would
+    /// not end like the earlier ones did.
+    fn is_cut_short(&self, case: &Case) -> bool {
+        // Faults end at the horizon, so the projection of such a value says nothing.
+        let outlasts_all_others = self.outliving > self.ended;
+        let would_last_longer = is_clearly_longer(self.projected, self.seen());
+
+        // Nothing tells when the old value of a write that was not followed ends.
+        let is_read_to_the_end = is_clearly_longer(self.read, self.ended)
+            && self.read as f64 / 1e9 > case.horizon.as_secs_f64() / 2.0;
+
+        outlasts_all_others || would_last_longer || is_read_to_the_end
+    }
+
+    fn longest(&self, is_lower_bound: bool) -> LongestStale {
+        let nanos = if is_lower_bound {
+            self.seen()
+        } else {
+            self.seen().max(self.projected)
+        };
+
+        LongestStale {
+            nanos,
+            is_lower_bound,
+        }
+    }
+}
+
+/// The greatest age of a stale read, of a stale get of an update, or of a stale probe.
+fn oldest_read(namespace: &Namespace, tally: &LocationTally) -> u64 {
+    let mut oldest = 0;
+    for op in [OpKind::Read, OpKind::Update] {
+        oldest = oldest.max(tally.op(op).judged.max_overdue);
+    }
+
+    for (delay, probes) in namespace.visibility.delays.iter().zip(&tally.probes) {
+        if probes.iter().any(|fresh| fresh.hits < fresh.of) {
+            oldest = oldest.max(delay.as_nanos());
+        }
+    }
+    oldest
+}
+
+fn is_clearly_longer(nanos: u64, other: u64) -> bool {
+    nanos as f64 > CLEARLY_LONGER * other as f64
+}

@@ -1,0 +1,356 @@
+//! How long old values can be read: `stale_for`.
+
+use edgelag_core::case::{MetricName, Stat};
+use edgelag_core::stats::Estimate;
+use edgelag_experiment::Row;
+
+use crate::lab::{rows, run, try_load};
+
+/// The rows of `stale_for` in one run.
+struct StaleFor(Vec<Row>);
+
+impl StaleFor {
+    #[track_caller]
+    fn of(text: &str) -> StaleFor {
+        let mut rows = rows(text);
+        rows.retain(|row| row.metric() == MetricName::StaleFor);
+        StaleFor(rows)
+    }
+
+    /// In the namespace `kv`.
+    #[track_caller]
+    fn at(&self, location: Option<&str>, stat: Stat) -> Estimate {
+        let row = self.0.iter().find(|row| {
+            row.namespace() == Some("kv") && row.location() == location && row.stat() == stat
+        });
+        row.expect("the row exists").estimate
+    }
+
+    #[track_caller]
+    fn overall(&self, stat: Stat) -> Estimate {
+        self.at(None, stat)
+    }
+}
+
+/// Asserts that the truth lies in the interval, widened to twice its size, and that the interval is
+/// narrow enough to tell.
+#[track_caller]
+fn assert_covers(estimate: Estimate, truth: f64) {
+    let (low, high) = estimate.interval.expect("there are enough writes");
+    let margin = (high - low) / 2.0;
+
+    assert!(margin < 0.3 * truth, "{estimate:?} says little");
+    assert!(
+        (low - margin..=high + margin).contains(&truth),
+        "{estimate:?} instead of {truth}"
+    );
+}
+
+/// Asserts a maximum that the trials were long enough to show.
+#[track_caller]
+fn assert_up_to(estimate: Estimate, least: f64, most: f64) {
+    assert!((least..=most).contains(&estimate.value), "{estimate:?}");
+    assert_eq!(estimate.interval, None, "{estimate:?}");
+}
+
+#[track_caller]
+fn assert_at_least(estimate: Estimate, least: f64, most: f64) {
+    assert!((least..=most).contains(&estimate.value), "{estimate:?}");
+    assert!(estimate.is_lower_bound(), "{estimate:?}");
+}
+
+/// One store in Washington, and readers behind an edge cache in Frankfurt. Each of 50 keys is read
+/// 0.1 times a second.
+fn cached(horizon: &str, edge: &str, writers: &str) -> String {
+    format!(
+        r#"
+        trials = 10
+        horizon = "{horizon}"
+        network.rtt.constant = "2ms"
+
+        [namespace.kv]
+        keys.count = 50
+        replicas = ["IAD"]
+        replication.single = {{}}
+        cache.edge = {{ {edge} }}
+
+        [client]
+        readers = {{ at = "FRA", namespace = "kv", arrivals.poisson = "5/s" }}
+        writers = {{ at = "IAD", namespace = "kv", {writers} }}
+        "#
+    )
+}
+
+const SOFT_PURGE: &str = "ttl = '1h', stale_while_revalidate = '1d', purge.soft = true";
+const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
+
+/// The first read after a soft purge renews the entry, so the time is exponential with a mean of
+/// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the horizon,
+/// but that must not make the last writes take a day.
+#[test]
+fn percentiles_do_not_depend_on_the_horizon() {
+    for horizon in ["3min", "30min"] {
+        let found = StaleFor::of(&cached(horizon, SOFT_PURGE, WRITES));
+
+        assert_covers(found.overall(Stat::P50), 6.931);
+        assert_covers(found.overall(Stat::P90), 23.026);
+        assert_covers(found.overall(Stat::P99), 46.052);
+        assert_at_least(found.overall(Stat::Max), 46.0, 200.0);
+    }
+}
+
+/// A fifth of the purges is lost, and the next write of the key, once an hour, sends another one.
+/// So P(longer than t) = 0.2 · 0.989 · exp(−0.8 t / 1 h), where 0.989 is the chance of an entry.
+/// That is 1 % at 3.73 h.
+#[test]
+fn a_lost_purge_lasts_until_the_next_one() {
+    let found = StaleFor::of(
+        r#"
+        horizon = "12h"
+
+        [namespace.kv]
+        keys.count = 100
+        replicas = ["IAD"]
+        replication.single = {}
+        cache.edge = { ttl = "24h", purge = { loss = "20%" } }
+
+        [client]
+        readers = { at = "IAD", namespace = "kv", arrivals.poisson = "2/s" }
+        writers = { at = "IAD", namespace = "kv", arrivals.poisson = "100/h", mix.write = 1 }
+        "#,
+    );
+
+    assert_covers(found.overall(Stat::P99), 3.73 * 3600.0);
+    assert_at_least(found.overall(Stat::Max), 3.73 * 3600.0, 12.0 * 3600.0);
+}
+
+/// An entry is served for at most its TTL after a fetch of 1 ms, also if the key was deleted. The
+/// last writes outlive each trial, but like all others they would end within the TTL.
+#[test]
+fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
+    for operation in ["write", "delete"] {
+        let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
+        let found = StaleFor::of(&cached("1min", "ttl = '10s'", &writers));
+
+        assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
+        assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
+    }
+}
+
+/// An entry with a TTL of 300 s exists in 30 of 31 cases, with a remaining time that is uniform.
+/// So after 70 s three quarters of the old values are still there, and the median is 145 s.
+#[test]
+fn times_beyond_the_horizon_are_lower_bounds() {
+    let found = StaleFor::of(&cached("70s", "ttl = '300s'", WRITES));
+
+    // Reads also miss writes from before the measured time.
+    assert_at_least(found.overall(Stat::Max), 60.0, 300.001);
+    for stat in [Stat::P50, Stat::P99] {
+        assert_at_least(found.overall(stat), 60.0, 70.0);
+        assert_at_least(found.at(Some("FRA"), stat), 60.0, 70.0);
+    }
+    assert_at_least(found.overall(Stat::Mean), 50.0, 70.0);
+
+    let curve = run(&cached("70s", "ttl = '300s'", WRITES))
+        .curves
+        .propagation;
+    let last = curve.last().expect("writes were followed");
+    assert!(last.estimate.value < 0.35, "{last:?}");
+}
+
+/// Without followed writes, only stale reads tell how long it takes.
+#[test]
+fn reads_alone_give_a_maximum() {
+    let unobserved = |edge: &str| {
+        let text = cached("70s", edge, WRITES);
+        StaleFor::of(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
+    };
+
+    assert_up_to(unobserved("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
+    assert_at_least(unobserved("ttl = '1h'").overall(Stat::Max), 50.0, 3600.0);
+}
+
+/// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.
+#[test]
+fn the_place_of_a_read_back_counts() {
+    let found = StaleFor::of(
+        r#"
+        trials = 3
+        horizon = "70s"
+        network.rtt.constant = "1ms"
+        locations.own = { p = {}, r = {} }
+
+        [namespace.kv]
+        keys.count = 10000
+        replicas = ["p", "r"]
+        replication.primary-backup = { primary = "p", lag = "3s" }
+
+        [client.app]
+        at = "p"
+        namespace = "kv"
+        arrivals.poisson = "10/s"
+        mix.write = 1
+        sessions = { users = 10, read_back = { at = "r", after = "100ms" } }
+        "#,
+    );
+
+    assert_up_to(found.overall(Stat::Max), 3.0005, 3.0005);
+    assert_up_to(found.at(Some("r"), Stat::Max), 3.0005, 3.0005);
+    assert!((found.overall(Stat::P50).value - 3.0005).abs() < 0.003);
+}
+
+/// Workers KV caches for 60 s, which a trial of 70 s can show. A late store adds some seconds.
+#[test]
+fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
+    let found = StaleFor::of(
+        r#"
+        extends = "preset:workers-kv"
+        trials = 3
+        warmup = "0s"
+        horizon = "70s"
+        locations.edges = ["IAD", "FRA", "NRT"]
+        namespace.kv.keys.count = 3000
+        client.users = { arrivals.poisson = "100/s", mix = { read = 0.9, write = 0.1 } }
+        "#,
+    );
+
+    for stat in [Stat::P99, Stat::Max] {
+        let estimate = found.overall(stat);
+        assert!((55.0..80.0).contains(&estimate.value), "{estimate:?}");
+    }
+}
+
+/// Only some of the logouts are followed. Among the others, one reaches a store late and is then
+/// cached for a whole TTL of 60 s.
+#[test]
+fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
+    let found = run(r#"
+        extends = "preset:workers-kv"
+        trials = 2
+        horizon = "150s"
+        locations.edges = ["JFK", "SFO", "ORD", "LHR", "FRA", "GRU", "BOM", "SIN", "NRT", "SYD"]
+        namespace.kv.keys.count = 30_000
+        namespace.kv.visibility.writes = "1%"
+        client.users = { arrivals.poisson = "303/s", mix = { read = 200, write = 1, delete = 1 } }
+        "#);
+
+    let seconds = |nanos: u64| nanos as f64 / 1e9;
+    let read = found.each(|tally| tally.overdue.max().unwrap_or(0)).max();
+    let followed = found.each(|tally| tally.all.stale_times.sample.ended.max());
+
+    assert!(followed.max() < read, "the reads were not needed");
+    assert!(Some(found.read("stale_for", "max").value) >= read.map(seconds));
+}
+
+/// Three timers of 30 s with independent phases: the sum of three uniform times has a mean of 45 s,
+/// and exceeds 90 − 30 · 0.06^(1/3) = 78.3 s in 1 % of the cases.
+#[test]
+fn times_add_up_along_streams_of_changes() {
+    let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";
+    let found = StaleFor::of(&format!(
+        r#"
+        trials = 400
+        horizon = "20min"
+
+        [namespace]
+        registry = {{ {store} }}
+        response = {{ {store}, source = {{ namespace = "registry", batch = "30s" }} }}
+        client = {{ {store}, source = {{ namespace = "response", batch = "30s" }} }}
+        kv = {{ {store}, source = {{ namespace = "client", batch = "30s" }} }}
+
+        [client]
+        callers = {{ at = "IAD", namespace = "kv", arrivals.poisson = "0.1/s" }}
+        nodes = {{ at = "IAD", namespace = "registry", arrivals.poisson = "1/min", mix.write = 1 }}
+        "#
+    ));
+
+    assert_covers(found.overall(Stat::Mean), 45.0);
+    assert_covers(found.overall(Stat::P99), 78.26);
+    assert_up_to(found.overall(Stat::Max), 78.0, 90.01);
+}
+
+/// Three replicas with clients at each, and one fault.
+fn replicated(replication: &str, fault: &str) -> StaleFor {
+    StaleFor::of(&format!(
+        r#"
+        trials = 3
+        horizon = "60s"
+        network.rtt.constant = "40ms"
+        fault.tokyo = {{ {fault} }}
+
+        [namespace.kv]
+        keys.count = 1000
+        replicas = ["IAD", "FRA", "NRT"]
+        replication = {{ {replication} }}
+
+        [client.users]
+        at = ["IAD", "FRA", "NRT"]
+        namespace = "kv"
+        arrivals.poisson = "10/s"
+        mix = {{ read = 1, write = 1 }}
+        "#
+    ))
+}
+
+const TOKYO_IS_CUT_OFF: &str = "what.cut-off.at = 'NRT', at = '20s'";
+
+/// Tokyo lacks all writes for 20 s. Behind a majority quorum it refuses reads; as a backup it
+/// answers them.
+#[test]
+fn a_location_is_not_stale_while_it_refuses_reads() {
+    let fault = format!("{TOKYO_IS_CUT_OFF}, for = '20s'");
+
+    let quorum = replicated("quorum = { r = 2, w = 2 }", &fault);
+    assert_up_to(quorum.overall(Stat::Max), 0.0, 0.0);
+
+    let backups = replicated("primary-backup.primary = 'IAD'", &fault);
+    assert_up_to(backups.at(Some("NRT"), Stat::Max), 19.5, 35.0);
+    assert_up_to(backups.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+}
+
+/// The trial ends the fault, so it cannot tell how long the backup would have stayed behind.
+#[test]
+fn a_fault_that_lasts_until_the_horizon_gives_a_lower_bound() {
+    let fault = format!("{TOKYO_IS_CUT_OFF}, for = '40s'");
+    let found = replicated("primary-backup.primary = 'IAD'", &fault);
+
+    assert_at_least(found.overall(Stat::Max), 39.5, 40.1);
+    assert_up_to(found.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+}
+
+/// The only replica loses its disk at 20 s, with writes from the start on. Most keys are never
+/// written again.
+#[test]
+fn a_lost_write_is_stale_for_ever() {
+    let found = StaleFor::of(
+        r#"
+        trials = 2
+        horizon = "60s"
+
+        [client.users]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.poisson = "4/s"
+        mix = { read = 1, write = 1 }
+
+        [namespace.kv]
+        keys.count = 100_000
+        replicas = ["IAD"]
+        replication.single = {}
+        outages = [{ replicas = ["IAD"], at = "20s", for = "1s", disk = "lost" }]
+        "#,
+    );
+
+    assert_at_least(found.overall(Stat::Max), 55.0, 120.0);
+}
+
+#[test]
+fn former_names_in_goals_point_to_stale_for() {
+    for former in ["propagation_100.p99", "overdue.max", "read_back_lag"] {
+        let scenario = cached("1min", "ttl = '1s'", WRITES);
+        let text = format!("require = ['{former} < 1s']\n{scenario}");
+
+        let error = try_load(&text, "").map(drop).expect_err("it is unknown");
+        assert!(error.contains("use `stale_for`"), "{error}");
+    }
+}
