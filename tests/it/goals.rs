@@ -1,7 +1,11 @@
-//! Goals: exact error messages, verdicts, and exit codes in scenarios with known results.
+//! Goals: exact error messages here; names, checks, the search and files in the submodules.
 
+mod assessed;
+mod checks;
+mod files;
 mod looks;
-mod verdicts;
+mod names;
+mod search;
 
 use std::collections::BTreeSet;
 
@@ -41,20 +45,21 @@ error: unknown metric `stale_rat`
     );
 }
 
-/// Tables name some metrics in words, and details by operation, metric and statistic.
+/// Tables name figures in words, and details by operation, metric and statistic.
 #[test]
 fn names_from_tables_are_translated() {
     let mut messages = Transcript::default();
     for (name, metric) in [
-        ("stale reads", "stale_rate{op=read}"),
-        ("Read  p99", "latency{op=read}.p99"),
-        ("read p95", "latency{op=read}.p95"),
-        ("read latency p99", "latency{op=read}.p99"),
-        ("read latency", "latency{op=read}"),
-        ("visible everywhere p99", "propagation_100.p99"),
+        ("stale reads", "stale"),
+        ("Read  p99", "read.p99"),
+        ("read p95", "read.p95"),
+        ("read latency p99", "read.p99"),
+        ("max staleness", "stale_for"),
+        ("visible everywhere p99", "stale_for"),
         ("monthly cost", "cost"),
-        ("useful operations", "useful"),
-        ("read stale_rate", "stale_rate{op=read}"),
+        ("edge hits", "hits"),
+        ("read stale_rate", "stale"),
+        ("read timed out", "timed_out{op=read}"),
     ] {
         let said = refused(&format!("{name} < 5"));
         assert!(said.contains(&format!("write it as `{metric}`")), "{said}");
@@ -147,7 +152,7 @@ error: `stale_rate` is not reported for the operation `write`
 "#]],
     );
     says(
-        r#"propagation_99{location="SIN"}.p50 < 1s"#,
+        r#"recovery{location="SIN"}.p50 < 1s"#,
         str![[r#"
 error: `propagation_99` is reported only for all locations together
  --> s.toml:1:35

@@ -69,7 +69,7 @@ mod docs;
 mod executions;
 /// Values that expire.
 mod expiry;
-/// Goals and their verdicts.
+/// Goals, their checks, and the search.
 mod goals;
 /// The published results and the README's output.
 mod goldens;

@@ -1,0 +1,59 @@
+//! The checks of goals in `goals.csv`, `run.json` and the exit code.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::assessed::{EXACT, requiring};
+use crate::edgelag::Folder;
+
+/// Runs a scenario that must end with this exit code, and returns its folder and the rows of
+/// `goals.csv`.
+#[track_caller]
+fn run(text: String, code: i32) -> (Folder, Vec<BTreeMap<String, String>>) {
+    let folder = Folder::empty().file("s.toml", text);
+    folder.edgelag("run s.toml").run().exits(code);
+
+    let mut table = csv::Reader::from_path(folder.at("results/s/goals.csv")).unwrap();
+    let rows = table.deserialize().map(Result::unwrap).collect();
+    (folder, rows)
+}
+
+/// By hand: reads take 80 ms, and nobody reads back.
+#[test]
+fn the_exit_code_is_that_of_the_worst_status() {
+    for (goal, code, status, reason) in [
+        ("read.p99 < 81ms", 0, "meets", ""),
+        ("read.p99 < 79ms", 1, "misses", ""),
+        ("own_missed == 0", 3, "undecided", "untested"),
+    ] {
+        let (_, rows) = run(requiring(&[goal, "stale == 0"], EXACT), code);
+        assert_eq!([&rows[0]["status"], &rows[0]["reason"]], [status, reason]);
+    }
+}
+
+#[test]
+fn the_objective_has_a_row_with_the_status_of_the_case() {
+    let text = format!("minimise = 'write.mean'\n{EXACT}");
+    let (_, rows) = run(requiring(&["read.max < 79ms"], &text), 1);
+
+    let cells = ["kind", "figure", "value", "unit", "limit", "status"];
+    assert_eq!(cells.map(|name| &rows[0][name]), ["require", "read.max", "0.08", "s", "0.079", "misses"]);
+    assert_eq!(cells.map(|name| &rows[1][name]), ["minimise", "write.mean", "0.08", "s", "", "misses"]);
+}
+
+/// A spreadsheet must not take the name for a formula, nor the page for markup.
+#[test]
+fn names_with_special_characters_are_escaped() {
+    let text = EXACT
+        .replace("namespace.kv", r#"namespace."=<b>\"q\"</b>""#)
+        .replace(r#"namespace = "kv""#, r#"namespace = '=<b>"q"</b>'"#);
+    let goal = r#"read{namespace="=<b>\"q\"</b>"}.p99 < 50ms"#;
+    let (folder, rows) = run(requiring(&[goal], &text), 1);
+
+    assert_eq!([&rows[0]["goal"], &rows[0]["namespace"]], [goal, "'=<b>\"q\"</b>"]);
+    assert!(!folder.text("results/s/report.html").contains("<b>\"q\"</b>"));
+
+    let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    assert_eq!(manifest["goals"], json!({ "meets": 0, "undecided": 0, "misses": 1 }));
+}

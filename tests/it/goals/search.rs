@@ -1,0 +1,299 @@
+//! Which cases the search gives its trials to, in scenarios with a known best case.
+
+use edgelag_experiment::{
+    self as experiment, Assessment, CaseTrials, Missing, Plan, Results, Search, Status, TrialId, regrets,
+};
+use edgelag_world::Execution;
+
+use super::assessed::requiring;
+use crate::lab;
+
+/// One key behind an edge cache with instant fetches, with λ = 2 reads/s and μ = 0.1 writes/s.
+/// There are λ/(1 + λT) fetches per second, and the stale share is λ(T − (1 − exp(−μT))/μ)/(1 +
+/// λT): 3.2, 7.5, 15.6, 29.3 and 48.6 % for T of 1, 2, 4, 8 and 16 s (closed forms A1 and B1).
+const TTL: &str = r#"seed = 5
+trials = 16
+horizon = "1000s"
+minimise = "origin"
+[network]
+rtt.constant = "0s"
+[namespace.kv]
+keys.count = 1
+replicas = ["IAD"]
+replication.quorum = { r = 1, w = 1 }
+cache.edge = { ttl = "1s" }
+visibility.writes = 0
+[client.readers]
+at = "SIN"
+namespace = "kv"
+arrivals.poisson = "2/s"
+[client.writers]
+at = "IAD"
+namespace = "kv"
+arrivals.poisson = "0.1/s"
+mix = { write = 1 }
+[sweep]
+"namespace.kv.cache.edge.ttl" = { from = "1s", to = "16s", steps = 5, scale = "log" }
+"#;
+
+/// Searches, and assesses each case with the trials that it got.
+fn search(goals: &[&str], text: &str) -> Vec<Assessment> {
+    let scenario = lab::load(&requiring(goals, text));
+    let all = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+    let first_trials = |case: usize, count: usize| CaseTrials {
+        trials: all[case].trials[..count].to_vec(),
+        numbers: all[case].numbers[..count].to_vec(),
+        ..all[case]
+    };
+
+    let plan = Plan::new(&scenario.cases, Execution::Direct);
+    let mut search = Search::new(&plan, scenario.cases[0].objective.as_ref().unwrap());
+    while search.next_trials().is_some() {
+        let read = |ids: &[TrialId]| Ok::<_, ()>(first_trials(ids[0].case, ids.len()));
+        search.analyse(read).unwrap();
+    }
+    let result = search.finish();
+
+    let mut outcomes = Vec::new();
+    for (case, &count) in result.trials.iter().enumerate() {
+        outcomes.push(CaseTrials {
+            analyses: result.analyses,
+            ..first_trials(case, count as usize)
+        });
+    }
+    Results::of(&outcomes).assessments
+}
+
+fn trials(cases: &[Assessment]) -> Vec<u32> {
+    cases.iter().map(|case| case.trials).collect()
+}
+
+fn statuses(cases: &[Assessment]) -> Vec<Status> {
+    cases.iter().map(Assessment::status).collect()
+}
+
+/// The longest TTL with less than 22 % stale reads is 4 s, with 2/9 fetches a second. The others
+/// get only as many trials as are needed to exclude them.
+#[test]
+fn only_the_best_case_gets_all_trials() {
+    let cases = search(&["stale < 22%"], TTL);
+
+    assert_eq!(statuses(&cases)[..3], [Status::Meets; 3]);
+    assert_eq!(statuses(&cases)[3..], [Status::Misses; 2]);
+    assert_eq!(cases[2].trials, 16);
+    assert!(trials(&cases).iter().sum::<u32>() <= 16 + 4 * 8, "{:?}", trials(&cases));
+
+    let fetches = cases[2].objective_value().unwrap().value();
+    assert!((fetches / (2.0 / 9.0) - 1.0).abs() < 0.02, "{fetches}");
+}
+
+/// Each operation of these variants takes one round trip, so `near` is surely the faster one.
+const NEAR_AND_FAR: &str = r#"trials = 8
+horizon = "20s"
+minimise = "read.mean"
+network.rtt.constant = "200ms"
+[namespace.kv]
+keys.count = 1
+replicas = ["IAD"]
+replication.single = {}
+cache.edge = { ttl = "1ms" }
+[client.users]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "100/s"
+[variant.far]
+site.origin = { at = "IAD", servers = 8, service.replica_read = "1ms" }
+[variant.near]
+network.rtt.constant = "10ms"
+"#;
+
+#[test]
+fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
+    let servers = "site.origin = { at = 'IAD', servers = 8, service.replica_read = '1ms' }\n";
+    let far_trials = |goals: &[&str], near: &str| search(goals, &format!("{NEAR_AND_FAR}{near}"))[0].trials;
+    assert_eq!(far_trials(&[], servers), 4, "`near` is a valid choice");
+
+    assert_eq!(far_trials(&[], ""), 8, "its load is not simulated");
+
+    // Without coalescing, 100 reads a second of 9.5 ms each load one server to 95 %.
+    let saturated = "site.origin = { at = 'IAD', servers = 1, service.replica_read = '9.5ms' }\n\
+                     namespace.kv.cache.edge = 'off'\n";
+    assert_eq!(far_trials(&[], saturated), 8, "it is saturated");
+
+    let forbidden = format!("{servers}namespace.kv.limits = {{ min_ttl = '30s', source = 'test' }}\n");
+    assert_eq!(far_trials(&[], &forbidden), 8, "it is forbidden");
+
+    let undecided = format!("{servers}namespace.kv.timeout = '1s'\n");
+    assert_eq!(far_trials(&["failed < 0.0001%"], &undecided), 8, "it is undecided");
+}
+
+/// Near the limit, a case may meet its goal after four trials by chance. With this seed the longer
+/// TTL does, and the shorter one is set aside as worse. When the longer one then misses the goal,
+/// the search returns to the shorter one.
+#[test]
+fn cases_that_were_set_aside_return_if_the_better_one_misses() {
+    let text = r#"seed = 5
+trials = 64
+warmup = "1s"
+horizon = "11s"
+minimise = "origin"
+[namespace.kv]
+keys.count = 5
+replicas = ["IAD"]
+replication.single = {}
+cache.edge = { ttl = "1s" }
+visibility.writes = 0
+[client.users]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "20/s"
+mix = { read = 0.95, write = 0.05 }
+[sweep]
+"namespace.kv.cache.edge.ttl" = ["200ms", "500ms"]
+"#;
+    let after_first_round = search(&["stale < 2.4%"], &text.replace("trials = 64", "trials = 4"));
+    assert_eq!(after_first_round[1].status(), Status::Meets);
+
+    let cases = search(&["stale < 2.4%"], text);
+    assert_eq!(statuses(&cases), [Status::Meets, Status::Misses]);
+    assert_eq!(cases[0].trials, 64);
+}
+
+/// Two cities, and a hub without users between them. Nine of ten reads come from FRA.
+const HUB: &str = r#"trials = 8
+horizon = "10s"
+minimise = 'read{location="each"}.mean'
+network.rtt.constant = "100ms"
+[[network.link]]
+from = "FRA"
+to = "DXB"
+legs = { request = "25ms", response = "25ms" }
+[[network.link]]
+from = "SIN"
+to = "DXB"
+legs = { request = "30ms", response = "30ms" }
+[namespace.kv]
+keys.count = 1
+replicas = ["FRA"]
+replication.single = {}
+[client.many]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "90/s"
+[client.few]
+at = "SIN"
+namespace = "kv"
+arrivals.poisson = "10/s"
+[sweep."namespace.kv.replicas".values]
+west = ["FRA"]
+hub = ["DXB"]
+east = ["SIN"]
+"#;
+
+/// By hand: the slower city waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
+/// reader 10, 51 and 90 ms.
+#[test]
+fn the_worst_city_is_the_objective() {
+    let milliseconds = |cases: &[Assessment]| -> Vec<f64> {
+        let values = cases.iter().map(|case| case.objective_value().unwrap().value());
+        values.map(|seconds| (seconds * 1e3).round()).collect()
+    };
+
+    let lowest = search(&[], HUB);
+    assert_eq!(milliseconds(&lowest), [100.0, 60.0, 100.0]);
+    assert_eq!(trials(&lowest), [4, 8, 4]);
+
+    let highest = search(&[], &HUB.replace("minimise", "maximise"));
+    assert_eq!(milliseconds(&highest), [0.0, 50.0, 0.0]);
+    assert_eq!(trials(&highest), [4, 8, 4]);
+
+    let overall = search(&[], &HUB.replace("{location=\"each\"}", ""));
+    assert_eq!(trials(&overall), [8, 4, 4]);
+}
+
+/// If SIN is cut off, no case answers both cities. The latency of the other city is no objective.
+#[test]
+fn a_city_without_answers_leaves_the_objective_unknown() {
+    let text = format!("{HUB}[fault.cut]\nwhat.cut-off.at = ['SIN']\nat = '0s'\nfor = '10s'\n")
+        .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
+
+    for case in search(&[], &text) {
+        assert_eq!(case.objective, Some(Err(Missing::NoAnswers)), "{}", case.case);
+    }
+}
+
+/// All keys are overwritten while a link is slow. With a TTL of an hour no read is fresh again
+/// before the horizon, so this is worse than a TTL of 5 s. Eight trials are enough to show it (1 −
+/// 2 · 0.5^8 exceeds the 98.3 % required at each of three interim analyses).
+#[test]
+fn a_case_that_never_recovers_is_worse() {
+    let text = r#"seed = 5
+trials = 16
+horizon = "60s"
+minimise = "recovery"
+network.rtt.constant = "20ms"
+[namespace.kv]
+keys.count = 10
+replicas = ["IAD"]
+replication.single = {}
+cache.edge = { ttl = "5s" }
+[client.users]
+at = "SIN"
+namespace = "kv"
+arrivals.poisson = "20/s"
+[client.writers]
+at = "IAD"
+namespace = "kv"
+arrivals.bursts = { at = ["21s"], for = "1s", rate = "200/s" }
+mix = { write = 1 }
+[fault.slow]
+what.link-slow = { from = "IAD", to = "SIN", added = "1ms" }
+at = "20s"
+for = "5s"
+[sweep]
+"namespace.kv.cache.edge.ttl" = ["1h", "5s"]
+"#;
+    let cases = search(&["failed == 0"], text);
+
+    assert_eq!(trials(&cases), [8, 16]);
+    assert_eq!(cases[0].objective_value().unwrap().value(), f64::INFINITY);
+}
+
+/// With an uncertain write rate μ, the TTL with the fewest requests differs between futures. By the
+/// formulas above, for μ in the middle of 20 equal parts of its law: a TTL of 2 s keeps stale reads
+/// below 27 % in all futures and is the best in 40 %; TTLs of 4 and 8 s do so in 60 and 40 %. There
+/// are 0.4, 0.222 and 0.118 requests per second.
+#[test]
+fn regret_follows_from_the_best_case_of_each_future() {
+    /// Chance may move one of the 20 futures.
+    const ONE_FUTURE: f64 = 0.051;
+
+    let text = TTL
+        .replace("\"0.1/s\"", "{ low = '0.05/s', mid = '0.1/s', high = '0.4/s' }")
+        .replace("1000s", "4000s")
+        .replace("trials = 16", "trials = 20");
+    let cases = search(&["stale < 27%"], &text);
+    assert_eq!(trials(&cases), [20; 5]);
+
+    let regrets = regrets(&cases);
+    for (case, meets_goals, is_best, mean) in [(1, 1.0, 0.4, 0.1485), (2, 0.6, 0.2, 0.0697), (3, 0.4, 0.4, 0.0)] {
+        let regret = regrets[case].unwrap();
+        assert!((regret.meets_goals - meets_goals).abs() <= ONE_FUTURE, "{regret:?}");
+        assert!((regret.is_best - is_best).abs() <= ONE_FUTURE, "{regret:?}");
+        assert!((regret.mean - mean).abs() <= 0.01, "{regret:?}");
+    }
+}
+
+/// Each read from the replica takes a round trip, whose law has 14 of the middles of 20 equal parts
+/// below 250 ms, and the mean 200 ms.
+#[test]
+fn a_case_that_meets_its_goal_on_average_may_miss_it_in_some_futures() {
+    let text = TTL
+        .replace("\"0s\"", "{ low = '100ms', mid = '200ms', high = '300ms' }")
+        .replace("1000s", "21s")
+        .replace("trials = 16", "trials = 20");
+    let cases = search(&["read.p99 <= 250ms"], &text);
+
+    assert_eq!(cases[0].status(), Status::Meets);
+    assert_eq!(regrets(&cases)[0].unwrap().meets_goals, 0.7);
+}
