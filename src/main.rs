@@ -33,12 +33,12 @@ const AFTER_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my
 const AFTER_LONG_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my.toml`.
 
 Exit codes:
-  0    success; all goals pass
-  1    a goal fails; for `solve`: no point meets all goals; for `validate`: the simulation does \
+  0    success; the goals are met
+  1    a goal is missed; for `solve`: no point meets all goals; for `validate`: the simulation does \
         not fit;
        for `verify`: a guarantee is violated
   2    an error in the arguments or the scenario
-  3    a goal is inconclusive; more trials or a longer horizon are needed; for `validate`: more \
+  3    a goal is undecided; more trials or a longer horizon are needed; for `validate`: more \
         samples;
        for `verify`: a guarantee is undecided
   4    an I/O error

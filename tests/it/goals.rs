@@ -33,11 +33,11 @@ fn a_mistyped_metric() {
     says(
         "stale_rat < 0.1%",
         str![[r#"
-error: unknown metric `stale_rat`
- --> s.toml:1:11
+error: unknown figure `stale_rat`
+ --> s.toml:1:13
   |
 1 | require = ['stale_rat < 0.1%']
-  |           ^^^^^^^^^
+  |             ^^^^^^^^^
   |
   = help: did you mean `stale_rate`?
 
@@ -79,10 +79,10 @@ fn a_mistyped_location() {
         r#"stale_rate{location="SNI"} < 0.1%"#,
         str![[r#"
 error: the scenario has no location `SNI`
- --> s.toml:1:31
+ --> s.toml:1:33
   |
 1 | require = ['stale_rate{location="SNI"} < 0.1%']
-  |                               ^^^^^
+  |                                 ^^^^^
   |
   = help: did you mean `SIN`?
 
@@ -99,10 +99,10 @@ error: the scenario has no location `SNI`
         said,
         str![[r#"
 error: the scenario has no location `XXX`
- --> s.toml:1:10
+ --> s.toml:1:12
   |
 1 | require = ["stale_rate{location=\"XXX\"} < 0.1%"]
-  |          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
   |
   = help: available names: FRA, IAD, SIN
 
@@ -116,12 +116,12 @@ fn unknown_labels_and_statistics() {
         r#"latency{loc="SIN"}.p99 < 1s"#,
         str![[r#"
 error: unknown label `loc`
- --> s.toml:1:19
+ --> s.toml:1:21
   |
 1 | require = ['latency{loc="SIN"}.p99 < 1s']
-  |                   ^^^
+  |                     ^^^
   |
-  = help: labels are namespace, location and op
+  = help: labels are namespace, location, op and during
 
 "#]],
     );
@@ -129,10 +129,10 @@ error: unknown label `loc`
         r#"latency{location="SIN"}.p90 < 1s"#,
         str![[r#"
 error: `latency` has no statistic `p90` for single locations
- --> s.toml:1:35
+ --> s.toml:1:37
   |
 1 | require = ['latency{location="SIN"}.p90 < 1s']
-  |                                   ^^^
+  |                                     ^^^
   |
   = help: available statistics for single locations: mean, p50, p95, p99, max
 
@@ -142,10 +142,10 @@ error: `latency` has no statistic `p90` for single locations
         r#"stale_rate{op="write"} < 1%"#,
         str![[r#"
 error: `stale_rate` is not reported for the operation `write`
- --> s.toml:1:25
+ --> s.toml:1:27
   |
 1 | require = ['stale_rate{op="write"} < 1%']
-  |                         ^^^^^^^
+  |                           ^^^^^^^
   |
   = help: available operations: read, update, list
 
@@ -154,11 +154,11 @@ error: `stale_rate` is not reported for the operation `write`
     says(
         r#"recovery{location="SIN"}.p50 < 1s"#,
         str![[r#"
-error: `propagation_99` is reported only for all locations together
- --> s.toml:1:35
+error: `recovery` is reported only for all locations together
+ --> s.toml:1:31
   |
-1 | require = ['propagation_99{location="SIN"}.p50 < 1s']
-  |                                   ^^^^^
+1 | require = ['recovery{location="SIN"}.p50 < 1s']
+  |                               ^^^^^
   |
   = help: remove `location`
 
@@ -172,10 +172,10 @@ fn invalid_values_and_comparisons() {
         "latency.p99 < 50",
         str![[r#"
 error: `50` has no unit
- --> s.toml:1:25
+ --> s.toml:1:27
   |
 1 | require = ['latency.p99 < 50']
-  |                         ^^
+  |                           ^^
   |
   = help: write 50s, or a time with a unit, such as 250ms, 60s or 1h30m
 
@@ -185,10 +185,10 @@ error: `50` has no unit
         "stale_rate < 101%",
         str![[r#"
 error: `101%` is not between 0 and 1 (or 0% and 100%)
- --> s.toml:1:24
+ --> s.toml:1:26
   |
 1 | require = ['stale_rate < 101%']
-  |                        ^^^^
+  |                          ^^^^
 
 "#]],
     );
@@ -196,10 +196,10 @@ error: `101%` is not between 0 and 1 (or 0% and 100%)
         "stale_rate = 0",
         str![[r#"
 error: expected a comparison, found `=`
- --> s.toml:1:22
+ --> s.toml:1:24
   |
 1 | require = ['stale_rate = 0']
-  |                      ^
+  |                        ^
   |
   = help: a goal compares with <, <=, >, >= or ==
 
@@ -209,10 +209,10 @@ error: expected a comparison, found `=`
         "stale_rate == 1%",
         str![[r#"
 error: `stale_rate` cannot be tested for exactly this value
- --> s.toml:1:22
+ --> s.toml:1:24
   |
 1 | require = ['stale_rate == 1%']
-  |                      ^^
+  |                        ^^
   |
   = help: `==` works only with 0 (none was observed) and, for shares, with 100% (all were)
   = help: otherwise use <, <=, > or >=
@@ -222,11 +222,11 @@ error: `stale_rate` cannot be tested for exactly this value
     says(
         "stale_rate >= 0%",
         str![[r#"
-error: `stale_rate` is never below this value, so the goal always passes
- --> s.toml:1:25
+error: `stale_rate` is never below this value, so the goal is always met
+ --> s.toml:1:27
   |
 1 | require = ['stale_rate >= 0%']
-  |                         ^^
+  |                           ^^
   |
   = help: use `== 0` to require that none was observed, and `== 100%` for all
 

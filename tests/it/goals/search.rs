@@ -1,5 +1,6 @@
 //! Which cases the search gives its trials to, in scenarios with a known best case.
 
+use edgelag_core::case::Case;
 use edgelag_experiment::{
     self as experiment, Assessment, CaseTrials, Missing, Plan, Results, Search, Status, TrialId, regrets,
 };
@@ -36,18 +37,26 @@ mix = { write = 1 }
 "namespace.kv.cache.edge.ttl" = { from = "1s", to = "16s", steps = 5, scale = "log" }
 "#;
 
+fn all_trials(cases: &[Case]) -> Vec<CaseTrials<'_>> {
+    experiment::run(cases, 1, Execution::Direct, &|_| true).unwrap()
+}
+
 /// Searches, and assesses each case with the trials that it got.
 fn search(goals: &[&str], text: &str) -> Vec<Assessment> {
-    let scenario = lab::load(&requiring(goals, text));
-    let all = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+    let cases = lab::load(&requiring(goals, text)).cases;
+    search_in(&cases, &all_trials(&cases))
+}
+
+/// As [`search`], with trials that are taken from `all` when the search asks for them.
+fn search_in(cases: &[Case], all: &[CaseTrials]) -> Vec<Assessment> {
     let first_trials = |case: usize, count: usize| CaseTrials {
         trials: all[case].trials[..count].to_vec(),
         numbers: all[case].numbers[..count].to_vec(),
         ..all[case]
     };
 
-    let plan = Plan::new(&scenario.cases, Execution::Direct);
-    let mut search = Search::new(&plan, scenario.cases[0].objective.as_ref().unwrap());
+    let plan = Plan { cases, execution: Execution::Direct, until: None };
+    let mut search = Search::new(&plan, cases[0].objective.as_ref().unwrap());
     while search.next_trials().is_some() {
         let read = |ids: &[TrialId]| Ok::<_, ()>(first_trials(ids[0].case, ids.len()));
         search.analyse(read).unwrap();
@@ -127,36 +136,22 @@ fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
     assert_eq!(far_trials(&["failed < 0.0001%"], &undecided), 8, "it is undecided");
 }
 
-/// Near the limit, a case may meet its goal after four trials by chance. With this seed the longer
-/// TTL does, and the shorter one is set aside as worse. When the longer one then misses the goal,
-/// the search returns to the shorter one.
+/// `near` meets the goal in its first four trials, so `far` is set aside. Then `near` has a trial
+/// with reads of 400 ms, and the search must return to `far`.
 #[test]
-fn cases_that_were_set_aside_return_if_the_better_one_misses() {
-    let text = r#"seed = 5
-trials = 64
-warmup = "1s"
-horizon = "11s"
-minimise = "origin"
-[namespace.kv]
-keys.count = 5
-replicas = ["IAD"]
-replication.single = {}
-cache.edge = { ttl = "1s" }
-visibility.writes = 0
-[client.users]
-at = "FRA"
-namespace = "kv"
-arrivals.poisson = "20/s"
-mix = { read = 0.95, write = 0.05 }
-[sweep]
-"namespace.kv.cache.edge.ttl" = ["200ms", "500ms"]
-"#;
-    let after_first_round = search(&["stale < 2.4%"], &text.replace("trials = 64", "trials = 4"));
-    assert_eq!(after_first_round[1].status(), Status::Meets);
+fn a_case_that_was_set_aside_returns_if_the_better_one_misses() {
+    let servers = "site.origin = { at = 'IAD', servers = 8, service.replica_read = '1ms' }\n";
+    let text = requiring(&["read.max < 300ms"], &format!("{NEAR_AND_FAR}{servers}"));
+    let cases = lab::load(&text).cases;
+    let slow_cases = lab::load(&text.replace("10ms", "400ms")).cases;
 
-    let cases = search(&["stale < 2.4%"], text);
-    assert_eq!(statuses(&cases), [Status::Meets, Status::Misses]);
-    assert_eq!(cases[0].trials, 64);
+    let mut all = all_trials(&cases);
+    assert_eq!(trials(&search_in(&cases, &all)), [4, 8]);
+
+    all[1].trials[7] = all_trials(&slow_cases)[1].trials.remove(7);
+    let assessments = search_in(&cases, &all);
+    assert_eq!(statuses(&assessments), [Status::Meets, Status::Misses]);
+    assert_eq!(trials(&assessments), [8, 8]);
 }
 
 /// Two cities, and a hub without users between them. Nine of ten reads come from FRA.

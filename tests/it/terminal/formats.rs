@@ -61,8 +61,8 @@ fn markdown_has_the_answer_and_tables() {
         .run()
         .exits(1)
         .stdout();
-    for verdict in ["✓ pass", "✗ fail", "? inconclusive"] {
-        assert!(text.contains(&format!("\n- {verdict}: ")), "{text}");
+    for verdict in ["meets", "misses", "undecided"] {
+        assert!(text.contains(&format!("\n- {verdict} ")), "{text}");
     }
     assert_text(text, stored("terminal/markdown"));
 }

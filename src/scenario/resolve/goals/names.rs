@@ -16,7 +16,7 @@ const MIN_COMMON_PART: usize = 4;
 const MAX_COMPARED_LENGTH: usize = 40;
 
 /// Parts of other words for a figure, each with the name of that figure.
-const SYNONYMS: [(&str, &str); 10] = [
+const SYNONYMS: [(&str, &str); 11] = [
     ("visible", "stale_for"),
     ("propagation", "stale_for"),
     ("staleness", "stale_for"),
@@ -25,6 +25,7 @@ const SYNONYMS: [(&str, &str); 10] = [
     ("fail", FAILED),
     ("success", FAILED),
     ("uptime", FAILED),
+    ("hits", "hits"),
     ("throughput", "load"),
     ("price", "cost"),
 ];
