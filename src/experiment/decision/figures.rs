@@ -5,7 +5,7 @@ use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{
-    Better, Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection,
+    Better, Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
@@ -311,6 +311,8 @@ impl<'a> Figures<'a> {
             // Operations that all failed add nothing to the load.
             (MetricName::Operations, _) => Missing::NotSimulated,
             (_, OpLabel::Op(kind)) if self.has_no_answers(scope, kind) => Missing::NoAnswers,
+            // Nothing was written.
+            (MetricName::StaleFor, _) if measure.stat == Stat::Max => Missing::Untested,
             _ => Missing::NotSimulated,
         }
     }

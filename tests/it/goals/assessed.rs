@@ -52,7 +52,9 @@ pub(super) fn check(goal: &str, text: &str) -> Check {
 #[track_caller]
 pub(super) fn check_of(assessment: &Assessment, figure: Figure) -> &Check {
     let mut checks = assessment.checks.iter();
-    checks.find(|check| check.goal.selection.figure == figure).unwrap()
+    checks
+        .find(|check| check.goal.selection.figure == figure)
+        .unwrap()
 }
 
 #[track_caller]

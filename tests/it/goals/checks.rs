@@ -134,14 +134,25 @@ arrivals.poisson = "60/s"
 /// By hand: the namespaces take 80 and 0 ms, and have 40 and 60 operations a second.
 #[test]
 fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
-    let goals = ["read.p50 < 50ms", "read{namespace=near}.p50 < 50ms", "load > 90/s", "cost < 1e9 USD", "cost{namespace=near} < 1e9 USD", "failed_writes < 1%"];
+    let goals = [
+        "read.p50 < 50ms",
+        "read{namespace=near}.p50 < 50ms",
+        "load > 90/s",
+        "cost < 1e9 USD",
+        "cost{namespace=near} < 1e9 USD",
+        "failed_writes < 1%",
+    ];
     let checks = assess(&goals, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
 
     assert_eq!(checks[0].status, Status::Misses);
     assert_eq!(value_of(&checks[0]).namespace.as_deref(), Some("kv"));
     assert_eq!(checks[1].status, Status::Meets);
     assert!((value_of(&checks[2]).value() - 100.0).abs() < 3.0);
-    assert_eq!(checks[3].value, Err(Missing::NoPrice), "a part of the bill is unknown");
+    assert_eq!(
+        checks[3].value,
+        Err(Missing::NoPrice),
+        "a part of the bill is unknown"
+    );
     assert_eq!(checks[4].status, Status::Meets);
     assert_eq!(checks[5].status, Status::Meets, "nobody writes to `near`");
 }
@@ -151,10 +162,17 @@ fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
 #[test]
 fn writes_and_updates_together_are_the_writes() {
     let text = EXACT.replace("read = 0.9, write = 0.1", "write = 0.75, update = 0.25");
-    let checks = assess(&["write.p50 < 1s", "write.p90 < 1s", "write.mean < 1s"], &text).checks;
+    let checks = assess(
+        &["write.p50 < 1s", "write.p90 < 1s", "write.mean < 1s"],
+        &text,
+    )
+    .checks;
 
     for (check, seconds) in checks.iter().zip([0.08, 0.16, 0.1]) {
-        assert!((value_of(check).value() - seconds).abs() < 0.002, "{check:?}");
+        assert!(
+            (value_of(check).value() - seconds).abs() < 0.002,
+            "{check:?}"
+        );
     }
 }
 
@@ -177,14 +195,20 @@ arrivals.poisson = "30/s"
 [sweep]
 "namespace.kv.replicas" = [["Paris"], ["Melbourne"]]
 "#;
-    let assessments = assess_all(&requiring(&["latency{op=read,location=each}.p99 < 150ms"], text));
+    let assessments = assess_all(&requiring(
+        &["latency{op=read,location=each}.p99 < 150ms"],
+        text,
+    ));
 
     for assessment in &assessments {
         assert_eq!(assessment.checks.len(), 1);
         assert_eq!(assessment.status(), Status::Misses);
         assert!(value_of(&assessment.checks[0]).value() > 0.16);
     }
-    assert_eq!(value_of(&assessments[0].checks[0]).location.as_deref(), Some("SYD"));
+    assert_eq!(
+        value_of(&assessments[0].checks[0]).location.as_deref(),
+        Some("SYD")
+    );
 }
 
 /// SIN cannot reach the replica within the timeout, so it has no latency.
@@ -246,12 +270,53 @@ mix = { read = 0.97, write = 0.03 }
 keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]
 values = ["4s", "30s"]
 "#;
-    let [short, long] = assess_all(&requiring(&["stale_for < 20s"], text)).try_into().unwrap();
+    let [short, long] = assess_all(&requiring(&["stale_for < 20s"], text))
+        .try_into()
+        .unwrap();
 
     assert_eq!(short.exceeded_limits[0].key, "min_ttl");
     assert_ne!(short.checks[0].status, Status::Misses);
     assert_eq!(short.status(), Status::Misses);
     assert!(!long.is_forbidden() && long.status() == Status::Misses);
+}
+
+/// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
+/// (their presets). The slowest system once had "no data" in a run this short, and missed no goal.
+#[test]
+fn the_slowest_system_misses_even_in_a_short_run() {
+    let text = r#"trials = 3
+horizon = "70s"
+locations.edges = ["IAD", "FRA", "NRT"]
+namespace.kv.keys.count = 3000
+compare.systems = ["workers-kv", "dynamodb-mrec"]
+[client.users]
+at = "edges"
+namespace = "kv"
+arrivals.poisson = "100/s"
+mix = { read = 0.9, write = 0.1 }
+"#;
+    let assessments = assess_all(&requiring(&["stale_for.p99 < 5s"], text));
+
+    assert_eq!(assessments[0].checks[0].status, Status::Misses);
+    assert_eq!(assessments[1].checks[0].status, Status::Meets);
+}
+
+/// Caches keep old values for an hour, so a run of 41 s cannot show that they go within two.
+#[test]
+fn old_values_that_outlast_the_run_leave_a_goal_undecided() {
+    let text = EXACT.replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '1h'");
+    let checks = assess(
+        &["stale_for < 2h", "stale_for < 5s"],
+        &format!("start = 'cold'\n{text}"),
+    )
+    .checks;
+
+    assert!(value_of(&checks[0]).is_at_least);
+    let Some(Doubt::OutlastsRun { horizon }) = checks[0].doubt else {
+        panic!("{:?}", checks[0]);
+    };
+    assert!(horizon.as_secs_f64() > 41.0);
+    assert_eq!(checks[1].status, Status::Misses);
 }
 
 /// A primary in IAD that is replaced after 15 s.
@@ -282,9 +347,16 @@ fn lost_writes_are_not_known_if_a_primary_is_cut_off_or_returns_empty() {
         "what.site-down = { at = 'IAD', disk = 'lost' }\nfor = '10s'",
     ] {
         let check = check("lost_writes < 99%", &format!("{PRIMARY}{fault}"));
-        assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NotKnown)), "{fault}");
+        assert_eq!(
+            check.doubt,
+            Some(Doubt::NoValue(Missing::NotKnown)),
+            "{fault}"
+        );
     }
 
     let without_primary = format!("{PRIMARY}what.cut-off.at = ['FRA']\nfor = '43s'");
-    assert_eq!(check("lost_writes == 0", &without_primary).status, Status::Meets);
+    assert_eq!(
+        check("lost_writes == 0", &without_primary).status,
+        Status::Meets
+    );
 }

@@ -38,8 +38,14 @@ fn the_objective_has_a_row_with_the_status_of_the_case() {
     let (_, rows) = run(requiring(&["read.max < 79ms"], &text), 1);
 
     let cells = ["kind", "figure", "value", "unit", "limit", "status"];
-    assert_eq!(cells.map(|name| &rows[0][name]), ["require", "read.max", "0.08", "s", "0.079", "misses"]);
-    assert_eq!(cells.map(|name| &rows[1][name]), ["minimise", "write.mean", "0.08", "s", "", "misses"]);
+    assert_eq!(
+        cells.map(|name| &rows[0][name]),
+        ["require", "read.max", "0.08", "s", "0.079", "misses"]
+    );
+    assert_eq!(
+        cells.map(|name| &rows[1][name]),
+        ["minimise", "write.mean", "0.08", "s", "", "misses"]
+    );
 }
 
 /// A spreadsheet must not take the name for a formula, nor the page for markup.
@@ -51,9 +57,19 @@ fn names_with_special_characters_are_escaped() {
     let goal = r#"read{namespace="=<b>\"q\"</b>"}.p99 < 50ms"#;
     let (folder, rows) = run(requiring(&[goal], &text), 1);
 
-    assert_eq!([&rows[0]["goal"], &rows[0]["namespace"]], [goal, "'=<b>\"q\"</b>"]);
-    assert!(!folder.text("results/s/report.html").contains("<b>\"q\"</b>"));
+    assert_eq!(
+        [&rows[0]["goal"], &rows[0]["namespace"]],
+        [goal, "'=<b>\"q\"</b>"]
+    );
+    assert!(
+        !folder
+            .text("results/s/report.html")
+            .contains("<b>\"q\"</b>")
+    );
 
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
-    assert_eq!(manifest["goals"], json!({ "meets": 0, "undecided": 0, "misses": 1 }));
+    assert_eq!(
+        manifest["goals"],
+        json!({ "meets": 0, "undecided": 0, "misses": 1 })
+    );
 }

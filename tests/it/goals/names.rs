@@ -30,7 +30,11 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
 /// required, by its name; and its label is that name, or leads to it.
 #[test]
 fn each_figure_is_found_by_its_name_and_by_its_label() {
-    let percentiles = [Figure::StaleFor(Stat::P99), Figure::Read(Stat::P99_9), Figure::Write(Stat::Mean)];
+    let percentiles = [
+        Figure::StaleFor(Stat::P99),
+        Figure::Read(Stat::P99_9),
+        Figure::Write(Stat::Mean),
+    ];
 
     for figure in Figure::all_named().chain(percentiles) {
         let name = figure.name();
@@ -51,7 +55,11 @@ fn each_row_of_the_summary_can_be_required() {
             for stat in metric.stats_at(None) {
                 let goal = format!("{}{{op=\"{op}\"}}.{stat} == 0", metric.name);
                 let [figure] = figures(&goal, EXACT).try_into().unwrap();
-                assert_eq!(figures(&format!("{} == 0", figure.name()), EXACT), [figure], "{goal}");
+                assert_eq!(
+                    figures(&format!("{} == 0", figure.name()), EXACT),
+                    [figure],
+                    "{goal}"
+                );
             }
         }
     }
@@ -61,7 +69,12 @@ fn each_row_of_the_summary_can_be_required() {
 /// scenario does not measure.
 #[test]
 fn other_words_for_how_long_lead_to_stale_for() {
-    for goal in ["visible_everywhere.p99 < 5s", "visible everywhere p99 < 5s", "max_staleness < 5s", "staleness < 5s"] {
+    for goal in [
+        "visible_everywhere.p99 < 5s",
+        "visible everywhere p99 < 5s",
+        "max_staleness < 5s",
+        "staleness < 5s",
+    ] {
         let said = error(&requiring(&[goal], EXACT));
         assert!(said.contains("`stale_for`"), "{said}");
     }
@@ -92,14 +105,18 @@ fn one_of_several_kinds_of_writes_keeps_its_own_goal() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
     let of_updates = Measure::rate(OpKind::Update, MetricName::Availability);
 
-    let [goal] = goals("availability{op=update} > 99%", &mixed).try_into().unwrap();
+    let [goal] = goals("availability{op=update} > 99%", &mixed)
+        .try_into()
+        .unwrap();
     assert_eq!(goal.selection.figure, Figure::Other(of_updates));
     assert_eq!((goal.operator, goal.limit), (Operator::Greater, 0.99));
 }
 
 #[test]
 fn an_availability_limits_the_failures() {
-    let [goal] = goals("availability{op=read} >= 99.9%", EXACT).try_into().unwrap();
+    let [goal] = goals("availability{op=read} >= 99.9%", EXACT)
+        .try_into()
+        .unwrap();
     assert_eq!(goal.selection.figure, Figure::FailedReads);
     assert_eq!((goal.operator, goal.limit), (Operator::LessOrEqual, 0.001));
 
@@ -109,7 +126,10 @@ fn an_availability_limits_the_failures() {
 
 #[test]
 fn labels_stand_before_or_after_the_statistic() {
-    for goal in ["read{location=Singapore}.p99 < 1s", "read.p99{location=\"SIN\"} < 1s"] {
+    for goal in [
+        "read{location=Singapore}.p99 < 1s",
+        "read.p99{location=\"SIN\"} < 1s",
+    ] {
         let selection = goals(goal, EXACT).remove(0).selection;
         assert_eq!(selection.figure, Figure::READ_P99);
         assert_eq!(selection.cities, Cities::One("SIN".to_owned()));
@@ -118,10 +138,15 @@ fn labels_stand_before_or_after_the_statistic() {
 
 #[test]
 fn former_keys_show_their_new_form() {
-    let said = error(&format!("gates = ['stale < 2%']\n{EXACT}[solve]\nmaximise = 'hits'\n"));
+    let said = error(&format!(
+        "gates = ['stale < 2%']\n{EXACT}[solve]\nmaximise = 'hits'\n"
+    ));
 
     assert!(said.contains("write require = [\"stale < 2%\"]"), "{said}");
-    assert!(said.contains("write maximise = \"hits\" above the first table"), "{said}");
+    assert!(
+        said.contains("write maximise = \"hits\" above the first table"),
+        "{said}"
+    );
 }
 
 #[test]
@@ -140,16 +165,35 @@ fn options_replace_the_goals_and_the_objective() {
     // The marker is below the name, although the goal has quotes.
     let wrong = Setting::require(&["stale{location=\"SNI\"} < 1%".to_owned()]);
     let said = load_with(&text, wrong).unwrap_err();
-    assert!(said.contains("--require:1:26") && said.contains(" ^^^^^\n"), "{said}");
+    assert!(
+        said.contains("--require:1:26") && said.contains(" ^^^^^\n"),
+        "{said}"
+    );
 }
 
 #[test]
 fn a_scenario_has_one_objective_with_one_figure() {
     for (top, tables, expected) in [
-        ("minimise = 'stale'\nmaximise = 'load'", "", "cannot be combined"),
-        ("minimise = 'latency.p99'", "", "select one: `read.p99` or `write.p99`"),
-        ("minimise = 'stale < 1%'", "", "unexpected text after the figure"),
-        ("minimise = 'stale'", "[variant.a]\n[variant.b]\nminimise = 'cost'", "`a` and `b` have different objectives"),
+        (
+            "minimise = 'stale'\nmaximise = 'load'",
+            "",
+            "cannot be combined",
+        ),
+        (
+            "minimise = 'latency.p99'",
+            "",
+            "select one: `read.p99` or `write.p99`",
+        ),
+        (
+            "minimise = 'stale < 1%'",
+            "",
+            "unexpected text after the figure",
+        ),
+        (
+            "minimise = 'stale'",
+            "[variant.a]\n[variant.b]\nminimise = 'cost'",
+            "`a` and `b` have different objectives",
+        ),
     ] {
         let said = error(&format!("{top}\n{EXACT}{tables}\n"));
         assert!(said.contains(expected), "{said}");

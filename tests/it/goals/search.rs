@@ -2,7 +2,8 @@
 
 use edgelag_core::case::Case;
 use edgelag_experiment::{
-    self as experiment, Assessment, CaseTrials, Missing, Plan, Results, Search, Status, TrialId, regrets,
+    self as experiment, Assessment, CaseTrials, Missing, Plan, Results, Search, Status, TrialId,
+    regrets,
 };
 use edgelag_world::Execution;
 
@@ -55,7 +56,11 @@ fn search_in(cases: &[Case], all: &[CaseTrials]) -> Vec<Assessment> {
         ..all[case]
     };
 
-    let plan = Plan { cases, execution: Execution::Direct, until: None };
+    let plan = Plan {
+        cases,
+        execution: Execution::Direct,
+        until: None,
+    };
     let mut search = Search::new(&plan, cases[0].objective.as_ref().unwrap());
     while search.next_trials().is_some() {
         let read = |ids: &[TrialId]| Ok::<_, ()>(first_trials(ids[0].case, ids.len()));
@@ -90,7 +95,11 @@ fn only_the_best_case_gets_all_trials() {
     assert_eq!(statuses(&cases)[..3], [Status::Meets; 3]);
     assert_eq!(statuses(&cases)[3..], [Status::Misses; 2]);
     assert_eq!(cases[2].trials, 16);
-    assert!(trials(&cases).iter().sum::<u32>() <= 16 + 4 * 8, "{:?}", trials(&cases));
+    assert!(
+        trials(&cases).iter().sum::<u32>() <= 16 + 4 * 8,
+        "{:?}",
+        trials(&cases)
+    );
 
     let fetches = cases[2].objective_value().unwrap().value();
     assert!((fetches / (2.0 / 9.0) - 1.0).abs() < 0.02, "{fetches}");
@@ -119,7 +128,8 @@ network.rtt.constant = "10ms"
 #[test]
 fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
     let servers = "site.origin = { at = 'IAD', servers = 8, service.replica_read = '1ms' }\n";
-    let far_trials = |goals: &[&str], near: &str| search(goals, &format!("{NEAR_AND_FAR}{near}"))[0].trials;
+    let far_trials =
+        |goals: &[&str], near: &str| search(goals, &format!("{NEAR_AND_FAR}{near}"))[0].trials;
     assert_eq!(far_trials(&[], servers), 4, "`near` is a valid choice");
 
     assert_eq!(far_trials(&[], ""), 8, "its load is not simulated");
@@ -129,11 +139,16 @@ fn no_case_is_dropped_for_one_that_cannot_be_chosen() {
                      namespace.kv.cache.edge = 'off'\n";
     assert_eq!(far_trials(&[], saturated), 8, "it is saturated");
 
-    let forbidden = format!("{servers}namespace.kv.limits = {{ min_ttl = '30s', source = 'test' }}\n");
+    let forbidden =
+        format!("{servers}namespace.kv.limits = {{ min_ttl = '30s', source = 'test' }}\n");
     assert_eq!(far_trials(&[], &forbidden), 8, "it is forbidden");
 
     let undecided = format!("{servers}namespace.kv.timeout = '1s'\n");
-    assert_eq!(far_trials(&["failed < 0.0001%"], &undecided), 8, "it is undecided");
+    assert_eq!(
+        far_trials(&["failed < 0.0001%"], &undecided),
+        8,
+        "it is undecided"
+    );
 }
 
 /// `near` meets the goal in its first four trials, so `far` is set aside. Then `near` has a trial
@@ -190,7 +205,9 @@ east = ["SIN"]
 #[test]
 fn the_worst_city_is_the_objective() {
     let milliseconds = |cases: &[Assessment]| -> Vec<f64> {
-        let values = cases.iter().map(|case| case.objective_value().unwrap().value());
+        let values = cases
+            .iter()
+            .map(|case| case.objective_value().unwrap().value());
         values.map(|seconds| (seconds * 1e3).round()).collect()
     };
 
@@ -213,7 +230,12 @@ fn a_city_without_answers_leaves_the_objective_unknown() {
         .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
 
     for case in search(&[], &text) {
-        assert_eq!(case.objective, Some(Err(Missing::NoAnswers)), "{}", case.case);
+        assert_eq!(
+            case.objective,
+            Some(Err(Missing::NoAnswers)),
+            "{}",
+            case.case
+        );
     }
 }
 
@@ -264,16 +286,26 @@ fn regret_follows_from_the_best_case_of_each_future() {
     const ONE_FUTURE: f64 = 0.051;
 
     let text = TTL
-        .replace("\"0.1/s\"", "{ low = '0.05/s', mid = '0.1/s', high = '0.4/s' }")
+        .replace(
+            "\"0.1/s\"",
+            "{ low = '0.05/s', mid = '0.1/s', high = '0.4/s' }",
+        )
         .replace("1000s", "4000s")
         .replace("trials = 16", "trials = 20");
     let cases = search(&["stale < 27%"], &text);
     assert_eq!(trials(&cases), [20; 5]);
 
     let regrets = regrets(&cases);
-    for (case, meets_goals, is_best, mean) in [(1, 1.0, 0.4, 0.1485), (2, 0.6, 0.2, 0.0697), (3, 0.4, 0.4, 0.0)] {
+    for (case, meets_goals, is_best, mean) in [
+        (1, 1.0, 0.4, 0.1485),
+        (2, 0.6, 0.2, 0.0697),
+        (3, 0.4, 0.4, 0.0),
+    ] {
         let regret = regrets[case].unwrap();
-        assert!((regret.meets_goals - meets_goals).abs() <= ONE_FUTURE, "{regret:?}");
+        assert!(
+            (regret.meets_goals - meets_goals).abs() <= ONE_FUTURE,
+            "{regret:?}"
+        );
         assert!((regret.is_best - is_best).abs() <= ONE_FUTURE, "{regret:?}");
         assert!((regret.mean - mean).abs() <= 0.01, "{regret:?}");
     }
