@@ -28,6 +28,7 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
         let writers =
             format!("arrivals.poisson = '0.1/s', mix.write = 1, sessions = {{ {sessions} }}");
         let text = edge_and_origin("201000s", "ttl = '60s'")
+            .visibility("delays = [], writes = 1")
             .readers("edge", "0.4/s")
             .clients("writers", "origin", &writers);
         let found = run(&text.text());
