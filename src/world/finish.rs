@@ -3,7 +3,7 @@
 use crate::World;
 use crate::namespace::NamespaceState;
 use crate::session::history::History;
-use crate::session::inclusion::count_session_violations;
+use crate::session::violations::count_session_violations;
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::observe::Observations;
 

@@ -25,7 +25,8 @@ merge_fields!(SessionTally {
 /// Operations of one kind, by session guarantee in the order of [`Guarantee::ALL`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct GuaranteeTally {
-    /// Operations that were checked against the guarantee.
+    /// Operations that tested the guarantee: after the earlier operations of their session, they
+    /// could have violated it.
     pub judged: [u64; Guarantee::ALL.len()],
     /// Operations that violated it.
     pub broken: [u64; Guarantee::ALL.len()],
@@ -34,11 +35,9 @@ pub struct GuaranteeTally {
 merge_fields!(GuaranteeTally { judged, broken });
 
 impl GuaranteeTally {
-    /// Counts an operation that was checked against some guarantees.
-    pub fn count(&mut self, checked: &[Guarantee], violated: ViolatedGuarantees) {
-        for &guarantee in checked {
-            self.judged[guarantee as usize] += 1;
-            self.broken[guarantee as usize] += u64::from(violated.contains(guarantee));
-        }
+    /// Counts an operation that tested a guarantee, and violated those in `violated`.
+    pub fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees) {
+        self.judged[tested as usize] += 1;
+        self.broken[tested as usize] += u64::from(violated.contains(tested));
     }
 }

@@ -1,7 +1,9 @@
 //! Sessions of users: recorded operations, violations of session guarantees, and session tokens.
 
 pub(crate) mod history;
-pub(crate) mod inclusion;
+mod inclusion;
+mod preconditions;
 pub(crate) mod recorder;
 pub(crate) mod steps_back;
 pub(crate) mod tokens;
+pub(crate) mod violations;

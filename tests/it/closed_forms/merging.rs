@@ -146,8 +146,8 @@ fn additions_win_over_concurrent_removals() {
 }
 
 /// A user writes at the left replica and reads at the right after an exponential time with mean
-/// 1 s. It misses its write with probability 1 − exp(−δ/1 s). With a million keys, hardly any key
-/// is read twice, so monotonic reads hold.
+/// 1 s. It misses its write with probability 1 − exp(−δ/1 s). Guarantees about the order of writes
+/// are not judged.
 #[test]
 #[ignore = "slow: 11 s"]
 fn users_miss_their_writes_at_another_replica() {
@@ -167,7 +167,7 @@ fn users_miss_their_writes_at_another_replica() {
         .expect("one thread can be started");
     let rows = all_rows(&outcomes);
     let is_reported = |metric: &str| rows.iter().any(|row| row.metric() == metric_named(metric));
-    assert!(is_reported("monotonic_reads_violations"));
+    assert!(is_reported("ryw_violations"));
     assert!(
         !is_reported("monotonic_writes_violations")
             && !is_reported("writes_follow_reads_violations")

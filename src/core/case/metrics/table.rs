@@ -399,8 +399,8 @@ metrics! {
 
     RywViolations = of_anomalies("ryw_violations", Number, RATE, READ)
         .means(
-            "Read-your-writes violations: share of session reads that missed an earlier write of \
-             their session"
+            "Read-your-writes violations: among the reads of a key that their session has written, \
+             the share that missed such a write"
         ),
 
     StaleReadBacks = of_anomalies("stale_read_backs", Number, RATE, READ)
@@ -410,8 +410,8 @@ metrics! {
 
     MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
         .means(
-            "Monotonic-read violations: share of session reads that returned an older version \
-             than an earlier read"
+            "Monotonic-read violations: among the reads of a key of which their session has read a \
+             write, the share that returned an older version"
         ),
 
     StepBack = all_locations_only("step_back", Seconds, TIMES, READ)
@@ -421,15 +421,15 @@ metrics! {
     MonotonicWritesViolations =
         of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
         .means(
-            "Monotonic-write violations: share of session operations that saw writes of a session \
-             in the wrong order"
+            "Monotonic-write violations: among the session operations that test this guarantee, \
+             the share that saw writes of a session in the wrong order"
         ),
 
     WritesFollowReadsViolations =
         of_anomalies("writes_follow_reads_violations", Number, RATE, READ_OR_WRITE)
         .means(
-            "Writes-follow-reads violations: share of session operations that saw a write without \
-             what its writer had read"
+            "Writes-follow-reads violations: among the session operations that test this \
+             guarantee, the share that saw a write without what its writer had read"
         ),
 
     Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)

@@ -1,0 +1,71 @@
+//! Counts how often session guarantees were tested and violated, at the end of a trial.
+
+use crate::namespace::NamespaceState;
+use crate::session::history::{History, Record, Status};
+use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
+use crate::session::preconditions::Preconditions;
+use crate::session::steps_back::steps_back;
+use edgelag_core::case::Case;
+use edgelag_core::truth::Guarantee;
+
+/// Counts, for each guarantee, the operations of users with sessions that tested it, and those that
+/// violated it.
+pub(crate) fn count_session_violations(
+    case: &Case,
+    namespaces: &mut [NamespaceState],
+    history: &History,
+) {
+    if case.session_clients().next().is_none() {
+        return;
+    }
+
+    let mut violations = history.violations();
+    for &namespace in &history.unordered {
+        let replicas = &mut namespaces[namespace].replicas;
+        judge_by_inclusion(history, namespace, replicas, &mut violations);
+    }
+    let preconditions = Preconditions::of(history);
+
+    let mut went_back = Vec::new();
+    for (index, (record, violated)) in history.records.iter().zip(violations).enumerate() {
+        if !is_counted(case, record) {
+            continue;
+        }
+
+        let tally = &mut namespaces[record.namespace].tally;
+        let sessions = &mut tally.location(record.location).sessions;
+        let counts = if record.writes() {
+            &mut sessions.writes
+        } else {
+            &mut sessions.reads
+        };
+        for &guarantee in judged_guarantees(history, record) {
+            // A violation always counts, in whichever order the operations of one instant are.
+            if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
+                counts.count(guarantee, violated);
+            }
+        }
+
+        if violated.contains(Guarantee::MonotonicReads) {
+            went_back.push(index);
+        }
+    }
+
+    for (index, step) in steps_back(history, &went_back) {
+        let tally = &mut namespaces[history.records[index].namespace].tally;
+        tally.step_back.record(step.as_nanos());
+    }
+}
+
+fn is_counted(case: &Case, record: &Record) -> bool {
+    let clients = &case.populations[record.client.population];
+    record.measured && record.status() == Status::Done && clients.sessions.is_some()
+}
+
+fn judged_guarantees(history: &History, record: &Record) -> &'static [Guarantee] {
+    if history.unordered.contains(&record.namespace) {
+        &BY_INCLUSION
+    } else {
+        &Guarantee::ALL
+    }
+}
