@@ -128,12 +128,11 @@ impl<'a> Traffic<'a> {
                 .flat_map(|clients| clients.at.iter().copied())
                 .collect()
         };
-        let sessions = case
-            .clients(index)
-            .filter_map(|clients| clients.sessions.as_ref());
-        let read_backs = sessions.filter_map(|sessions| sessions.read_back.as_ref());
         let mut reads = locations_of(&[OpKind::Read, OpKind::Update]);
-        reads.extend(read_backs.map(|read_back| read_back.at));
+        reads.extend(
+            case.clients(index)
+                .flat_map(Population::read_back_locations),
+        );
         let writes = locations_of(&[OpKind::Write, OpKind::Update, OpKind::Delete]);
         Traffic {
             case,

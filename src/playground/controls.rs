@@ -93,6 +93,8 @@ pub(super) fn controls(document: &Document, text: &str) -> Vec<Control> {
         };
         found.extend([
             part.writes(),
+            part.rate("reads", "Reads"),
+            part.rate("writes", "Writes"),
             part.rate("arrivals.poisson", "Operations in each city"),
         ]);
     }

@@ -32,9 +32,10 @@ pub(crate) struct OfferedLoad {
     pub(crate) bits: f64,
 }
 
-/// Estimates the mean number of busy servers at each location, and stores it in the case.
+/// Estimates the mean number of busy servers at each location, and stores it in the case. If the
+/// traffic has peaks, this is the number at the highest one.
 pub(crate) fn set_mean_busy(case: &mut Case) {
-    let loads = estimate_loads(case);
+    let loads = estimate_highest_loads(case);
     for (site, load) in case.sites.iter_mut().zip(loads) {
         if let Some(site) = site
             && let Some(station) = &mut site.station
@@ -44,7 +45,16 @@ pub(crate) fn set_mean_busy(case: &mut Case) {
     }
 }
 
-/// Estimates the load of each location. The list is empty if no location has servers or a link.
+/// As [`estimate_loads`], but at the highest peak of the traffic if there is one.
+pub(crate) fn estimate_highest_loads(case: &Case) -> Vec<OfferedLoad> {
+    match case.highest_peak() {
+        Some(peak) => estimate_loads(&case.with_rates_at(peak)),
+        None => estimate_loads(case),
+    }
+}
+
+/// Estimates the mean load of each location. The list is empty if no location has servers or a
+/// link.
 pub(crate) fn estimate_loads(case: &Case) -> Vec<OfferedLoad> {
     if case.sites.is_empty() {
         return Vec::new();

@@ -105,6 +105,7 @@ fn sweep_schema() -> Value {
                         values = [\"30s\", \"60s\"] }. Values can have names: \
                         \"namespace.kv.replicas\" = \
                         { values = { near = [\"FRA\"], all = [\"FRA\", \"SIN\"] } }. \
+                        { choose = 3, from = [\"FRA\", …] } gives all combinations of locations. \
                         The value \"off\" removes an optional table, such as `purge` of a cache.",
         "type": "object"
     })

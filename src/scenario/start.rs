@@ -227,11 +227,11 @@ fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
 }
 
 /// The mean rate at which clients at `location` read from a namespace. The read that begins an
-/// update counts, too.
+/// update counts, too. Peaks do not count, because the lead has none.
 fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> f64 {
     case.clients(index)
         .flat_map(|clients| &clients.streams)
-        .filter(|stream| stream.location == location)
+        .filter(|stream| stream.location == location && stream.peak.is_none())
         .map(Stream::gets_per_second)
         .sum()
 }
@@ -339,7 +339,12 @@ fn has_settled_by_purges(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let lead_seconds = Time::ZERO.since(namespace.begins).as_secs_f64();
 
-    let write_rate: f64 = case.clients(index).map(Population::writes_per_second).sum();
+    let write_rate: f64 = case
+        .clients(index)
+        .flat_map(|clients| &clients.streams)
+        .filter(|stream| stream.peak.is_none())
+        .map(Stream::writes_per_second)
+        .sum();
     let writes_needed = WRITES_TO_CORRECT_LOSSES * namespace.catalogue.count() as f64;
     if loses_purges(namespace) && write_rate * lead_seconds <= writes_needed {
         return false;

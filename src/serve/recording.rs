@@ -12,7 +12,10 @@ use edgelag_core::case::Stream;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 use edgelag_world::OutsideOperation;
 /// Keys of `[client.NAME]` that a trace replaces.
-const TRAFFIC: [&str; 6] = ["arrivals", "day", "weights", "flash", "mix", "keys"];
+const TRAFFIC: [&str; 11] = [
+    "reads", "writes", "updates", "deletes", "lists", "arrivals", "day", "weights", "flash", "mix",
+    "keys",
+];
 /// Maximum size of the traces of a session in memory, in bytes: about four million operations.
 const MAX_BYTES: usize = 128 << 20;
 /// Simulated clients only read, so their traces need only time, key and location.
@@ -88,6 +91,8 @@ fn scenario_text(
     }
     let mut document: toml::Table = scenario.merged_toml.parse().map_err(CliError::user)?;
     document.insert("client".to_owned(), tables.into());
+    // The traces already contain the operations that peaks have added.
+    document.remove("peak");
     Ok(document.to_string())
 }
 

@@ -215,7 +215,7 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         return settings;
     }
     let read_only = |clients: &Population| {
-        let table = clients_with(scenario, clients, &WRITING, "mix.read = 1");
+        let table = read_only_table(scenario, clients);
         format!("client.{}={table}", quoted(&clients.name))
     };
     settings.extend(case.populations.iter().map(read_only));
@@ -224,7 +224,28 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
 }
 
 /// Keys of `[client.NAME]` that concern writes.
-const WRITING: [&str; 4] = ["mix", "write_keys", "think", "expires"];
+const WRITING: [&str; 8] = [
+    "writes",
+    "updates",
+    "deletes",
+    "lists",
+    "mix",
+    "write_keys",
+    "think",
+    "expires",
+];
+
+/// The table of some clients, changed so that they only read.
+fn read_only_table(scenario: &Scenario, clients: &Population) -> toml::Value {
+    let table = clients_with(scenario, clients, &WRITING, "");
+    let has_traffic = ["reads", "arrivals", "trace"]
+        .iter()
+        .any(|key| table.get(key).is_some());
+    if has_traffic {
+        return table;
+    }
+    clients_with(scenario, clients, &WRITING, "reads = \"0/s\"")
+}
 
 /// The table of some clients without some keys and with other settings.
 pub(super) fn clients_with(

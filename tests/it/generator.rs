@@ -94,7 +94,7 @@ pub(crate) enum Feature {
     Traces,
     ClosedLoops,
     Sessions,
-    /// Users who read their writes at another location. It needs `Sessions`.
+    /// Users who read back their writes. It needs `Sessions`.
     ReadBacks,
     /// It needs `Sessions`.
     Tokens,
@@ -395,6 +395,7 @@ impl Scenarios {
             namespace::namespaces(self, context),
             site::sites(context),
             context.feature(Feature::Faults, fault::faults(context)),
+            context.rarity(20, set("peak.rush", client::peak(context))),
             // Last, because another seed may hide a failure that all else could shrink with.
             set("seed", number(0..=1_000_000)),
         ])

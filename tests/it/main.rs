@@ -105,6 +105,8 @@ mod pbs;
 mod pictures;
 /// Results of single locations, the map, and the propagation of single writes.
 mod places;
+/// What planners write: total rates, peaks, choices of replicas, own writes, and `edgelag new`.
+mod planning;
 /// The playground's engine, natively and for browsers.
 mod playground;
 /// Invariants of replication policies.

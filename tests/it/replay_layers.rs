@@ -67,7 +67,7 @@ error: `arrivals` and `trace` cannot be combined: a trace sets the times of oper
 2 | client.users.arrivals.poisson = "7/s"
   |              ^^^^^^^^
   |
-  = help: set arrivals.poisson = "10/s", or replay a file: trace.file = "trace.csv"
+  = help: remove one of them
 
 "#]],
     );

@@ -42,6 +42,13 @@ pub const LINKED_PAIRS: usize = 20_000_000;
 /// namespaces.
 pub const PAIRS: usize = 1_000_000;
 
+/// Maximum number of peaks times the locations of all clients. Each such pair has arrivals of its
+/// own.
+pub const PEAK_STREAMS: usize = 100_000;
+
+/// Maximum number of locations in each combination of `{ choose = …, from = … }`.
+pub const COMBINED_LOCATIONS: usize = 64;
+
 /// Maximum number of entries in any other list or table of a scenario.
 pub const ENTRIES: usize = 5_000;
 
@@ -76,6 +83,7 @@ pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("namespace", 200, "namespaces"),
     ListLimit::new("client", 2_000, "client populations"),
     ListLimit::new("fault", 1_000, "faults"),
+    ListLimit::new("peak", 100, "peaks"),
     ListLimit::new("site", LOCATIONS, "sites"),
     ListLimit::new("locations.own", LOCATIONS, "locations"),
     ListLimit::new("locations.edges", LOCATIONS, "locations"),

@@ -2,7 +2,8 @@
 //! simulating it cannot reveal an error in the scenario.
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
-//! of that topic: `coupling.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`, `uncertainty.rs`.
+//! of that topic: `coupling.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`, `peaks.rs`,
+//! `uncertainty.rs`.
 
 mod change_stream;
 mod coupling;
@@ -12,6 +13,7 @@ mod key_mix;
 mod location_groups;
 mod metrics;
 mod namespace;
+mod peaks;
 mod population;
 mod sessions;
 mod sites;
@@ -26,7 +28,7 @@ use crate::model::cache::Capacity;
 use crate::model::faults::{Exposure, Fault};
 use crate::model::network::Network;
 use crate::model::topology::Location;
-use crate::model::workload::OpKind;
+use crate::model::workload::{OpKind, Peak};
 
 pub use change_stream::ChangeStream;
 pub use figure::{Figure, Unit, WRITE_KINDS};
@@ -68,6 +70,9 @@ pub struct Case {
     pub populations: Vec<Population>,
     /// Faults, and outages of replicas.
     pub faults: Vec<Fault>,
+    /// Peaks of traffic, in order of time. They do not overlap, and start before the horizon. The
+    /// populations already have streams for the operations that they add.
+    pub peaks: Vec<Peak>,
     /// Maximum number of requests that may wait for servers at once.
     pub max_waiting: u64,
     /// Servers and links of each location; empty without `[site]` tables.
@@ -166,15 +171,18 @@ impl Case {
     }
 
     fn open_loop_operations(&self, population: &Population) -> f64 {
-        let per_second: f64 = population
-            .streams
-            .iter()
-            .filter(|stream| !stream.is_closed_loop())
-            .map(|stream| stream.per_second)
-            .sum();
-
         let begins = self.namespaces[population.namespace].begins;
-        per_second * self.horizon.since(begins).as_secs_f64()
+
+        let mut usual_per_second = 0.0;
+        let mut added_by_peaks = 0.0;
+        for stream in &population.streams {
+            if stream.peak.is_some() {
+                added_by_peaks += stream.per_second * self.horizon.as_secs_f64();
+            } else if !stream.is_closed_loop() {
+                usual_per_second += stream.per_second;
+            }
+        }
+        usual_per_second * self.horizon.since(begins).as_secs_f64() + added_by_peaks
     }
 
     /// Mean reads per second that start at a location, over all populations.
@@ -234,7 +242,7 @@ impl Case {
     }
 
     /// Locations where a namespace's edge caches store anything, in ascending order: where its
-    /// clients read, or write through the cache.
+    /// clients read, read back, or write through the cache.
     fn filled_edge_locations(
         &self,
         namespace: NamespaceIx,
@@ -246,6 +254,7 @@ impl Case {
             if reads > 0.0 || write_through != Probability::ZERO {
                 locations.extend_from_slice(&population.at);
             }
+            locations.extend_from_slice(population.read_back_locations());
         }
 
         locations.sort_unstable();

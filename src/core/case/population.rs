@@ -17,7 +17,8 @@ pub struct Population {
     pub namespace: NamespaceIx,
     /// The locations where their operations enter.
     pub at: Vec<LocationIx>,
-    /// Their arrivals: one stream for each location, and further streams for flash crowds.
+    /// Their arrivals: one stream for each location, and further streams for flash crowds and
+    /// peaks.
     pub streams: Vec<Stream>,
     /// The trace that they replay, if any.
     pub trace: Option<Trace>,
@@ -65,7 +66,8 @@ impl Population {
         self.mix.share(OpKind::List) > 0.0
     }
 
-    pub(super) fn has_closed_loop(&self) -> bool {
+    /// Whether they start their next operation only after the answer to the last one.
+    pub fn has_closed_loop(&self) -> bool {
         self.streams.iter().any(Stream::is_closed_loop)
     }
 
@@ -144,6 +146,22 @@ impl Population {
             _ => 0.0,
         }
     }
+
+    /// The locations where their read-backs can enter; empty if they have none.
+    pub fn read_back_locations(&self) -> &[LocationIx] {
+        let Some(UserSessions {
+            read_back: Some(read_back),
+            ..
+        }) = &self.sessions
+        else {
+            return &[];
+        };
+
+        match &read_back.at {
+            Some(location) => std::slice::from_ref(location),
+            None => &self.at,
+        }
+    }
 }
 
 /// How a population chooses keys, if it does not follow the popularity of its namespace.
@@ -159,7 +177,8 @@ pub struct PopulationKeys {
     pub home: Option<HomeKeys>,
 }
 
-/// The arrivals of a population, or of a flash crowd, at one location.
+/// The arrivals of a population at one location: its usual ones, or those that a flash crowd or a
+/// peak adds.
 #[derive(Clone, Debug)]
 pub struct Stream {
     /// Where the operations enter.
@@ -172,10 +191,12 @@ pub struct Stream {
     pub mix: Mix,
     /// The flash crowd, if they belong to one.
     pub crowd: Option<FlashCrowd>,
+    /// The name of the peak, if it adds them.
+    pub peak: Option<String>,
 }
 
 impl Stream {
-    /// A stream that belongs to no flash crowd, in a trial that ends at `horizon`.
+    /// A stream that belongs to no flash crowd or peak, in a trial that ends at `horizon`.
     pub fn new(location: LocationIx, process: ArrivalProcess, mix: Mix, horizon: Time) -> Stream {
         Stream {
             location,
@@ -183,7 +204,13 @@ impl Stream {
             process,
             mix,
             crowd: None,
+            peak: None,
         }
+    }
+
+    /// Whether these are the usual arrivals, and not those that a flash crowd or a peak adds.
+    pub fn is_regular(&self) -> bool {
+        self.crowd.is_none() && self.peak.is_none()
     }
 
     /// The only key that its operations use; any key if `None`.

@@ -22,8 +22,8 @@ pub struct UserSessions {
 /// A read of the same key after a user's write.
 #[derive(Clone, Debug)]
 pub struct ReadBack {
-    /// Location where it enters.
-    pub at: LocationIx,
+    /// Location where it enters; with `None`, where the user is when the write is answered.
+    pub at: Option<LocationIx>,
     /// Delay between the answer to the write and the read.
     pub after: Dist<Span>,
 }

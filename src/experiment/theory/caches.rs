@@ -360,8 +360,9 @@ impl<'a> Cycles<'a> {
         if self.rules.purge.is_some() || at_replica < writes {
             return None;
         }
-        let reads = rate_at(&self.clients, OpKind::Read, read_back.at) + writes;
-        let cycles = self.at(read_back.at, reads);
+        let location = read_back.at?;
+        let reads = rate_at(&self.clients, OpKind::Read, location) + writes;
+        let cycles = self.at(location, reads);
         let missed = cycles
             .iter()
             .map(|(cycle, count)| count * cycle.writes * cycle.older_than(after) / cycle.length());

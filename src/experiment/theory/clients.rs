@@ -36,7 +36,7 @@ fn is_poisson(clients: &Population) -> bool {
         && clients
             .streams
             .iter()
-            .all(|stream| stream.process.is_steady() && stream.crowd.is_none())
+            .all(|stream| stream.process.is_steady() && stream.is_regular())
 }
 
 /// Operations of this kind per second at a location.

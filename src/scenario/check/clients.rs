@@ -91,9 +91,7 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
         ));
     }
 
-    if let Some(mix) = spec.mix.value()
-        && mix.share(OpKind::Read) == 0.0
-    {
+    if !may_read(spec) {
         let message = "`hedge` applies to reads, but these clients have no reads in their mix";
         errors.push(Diagnostic::unlabelled(message, hedge.span()));
     }
@@ -104,6 +102,14 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
             hedge.span(),
             "remove `hedge` or `token`",
         ));
+    }
+}
+
+/// Whether the mix or the total rates of clients include reads. A trace is assumed to have some.
+fn may_read(spec: &ClientSpec) -> bool {
+    match spec.mix.value() {
+        Some(mix) => mix.share(OpKind::Read) > 0.0,
+        None => spec.reads.is_some() || spec.total_rates().next().is_none(),
     }
 }
 
@@ -189,13 +195,17 @@ fn check_keys_per_list(clients: ResolvedClients, errors: &mut Vec<Diagnostic>) {
 
 /// Reports the options that lists do not support.
 fn check_lists(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
-    let Some(mix) = &clients.spec.mix else { return };
+    let (subject, place) = match (&clients.spec.lists, &clients.spec.mix) {
+        (Some(lists), _) => ("`lists`", lists.span()),
+        (None, Some(mix)) => ("lists (`mix.list`)", mix.span()),
+        (None, None) => return,
+    };
     if !clients.population.lists_keys() {
         return;
     }
     let mut reject = |key: &str, help: &str| {
-        let message = format!("lists (`mix.list`) cannot be combined with `{key}`");
-        errors.push(Diagnostic::new_with_help(message, mix.span(), help));
+        let message = format!("{subject} cannot be combined with `{key}`");
+        errors.push(Diagnostic::new_with_help(message, place.clone(), help));
     };
 
     let separate_lists = "move the lists to another [client.NAME] table";

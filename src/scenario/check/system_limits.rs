@@ -53,14 +53,14 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
         report("keys", format!("{keys} keys; the limit is {limit}"));
     }
 
-    let writes: f64 = case.clients(index).map(Population::writes_per_second).sum();
-    if let Some(limit) = limits.writes.map(Rate::as_per_second)
-        && writes > limit
-    {
-        report(
-            "writes",
-            format!("{writes:.0} writes/s; the limit is {limit:.0}/s"),
-        );
+    if let Some(limit) = limits.writes.map(Rate::as_per_second) {
+        let writes = highest_write_rate(case, index);
+        if writes > limit {
+            report(
+                "writes",
+                format!("{writes:.0} writes/s; the limit is {limit:.0}/s"),
+            );
+        }
     }
 
     if let Some(minimum) = limits.min_ttl
@@ -75,6 +75,13 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     }
 
     exceeded
+}
+
+/// The writes per second to a namespace at the highest peak, or their mean if there is no peak.
+fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
+    let at_peak = case.highest_peak().map(|peak| case.with_rates_at(peak));
+    let clients = at_peak.as_ref().unwrap_or(case).clients(index);
+    clients.map(Population::writes_per_second).sum()
 }
 
 /// Warns of each limit that a namespace exceeds.

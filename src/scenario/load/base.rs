@@ -7,8 +7,9 @@ use edgelag_core::base::limits::EXTENDS_DEPTH;
 
 use super::PLAY;
 use super::goal_keys::remove_replaced_objective;
+use super::traffic_forms::remove_replaced_traffic;
 use crate::presets::{preset_named, suggest_preset};
-use crate::text::{Diagnostic, Document, Files, LoadError, Node, quoted};
+use crate::text::{Diagnostic, Document, Files, LoadError, Node};
 
 /// Distinguishes the name of a preset from a path.
 pub(super) const PRESET_PREFIX: &str = "preset:";
@@ -99,29 +100,6 @@ pub(super) fn merge_into_base(mut base: Document, document: Document) -> Documen
         remove_replaced_objective(&mut base, &entry.key);
     }
     Document::layer(base, document, &keys_not_merged())
-}
-
-/// Prepares `base` for the table `clients` that is about to be layered over it.
-///
-/// A client either replays a trace or generates traffic, never both. So if the upper layer gives a
-/// client a `trace`, the keys for generated traffic are removed from that client in `base`. If the
-/// upper layer gives it `arrivals`, its `trace` is removed.
-pub(super) fn remove_replaced_traffic(base: &mut Document, clients: &Node) {
-    let Some(clients) = clients.as_table() else {
-        return;
-    };
-
-    for client in clients {
-        let has = |key| client.node.get(key).is_some_and(|value| !value.is_off());
-        let replaced_keys: &[&str] = match (has("trace"), has("arrivals")) {
-            (true, false) => &["arrivals", "mix", "day", "keys", "write_keys"],
-            (false, true) => &["trace"],
-            _ => &[],
-        };
-        for key in replaced_keys {
-            base.take(&format!("client.{}.{key}", quoted(&client.key)));
-        }
-    }
 }
 
 /// Reads a base, and layers it over its own bases.

@@ -4,14 +4,17 @@
 use edgelag_core::base::{Spanned, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
+use indexmap::IndexSet;
 
 use super::goal_keys::{check_former_keys, check_same_objective};
 use super::settings::{Setting, apply_settings};
+use super::sweep::combinations::paths_of_chosen_replicas;
 use super::{
     COMPARE, CaseCount, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations,
     finish_cases, uncertain,
 };
 use crate::check::size_limits::check_counts;
+use crate::check::warnings::workload::omitted_writes;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
@@ -56,6 +59,11 @@ pub(super) fn resolve_variants(
     notes.extend(different_times_note(&cases));
     notes.extend(uncompared_namespaces_note(&cases));
 
+    let mut warnings = IndexSet::new();
+    for (variant, case) in variants.iter().zip(&cases) {
+        warnings.extend(omitted_writes(&variant.file, case));
+    }
+
     let first = &variants[0];
     let limits = first.file.limits;
     finish_cases(&mut cases);
@@ -74,7 +82,7 @@ pub(super) fn resolve_variants(
         content: ContentHash::default(),
         play: Vec::new(),
         notes,
-        setting_warnings: Vec::new(),
+        setting_warnings: warnings.into_iter().collect(),
         max_memory: limits.memory,
     })
 }
@@ -238,6 +246,16 @@ fn check_single_case(document: &Document, name: &str) -> Result<(), Diagnostic> 
                 format!("`{name}` cannot be one side of a comparison: it has a `{key}` table");
             return Err(Diagnostic::new_with_help(message, node.place.clone(), help));
         }
+    }
+
+    if let Some(path) = paths_of_chosen_replicas(document).first() {
+        let message = format!("`{name}` cannot be one side of a comparison: it chooses replicas");
+        let help = "list the replicas, or run it without variants";
+        return Err(Diagnostic::new_with_help(
+            message,
+            document.place_of(path),
+            help,
+        ));
     }
     Ok(())
 }

@@ -1,9 +1,9 @@
-//! Finds paths that misspell the name of a namespace, client, fault or site.
+//! Finds paths that misspell the name of a namespace, client, peak, fault or site.
 //!
 //! Without this check, `--set namespace.kvv.cache.edge.ttl=30s` would create a new, incomplete
 //! namespace `kvv`, and `--set fault.ct=off` would silently do nothing.
 
-use crate::spec::clients::ClientSpec;
+use crate::spec::clients::{ClientSpec, PeakSpec};
 use crate::spec::faults::FaultSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::sites::SiteSpec;
@@ -14,17 +14,25 @@ use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, suggestion};
 enum NamedSection {
     Namespace,
     Client,
+    Peak,
     Fault,
     Site,
 }
 
 impl NamedSection {
-    const ALL: [NamedSection; 4] = [Self::Namespace, Self::Client, Self::Fault, Self::Site];
+    const ALL: [NamedSection; 5] = [
+        Self::Namespace,
+        Self::Client,
+        Self::Peak,
+        Self::Fault,
+        Self::Site,
+    ];
 
     fn key(self) -> &'static str {
         match self {
             Self::Namespace => "namespace",
             Self::Client => "client",
+            Self::Peak => "peak",
             Self::Fault => "fault",
             Self::Site => "site",
         }
@@ -35,13 +43,14 @@ impl NamedSection {
         match self {
             Self::Namespace => table.deserialize::<NamespaceSpec>().is_ok(),
             Self::Client => table.deserialize::<ClientSpec>().is_ok(),
+            Self::Peak => table.deserialize::<PeakSpec>().is_ok(),
             Self::Fault => table.deserialize::<FaultSpec>().is_ok(),
             Self::Site => table.deserialize::<SiteSpec>().is_ok(),
         }
     }
 }
 
-/// The names of the namespaces, clients, faults and sites of a document before a change.
+/// The names of the namespaces, clients, peaks, faults and sites of a document before a change.
 pub(super) struct TableNames {
     /// The names in each section. Empty sections are left out, because they have no name that could
     /// be misspelt.

@@ -17,6 +17,7 @@ mod single_case;
 mod sweep;
 mod system_parts;
 mod systems;
+mod traffic_forms;
 mod uncertain;
 mod variants;
 mod warnings;
@@ -25,9 +26,11 @@ mod workloads;
 use edgelag_core::base::Bytes;
 use edgelag_core::case::{Case, SweepAxis};
 use edgelag_core::model::replication::CustomPolicies;
+use indexmap::IndexSet;
 
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::check::warnings::workload::omitted_writes;
 use crate::offered_load::set_mean_busy;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
@@ -38,7 +41,8 @@ use comparison::VariantDraft;
 use content::FileHashes;
 use misspelt_tables::TableNames;
 use settings::apply_settings;
-use sweep::{Sweep, SweepPoint};
+use sweep::{Sweep, SweepPoint, combinations};
+use traffic_forms::remove_traffic_replaced_by;
 
 pub use base::is_scenario_file;
 pub use content::ContentHash;
@@ -139,7 +143,7 @@ pub fn load_with_policies(
         let sweep_warnings = sweep::ignored_setting_warnings(&document, &settings);
         let mut scenario = load_sweep(&mut document, files, policies)
             .map_err(|errors| document.failure(errors))?;
-        scenario.setting_warnings = sweep_warnings;
+        scenario.setting_warnings.extend(sweep_warnings);
         scenario
     };
 
@@ -213,6 +217,7 @@ fn load_sweep(
     files: &Files,
     policies: &CustomPolicies,
 ) -> Result<Scenario, Diagnostics> {
+    sweep::add_combinations_of_replicas(document)?;
     let merged_toml = document.to_toml();
     let sweep_table = document.take(SWEEP);
     goal_keys::check_former_keys(document)?;
@@ -236,11 +241,13 @@ fn load_sweep(
 
     let mut cases = Vec::new();
     let mut title = String::new();
+    let mut warnings = IndexSet::new();
     for point in &sweep.points {
         let (case, file) = resolve_point(document, point, count, &mut common)?;
         if let Some(first) = cases.first() {
             goal_keys::check_same_objective(&case, first, document)?;
         }
+        warnings.extend(omitted_writes(&file, &case));
         cases.push(case);
 
         // Two cases may read a trace with different settings and still get the same rows. Share
@@ -267,7 +274,7 @@ fn load_sweep(
         content,
         play: Vec::new(),
         notes: Vec::new(),
-        setting_warnings: Vec::new(),
+        setting_warnings: warnings.into_iter().collect(),
         max_memory: limits.memory,
     })
 }
@@ -282,6 +289,7 @@ fn resolve_point(
     let mut document = scenario.clone();
     for (key, value) in &point.values {
         document.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
+        remove_traffic_replaced_by(&mut document, &key.path);
     }
     TableNames::of(scenario).check_created_tables(&document)?;
 
@@ -290,8 +298,13 @@ fn resolve_point(
         .deserialize()
         .map_err(|errors| with_unknown_names(errors, &document))?;
 
-    let mut case = resolve(&file, &document, &point.label, common)
-        .map_err(|errors| add_point_help(with_unknown_names(errors, &document), point))?;
+    let mut case = resolve(&file, &document, &point.label, common).map_err(|errors| {
+        let mut errors = add_point_help(with_unknown_names(errors, &document), point);
+        if point.is_combination {
+            errors = combinations::add_help_for_roles(errors, &document);
+        }
+        errors
+    })?;
     case.uncertainty = uncertain::resolve_trials(&uncertain, &mut document, &case, count, common)?;
     Ok((case, file))
 }

@@ -3,6 +3,7 @@
 use super::base::CHOICES;
 use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
+use super::traffic_forms::remove_traffic_replaced_by;
 use super::{COMPARE, VARIANTS};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, split_assignment};
 
@@ -87,8 +88,9 @@ pub(super) fn apply_settings(
             return Err(LoadError::in_text(origin, assignment, error));
         };
         remove_replaced_objective(document, path.trim());
-        if let Err(more) = document.apply_assignment(path, value, origin, CHOICES) {
-            errors.extend(more);
+        match document.apply_assignment(path, value, origin, CHOICES) {
+            Ok(()) => remove_traffic_replaced_by(document, path),
+            Err(more) => errors.extend(more),
         }
     }
 

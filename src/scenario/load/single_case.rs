@@ -6,6 +6,7 @@ use serde::de::DeserializeOwned;
 use super::base::CHOICES;
 use super::settings::Setting;
 use super::sweep::{Sweep, SweepPoint};
+use super::traffic_forms::remove_traffic_replaced_by;
 use super::{SWEEP, Scenario, VARIANTS, Variant, load};
 use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
@@ -123,6 +124,7 @@ impl SingleCase {
             document
                 .apply_assignment(path, value, "--set", CHOICES)
                 .ok()?;
+            remove_traffic_replaced_by(&mut document, path);
         }
         Some(document)
     }

@@ -1,6 +1,7 @@
-//! Sweeps: lists and ranges of values by dotted key, or for several keys together. Each combination
-//! is a case.
+//! Sweeps: lists, ranges and combinations of values by dotted key, or for several keys together.
+//! Each point of the sweep is a case.
 
+pub(super) mod combinations;
 mod range;
 
 use std::collections::BTreeMap;
@@ -14,6 +15,7 @@ use crate::text::{
     Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Table, Value, escape, parse_path,
     quoted, split_assignment,
 };
+use combinations::{CaseBudget, expand_combinations, is_combinations, paths_of_chosen_replicas};
 
 /// A sweep, expanded to its points.
 pub(super) struct Sweep {
@@ -35,8 +37,7 @@ impl Sweep {
     pub(super) fn read(table: &Node, limit: u64) -> Result<Sweep, Diagnostics> {
         let axes = read_axes(table, limit)?;
 
-        let lengths = axes.iter().map(|axis| axis.values.len() as u64);
-        let count = lengths.fold(1, u64::saturating_mul);
+        let count = count_points(&axes);
         if count > limit {
             let message = format!("the sweep has {count} points; the limit is {limit}");
             let help = "use fewer values, or raise the limit: [limits] cases = …";
@@ -60,6 +61,7 @@ impl Sweep {
                     point.label.push(' ');
                 }
                 point.label.push_str(&format!("{name}={value_name}"));
+                point.is_combination |= axis.has_combinations;
 
                 for key in &axis.keys {
                     point.values.push((key.clone(), value.clone()));
@@ -73,6 +75,11 @@ impl Sweep {
     }
 }
 
+fn count_points(axes: &[WrittenAxis]) -> u64 {
+    let lengths = axes.iter().map(|axis| axis.values.len() as u64);
+    lengths.fold(1, u64::saturating_mul)
+}
+
 /// One combination of values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SweepPoint {
@@ -80,6 +87,8 @@ pub(super) struct SweepPoint {
     pub(super) label: String,
     /// Each swept key with its value at this point.
     pub(super) values: Vec<(SweptKey, Node)>,
+    /// Whether a value is one of the combinations of `{ choose = …, from = … }`.
+    pub(super) is_combination: bool,
 }
 
 /// A key of the scenario that a sweep varies.
@@ -101,6 +110,8 @@ pub(super) struct WrittenAxis {
     pub(super) values: Vec<Node>,
     /// The name of each value in labels.
     value_names: Vec<String>,
+    /// Whether the values are the combinations of `{ choose = …, from = … }`.
+    has_combinations: bool,
 }
 
 impl WrittenAxis {
@@ -193,7 +204,7 @@ impl EntryShape<'_> {
             }
         }
 
-        if table.is_empty() || range::is_range(table) {
+        if table.is_empty() || is_combinations(table) || range::is_range(table) {
             EntryShape::Values
         } else {
             EntryShape::Nested(table)
@@ -234,13 +245,24 @@ impl AxisReader {
         }
     }
 
-    /// Reads the values of an axis: a list, a range, or a table of values by their names.
+    /// Reads the values of an axis: a list, combinations, a range, or a table of values by their
+    /// names.
     fn read_axis(&mut self, path: String, keys: Vec<SweptKey>, written: &Node) {
         let place = &written.place;
+        let has_combinations = written.as_table().is_some_and(is_combinations);
         let mut given_names = None;
         let values = match &written.value {
             Value::Array(list) => list_values(&path, list, place).map_err(Diagnostics::from),
             Value::Table(table) if table.is_empty() => Err(no_values(&path, place).into()),
+            Value::Table(_) if has_combinations => {
+                let budget = CaseBudget {
+                    cases_so_far: count_points(&self.axes),
+                    limit: self.max_steps,
+                };
+                // A position such as `#17` would not say which locations were chosen.
+                expand_combinations(written, budget)
+                    .inspect(|lists| given_names = Some(lists.iter().map(format_value).collect()))
+            }
             Value::Table(table) if range::is_range(table) => {
                 range::expand_range(&path, table, place, self.max_steps)
             }
@@ -257,6 +279,7 @@ impl AxisReader {
                 keys,
                 value_names: given_names.unwrap_or_else(|| default_names(&values)),
                 values,
+                has_combinations,
             }),
             Err(errors) => self.errors.extend(errors),
         }
@@ -373,23 +396,11 @@ fn format_value(value: &Node) -> String {
 
 /// Warnings about settings of the command line that the sweep replaces at each of its points.
 pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]) -> Vec<String> {
-    // The table `limits` has not been read yet, so a generous fixed limit bounds the work.
-    const MAX_STEPS: u64 = 1 << 16;
-
-    let Some(table) = document.get(SWEEP) else {
-        return Vec::new();
-    };
-    // Errors are reported when the sweep is read.
-    let axes = read_axes(table, MAX_STEPS).unwrap_or_default();
-
     let mut warnings = Vec::new();
     for setting in settings {
-        let Some((path, _)) = split_assignment(&setting.assignment) else {
-            continue;
-        };
-
-        let mut swept_keys = axes.iter().flat_map(|axis| &axis.keys);
-        if swept_keys.any(|key| unquoted_keys(&key.path) == unquoted_keys(path)) {
+        if let Some((path, _)) = split_assignment(&setting.assignment)
+            && is_swept(document, path)
+        {
             warnings.push(format!(
                 "the value of `{}` has no effect, because the scenario sweeps it; to run a single \
                  case, add --set sweep={{}} to `edgelag run`",
@@ -398,6 +409,49 @@ pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]
         }
     }
     warnings
+}
+
+/// Moves each `replicas = { choose = …, from = … }` of a namespace into the table `sweep`, as its
+/// last axis. Like any other value, it has no effect if the sweep already varies these replicas.
+pub(super) fn add_combinations_of_replicas(document: &mut Document) -> Result<(), Diagnostics> {
+    for path in paths_of_chosen_replicas(document) {
+        if !is_swept(document, &path)
+            && let Some(combinations) = document.take(&path)
+        {
+            let place = combinations.place.clone();
+            let axis = format!("{SWEEP}.{}", quoted(&path));
+            document.set_value(&axis, &place, combinations, &[])?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the sweep of a document varies the key at `path`. No values are read, because the limit
+/// on their number may not be known yet.
+fn is_swept(document: &Document, path: &str) -> bool {
+    let mut swept = Vec::new();
+    for entry in document.entries(SWEEP) {
+        collect_swept_paths(entry.key.clone(), &entry.node, &mut swept);
+    }
+
+    let keys = unquoted_keys(path);
+    swept.iter().any(|swept| unquoted_keys(swept) == keys)
+}
+
+/// Adds the paths of the keys that the entry of a sweep at `path` varies.
+fn collect_swept_paths(path: String, node: &Node, swept: &mut Vec<String>) {
+    match EntryShape::of(node) {
+        EntryShape::Values => swept.push(path),
+        EntryShape::AxisTable { table, .. } => match table.get("keys").and_then(Node::as_array) {
+            Some(keys) => swept.extend(keys.iter().filter_map(Node::as_str).map(str::to_owned)),
+            None => swept.push(path),
+        },
+        EntryShape::Nested(table) => {
+            for inner in table {
+                collect_swept_paths(format!("{path}.{}", quoted(&inner.key)), &inner.node, swept);
+            }
+        }
+    }
 }
 
 /// Splits a path into its keys, so that `a.b` and `a."b"` compare as equal. `None` if the path is

@@ -13,6 +13,16 @@ pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
     let mut paths = vec!["site".to_owned(), LEGS.to_owned()];
     paths.extend(namespace_paths(document, &SYSTEM_KEYS));
 
+    // The token of an extended preset belongs to that system. Other systems may not support it.
+    for client in quoted_keys(document, "client") {
+        let path = format!("client.{client}.{TOKEN_KEY}");
+        if let Some(token) = document.get(&path)
+            && document.is_from_preset(&token.place)
+        {
+            paths.push(path);
+        }
+    }
+
     let mut removed = Vec::new();
     for path in paths {
         if document.take(&path).is_some() {

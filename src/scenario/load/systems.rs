@@ -12,6 +12,7 @@ use super::settings::{Setting, apply_settings};
 use super::system_parts::{extract_system, remove_system};
 use super::workloads::any_namespace_has;
 use super::{COMPARE, Scenario, VARIANTS};
+use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Node, Value, check_name};
 
 /// The systems to compare.
@@ -209,6 +210,11 @@ fn policy_replacement_problem(setting: &Setting, system: &Document, name: &str) 
     Some(Problem::new(message).help("to replace it, set the whole policy: replication={ … }"))
 }
 
+fn is_rate_of_client(path: &str) -> bool {
+    let is_rate = |key| key == "arrivals" || TOTAL_RATE_KEYS.contains(&key);
+    path.starts_with("client.") && path.split('.').skip(2).any(is_rate)
+}
+
 /// A note on how to scale the costs, if a setting changes the arrival rate of a client. Users often
 /// lower the rate only to shorten the run, and still want the costs of the original load.
 fn changed_load_note(settings: &[Setting]) -> Option<String> {
@@ -216,7 +222,7 @@ fn changed_load_note(settings: &[Setting]) -> Option<String> {
         .iter()
         .filter_map(|setting| setting.assignment.split_once('='))
         .map(|(path, _)| path.trim())
-        .find(|path| path.starts_with("client.") && path.contains(".arrivals"))?;
+        .find(|path| is_rate_of_client(path))?;
 
     Some(format!(
         "costs are those of the load after `--set {path}=…`; for the original load, multiply those \

@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use edgelag_core::model::replication::CustomPolicies;
 
-use super::base::{
-    CHOICES, Chain, keys_not_merged, merge_into_base, read_base, remove_replaced_traffic,
-};
+use super::base::{CHOICES, Chain, keys_not_merged, merge_into_base, read_base};
 use super::comparison::{VariantDraft, add_variant_help, resolve_variants};
 use super::misspelt_tables::TableNames;
 use super::settings::{Setting, apply_settings};
 use super::system_parts::extract_system;
+use super::traffic_forms::{remove_replaced_traffic, remove_traffic_replaced_by};
 use super::workloads::{SYSTEM_KEYS, namespace_paths};
 use super::{Scenario, VARIANTS, read_limits};
 use crate::check::size_limits::check_total_size;
@@ -39,7 +38,7 @@ pub(super) fn load_variants(
     let mut scenario = resolve_variants(drafts, policies)?;
     scenario.copy_title_and_question(document);
     scenario.merged_toml = document.to_toml();
-    scenario.setting_warnings = warnings;
+    scenario.setting_warnings.extend(warnings);
     Ok(scenario)
 }
 
@@ -193,6 +192,7 @@ fn apply_edits(document: &mut Document, edits: &Table) -> Result<(), Diagnostics
     let names_before = TableNames::of(document);
     for edit in edits.iter().filter(|edit| is_path(&edit.key)) {
         document.set_value(&edit.key, &edit.key_place, edit.node.clone(), CHOICES)?;
+        remove_traffic_replaced_by(document, &edit.key);
     }
     names_before.check_created_tables(document)
 }

@@ -13,7 +13,7 @@ use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
 use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
 use crate::check::warnings::overload::overloads;
 use crate::check::warnings::traces::trace_warnings;
-use crate::check::warnings::workload::{costs_of_partial_days, hot_writes};
+use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
 use crate::start::{fault_warnings, steady_state_warnings};
 
 impl Scenario {
@@ -134,6 +134,7 @@ fn other_warnings(case: &Case) -> Vec<Warning> {
     warnings.extend(harmless_faults(case));
     warnings.extend(impatient_clients(case));
     warnings.extend(costs_of_partial_days(case));
+    warnings.extend(peak_warnings(case));
     warnings.extend(unshared_fetches(case));
 
     for text in warnings_without_subject(case) {

@@ -21,7 +21,7 @@ pub(super) const SYSTEM_KEYS: [&str; 9] = [
 const WORKLOAD_KEYS: [&str; 3] = ["keys", "outages", "timeout"];
 /// Paths outside the namespaces by which workloads are compared. Clients are compared, too, but key
 /// by key.
-const WORKLOAD_TABLES: [&str; 4] = ["locations.edges", "network", "fault", "start"];
+const WORKLOAD_TABLES: [&str; 5] = ["locations.edges", "network", "peak", "fault", "start"];
 
 /// The key of a client's session token. It belongs to the client library of the system.
 pub(super) const TOKEN_KEY: &str = "token";

@@ -158,7 +158,7 @@ fn resolve_sessions(
     let read_back = spec
         .read_back
         .as_ref()
-        .and_then(|read_back| resolve_read_back(read_back, mix, locations, errors));
+        .map(|read_back| resolve_read_back(read_back, mix, locations, errors));
     UserSessions {
         users,
         route_change,
@@ -172,26 +172,27 @@ fn resolve_read_back(
     mix: &Mix,
     locations: &mut LocationTable,
     errors: &mut Vec<Diagnostic>,
-) -> Option<ReadBack> {
+) -> ReadBack {
     if mix.share(OpKind::Read) == 1.0 {
         errors.push(Diagnostic::new_with_help(
-            "`read_back` has no effect: these clients have no writes in their mix",
+            "`read_back` has no effect: these clients have no writes",
             spec.span(),
-            "add writes to the mix, such as { read = 0.9, write = 0.1 }",
+            "add writes, such as writes = \"10/s\" or mix = { read = 0.9, write = 0.1 }",
         ));
     }
 
     let ReadBackSpec { at, after } = spec.get_ref();
-    match locations.resolve_single(at.get_ref(), at.span()) {
-        Ok(at) => Some(ReadBack {
-            at,
-            after: after.clone(),
-        }),
-        Err(error) => {
-            errors.push(error);
-            None
+    let mut read_back = ReadBack {
+        at: None,
+        after: after.clone(),
+    };
+    if let Some(name) = at {
+        match locations.resolve_single(name.get_ref(), name.span()) {
+            Ok(location) => read_back.at = Some(location),
+            Err(error) => errors.push(error),
         }
     }
+    read_back
 }
 
 /// Resolves `keys` and `write_keys` of all clients. This is a separate step, because it needs the
@@ -283,12 +284,12 @@ fn resolve_keys(
     })
 }
 
-/// The operations per second at each location, without flash crowds.
+/// The operations per second at each location, without flash crowds and peaks.
 fn regular_rates(clients: &Population) -> Vec<(LocationIx, f64)> {
     clients
         .streams
         .iter()
-        .filter(|stream| stream.crowd.is_none())
+        .filter(|stream| stream.is_regular())
         .map(|stream| (stream.location, stream.per_second))
         .collect()
 }

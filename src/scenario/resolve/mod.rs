@@ -18,6 +18,7 @@ mod locations;
 mod namespaces;
 mod networks;
 mod outages;
+mod peaks;
 mod prices;
 mod sites;
 pub(crate) mod traces;
@@ -42,6 +43,7 @@ use crate::resolve::locations::LocationTable;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
 use crate::resolve::networks::NetworkCache;
 use crate::resolve::outages::resolve_outages;
+use crate::resolve::peaks::resolve_peaks;
 use crate::resolve::sites::{Sites, check_services};
 use crate::resolve::traces::CaseTraces;
 use crate::spec::file::ScenarioFile;
@@ -52,7 +54,7 @@ use edgelag_core::base::limits::TRIALS;
 use edgelag_core::case::{Case, Population, Uncertainty};
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::CustomPolicies;
-use edgelag_core::model::workload::TraceKeys;
+use edgelag_core::model::workload::{Peak, TraceKeys};
 
 /// The inputs that all cases of a scenario share. The caches avoid building the same network and
 /// reading the same trace again for each case of a sweep.
@@ -113,6 +115,7 @@ struct CaseDraft<'f> {
     /// The keys that the traces of each namespace name, indexed by namespace.
     trace_keys: Vec<Arc<TraceKeys>>,
     populations: Vec<Population>,
+    peaks: Vec<Peak>,
     sites: Sites,
     network: Arc<Network>,
     faults: FaultDrafts,
@@ -156,6 +159,7 @@ impl<'f> CaseDraft<'f> {
             populations.extend(population);
         }
         let trace_keys = traces.finish(&mut populations, &mut errors);
+        let peaks = resolve_peaks(file, &mut populations, &mut errors);
         rebuild_change_populations(file, &mut populations);
 
         locations.select_regions_from_used();
@@ -180,6 +184,7 @@ impl<'f> CaseDraft<'f> {
             namespace_locations,
             trace_keys,
             populations,
+            peaks,
             sites,
             network: network.expect("the network is missing only after an error"),
             faults,
@@ -240,6 +245,7 @@ impl<'f> CaseDraft<'f> {
             namespaces,
             populations: self.populations,
             faults,
+            peaks: self.peaks,
             max_waiting: file.limits.waiting,
             sites: self.sites.by_location,
             capacities: self.sites.capacities,

@@ -6,14 +6,14 @@ use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::resolve::traces::CaseTraces;
 use crate::resolve::weights::resolve_rate_factors;
 use crate::spec::OptionalValue;
-use crate::spec::clients::{ClientSpec, FlashSpec};
+use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
 use crate::text::{Diagnostic, SourceRange, check_name};
 use edgelag_core::base::geography::Coordinates;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Problem, Span, Spanned, Time};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
 use edgelag_core::case::{FlashCrowd, LocationShare, Stream, Trace};
 use edgelag_core::model::workload::{
-    ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, OpKind, PopularitySpec,
-    Pulses, TraceSpec,
+    ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, MixSpec, OpKind,
+    PopularitySpec, Pulses, TraceSpec,
 };
 
 /// Maximum number of closed-loop clients at one location.
@@ -68,19 +68,25 @@ impl TrafficContext<'_> {
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
         let factors = resolve_rate_factors(self.spec, self.at, self.locations, errors);
+        if let Some(first) = self.spec.total_rates().next() {
+            return self.resolve_total_rates(&first, &factors, errors);
+        }
 
-        let help = "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
+        let mix = self.spec.mix.value().copied().unwrap_or_default();
+        let help = "set reads = \"100/s\" and writes = \"1/s\", or replay a file: \
+                    trace.file = \"trace.csv\"";
         match (&self.spec.arrivals, &self.spec.trace) {
-            (Some(arrivals), None) => self.resolve_arrivals(arrivals, &factors, errors),
+            (Some(arrivals), None) => self.resolve_arrivals(arrivals, mix, &factors, errors),
             (None, Some(trace)) => self.resolve_trace(trace, &factors, traces, errors),
             (Some(arrivals), Some(_)) => {
                 let message = "`arrivals` and `trace` cannot be combined: a trace sets the times \
                                of operations";
+                let help = "remove one of them";
                 errors.push(Diagnostic::new_with_help(message, arrivals.span(), help));
                 ClientTraffic::default()
             }
             (None, None) => {
-                let message = "these clients have neither `arrivals` nor a `trace`";
+                let message = "these clients have no `reads`, `writes`, `arrivals` or `trace`";
                 errors.push(Diagnostic::new_with_help(
                     message,
                     self.spec.at.span(),
@@ -107,11 +113,65 @@ impl TrafficContext<'_> {
         }
     }
 
+    /// Traffic from `reads`, `writes` and the other total rates: Poisson arrivals at their sum,
+    /// with the rates as the weights of the mix. Errors point at the `first` of them.
+    fn resolve_total_rates(
+        &self,
+        first: &TotalRate,
+        factors: &[f64],
+        errors: &mut Vec<Diagnostic>,
+    ) -> ClientTraffic {
+        self.check_conflicts_with_total_rate(first, errors);
+
+        let mut weights = MixSpec::default();
+        let mut sum = 0.0;
+        for rate in self.spec.total_rates() {
+            let weight = match rate.kind {
+                OpKind::Read => &mut weights.read,
+                OpKind::Write => &mut weights.write,
+                OpKind::Update => &mut weights.update,
+                OpKind::Delete => &mut weights.delete,
+                OpKind::List => &mut weights.list,
+            };
+            *weight = rate.per_second;
+            sum += rate.per_second;
+        }
+
+        let Some(sum) = Rate::per_second(sum) else {
+            let message = "the sum of the rates is too large";
+            errors.push(Diagnostic::unlabelled(message, first.place.clone()));
+            return ClientTraffic::default();
+        };
+        // If all rates are 0, nothing arrives, and any mix will do.
+        let mix = Mix::try_from(weights).unwrap_or_default();
+        let arrivals = Spanned::new(first.place.clone(), ArrivalsSpec::Poisson(sum));
+        self.resolve_arrivals(&arrivals, mix, factors, errors)
+    }
+
+    /// Reports the keys that describe the traffic in another form than a total rate does.
+    fn check_conflicts_with_total_rate(&self, rate: &TotalRate, errors: &mut Vec<Diagnostic>) {
+        let other_forms = [
+            ("arrivals", self.spec.arrivals.as_ref().map(Spanned::span)),
+            ("mix", self.spec.mix.as_ref().map(Spanned::span)),
+            ("trace", self.spec.trace.as_ref().map(Spanned::span)),
+        ];
+        for (key, place) in other_forms {
+            let Some(place) = place else { continue };
+
+            let message = format!("`{key}` and `{}` cannot be combined", rate.key());
+            let help = "set either total rates (`reads`, `writes`), or `arrivals` and `mix` for \
+                        each location, or a `trace`";
+            let error = Diagnostic::new_with_help(message, place, help);
+            errors.push(error.with_secondary(rate.place.clone(), "a total rate"));
+        }
+    }
+
     /// Builds one stream for each location. The rate of a stream is the rate in `arrivals` times
     /// the entry of `factors` for its location.
     fn resolve_arrivals(
         &self,
         arrivals: &Spanned<ArrivalsSpec>,
+        mix: Mix,
         factors: &[f64],
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
@@ -124,7 +184,6 @@ impl TrafficContext<'_> {
             _ => None,
         };
 
-        let mix = self.spec.mix.value().copied().unwrap_or_default();
         let mut streams = Vec::new();
         for ((&location, &factor), day) in self.at.iter().zip(factors).zip(days) {
             let process = arrival_process(arrivals.get_ref(), factor, day, bursts.as_ref());

@@ -105,12 +105,7 @@ impl VisibilityContext<'_> {
             if clients.mix.share(OpKind::Read) + clients.mix.share(OpKind::Update) > 0.0 {
                 locations.extend(&clients.at);
             }
-
-            if let Some(sessions) = &clients.sessions
-                && let Some(read_back) = &sessions.read_back
-            {
-                locations.insert(read_back.at);
-            }
+            locations.extend(clients.read_back_locations());
         }
 
         if locations.is_empty() {

@@ -17,14 +17,20 @@ const MAX_WEIGHT: f64 = 1e12;
 /// there.
 ///
 /// With `weights`, a rate is the total over all locations, and each factor is the share of one
-/// location. Without `weights`, a rate applies to each location, so all factors are 1.
+/// location. Without `weights`, total rates such as `reads` are split evenly, and a rate in
+/// `arrivals` applies to each location.
 pub(super) fn resolve_rate_factors(
     spec: &ClientSpec,
     at: &[LocationIx],
     locations: &LocationTable,
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<f64> {
-    let unweighted = vec![1.0; at.len()];
+    let equal_factor = if spec.total_rates().next().is_some() {
+        1.0 / at.len() as f64
+    } else {
+        1.0
+    };
+    let unweighted = vec![equal_factor; at.len()];
     let Some(weights) = &spec.weights else {
         return unweighted;
     };

@@ -1,4 +1,7 @@
-//! Client populations as written in a scenario: `[client.NAME]`.
+//! Client populations as written in a scenario: `[client.NAME]`, and the peaks of their traffic:
+//! `[peak.NAME]`.
+
+use std::iter::zip;
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -6,11 +9,14 @@ use serde::Deserialize;
 
 use crate::spec::locations::LocationNames;
 use crate::spec::{NO_PLACE, OptionalValue};
+use crate::text::SourceRange;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::case::Token;
 use edgelag_core::dist::Dist;
 use edgelag_core::model::conflicts::Retries;
-use edgelag_core::model::workload::{ArrivalsSpec, DaySpec, Hedge, Mix, PopularitySpec, TraceSpec};
+use edgelag_core::model::workload::{
+    ArrivalsSpec, DaySpec, Hedge, Mix, OpKind, PopularitySpec, TraceSpec,
+};
 
 /// A population of clients with the same behaviour.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -21,21 +27,32 @@ pub(crate) struct ClientSpec {
     pub(crate) at: Spanned<LocationNames>,
     /// The namespace that they use.
     pub(crate) namespace: Spanned<String>,
-    /// When operations start, at each location.
+    /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
+    /// locations, or by `weights`, and arrive as a Poisson process. Set either total rates, or
+    /// `arrivals` and `mix`. In a scenario that extends another one, each form replaces the other.
+    pub(crate) reads: Option<Spanned<Rate>>,
+    /// Total rate of writes, as for `reads`; 0 by default.
+    pub(crate) writes: Option<Spanned<Rate>>,
+    /// Total rate of updates (read, change, write back), as for `reads`; 0 by default.
+    pub(crate) updates: Option<Spanned<Rate>>,
+    /// Total rate of deletes, as for `reads`; 0 by default.
+    pub(crate) deletes: Option<Spanned<Rate>>,
+    /// Total rate of lists of keys, as for `reads`; 0 by default.
+    pub(crate) lists: Option<Spanned<Rate>>,
+    /// When operations start, at each location; instead of total rates such as `reads`.
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
-    /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. If this scenario extends
-    /// another scenario, the trace also replaces the `arrivals`, `mix` and `day` that are set
-    /// there.
+    /// A recorded trace to replay, instead of total rates, `arrivals`, `mix` and `day`. If this
+    /// scenario extends another scenario, the trace also replaces those that are set there.
     pub(crate) trace: Option<Spanned<TraceSpec>>,
-    /// Share of the traffic at each location. If set, rates are totals over all locations; by
-    /// default they apply to each location.
+    /// Share of the traffic at each location; equal by default. If set, the rates in `arrivals` are
+    /// totals over all locations, too.
     pub(crate) weights: Option<Spanned<WeightsSpec>>,
     /// Daily rate pattern in the local solar time of each location; constant by default.
     pub(crate) day: Option<Spanned<DaySpec>>,
     /// Flash crowds, by name: additional reads of one key for a limited time.
     #[serde(default)]
     pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
-    /// Mix of operations, by weight; only reads by default.
+    /// Mix of the operations in `arrivals`, by weight; only reads by default.
     pub(crate) mix: Option<Spanned<Mix>>,
     /// How these clients choose keys. By default they use the popularity that the namespace sets.
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
@@ -78,6 +95,59 @@ impl ClientSpec {
     pub(crate) fn is_closed_loop(&self) -> bool {
         matches!(self.arrivals.value(), Some(ArrivalsSpec::Closed { .. }))
     }
+
+    /// The total rates that are set.
+    pub(crate) fn total_rates(&self) -> impl Iterator<Item = TotalRate> {
+        let rates = [
+            &self.reads,
+            &self.writes,
+            &self.updates,
+            &self.deletes,
+            &self.lists,
+        ];
+        zip(OpKind::ALL, rates).filter_map(|(kind, rate)| {
+            let rate = rate.as_ref()?;
+            Some(TotalRate {
+                kind,
+                per_second: rate.get_ref().as_per_second(),
+                place: rate.span(),
+            })
+        })
+    }
+}
+
+/// The keys of the total rates, in the order of [`OpKind::ALL`].
+pub(crate) const TOTAL_RATE_KEYS: [&str; 5] = ["reads", "writes", "updates", "deletes", "lists"];
+
+/// The rate of one kind of operations, over all locations of a population.
+pub(crate) struct TotalRate {
+    pub(crate) kind: OpKind,
+    pub(crate) per_second: f64,
+    pub(crate) place: SourceRange,
+}
+
+impl TotalRate {
+    /// Its key in `[client.NAME]`.
+    pub(crate) fn key(&self) -> &'static str {
+        TOTAL_RATE_KEYS[self.kind as usize]
+    }
+}
+
+/// A peak of traffic: for a limited time, all clients start more operations of all kinds. Closed
+/// loops, traces and flash crowds do not change. Peaks must not overlap.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PeakSpec {
+    /// Start, from the beginning of a trial.
+    pub(crate) at: Span,
+    /// Duration, including both ramps.
+    #[serde(rename = "for")]
+    pub(crate) lasting: Span,
+    /// Time in which the traffic rises linearly at the start, and falls at the end; 0s by default.
+    #[serde(default)]
+    pub(crate) ramp: Span,
+    /// Traffic between the ramps, as a multiple of the usual traffic; 1 to 1,000,000.
+    pub(crate) factor: f64,
 }
 
 /// A flash crowd: reads one key for a limited time, in addition to all other traffic.
@@ -136,7 +206,8 @@ pub(crate) struct SessionsSpec {
     /// operation enters there. True by default.
     #[serde(default = "defaults::yes")]
     pub(crate) sticky: bool,
-    /// An additional read after each write of a user, as from another device; none by default.
+    /// An additional read after each write, to test whether users see their own writes; none by
+    /// default.
     pub(crate) read_back: Option<Spanned<ReadBackSpec>>,
 }
 
@@ -144,13 +215,13 @@ fn no_route_changes() -> Spanned<Probability> {
     Spanned::new(NO_PLACE, Probability::ZERO)
 }
 
-/// A read of the same key after each write of a user, for example in another application in another
-/// city. It adds to the arrivals and does not move the user.
+/// A read of the same key after each write of a user, as when the user reloads a page. It adds to
+/// the arrivals and does not move the user.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReadBackSpec {
-    /// Location where the read enters.
-    pub(crate) at: Spanned<String>,
+    /// Location where the read enters, as from another device; by default the user's own location.
+    pub(crate) at: Option<Spanned<String>>,
     /// Delay between the answer to the write and the read.
     pub(crate) after: Dist<Span>,
 }

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::spec::NO_PLACE;
-use crate::spec::clients::ClientSpec;
+use crate::spec::clients::{ClientSpec, PeakSpec};
 use crate::spec::faults::FaultSpec;
 use crate::spec::locations::LocationsSpec;
 use crate::spec::namespaces::NamespaceSpec;
@@ -46,6 +46,9 @@ pub(crate) struct ScenarioFile {
     pub(crate) namespace: IndexMap<Spanned<String>, NamespaceSpec>,
     /// Client populations, by name.
     pub(crate) client: IndexMap<Spanned<String>, ClientSpec>,
+    /// Peaks of the traffic of all clients, by name.
+    #[serde(default)]
+    pub(crate) peak: IndexMap<Spanned<String>, PeakSpec>,
     /// Skip trace rows that cannot be replayed. By default they are errors.
     pub(crate) skip_bad_rows: Option<Spanned<bool>>,
     /// Faults, by name.

@@ -56,6 +56,19 @@ pub(crate) struct LargestSpec {
     pub(crate) top: usize,
 }
 
+/// All combinations of some locations. Each is a case, as in a sweep.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CombinationsSpec {
+    /// Number of locations that each case takes from `from`.
+    pub(crate) choose: Spanned<usize>,
+    /// The locations to choose from.
+    pub(crate) from: Vec<Spanned<String>>,
+    /// Further locations that every case has, such as that of a primary; none by default.
+    #[serde(default)]
+    pub(crate) plus: Vec<Spanned<String>>,
+}
+
 struct EdgesVisitor;
 
 impl<'de> Visitor<'de> for EdgesVisitor {

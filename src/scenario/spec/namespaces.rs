@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::locations::LocationNames;
+use crate::spec::locations::{CombinationsSpec, LocationNames};
 use crate::spec::{NO_PLACE, OptionalValue};
 use edgelag_core::base::{Probability, Span, Spanned, defaults};
 use edgelag_core::case::SystemLimits;
@@ -25,7 +25,8 @@ pub(crate) struct NamespaceSpec {
     #[schemars(with = "Option<Keys>")]
     pub(crate) keys: Spanned<Keys>,
     /// Locations of the replicas. The list can contain groups: `["aws:us-east-1", "edges"]` places
-    /// one at each edge, too.
+    /// one at each edge, too. With `{ choose = 3, from = […] }`, each combination is a case.
+    #[schemars(with = "ReplicasSpec")]
     pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
     /// Replication policy: how writes reach the replicas, and how replicas answer reads.
     pub(crate) replication: Spanned<ReplicationSpec>,
@@ -57,6 +58,18 @@ pub(crate) struct NamespaceSpec {
     pub(crate) updates: Option<Spanned<UpdatesSpec>>,
     /// Prices. If they are set, the metric `cost` reports the monthly cost.
     pub(crate) price: Option<Spanned<PriceSpec>>,
+}
+
+/// The locations of replicas: a list, or all combinations of some locations.
+#[derive(JsonSchema)]
+#[schemars(untagged)]
+#[expect(
+    dead_code,
+    reason = "only for the schema: the loader turns combinations into a sweep of lists"
+)]
+enum ReplicasSpec {
+    List(Vec<String>),
+    Combinations(CombinationsSpec),
 }
 
 /// Keys without a count, which the traces of the namespace then determine.

@@ -295,8 +295,9 @@ impl Entry {
 }
 
 /// Tables whose keys are names that the user chose.
-const TABLES_OF_NAMES: [&str; 7] = [
+const TABLES_OF_NAMES: [&str; 8] = [
     "client",
+    "peak",
     "namespace",
     "site",
     "fault",

@@ -31,9 +31,9 @@ pub(crate) struct Batch {
     keys: Vec<KeyId>,
 }
 
-/// The arrivals of a population or a flash crowd at one location, or those of a trace at all its
-/// locations. Operations are drawn in blocks, so that the data needed for drawing stays in the
-/// processor's cache.
+/// The arrivals of a population, a flash crowd or a peak at one location, or those of a trace at
+/// all its locations. Operations are drawn in blocks, so that the data needed for drawing stays in
+/// the processor's cache.
 pub(crate) struct ArrivalStream {
     pub(crate) population: PopulationIx,
     pub(crate) location: LocationIx,
@@ -95,10 +95,11 @@ impl ArrivalStream {
     fn new(trial: &Trial, population: PopulationIx, index: usize) -> ArrivalStream {
         let stream = &trial.case.populations[population].streams[index];
         let regular = trial.streams.clients(population.index(), stream.location);
-        let rng_stream = stream
-            .crowd
-            .as_ref()
-            .map_or(regular, |crowd| regular.named("flash").named(&crowd.name));
+        let rng_stream = match (&stream.crowd, &stream.peak) {
+            (Some(crowd), _) => regular.named("flash").named(&crowd.name),
+            (None, Some(peak)) => regular.named("peak").named(peak),
+            (None, None) => regular,
+        };
         let case = trial.case;
         let begins = case.namespaces[case.populations[population].namespace.index()].begins;
         let after_zero = ArrivalTimes::new(stream, rng_stream, Time::ZERO, case.horizon);

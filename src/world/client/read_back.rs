@@ -39,9 +39,10 @@ impl World<'_> {
             sub,
             kind: OpKind::Read,
         };
+        let location = read_back.at.unwrap_or_else(|| recorder.location_of(client));
         let id = recorder.read_backs.insert(PendingReadBack {
             client,
-            location: read_back.at,
+            location,
             arrival,
             written: operation.snapshot.version,
         });

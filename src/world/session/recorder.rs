@@ -186,6 +186,11 @@ impl Recorder {
         location
     }
 
+    /// Where a user is now: at home, or where the last change of route led.
+    pub(crate) fn location_of(&self, client: ClientId) -> LocationIx {
+        self.away.get(&client).copied().unwrap_or(client.home)
+    }
+
     /// Draws the location at which the next operation of a user enters.
     fn route(
         &mut self,
@@ -194,7 +199,7 @@ impl Recorder {
         client: ClientId,
         rng: &mut edgelag_core::base::Rng,
     ) -> LocationIx {
-        let current = self.away.get(&client).copied().unwrap_or(client.home);
+        let current = self.location_of(client);
         if !sessions.route_change.occurs(rng.random()) {
             return current;
         }

@@ -48,12 +48,7 @@ impl ReadRates {
         let mut rates = vec![rates; case.namespaces.len()];
         for (index, clients) in case.populations.iter().enumerate() {
             let NamespaceRates { common, own } = &mut rates[clients.namespace];
-            let streams = || {
-                clients
-                    .streams
-                    .iter()
-                    .filter(|stream| stream.key().is_none())
-            };
+            let streams = || clients.streams.iter().filter(|stream| stream.is_regular());
             let kinds = [OpKind::Read, OpKind::Update];
             if kinds.iter().all(|&kind| clients.keys_for(kind).is_none()) {
                 streams().for_each(|stream| common[stream.location] += stream.gets_per_second());
@@ -176,7 +171,7 @@ impl Trial<'_> {
             let streams = clients
                 .streams
                 .iter()
-                .filter(|stream| stream.location == location);
+                .filter(|stream| stream.location == location && stream.is_regular());
             let lists: f64 = streams
                 .map(|stream| stream.per_second * stream.mix.share(OpKind::List))
                 .sum();

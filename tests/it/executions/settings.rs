@@ -204,6 +204,7 @@ const NOT_COMPARED: &[&str] = &[
     "NamespaceSpec.limits",
     "PriceSpec",
     "LargestSpec",
+    "CombinationsSpec",
     "LocationsSpec.own",
     "DistSpec2",
     "Mix.ycsb",

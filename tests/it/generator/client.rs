@@ -39,11 +39,11 @@ fn population(scenarios: &Scenarios, context: &Context) -> Part {
             instead(30, context.long(), context.delay()),
         ),
     };
-    let invented = all([
-        arrivals(scenarios, context),
-        operations(scenarios, context),
-        context.rarity(15, own_keys(context)),
-    ]);
+    let mut traffic = all([arrivals(scenarios, context), operations(scenarios, context)]);
+    if context.allows(Feature::Rarities) {
+        traffic = instead(12, total_rates(context), traffic);
+    }
+    let invented = all([traffic, context.rarity(15, own_keys(context))]);
     let timeout = context.ticks(&[4, 7, 10, 20, 50, 200]);
     let hedge = all([
         set("after", policy::hedge_delay(context)),
@@ -91,6 +91,27 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
         set("arrivals.closed", closed),
         open,
     )
+}
+
+fn total_rates(context: &Context) -> Part {
+    let rare = context.rate(&[50, 100]);
+    all([
+        set("reads", context.rate(&[200, 500, 1_000])),
+        maybe(80, set("writes", context.rate(&[50, 200]))),
+        maybe(30, set("deletes", rare.clone())),
+        context.feature(Feature::Updates, set("updates", rare.clone())),
+        context.feature(Feature::MultiKeyReads, set("lists", rare)),
+    ])
+}
+
+/// A peak of the traffic of all clients, which the horizon may cut.
+pub(super) fn peak(context: &Context) -> Part {
+    all([
+        set("at", context.ticks(&[0, 10, 20, 60, 90])),
+        set("for", context.ticks(&[10, 40, 100])),
+        set("ramp", context.ticks(&[0, 2, 5])),
+        set("factor", one_of([1.0, 1.5, 3.0])),
+    ])
 }
 
 fn poisson(context: &Context) -> Part {
@@ -170,7 +191,10 @@ fn sessions(context: &Context) -> Part {
         set("route_change", one_of([0.3, 0.3, 0.3, 0.01, 1.0])),
         maybe(50, set("sticky", flag())),
     ]);
-    let read_back = all([set("at", context.city()), set("after", context.delay())]);
+    let read_back = all([
+        maybe(60, set("at", context.city())),
+        set("after", context.delay()),
+    ]);
     let token = all([
         set("when_behind", one_of(["wait", "other-replica", "primary"])),
         maybe(50, set("timeout", context.medium())),

@@ -160,13 +160,13 @@ error: `route_change` has no effect: these clients have only one location
         .run()
         .exits(2);
     idle.stderr_eq(str![[r#"
-error: `read_back` has no effect: these clients have no writes in their mix
+error: `read_back` has no effect: these clients have no writes
   --> small.toml:19:37
    |
 19 | sessions = { users = 5, read_back = { at = "FRA", after.constant = "1s" } }
    |                                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
    |
-   = help: add writes to the mix, such as { read = 0.9, write = 0.1 }
+   = help: add writes, such as writes = "10/s" or mix = { read = 0.9, write = 0.1 }
 
 "#]]);
 }

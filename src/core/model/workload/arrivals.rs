@@ -3,11 +3,14 @@
 //! A scenario sets an [`ArrivalsSpec`]. It is resolved to an [`ArrivalProcess`] for each location,
 //! from which an [`ArrivalGenerator`] draws the times of one trial.
 
+use std::sync::Arc;
+
 use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::day::{ArrivalSearch, DailyArrivals, DailyVariation};
+use super::peak::Peak;
 use super::pulses::{PulsedArrivals, Pulses};
 use crate::base::{Rate, Rng, RngStream, Span, Time};
 use crate::dist::standard_exponential;
@@ -71,6 +74,13 @@ pub enum ArrivalProcess {
         /// The maximum rate, per second.
         rate: f64,
     },
+    /// The operations that a peak adds to another process.
+    Peak {
+        /// The time and the shape of the peak.
+        peak: Arc<Peak>,
+        /// The additional arrivals if the peak were always at its full height; a Poisson process.
+        at_full_height: Box<ArrivalProcess>,
+    },
     /// Closed loop: each client waits for its response before the next operation.
     Closed {
         /// Number of clients.
@@ -95,7 +105,52 @@ impl ArrivalProcess {
                 let seconds = horizon.since(Time::ZERO).as_secs_f64();
                 rate * pulses.area(horizon) / seconds
             }
+            ArrivalProcess::Peak {
+                peak,
+                at_full_height,
+            } => {
+                let arrivals =
+                    peak.weighted_arrivals(horizon, |time| at_full_height.arrivals_before(time));
+                arrivals / horizon.as_secs_f64()
+            }
         }
+    }
+
+    /// The expected number of arrivals from the start of the trial until `time`.
+    fn arrivals_before(&self, time: Time) -> f64 {
+        if time <= Time::ZERO {
+            return 0.0;
+        }
+        self.per_second(time) * time.as_secs_f64()
+    }
+
+    /// The arrivals that a peak adds to these, so that both together have the multiplied rate.
+    /// `None` for closed loops and traces, which have no rate to multiply.
+    ///
+    /// The usual arrivals stay as they are. So cases with and without the peak differ only by the
+    /// additional operations.
+    pub fn added_by(&self, peak: &Arc<Peak>) -> Option<ArrivalProcess> {
+        let extra = peak.factor - 1.0;
+        let at_full_height = match self {
+            ArrivalProcess::Steady(rate) => ArrivalProcess::Steady(extra * rate),
+            ArrivalProcess::Every(period) => ArrivalProcess::Steady(extra / period.as_secs_f64()),
+            ArrivalProcess::Daily { rate, day } => ArrivalProcess::Daily {
+                rate: extra * rate,
+                day: day.clone(),
+            },
+            ArrivalProcess::Pulses { pulses, rate } => ArrivalProcess::Pulses {
+                pulses: pulses.clone(),
+                rate: extra * rate,
+            },
+            ArrivalProcess::Peak { .. }
+            | ArrivalProcess::Closed { .. }
+            | ArrivalProcess::Replayed(_) => return None,
+        };
+
+        Some(ArrivalProcess::Peak {
+            peak: Arc::clone(peak),
+            at_full_height: Box::new(at_full_height),
+        })
     }
 
     /// Whether the rate follows the time of day.
@@ -130,7 +185,7 @@ impl ArrivalGenerator {
         horizon: Time,
     ) -> ArrivalGenerator {
         let mut generator = ArrivalGenerator {
-            spacing: Spacing::new(process, horizon),
+            spacing: Spacing::new(process, start, horizon),
             next: start,
             next_is_arrival: true,
             rng: rng_stream.rng(),
@@ -147,8 +202,8 @@ impl ArrivalGenerator {
 
     /// The time of the next arrival; [`Time::NEVER`] if no more follow.
     ///
-    /// For rates that follow the time of day, this can be only a lower bound, because the search
-    /// for an arrival pauses after a number of rejected candidates.
+    /// For peaks and for rates that follow the time of day, this can be only a lower bound, because
+    /// the search for an arrival pauses after rejected candidates.
     #[inline]
     pub fn next_time(&self) -> Time {
         self.next
@@ -189,22 +244,11 @@ impl ArrivalGenerator {
 
     /// Advances to the next arrival, or to the time at which the search for it paused.
     fn step(&mut self) {
-        self.next_is_arrival = true;
-        self.next = match &mut self.spacing {
-            Spacing::Poisson { mean_gap_nanos } => {
-                self.next + exponential_gap(*mean_gap_nanos, &mut self.rng)
-            }
-            Spacing::Periodic(period) => self.next + *period,
-            Spacing::Daily(daily) => match daily.next_after(self.next, &mut self.rng) {
-                ArrivalSearch::Found(time) => time,
-                ArrivalSearch::PausedAt(time) => {
-                    self.next_is_arrival = false;
-                    time
-                }
-                ArrivalSearch::Never => Time::NEVER,
-            },
-            Spacing::Pulsed(pulsed) => pulsed.draw_next(&mut self.rng),
-            Spacing::NoArrivals => Time::NEVER,
+        let search = self.spacing.next_after(self.next, &mut self.rng);
+        self.next_is_arrival = matches!(search, ArrivalSearch::Found(_));
+        self.next = match search {
+            ArrivalSearch::Found(time) | ArrivalSearch::PausedAt(time) => time,
+            ArrivalSearch::Never => Time::NEVER,
         };
     }
 }
@@ -216,11 +260,12 @@ enum Spacing {
     Periodic(Span),
     Daily(Box<DailyArrivals>),
     Pulsed(Box<PulsedArrivals>),
+    Peak(Box<PeakArrivals>),
     NoArrivals,
 }
 
 impl Spacing {
-    fn new(process: &ArrivalProcess, horizon: Time) -> Spacing {
+    fn new(process: &ArrivalProcess, start: Time, horizon: Time) -> Spacing {
         match *process {
             ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
                 mean_gap_nanos: 1e9 / rate,
@@ -231,9 +276,54 @@ impl Spacing {
                 Spacing::Daily(Box::new(DailyArrivals { rate, day, horizon }))
             }
             ArrivalProcess::Pulses { ref pulses, rate } if rate > 0.0 => {
-                Spacing::Pulsed(Box::new(PulsedArrivals::new(pulses.clone(), rate)))
+                Spacing::Pulsed(Box::new(PulsedArrivals::new(pulses.clone(), rate, start)))
             }
+            ArrivalProcess::Peak {
+                ref peak,
+                ref at_full_height,
+            } => Spacing::Peak(Box::new(PeakArrivals {
+                candidates: Spacing::new(at_full_height, start.max(peak.from), horizon),
+                peak: Arc::clone(peak),
+            })),
             _ => Spacing::NoArrivals,
+        }
+    }
+
+    /// Searches for the arrival that follows the one at `now`.
+    fn next_after(&mut self, now: Time, rng: &mut Rng) -> ArrivalSearch {
+        match self {
+            Spacing::Poisson { mean_gap_nanos } => {
+                ArrivalSearch::Found(now + exponential_gap(*mean_gap_nanos, rng))
+            }
+            Spacing::Periodic(period) => ArrivalSearch::Found(now + *period),
+            Spacing::Daily(daily) => daily.next_after(now, rng),
+            Spacing::Pulsed(pulsed) => ArrivalSearch::Found(pulsed.draw_next(rng)),
+            Spacing::Peak(peak) => peak.next_after(now, rng),
+            Spacing::NoArrivals => ArrivalSearch::Never,
+        }
+    }
+}
+
+/// Draws the additional arrivals of a peak by thinning: candidates arrive as at its full height,
+/// and each is accepted with a probability equal to the height at its time.
+#[derive(Debug)]
+struct PeakArrivals {
+    peak: Arc<Peak>,
+    candidates: Spacing,
+}
+
+impl PeakArrivals {
+    fn next_after(&mut self, now: Time, rng: &mut Rng) -> ArrivalSearch {
+        match self.candidates.next_after(now.max(self.peak.from), rng) {
+            ArrivalSearch::Found(time) | ArrivalSearch::PausedAt(time)
+                if time >= self.peak.until =>
+            {
+                ArrivalSearch::Never
+            }
+            ArrivalSearch::Found(time) if rng.random::<f64>() >= self.peak.height(time) => {
+                ArrivalSearch::PausedAt(time)
+            }
+            search => search,
         }
     }
 }

@@ -1,4 +1,6 @@
-//! Arrivals in pulses: bursts and flash crowds.
+//! Arrivals in pulses: bursts, flash crowds and peaks.
+
+use std::sync::Arc;
 
 use rand::RngExt;
 
@@ -10,7 +12,7 @@ use crate::dist::standard_exponential;
 #[derive(Clone, Debug)]
 pub struct Pulses {
     /// Start times, in increasing order, without overlap. There is at least one.
-    starts: Vec<Span>,
+    starts: Arc<[Span]>,
     /// Duration of each pulse, including its ramps.
     duration: Span,
     /// Duration of the rise, and of the fall at the end; at most half of `duration`.
@@ -64,7 +66,7 @@ impl Pulses {
         }
 
         Ok(Pulses {
-            starts,
+            starts: starts.into(),
             duration,
             ramp,
             every,
@@ -85,8 +87,29 @@ impl Pulses {
         Some(Time::ZERO + sequence_start + start_in_sequence)
     }
 
+    /// The index of the first pulse that ends after `time`, including repetitions. It may not
+    /// exist.
+    fn first_ending_after(&self, time: Time) -> u64 {
+        let mut time = time.since(Time::ZERO);
+        let mut repetition = 0;
+        if let Some(every) = self.every {
+            repetition = (time - self.starts[0]).as_nanos() / every.as_nanos();
+            time = time - Span::from_nanos(repetition * every.as_nanos());
+        }
+
+        let ended = self
+            .starts
+            .partition_point(|&start| start + self.duration <= time);
+        repetition * self.starts.len() as u64 + ended as u64
+    }
+
+    /// The duration of the rise, and of the fall.
+    pub(super) fn ramp(&self) -> Span {
+        self.ramp
+    }
+
     /// The relative rate, 0 to 1, at this time after the start of a pulse.
-    fn height(&self, elapsed: Span) -> f64 {
+    pub(super) fn height(&self, elapsed: Span) -> f64 {
         let to_nearest_end = elapsed.min(self.duration - elapsed);
         if to_nearest_end >= self.ramp {
             1.0
@@ -159,13 +182,18 @@ pub(super) struct PulsedArrivals {
 }
 
 impl PulsedArrivals {
-    /// Starts before the first pulse. `rate` is the full rate, per second.
-    pub(super) fn new(pulses: Pulses, rate: f64) -> PulsedArrivals {
+    /// Draws the arrivals from `start` on. `rate` is the full rate, per second.
+    pub(super) fn new(pulses: Pulses, rate: f64, start: Time) -> PulsedArrivals {
+        let pulse = pulses.first_ending_after(start);
+        let elapsed = pulses
+            .start(pulse)
+            .map_or(Span::ZERO, |pulse_start| start.since(pulse_start));
+
         PulsedArrivals {
             pulses,
             mean_gap_nanos: 1e9 / rate,
-            pulse: 0,
-            elapsed: Span::ZERO,
+            pulse,
+            elapsed,
         }
     }
 

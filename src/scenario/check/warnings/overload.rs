@@ -3,7 +3,7 @@
 
 use indexmap::IndexMap;
 
-use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
+use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_highest_loads, estimate_loads};
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, ReplacedTable};
 use edgelag_core::model::faults::FaultEffect;
@@ -11,18 +11,20 @@ use edgelag_core::model::site::StationSpec;
 
 /// Warns of servers and links with an offered load of 1 or more, and of replaced `[site]` tables.
 pub(crate) fn overloads(case: &Case) -> Vec<String> {
-    let loads = estimate_loads(case);
+    let mean_loads = estimate_loads(case);
+    let highest_loads = estimate_highest_loads(case);
+    let period = Period::of_highest_load(case);
 
     let mut warnings = Vec::new();
     for (position, site) in case.sites.iter().enumerate() {
         let Some(site) = site else { continue };
         let at = LocationIx::from_position(position);
         let location = &case.locations[at].name;
-        let load = loads[at];
+        let load = highest_loads[at];
 
         if let Some(station) = &site.station {
-            let warning = server_warning(station, location, load)
-                .or_else(|| slow_server_warning(case, at, station, load));
+            let warning = server_warning(station, location, load, &period)
+                .or_else(|| slow_server_warning(case, at, station, mean_loads[at]));
             warnings.extend(warning);
         }
 
@@ -31,7 +33,8 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
             if link_load >= FULL_LOAD {
                 warnings.push(format!(
                     "offered load exceeds capacity: the load on the link of {location} is \
-                     {link_load:.2}; its queue grows without bound"
+                     {link_load:.2}{}; its queue grows {}",
+                    period.when, period.growth
                 ));
             }
         }
@@ -41,24 +44,53 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
     warnings
 }
 
-fn server_warning(station: &StationSpec, location: &str, load: OfferedLoad) -> Option<String> {
+/// The words of a warning for the time in which the load is highest.
+struct Period {
+    /// Follows the load; empty if the load is the mean of the whole trial.
+    when: String,
+    /// Follows "the queue grows".
+    growth: &'static str,
+}
+
+impl Period {
+    fn of_highest_load(case: &Case) -> Period {
+        match case.highest_peak() {
+            Some(peak) => Period {
+                when: format!(" during `peak.{}`", peak.name),
+                growth: "as long as this load lasts",
+            },
+            None => Period {
+                when: String::new(),
+                growth: "without bound",
+            },
+        }
+    }
+}
+
+fn server_warning(
+    station: &StationSpec,
+    location: &str,
+    load: OfferedLoad,
+    period: &Period,
+) -> Option<String> {
+    let Period { when, growth } = period;
     let servers = f64::from(station.servers);
     let uncached = load.uncached_work / servers;
     let with_misses = (load.uncached_work + load.miss_work) / servers;
     let with_hits = (load.uncached_work + load.hit_work) / servers;
 
     let amount = if uncached >= FULL_LOAD {
-        format!("{uncached:.2}")
+        format!("{uncached:.2}{when}")
     } else if with_misses >= FULL_LOAD {
-        format!("about {with_misses:.1}, because caches miss too often")
+        format!("about {with_misses:.1}{when}, because caches miss too often")
     } else if with_hits >= FULL_LOAD {
-        format!("{with_hits:.2} if its cache answers all reads")
+        format!("{with_hits:.2}{when} if its cache answers all reads")
     } else {
         return None;
     };
     let consequence = match station.queue {
-        None => "the queue grows without bound",
-        Some(_) => "a full queue rejects requests",
+        None => format!("the queue grows {growth}"),
+        Some(_) => "a full queue rejects requests".to_owned(),
     };
     Some(format!(
         "offered load exceeds capacity: the load on the servers of {location} is {amount}; \

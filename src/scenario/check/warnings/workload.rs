@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::check::warnings::Warning;
+use crate::spec::file::ScenarioFile;
 use crate::text::quoted;
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::price::CostItem;
@@ -94,6 +95,73 @@ pub(crate) fn costs_of_partial_days(case: &Case) -> Vec<Warning> {
                      `{name}` follows the time of day; measure whole days"
                 ),
             });
+        }
+    }
+    warnings
+}
+
+/// Warns of peaks that are not measured from their start, that leave some clients unchanged, or
+/// that distort the monthly costs.
+pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
+    let Some(first) = case.peaks.first() else {
+        return Vec::new();
+    };
+    let mut warnings = Vec::new();
+
+    if first.from < case.warmup {
+        warnings.push(Warning {
+            subject: format!("start of peak {}", first.name),
+            text: format!(
+                "peak `{}` starts at {} s, but the warm-up ends at {} s; its start is not \
+                 measured, and there is no baseline before it",
+                first.name,
+                first.from.as_secs_f64(),
+                case.warmup.as_secs_f64()
+            ),
+        });
+    }
+
+    for clients in &case.populations {
+        if clients.trace.is_some() || clients.has_closed_loop() {
+            let name = &clients.name;
+            warnings.push(Warning {
+                subject: format!("peaks of {name}"),
+                text: format!(
+                    "peaks do not change the traffic of clients `{name}`: closed loops and traces \
+                     have no rate to multiply"
+                ),
+            });
+        }
+    }
+
+    if case.namespaces.iter().any(is_billed_by_use) {
+        let measured = case.horizon.since(case.warmup);
+        warnings.push(Warning {
+            subject: "costs of peaks".to_owned(),
+            text: format!(
+                "monthly costs are calculated as if the peak came every {measured}; for the costs \
+                 of a usual month, add --set peak=off"
+            ),
+        });
+    }
+    warnings
+}
+
+/// Warns of namespaces to which nobody writes because clients set `reads` alone. The writes of an
+/// extended scenario are then gone, which is easy to miss.
+pub(crate) fn omitted_writes(file: &ScenarioFile, case: &Case) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (spec, clients) in file.client.values().zip(&case.populations) {
+        let sets_only_reads = spec.reads.is_some() && spec.total_rates().count() == 1;
+        let mut all_clients = case.clients(clients.namespace);
+
+        if sets_only_reads && all_clients.all(|other| other.writes_per_second() == 0.0) {
+            warnings.push(format!(
+                "clients `{}` have `reads` but no `writes`, so no read can be stale; set \
+                 client.{}.writes to a rate, or to \"0/s\" to confirm",
+                clients.name,
+                quoted(&clients.name)
+            ));
         }
     }
     warnings

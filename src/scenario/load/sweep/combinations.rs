@@ -1,0 +1,158 @@
+//! Combinations of locations: `{ choose = 2, from = ["IAD", "FRA", "SIN"] }` stands for the three
+//! lists of two of these locations.
+
+use std::collections::BTreeSet;
+
+use edgelag_core::base::Spanned;
+use edgelag_core::base::limits::COMBINED_LOCATIONS;
+use itertools::Itertools;
+
+use crate::load::workloads::namespace_paths;
+use crate::spec::locations::CombinationsSpec;
+use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value};
+
+/// The parameters of replication policies that name one of the replicas.
+const ROLES: [&str; 3] = ["primary", "leader", "witnesses"];
+
+/// Whether a table stands for combinations, and not for keys with lists.
+pub(super) fn is_combinations(table: &Table) -> bool {
+    table.get("choose").is_some_and(Node::is_scalar)
+}
+
+/// The paths `namespace.NAME.replicas` whose values are combinations instead of a list.
+pub(in crate::load) fn paths_of_chosen_replicas(document: &Document) -> Vec<String> {
+    let mut paths = namespace_paths(document, &["replicas"]);
+    paths.retain(|path| document.table(path).is_some_and(is_combinations));
+    paths
+}
+
+/// The number of cases that combinations may multiply to.
+#[derive(Clone, Copy)]
+pub(super) struct CaseBudget {
+    /// The number of cases of the sweep without these combinations.
+    pub(super) cases_so_far: u64,
+    pub(super) limit: u64,
+}
+
+/// The lists that `node` stands for. Each begins with the locations of `plus`. The lists, and the
+/// locations within them, follow the order of `from`.
+pub(super) fn expand_combinations(
+    node: &Node,
+    budget: CaseBudget,
+) -> Result<Vec<Node>, Diagnostics> {
+    let spec: CombinationsSpec = node.deserialize()?;
+    check_choose(&spec)?;
+    check_distinct(&spec)?;
+
+    let choose = *spec.choose.get_ref();
+    check_count(spec.from.len(), choose, budget, &node.place)?;
+
+    let mut lists = Vec::new();
+    for chosen in spec.from.iter().combinations(choose) {
+        let locations = spec.plus.iter().chain(chosen).map(location_node);
+        lists.push(Node {
+            place: node.place.clone(),
+            value: Value::Array(locations.collect()),
+        });
+    }
+    Ok(lists)
+}
+
+fn location_node(name: &Spanned<String>) -> Node {
+    Node {
+        place: name.span(),
+        value: Value::String(name.get_ref().clone()),
+    }
+}
+
+fn check_choose(spec: &CombinationsSpec) -> Result<(), Diagnostic> {
+    let choose = *spec.choose.get_ref();
+    let available = spec.from.len();
+    let place = spec.choose.span();
+
+    if !(1..=available).contains(&choose) {
+        let message = format!("cannot choose {choose} of {available} locations");
+        let help = "choose at least 1, and at most as many as `from` lists";
+        return Err(Diagnostic::new_with_help(message, place, help));
+    }
+
+    let length = choose + spec.plus.len();
+    if length > COMBINED_LOCATIONS {
+        let message =
+            format!("each combination has {length} locations; the limit is {COMBINED_LOCATIONS}");
+        return Err(Diagnostic::unlabelled(message, place));
+    }
+    Ok(())
+}
+
+fn check_distinct(spec: &CombinationsSpec) -> Result<(), Diagnostic> {
+    let mut seen = BTreeSet::new();
+    for name in spec.plus.iter().chain(&spec.from) {
+        if !seen.insert(name.get_ref()) {
+            let message = format!("`{}` is listed twice", name.get_ref());
+            let help = "list each location once, either in `from` or in `plus`";
+            return Err(Diagnostic::new_with_help(message, name.span(), help));
+        }
+    }
+    Ok(())
+}
+
+/// Checks the number of combinations before any of them is built.
+fn check_count(
+    available: usize,
+    choose: usize,
+    budget: CaseBudget,
+    place: &SourceRange,
+) -> Result<(), Diagnostic> {
+    let cases = binomial(available as u64, choose as u64)
+        .and_then(|count| count.checked_mul(budget.cases_so_far));
+    let cases = match cases {
+        Some(cases) if cases <= budget.limit => return Ok(()),
+        Some(cases) => cases.to_string(),
+        None => format!("more than {:.0e}", u64::MAX / 2),
+    };
+
+    let message = format!(
+        "choosing {choose} of {available} locations makes {cases} cases; the limit is {}",
+        budget.limit
+    );
+    let help = "use fewer locations, or raise the limit: [limits] cases = …";
+    Err(Diagnostic::new_with_help(message, place.clone(), help))
+}
+
+/// The number of ways to choose `k` of `n` items, for `k` ≤ `n`; `None` if it is too large.
+fn binomial(n: u64, k: u64) -> Option<u64> {
+    let mut count: u64 = 1;
+    for step in 1..=k {
+        // This is the number of ways to choose `step` of `n - k + step`, so nothing is rounded.
+        let next = u128::from(count) * u128::from(n - k + step) / u128::from(step);
+        count = u64::try_from(next).ok()?;
+    }
+    Some(count)
+}
+
+/// Adds a help to errors in a case whose replicas are a combination, if the errors concern a
+/// replica that the policy names, such as its primary.
+pub(in crate::load) fn add_help_for_roles(errors: Diagnostics, document: &Document) -> Diagnostics {
+    for path in namespace_paths(document, &["replication"]) {
+        for policy in document.entries(&path) {
+            for role in ROLES {
+                if let Some(named) = policy.node.get(role)
+                    && errors
+                        .iter()
+                        .any(|error| error.primary.place == named.place)
+                {
+                    let names = match named.as_str() {
+                        Some(_) => format!("[{}]", named.to_inline()),
+                        None => named.to_inline(),
+                    };
+                    return errors.with_help(&format!(
+                        "every combination needs the `{role}`; choose only the other replicas: \
+                         {{ choose = …, from = […], plus = {names} }}"
+                    ));
+                }
+            }
+        }
+    }
+    errors
+}

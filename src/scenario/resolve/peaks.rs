@@ -1,0 +1,133 @@
+//! Resolves the tables `[peak.NAME]`, and adds their operations to the traffic of all clients.
+
+use std::sync::Arc;
+
+use crate::check::names::check_table_names;
+use crate::spec::clients::PeakSpec;
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, SourceRange};
+use edgelag_core::base::limits::PEAK_STREAMS;
+use edgelag_core::base::{Problem, Time};
+use edgelag_core::case::{Population, Stream};
+use edgelag_core::model::workload::Peak;
+
+/// A peak, and where the scenario names it.
+struct WrittenPeak {
+    peak: Peak,
+    place: SourceRange,
+}
+
+/// Returns the peaks in order of time, and gives the populations a stream for each peak and
+/// location.
+pub(super) fn resolve_peaks(
+    file: &ScenarioFile,
+    populations: &mut [Population],
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<Peak> {
+    check_table_names(file.peak.keys(), errors);
+    let horizon = file.horizon_time();
+
+    let mut written = Vec::new();
+    for (name, spec) in &file.peak {
+        let place = name.span();
+        match resolve_peak(name.get_ref(), spec, horizon) {
+            Ok(peak) => written.push(WrittenPeak { peak, place }),
+            Err(problem) => errors.push(Diagnostic::from_problem(problem, place)),
+        }
+    }
+    written.sort_by_key(|written| written.peak.from);
+    check_overlaps(&written, errors);
+
+    let Some(first) = written.first() else {
+        return Vec::new();
+    };
+    if let Err(problem) = check_clients(file, populations, written.len()) {
+        errors.push(Diagnostic::from_problem(problem, first.place.clone()));
+        return Vec::new();
+    }
+
+    let peaks: Vec<Peak> = written.into_iter().map(|written| written.peak).collect();
+    for peak in &peaks {
+        let peak = Arc::new(peak.clone());
+        for population in &mut *populations {
+            add_streams(population, &peak, horizon);
+        }
+    }
+    peaks
+}
+
+fn resolve_peak(name: &str, spec: &PeakSpec, horizon: Time) -> Result<Peak, Problem> {
+    let PeakSpec {
+        at,
+        lasting,
+        ramp,
+        factor,
+    } = *spec;
+
+    if Time::ZERO + at >= horizon {
+        let problem = Problem::new(format!("the peak at {at} starts after the horizon"));
+        return Err(problem.help("set an earlier `at`, or a longer horizon"));
+    }
+    Peak::new(name, at, lasting, ramp, factor)
+}
+
+/// Reports peaks that start before the previous one has ended. `peaks` are in order of time.
+fn check_overlaps(peaks: &[WrittenPeak], errors: &mut Vec<Diagnostic>) {
+    for [earlier, later] in peaks.array_windows() {
+        if later.peak.from < earlier.peak.until {
+            let message = format!(
+                "the peak `{}` overlaps the peak `{}`",
+                later.peak.name, earlier.peak.name
+            );
+            let end = earlier.peak.until.since(Time::ZERO);
+            let help = format!("let it start at {end} or later");
+            errors.push(Diagnostic::new_with_help(
+                message,
+                later.place.clone(),
+                help,
+            ));
+        }
+    }
+}
+
+/// Checks that the peaks apply to some clients, but not to too many.
+fn check_clients(
+    file: &ScenarioFile,
+    populations: &[Population],
+    peak_count: usize,
+) -> Result<(), Problem> {
+    let mut specs = file.client.values();
+    if specs.all(|spec| spec.is_closed_loop() || spec.trace.is_some()) {
+        let message = "the peak has no effect: closed loops and traces have no rate to multiply";
+        let help = "give clients a rate, such as reads = \"100/s\", or remove the peak";
+        return Err(Problem::new(message).help(help));
+    }
+
+    let locations: usize = populations.iter().map(|clients| clients.at.len()).sum();
+    let pairs = peak_count * locations;
+    if pairs > PEAK_STREAMS {
+        let message = format!(
+            "{peak_count} peaks with {locations} locations of clients make {pairs} pairs; the \
+             limit is {PEAK_STREAMS}"
+        );
+        return Err(Problem::new(message).help("use fewer peaks, clients or locations"));
+    }
+    Ok(())
+}
+
+/// Adds a stream with the operations of the peak for each regular stream of a population.
+fn add_streams(population: &mut Population, peak: &Arc<Peak>, horizon: Time) {
+    let mut added = Vec::new();
+    for regular in &population.streams {
+        if regular.is_regular()
+            && let Some(process) = regular.process.added_by(peak)
+        {
+            let mut stream = Stream::new(regular.location, process, regular.mix, horizon);
+            stream.peak = Some(peak.name.clone());
+            // Each key that a read requests counts as a read.
+            stream.per_second *= f64::from(population.keys_per_read);
+            added.push(stream);
+        }
+    }
+    population.streams.extend(added);
+}

@@ -1,0 +1,131 @@
+//! The scenario of `edgelag new`, on every preset.
+
+use edgelag_core::model::workload::OpKind;
+use edgelag_scenario::presets;
+use snapbox::str;
+
+use crate::edgelag::Folder;
+use crate::lab::{count_stale, load, load_with, trials};
+
+fn new_scenario(options: &str) -> String {
+    let command = format!("new {options}");
+    Folder::empty()
+        .edgelag(command.trim())
+        .run()
+        .exits(0)
+        .stdout()
+}
+
+#[test]
+fn it_describes_only_the_workload() {
+    Folder::empty()
+        .edgelag("new --on workers-kv")
+        .run()
+        .exits(0)
+        .stdout_eq(str![[r##"
+#:schema scenario.schema.json
+extends = "preset:workers-kv"
+title = "My workload"
+horizon = "5min"  # simulated time of each trial
+trials = 5
+# require = ["stale_for < 5s", "read.p99 < 300ms"]
+
+[locations]
+edges = ["San Francisco", "New York", "London", "Frankfurt", "Singapore", "Tokyo"]
+
+[namespace.kv]
+keys = { count = 10000, size = "500B", popularity.zipf = 0.9 }
+
+[client.users]
+at = "edges"
+namespace = "kv"
+reads = "500/s"  # in all cities together
+writes = "1/s"
+write_keys.popularity = "uniform"  # all keys are written equally often
+# sessions = { users = 1_000, read_back.after = "100ms" }  # do users see their own writes?
+
+"##]]);
+}
+
+/// No warning means that caches have filled, writes can be followed, servers are not overloaded,
+/// and no limit of the system is exceeded.
+#[test]
+fn it_fits_every_preset() {
+    let mut options = vec![String::new()];
+    options.extend(
+        presets()
+            .iter()
+            .map(|preset| format!("--on {}", preset.name)),
+    );
+
+    let mut warnings = Vec::new();
+    for options in options {
+        let scenario = load(&new_scenario(&options));
+        for warning in scenario.warnings() {
+            warnings.push(format!("{options}: {warning}"));
+        }
+
+        let case = &scenario.cases[0];
+        let operations = case.operations() * f64::from(case.trials);
+        assert!(operations < 4e6, "{options}: {operations}");
+        assert!(case.populations[0].writes_per_second() > 0.0);
+    }
+    assert!(warnings.is_empty(), "{warnings:#?}");
+}
+
+/// The presets of incidents name the replica that fails, which other systems may not have.
+#[test]
+fn it_runs_on_other_systems() {
+    let systems = ["compare.systems=['etcd', 'dynamodb-mrec', 'workers-kv']".to_owned()];
+    assert_eq!(load_with(&new_scenario(""), &systems).cases.len(), 3);
+
+    for preset in presets() {
+        let text = new_scenario(&format!("--on {}", preset.name));
+        if load(&text).cases[0].faults.is_empty() {
+            assert_eq!(load_with(&text, &systems).cases.len(), 3);
+        }
+    }
+}
+
+/// Workers KV refuses a second write of a key within a second.
+#[test]
+fn no_write_fails_on_workers_kv() {
+    for trial in trials(&new_scenario("--on workers-kv")) {
+        let tally = &trial.namespaces[0];
+        let failed: u64 = tally.timeline.iter().map(|slice| slice.counts.failed).sum();
+        assert_eq!(failed, 0);
+        assert!(tally.all.op(OpKind::Write).latency.count() > 200);
+
+        let (_, stale) = count_stale(tally);
+        assert!(stale > 0);
+    }
+}
+
+#[test]
+fn its_commented_sessions_work() {
+    let text = new_scenario("--on postgres-async").replace("# sessions", "sessions");
+    assert!(load(&text).cases[0].populations[0].read_backs_per_second() > 0.0);
+}
+
+#[test]
+fn it_needs_one_system_that_runs_any_workload() {
+    let folder = Folder::empty();
+    folder
+        .edgelag("new --on etcd,consul")
+        .run()
+        .exits(2)
+        .stderr_eq(str![[r#"
+error: a new scenario starts on one system
+  = help: name one, and compare them later: edgelag run my.toml --on etcd,consul
+
+"#]]);
+    folder
+        .edgelag("new --on object-feeds-kv")
+        .run()
+        .exits(2)
+        .stderr_eq(str![[r#"
+error: `object-feeds-kv` has several stores with clients of their own, so it cannot run another workload
+  = help: to change it, start a file with: extends = "preset:object-feeds-kv"
+
+"#]]);
+}

@@ -1,0 +1,153 @@
+//! `reads`, `writes` and the other total rates. All expected rates follow from the text by hand.
+
+use edgelag_core::case::Case;
+use edgelag_core::model::workload::OpKind;
+
+use super::{FOUR_CITIES, assert_close, errors_of};
+use crate::lab::{load, load_with, load_with_file, trial};
+use crate::snapshot::{Transcript, stored};
+
+const TOTALS: &str = "reads = '300/s'\nwrites = '100/s'\n";
+const ARRIVALS: &str = "arrivals.poisson = '10/s'\nmix = { read = 0.5, update = 0.5 }\n";
+
+/// Asserts the total rates of reads, writes, updates, deletes and lists.
+#[track_caller]
+fn assert_rates(case: &Case, expected: [f64; 5]) {
+    for (kind, expected) in OpKind::ALL.into_iter().zip(expected) {
+        let streams = case.populations[0].streams.iter();
+        let rate = streams.map(|stream| stream.per_second * stream.mix.share(kind));
+        assert_close(rate.sum(), expected);
+    }
+}
+
+#[test]
+fn each_kind_has_its_rate() {
+    let text = format!("{FOUR_CITIES}{TOTALS}updates = '60/min'\ndeletes = '2/s'\nlists = '3/s'");
+    assert_rates(&load(&text).cases[0], [300.0, 100.0, 1.0, 2.0, 3.0]);
+}
+
+#[test]
+fn totals_are_split_evenly_or_by_weight() {
+    let weights = "weights.each = { FRA = 5, IAD = 2, SIN = 1, NRT = 0 }";
+    for (weights, expected) in [("", [100.0; 4]), (weights, [250.0, 100.0, 50.0, 0.0])] {
+        let scenario = load(&format!("{FOUR_CITIES}{TOTALS}{weights}"));
+        let streams = &scenario.cases[0].populations[0].streams;
+        let rates: Vec<f64> = streams.iter().map(|stream| stream.per_second).collect();
+        assert_eq!(rates, expected);
+    }
+}
+
+#[test]
+fn both_forms_give_the_same_trial() {
+    let for_each_city = "arrivals.poisson = '100/s'\nmix = { read = 3, write = 1 }\n";
+    for day in ["", "day.sine = { peak = '20h', night = 0.2 }"] {
+        let by_totals = trial(&format!("{FOUR_CITIES}{TOTALS}{day}"));
+        let by_arrivals = trial(&format!("{FOUR_CITIES}{for_each_city}{day}"));
+        assert!(by_totals.to_bytes() == by_arrivals.to_bytes());
+    }
+}
+
+/// The last case of `base` with these keys of the users, for each way to set them.
+fn overridden(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
+    let mut table = String::new();
+    let mut paths = String::new();
+    let mut axes = String::new();
+    let mut settings = Vec::new();
+    for (key, value) in keys {
+        table += &format!("{key} = '{value}'\n");
+        paths += &format!("'client.users.{key}' = '{value}'\n");
+        axes += &format!("'client.users.{key}' = ['{value}']\n");
+        settings.push(format!("client.users.{key}={value}"));
+    }
+
+    let extending = format!("extends = 'base.toml'\n[client.users]\n{table}");
+    let scenarios = [
+        load_with_file(&extending, base),
+        load_with(base, &settings),
+        load(&format!("{base}[sweep]\n{axes}")),
+        load(&format!("{base}[variant.a]\n[variant.b]\n{paths}")),
+        load(&format!(
+            "{base}[variant.a]\n[variant.b.client.users]\n{table}"
+        )),
+    ];
+
+    let mut cases = Vec::new();
+    for mut scenario in scenarios {
+        let extracted = scenario.single_case(scenario.cases.len() - 1, 0);
+        cases.push(extracted.load_with(&[], &|_| Err(String::new())).unwrap());
+        cases.extend(scenario.cases.pop());
+    }
+    cases
+}
+
+#[test]
+fn totals_replace_arrivals_and_their_mix() {
+    let base = format!("{FOUR_CITIES}{ARRIVALS}");
+    for case in overridden(&base, &[("reads", "70/s"), ("writes", "7/s")]) {
+        assert_rates(&case, [70.0, 7.0, 0.0, 0.0, 0.0]);
+    }
+}
+
+#[test]
+fn a_total_keeps_the_other_totals() {
+    for case in overridden(&format!("{FOUR_CITIES}{TOTALS}"), &[("reads", "70/s")]) {
+        assert_rates(&case, [70.0, 100.0, 0.0, 0.0, 0.0]);
+    }
+}
+
+/// A quarter of the operations are still writes.
+#[test]
+fn arrivals_replace_totals_but_keep_their_shares() {
+    let base = format!("{FOUR_CITIES}{TOTALS}");
+    for case in overridden(&base, &[("arrivals.poisson", "10/s")]) {
+        assert_rates(&case, [30.0, 10.0, 0.0, 0.0, 0.0]);
+    }
+}
+
+#[test]
+fn writes_do_not_vanish_silently() {
+    let base = format!("{FOUR_CITIES}{ARRIVALS}");
+    let mut settings = vec!["client.users.reads=70/s".to_owned()];
+    assert_eq!(
+        load_with(&base, &settings).warnings(),
+        [
+            "clients `users` have `reads` but no `writes`, so no read can be stale; set \
+          client.users.writes to a rate, or to \"0/s\" to confirm"
+        ]
+    );
+
+    settings.push("client.users.writes=0/s".to_owned());
+    assert!(load_with(&base, &settings).warnings().is_empty());
+}
+
+/// Two trials get the 25th and the 75th percentile: five eighths of the way from `mid` to each end.
+#[test]
+fn a_total_can_be_uncertain() {
+    let reads = "reads = { low = '120/s', mid = '200/s', high = '360/s' }\nwrites = '1/s'";
+    let scenario = load(&format!("{FOUR_CITIES}{reads}"));
+
+    let futures = scenario.cases[0].uncertainty.realisations.iter();
+    let mut rates: Vec<f64> = futures
+        .map(|case| case.populations[0].reads_per_second())
+        .collect();
+    rates.sort_by(f64::total_cmp);
+    assert_close(rates[0], 150.0);
+    assert_close(rates[1], 300.0);
+}
+
+#[test]
+fn mistakes_are_reported() {
+    let mut messages = Transcript::default();
+    for keys in [
+        "reads = '1/s'\narrivals.poisson = '1/s'",
+        "writes = '1/s'\nmix.read = 1",
+        "reads = '1/s'\ntrace.file = 'trace.csv'",
+        "reads = '1e308/s'\nwrites = '1e308/s'",
+        "lists = '1/s'\nsessions.users = 1",
+        "writes = '1/s'\nhedge.after = '10ms'",
+    ] {
+        let heading = keys.replace('\n', ", ");
+        messages.add(heading, errors_of(&format!("{FOUR_CITIES}{keys}")));
+    }
+    messages.assert_eq(stored("planning/mistakes_in_total_rates"));
+}
