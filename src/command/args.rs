@@ -295,9 +295,9 @@ pub struct NewArgs {
     /// File to write [default: standard output]
     #[arg(value_hint = ValueHint::FilePath)]
     pub(super) file: Option<PathBuf>,
-    /// Start from a built-in scenario
-    #[arg(long, value_name = "NAME")]
-    pub(super) preset: Option<String>,
+    /// Run the workload on this preset, such as workers-kv [default: a small store in the file]
+    #[arg(long, value_name = "SYSTEM")]
+    pub(super) on: Option<String>,
 }
 
 #[derive(Debug, ClapArgs)]

@@ -466,7 +466,7 @@ created scenario.schema.json, the JSON Schema for editor support
     folder.edgelag("run my.toml").run().exits(0).says_nothing();
     assert_complete(&folder, "results/my");
     folder
-        .edgelag("new my.toml --preset dynamo-quorum")
+        .edgelag("new my.toml --on dynamo-quorum")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -484,7 +484,7 @@ error: writing missing/my.toml: No such file or directory (os error 2)
 
 "#]]);
     folder
-        .edgelag("new other.toml --preset dynamo-quorum")
+        .edgelag("new other.toml --on dynamo-quorum")
         .run()
         .exits(0);
     folder.edgelag("check other.toml").run().exits(0);
