@@ -3,7 +3,8 @@
 #     Rscript examples/plot_trials.R results/NAME/trials.csv cases.svg
 
 files <- commandArgs(trailingOnly = TRUE)
-trials <- subset(read.csv(files[1], colClasses = c(case = "character")), location == "*" & op == "read")
+trials <- read.csv(files[1], colClasses = c(case = "character"))
+trials <- subset(trials, location == "*" & phase == "*" & op == "read")
 trials$case <- factor(trials$case, levels = rev(unique(trials$case)))
 
 panel <- function(rows, scale, label) {

@@ -69,7 +69,11 @@ impl<'a> ResultsDocument<'a> {
             seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
             trials: first.map(|run| run.trials),
             variants,
-            estimates: report.summary.rows().map(Estimate::from).collect(),
+            estimates: report
+                .summary
+                .rows_with_phases()
+                .map(Estimate::from)
+                .collect(),
             comparison: differences.map(Iterator::collect),
             goals: GoalCheck::all(bundle.results).collect(),
         }

@@ -41,6 +41,9 @@ pub struct Estimate {
     pub trials: u32,
     /// Number of operations, writes or other items behind it.
     pub n: u64,
+    /// `*` for the whole run; `before`, `during` or `after` for all faults and peaks together;
+    /// `during:NAME` and the like for one of several.
+    pub phase: String,
     /// The typed form of `op`, `metric` and `stat`, which selects the format.
     #[serde(skip)]
     measure: Measure,
@@ -74,6 +77,7 @@ impl From<&Row> for Estimate {
             ci_hi: interval.map(|(_, hi)| hi),
             trials,
             n,
+            phase: row.scope().phase_or_star(),
             measure: row.measure(),
         }
     }

@@ -67,9 +67,9 @@ impl Results {
         Query::new(self, metric)
     }
 
-    /// All estimates, in the order of `summary.csv`.
+    /// All estimates, in the order of `summary.csv`. Those of the whole run have the `phase` `*`.
     pub fn estimates(&self) -> impl Iterator<Item = Estimate> + '_ {
-        self.summary().rows().map(Estimate::from)
+        self.summary().rows_with_phases().map(Estimate::from)
     }
 
     /// The names of the cases: points of a sweep or variants. A single case has an empty name.
@@ -154,7 +154,7 @@ impl fmt::Debug for Results {
         let mut output = formatter.debug_struct("Results");
         output
             .field("scenario", &self.name)
-            .field("estimates", &self.summary().rows().count())
+            .field("estimates", &self.summary().rows_with_phases().count())
             .finish_non_exhaustive()
     }
 }

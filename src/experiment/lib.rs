@@ -36,7 +36,6 @@ pub use decision::regret::{Regret, regrets};
 pub use decision::search::{Search, SearchResult};
 pub use edgelag_measurements::Observation;
 pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};
-pub use faults::phases::FaultPhase;
 pub use faults::recovery::{Recovery, RecoveryMetric};
 pub use map::{Link, Map, MapLocation, Usage, maps};
 pub use results::{CaseRun, Results};

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use crate::faults::intervals::{FaultInterval, fault_intervals};
-use crate::faults::phases::{FaultPhase, fault_phases};
 use crate::faults::recovery::{Recovery, recoveries};
 use crate::trials::CaseTrials;
 use edgelag_core::base::geography::Coordinates;
@@ -34,8 +33,6 @@ pub struct Map {
     pub faults: Vec<FaultInterval>,
     /// The recovery from each fault.
     pub recoveries: Vec<Recovery>,
-    /// The operations before, during and after the faults; empty without faults.
-    pub phases: Vec<FaultPhase>,
     /// Whether clients of the case wait for an answer before their next operation.
     pub has_closed_loop: bool,
 }
@@ -97,7 +94,6 @@ pub fn maps(outcome: &CaseTrials) -> Vec<Map> {
             links: traffic.links(),
             measured_from: case.warmup.since(Time::ZERO).as_secs_f64(),
             trials: outcome.trials.len() as u32,
-            phases: fault_phases(outcome, at, &faults),
             has_closed_loop: case.closed_loop_clients().next().is_some(),
             faults,
             recoveries: recoveries(outcome, at),

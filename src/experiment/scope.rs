@@ -1,15 +1,19 @@
 //! Which part of a case an estimate covers.
 
-/// How files write all namespaces or all locations together. No name in a scenario can be this.
+use edgelag_core::case::Phase;
+
+/// How files write all namespaces, all locations, or the whole run. No name in a scenario can be this.
 const STAR: &str = "*";
 
-/// The namespaces and locations that an estimate covers.
+/// The namespaces, the locations and the time that an estimate covers.
 ///
-/// Build it from [`Scope::ALL`] or [`Scope::of_namespace`], and narrow it with [`Scope::at`].
+/// Build it from [`Scope::ALL`] or [`Scope::of_namespace`], and narrow it with [`Scope::at`] and
+/// [`Scope::in_phase`]. It covers the whole run unless it names a phase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Scope {
     namespace: Option<String>,
     location: Option<String>,
+    phase: Option<Phase>,
 }
 
 impl Scope {
@@ -18,6 +22,7 @@ impl Scope {
     pub const ALL: Scope = Scope {
         namespace: None,
         location: None,
+        phase: None,
     };
 
     /// One namespace at all locations.
@@ -37,6 +42,21 @@ impl Scope {
         }
     }
 
+    /// The same in one phase. [`Case::phase`](edgelag_core::case::Case::phase) finds the phases of
+    /// an incident by its name.
+    #[must_use]
+    pub fn in_phase(self, phase: Phase) -> Scope {
+        Scope {
+            phase: Some(phase),
+            ..self
+        }
+    }
+
+    /// The phase; `None` for the whole run.
+    pub fn phase(&self) -> Option<&Phase> {
+        self.phase.as_ref()
+    }
+
     /// The name of the namespace; `None` for all together.
     pub fn namespace(&self) -> Option<&str> {
         self.namespace.as_deref()
@@ -52,8 +72,9 @@ impl Scope {
         let Scope {
             namespace: _,
             location,
+            phase,
         } = self;
-        location.is_none()
+        location.is_none() && phase.is_none()
     }
 
     /// Whether it is a single location, and otherwise the same as `whole`.
@@ -61,8 +82,9 @@ impl Scope {
         let Scope {
             namespace,
             location,
+            phase,
         } = self;
-        location.is_some() && *namespace == whole.namespace
+        location.is_some() && *namespace == whole.namespace && *phase == whole.phase
     }
 
     /// The namespace as files and goals write it: `*` for all together.
@@ -73,5 +95,13 @@ impl Scope {
     /// The location as files write it: `*` for all together.
     pub fn location_or_star(&self) -> &str {
         self.location().unwrap_or(STAR)
+    }
+
+    /// The phase as files write it: `*` for the whole run, `during`, or `during:outage`.
+    pub fn phase_or_star(&self) -> String {
+        match &self.phase {
+            Some(phase) => phase.to_string(),
+            None => STAR.to_owned(),
+        }
     }
 }

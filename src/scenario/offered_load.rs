@@ -32,6 +32,14 @@ pub(crate) struct OfferedLoad {
     pub(crate) bits: f64,
 }
 
+impl OfferedLoad {
+    /// A lower bound of the seconds of work. The work for misses and that for hits are not added,
+    /// because the latter assumes that no read misses.
+    pub(crate) fn least_work(self) -> f64 {
+        self.uncached_work + self.miss_work.max(self.hit_work)
+    }
+}
+
 /// Estimates the mean number of busy servers at each location, and stores it in the case. If the
 /// traffic has peaks, this is the number at the highest one.
 pub(crate) fn set_mean_busy(case: &mut Case) {
@@ -46,7 +54,7 @@ pub(crate) fn set_mean_busy(case: &mut Case) {
 }
 
 /// As [`estimate_loads`], but at the highest peak of the traffic if there is one.
-pub(crate) fn estimate_highest_loads(case: &Case) -> Vec<OfferedLoad> {
+fn estimate_highest_loads(case: &Case) -> Vec<OfferedLoad> {
     match case.highest_peak() {
         Some(peak) => estimate_loads(&case.with_rates_at(peak)),
         None => estimate_loads(case),

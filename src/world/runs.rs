@@ -41,6 +41,7 @@ pub fn run_trial(
             None => general(&|_| on_traffic(0.0))?,
         },
     };
+    observations.conclude();
     measure_storage(&trial, &mut observations);
     let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
     if isolated::draw(&trial, &mut observations, &on_isolated_writes) {
@@ -146,6 +147,7 @@ pub(crate) fn run_recorded(
     let tracer = world.context.tracer.take().map(|tracer| *tracer);
     let history = world.take_history();
     let mut observations = world.finish_with(&history);
+    observations.conclude();
     measure_storage(&trial, &mut observations);
     isolated::draw(&trial, &mut observations, &|_| true);
     Ok((observations, history, tracer))

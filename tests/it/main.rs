@@ -101,6 +101,8 @@ mod own_policy;
 mod page;
 /// The published fits of the PBS paper.
 mod pbs;
+/// Results before, during and after faults and peaks.
+mod phases;
 /// Texts in the published pictures.
 mod pictures;
 /// Results of single locations, the map, and the propagation of single writes.

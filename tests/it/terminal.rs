@@ -1,7 +1,6 @@
 //! The output for people and for CI services: the answer first, one table that fits a terminal,
 //! JUnit, Markdown, JSON.
 
-mod faults;
 mod formats;
 mod visibility;
 mod width;

@@ -2,13 +2,14 @@
 //! simulating it cannot reveal an error in the scenario.
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
-//! of that topic: `coupling.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`, `peaks.rs`,
-//! `uncertainty.rs`.
+//! of that topic: `coupling.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
+//! `peaks.rs`, `uncertainty.rs`.
 
 mod change_stream;
 mod coupling;
 mod figure;
 mod goals;
+mod incidents;
 mod key_mix;
 mod location_groups;
 mod metrics;
@@ -30,9 +31,11 @@ use crate::model::network::Network;
 use crate::model::topology::Location;
 use crate::model::workload::{OpKind, Peak};
 
+pub use crate::observe::Stage;
 pub use change_stream::ChangeStream;
 pub use figure::{Figure, Unit, WRITE_KINDS};
 pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection};
+pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
     Better, EACH_LOCATION, IgnoredFailures, Independent, KEY_METRICS, KeyMetric, METRICS, Measure,

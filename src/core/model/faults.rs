@@ -306,6 +306,17 @@ impl LinkEnds {
         let is_backward = self.to[sender] && self.from[receiver];
         is_forward || (is_backward && !self.one_way)
     }
+
+    /// The locations of the first end that does not contain all locations; empty if both do.
+    pub fn named_end(&self) -> Vec<LocationIx> {
+        let mut ends = [&self.from, &self.to].into_iter();
+        let Some(end) = ends.find(|end| end.contains(&false)) else {
+            return Vec::new();
+        };
+
+        let locations = (0..end.len()).map(LocationIx::from_position);
+        locations.filter(|&location| end[location]).collect()
+    }
 }
 
 /// What a fault does to the messages on a link.

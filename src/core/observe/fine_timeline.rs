@@ -1,9 +1,9 @@
-//! A fine timeline for measuring the effect of faults.
+//! A fine timeline for measuring the recovery from faults.
 
 use serde::{Deserialize, Serialize};
 
 use super::timeline::SLICES;
-use super::{CompletedRead, Merge, merge_fields};
+use super::{CompletedRead, merge_fields};
 use crate::base::{Span, Time, nanos};
 use crate::model::workload::OpKind;
 
@@ -61,17 +61,6 @@ impl FineTimeline {
         Time::ZERO + Span::from_nanos(slice_start + nanos_in_slice)
     }
 
-    /// The sum of the fine slices in one slice of the timeline.
-    pub fn slice(&self, index: usize) -> FineSlice {
-        let first = index * Self::PER_SLICE;
-
-        let mut sum = FineSlice::default();
-        for counts in &self.fine_slices[first..first + Self::PER_SLICE] {
-            sum.merge(counts);
-        }
-        sum
-    }
-
     /// Whether `other` has the same slices, so that both timelines can be combined.
     pub(super) fn is_compatible_with(&self, other: &FineTimeline) -> bool {
         self.slice_width == other.slice_width
@@ -87,20 +76,10 @@ pub struct FineSlice {
     pub answered: u64,
     /// Failed operations.
     pub failed: u64,
-    /// The reads among the failed operations.
-    pub failed_reads: u64,
-    /// The writes, updates and deletes among the failed operations.
-    pub failed_writes: u64,
-    /// Completed reads.
-    pub answered_reads: u64,
-    /// Completed writes, updates and deletes.
-    pub written: u64,
     /// Completed reads and gets of updates.
     pub reads: u64,
     /// How many of `reads` were stale.
     pub stale: u64,
-    /// The sum of the latencies of completed reads, in nanoseconds.
-    pub waited: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
 }
@@ -108,13 +87,8 @@ pub struct FineSlice {
 merge_fields!(FineSlice {
     answered,
     failed,
-    failed_reads,
-    failed_writes,
-    answered_reads,
-    written,
     reads,
     stale,
-    waited,
     origin
 });
 
@@ -124,26 +98,10 @@ impl FineSlice {
         // An update is answered only after its put.
         if read.kind == OpKind::Read {
             self.answered += 1;
-            self.answered_reads += 1;
         }
 
         self.reads += 1;
         self.stale += u64::from(read.verdict.is_stale());
-        self.waited += read.latency_nanos();
-    }
-
-    pub(super) fn count_write(&mut self) {
-        self.answered += 1;
-        self.written += 1;
-    }
-
-    pub(super) fn count_failure(&mut self, kind: OpKind) {
-        self.failed += 1;
-        match kind {
-            OpKind::Read => self.failed_reads += 1,
-            OpKind::Write | OpKind::Update | OpKind::Delete => self.failed_writes += 1,
-            OpKind::List => {}
-        }
     }
 }
 

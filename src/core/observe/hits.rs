@@ -70,6 +70,9 @@ impl<'a> HitTally<'a> {
     #[inline]
     fn count_measured(&mut self, invoked: Time, verdict: Verdict, cause: Option<Cause>) {
         self.verdicts.count(verdict, invoked);
+        if let Some(incidents) = &mut self.tally.incidents {
+            incidents.count_hit(self.location, invoked, verdict.is_stale());
+        }
 
         if let Some(age) = verdict.time_since_last_commit(invoked) {
             let at_location = self.tally.location(self.location);

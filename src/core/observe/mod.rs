@@ -18,10 +18,13 @@ mod location;
 mod merge;
 mod namespace;
 mod operation;
+mod phase_times;
+mod phases;
 mod sessions;
 mod site;
 mod spread;
 mod timeline;
+mod unanswered;
 mod visibility;
 
 use serde::{Deserialize, Serialize};
@@ -36,10 +39,13 @@ pub use merge::Merge;
 use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};
 pub use operation::{CompletedRead, EndedOperation};
+pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
+pub use phases::{IncidentTally, PhaseOpTally, PhaseTally};
 pub use sessions::{GuaranteeTally, SessionTally};
-pub use site::{SiteSlice, SiteTally};
+pub use site::{SitePhase, SiteSlice, SiteTally};
 pub use spread::{SpreadSample, SpreadWrite};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
+pub use unanswered::{UnansweredTally, UnansweredTime};
 pub use visibility::{StaleTimes, Thresholds};
 
 /// All measurements of one trial.
@@ -110,5 +116,14 @@ impl Observations {
         self.events += part.events;
         self.sites.merge(&part.sites);
         self.namespaces.merge(&part.namespaces);
+    }
+
+    /// Ends the trial, after all its parts have been added: computes what needs all of them.
+    pub fn conclude(&mut self) {
+        for namespace in &mut self.namespaces {
+            if let Some(incidents) = &mut namespace.incidents {
+                incidents.conclude();
+            }
+        }
     }
 }

@@ -2,12 +2,14 @@
 //! it on to the timelines and to the counts of its location.
 
 use std::cmp::Ordering;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::{
     AnswerTally, BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction,
-    LocationTally, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline, merge_fields,
+    IncidentTally, LocationTally, PhaseTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds,
+    Timeline, merge_fields,
 };
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
@@ -61,6 +63,8 @@ pub struct NamespaceTally {
     pub stored_bytes: u128,
     /// Counts in short slices of time; present if the case has faults.
     pub fine_timeline: Option<Box<FineTimeline>>,
+    /// Counts before, during and after incidents; present if the case has any.
+    pub incidents: Option<Box<IncidentTally>>,
 }
 
 merge_fields!(NamespaceTally {
@@ -83,7 +87,8 @@ merge_fields!(NamespaceTally {
     written_bytes,
     further_units,
     stored_bytes,
-    fine_timeline
+    fine_timeline,
+    incidents
 });
 
 merge_fields!(KeptUpdates {
@@ -134,6 +139,11 @@ impl NamespaceTally {
         self.fine_timeline = Some(Box::new(FineTimeline::new(self.timeline.width())));
     }
 
+    /// Makes the tally count operations by phase as well.
+    pub fn enable_phases(&mut self, times: &Arc<PhaseTimes>) {
+        self.incidents = Some(Box::new(IncidentTally::new(times)));
+    }
+
     /// The counts of a location, which are created if it has none yet.
     #[inline]
     pub fn location(&mut self, location: LocationIx) -> &mut LocationTally {
@@ -176,6 +186,9 @@ impl NamespaceTally {
         }
 
         at_location.count_read(read);
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_read(location, read);
+        }
         if let Some(latency) = nonzero_latency {
             self.all.op_mut(read.kind).count_answer(latency);
         }
@@ -202,6 +215,15 @@ impl NamespaceTally {
         }
     }
 
+    /// Counts a measured read of a location that is forwarded to the replicas `now`.
+    #[inline]
+    pub fn count_measured_origin_request(&mut self, location: LocationIx, now: Time) {
+        self.location(location).origin_requests += 1;
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_origin_request(now);
+        }
+    }
+
     /// Counts the versions returned by a measured read or by the get of an update.
     pub fn count_siblings(&mut self, kind: OpKind, returned: u32) {
         let [of_reads, of_updates] = &mut self.siblings;
@@ -221,6 +243,10 @@ impl NamespaceTally {
         invoked: Time,
         read_vs_listed: Ordering,
     ) {
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_listed_key(invoked, verdict.is_stale());
+        }
+
         let tally = self.location(location);
         tally.op_mut(OpKind::List).judged.count(verdict, invoked);
 
@@ -252,7 +278,7 @@ impl NamespaceTally {
 
         self.timeline.slice_at_mut(write.invoked).writes += 1;
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(write.invoked).count_write();
+            fine_timeline.slice_at_mut(write.invoked).answered += 1;
         }
 
         if write.measured {
@@ -265,27 +291,36 @@ impl NamespaceTally {
         let at_location = self.location(operation.location);
         at_location.op_mut(operation.kind).count_answer(latency);
 
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_answer(operation, answered);
+        }
+
         // Immediate answers reach the totals only in `finish`.
         if latency != Span::ZERO {
             self.all.op_mut(operation.kind).count_answer(latency);
         }
     }
 
-    /// Counts an operation that has failed for good.
-    pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure) {
+    /// Counts an operation that fails for good `now`.
+    pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
         if operation.invoked < Time::ZERO {
             return;
         }
 
-        self.timeline.slice_at_mut(operation.invoked).failed += 1;
+        let slice = self.timeline.slice_at_mut(operation.invoked);
+        slice.count_failure(operation.kind);
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            let slice = fine_timeline.slice_at_mut(operation.invoked);
-            slice.count_failure(operation.kind);
+            fine_timeline.slice_at_mut(operation.invoked).failed += 1;
         }
 
-        if operation.measured {
-            let at_location = self.location(operation.location);
-            at_location.op_mut(operation.kind).failed[failure as usize] += 1;
+        if !operation.measured {
+            return;
+        }
+
+        let at_location = self.location(operation.location);
+        at_location.op_mut(operation.kind).failed[failure as usize] += 1;
+        if let Some(incidents) = &mut self.incidents {
+            incidents.count_failure(operation, failure, now);
         }
     }
 
@@ -361,8 +396,14 @@ impl NamespaceTally {
             (None, None) => true,
             _ => false,
         };
+        let incidents_are_valid = match (&self.incidents, &other.incidents) {
+            (Some(incidents), Some(other)) => incidents.is_compatible_with(other),
+            (None, None) => true,
+            _ => false,
+        };
 
         locations_are_valid
+            && incidents_are_valid
             && caches_are_valid
             && fine_timelines_are_valid
             && self.all.is_valid_for(Resolution::Fine)

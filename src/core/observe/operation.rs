@@ -23,8 +23,10 @@ pub struct EndedOperation {
 pub struct CompletedRead {
     /// Read or update.
     pub kind: OpKind,
-    /// Its intended start at the client.
+    /// The intended start of its last attempt at the client.
     pub invoked: Time,
+    /// The intended start of its first attempt.
+    pub began: Time,
     /// How the returned version compares with the actual commits.
     pub verdict: Verdict,
     /// How the edge cache answered it; `None` if it did not reach an edge cache.

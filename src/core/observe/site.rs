@@ -1,9 +1,11 @@
 //! Measurements of a location's servers and link.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::timeline::{SLICES, slice_width, with_times};
-use super::{TimedSlice, merge_fields};
+use super::{ByStage, PhaseTimes, TimedSlice, merge_fields};
 use crate::base::{Span, Time, nanos};
 use crate::stats::{Histogram, Resolution};
 
@@ -14,6 +16,12 @@ use crate::stats::{Histogram, Resolution};
 pub struct SiteTally {
     /// Busy time in nanoseconds, summed over the servers.
     pub busy: u128,
+    /// The sum of the squares of the service times, in square microseconds. It determines how much
+    /// the busy time varies by chance.
+    pub busy_squares: u128,
+    /// The busy time by phase, for the groups of
+    /// [`IncidentTally::groups`](super::IncidentTally::groups); empty without incidents.
+    pub phases: Vec<ByStage<SitePhase>>,
     /// Queue length integrated over time, in requests times nanoseconds.
     pub queued: u128,
     /// Maximum queue length.
@@ -30,12 +38,16 @@ pub struct SiteTally {
     slice_width: Span,
     warmup: Time,
     horizon: Time,
+    #[serde(skip)]
+    phase_times: Option<Arc<PhaseTimes>>,
 }
 
 // A trial is divided into parts only if no request ever queues. So the counts of queues are 0 in
 // all parts, and need no merging.
 merge_fields!(SiteTally {
     busy,
+    busy_squares,
+    phases,
     waits,
     egress,
     slices,
@@ -53,11 +65,32 @@ pub struct SiteSlice {
 
 merge_fields!(SiteSlice { busy, queued });
 
+/// The load of the servers in one phase.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SitePhase {
+    /// How long the phase lasted after the warm-up.
+    #[serde(with = "nanos")]
+    pub length: Span,
+    /// See [`SiteTally::busy`].
+    pub busy: u128,
+}
+
+merge_fields!(SitePhase { busy, .. });
+
 impl SiteTally {
-    /// Creates empty counts for a trial whose warm-up ends at `warmup`.
-    pub fn new(warmup: Time, horizon: Time) -> SiteTally {
+    /// Creates empty counts for a trial whose warm-up ends at `warmup`. `phase_times` is `None`
+    /// without incidents.
+    pub fn new(warmup: Time, horizon: Time, phase_times: Option<Arc<PhaseTimes>>) -> SiteTally {
+        let mut phases = Vec::new();
+        for active in phase_times.iter().flat_map(|times| times.groups()) {
+            let lengths = active.split(&(warmup..horizon));
+            phases.push(lengths.map(|length| SitePhase { length, busy: 0 }));
+        }
+
         SiteTally {
             busy: 0,
+            busy_squares: 0,
+            phases,
             queued: 0,
             most_queued: 0,
             waits: Histogram::new(Resolution::Fine),
@@ -67,6 +100,7 @@ impl SiteTally {
             slice_width: slice_width(horizon),
             warmup,
             horizon,
+            phase_times,
         }
     }
 
@@ -77,8 +111,24 @@ impl SiteTally {
 
     /// Counts an interval in which one server was busy.
     pub fn count_busy(&mut self, from: Time, to: Time) {
-        self.busy += self.measured_nanos(from, to);
+        const NANOS_PER_MICRO: u64 = 1_000;
+
         self.add_to_slices(from, to, |slice, overlap| slice.busy += overlap);
+
+        let measured = from.max(self.warmup)..to.min(self.horizon);
+        let nanos = measured.end.since(measured.start).as_nanos();
+        self.busy += u128::from(nanos);
+        self.busy_squares += u128::from(nanos / NANOS_PER_MICRO).pow(2);
+
+        if let Some(times) = &self.phase_times
+            && nanos > 0
+        {
+            for (phases, active) in self.phases.iter_mut().zip(times.groups()) {
+                for (phase, part) in phases.iter_mut().zip(active.split(&measured)) {
+                    phase.busy += u128::from(part.as_nanos());
+                }
+            }
+        }
     }
 
     /// Counts an interval in which this number of requests waited.
@@ -158,6 +208,7 @@ impl SiteTally {
     pub(super) fn is_compatible_with(&self, other: &SiteTally) -> bool {
         self.slice_width == other.slice_width
             && self.slices.len() == other.slices.len()
+            && self.phases.len() == other.phases.len()
             && self.warmup == other.warmup
             && self.horizon == other.horizon
             && self.waits.is_valid_for(Resolution::Fine)

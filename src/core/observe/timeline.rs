@@ -57,6 +57,8 @@ impl Timeline {
             latency: Histogram::new(Resolution::Coarse),
             writes: 0,
             failed: 0,
+            failed_reads: 0,
+            failed_writes: 0,
             origin: 0,
         };
 
@@ -155,6 +157,10 @@ pub struct NamespaceSlice {
     pub writes: u64,
     /// Failed operations of any kind.
     pub failed: u64,
+    /// The reads among the failed operations.
+    pub failed_reads: u64,
+    /// The writes, updates and deletes among the failed operations.
+    pub failed_writes: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
 }
@@ -163,8 +169,21 @@ merge_fields!(NamespaceSlice {
     latency,
     writes,
     failed,
+    failed_reads,
+    failed_writes,
     origin
 });
+
+impl NamespaceSlice {
+    pub(super) fn count_failure(&mut self, kind: OpKind) {
+        self.failed += 1;
+        match kind {
+            OpKind::Read => self.failed_reads += 1,
+            OpKind::Write | OpKind::Update | OpKind::Delete => self.failed_writes += 1,
+            OpKind::List => {}
+        }
+    }
+}
 
 /// Reads that began in one slice of time at one location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

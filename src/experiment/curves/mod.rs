@@ -112,7 +112,11 @@ edgelag_core::named! {
         Writes = "writes",
         /// Failed operations per second; only if any failed.
         Failures = "failures",
-        /// Reads that reached the replicas, per second; only with faults.
+        /// The share of reads that failed; only if any operation failed.
+        FailedReads = "failed_reads",
+        /// The share of writes, updates and deletes that failed; only if any operation failed.
+        FailedWrites = "failed_writes",
+        /// Reads that reached the replicas, per second; only with faults or peaks.
         OriginRequests = "origin_requests",
         /// The share of the time that the servers of a location were busy.
         Utilisation = "utilisation",
@@ -125,9 +129,12 @@ impl TimelineMetric {
     /// The unit of its values.
     pub fn unit(self) -> MetricUnit {
         match self {
-            Self::StaleRate | Self::HitRatio | Self::Utilisation | Self::QueueLength => {
-                MetricUnit::Number
-            }
+            Self::StaleRate
+            | Self::HitRatio
+            | Self::FailedReads
+            | Self::FailedWrites
+            | Self::Utilisation
+            | Self::QueueLength => MetricUnit::Number,
             Self::ReadLatencyMean | Self::ReadLatencyP99 => MetricUnit::Seconds,
             Self::Reads | Self::Writes | Self::Failures | Self::OriginRequests => {
                 MetricUnit::PerSecond

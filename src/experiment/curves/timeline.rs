@@ -1,156 +1,161 @@
 //! Metrics in intervals of simulated time.
 
 use super::{TimelineMetric, TimelinePoint};
-use crate::trials::EffectiveSample;
+use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::case::MetricName;
 use edgelag_core::observe::{
-    Fraction, LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice,
-    Timeline,
+    LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
 };
-use edgelag_core::stats::{Estimate, Histogram, quantiles, ratio};
+use edgelag_core::stats::{Estimate, quantiles, ratio};
 
-/// A metric and its value. Single locations have read metrics only.
-type MetricEstimate = (TimelineMetric, Option<Estimate>);
-
-/// Single locations have longer intervals: each covers this many of the overall timeline.
+/// Single locations have longer intervals: each covers this many slices.
 const SLICES_PER_INTERVAL: usize = 5;
+
+const NANOS_PER_SECOND: f64 = 1e9;
 
 /// The timeline over all locations.
 pub(super) fn everywhere(
     tallies: &[&NamespaceTally],
     sample: &EffectiveSample,
 ) -> Vec<TimelinePoint> {
-    let slices: Vec<Vec<_>> = tallies
-        .iter()
-        .map(|tally| tally.timeline.iter().collect())
-        .collect();
-    let any_failed = slices.iter().flatten().any(|slice| slice.counts.failed > 0);
+    let timelines: Vec<Vec<_>> = per_trial(tallies, |tally| tally.timeline.iter().collect());
+    let Some(first) = timelines.first() else {
+        return Vec::new();
+    };
+
+    let mut all_slices = timelines.iter().flatten();
+    let has_failures = all_slices.any(|slice| slice.counts.failed > 0);
+    let has_incidents = tallies.iter().any(|tally| tally.incidents.is_some());
+    let sample = sample.during(1.0 / first.len() as f64);
+
     let mut points = Vec::new();
-    let slice_count = slices.first().map_or(0, Vec::len);
-    let sample = sample.during(1.0 / slice_count as f64);
-    for at in 0..slice_count {
-        let TimedSlice { from, to, .. } = slices[0][at];
-        let reads: Vec<LocationSlice> =
-            tallies.iter().map(|tally| tally.all.timeline[at]).collect();
-        let current: Vec<&NamespaceSlice> = slices.iter().map(|trial| trial[at].counts).collect();
-        let rate = |counts: &mut dyn Iterator<Item = u64>| {
-            ratio(
-                &counts
-                    .map(|count| (count as f64 / (to - from), 1))
-                    .collect::<Vec<_>>(),
-            )
+    for (index, &TimedSlice { from, to, .. }) in first.iter().enumerate() {
+        let reads = per_trial(tallies, |tally| tally.all.timeline[index]);
+        let slices = per_trial(&timelines, |timeline| timeline[index].counts);
+        let mut interval = IntervalPoints {
+            from,
+            to,
+            sample,
+            points: &mut points,
         };
-        let origin: Vec<u64> = tallies
-            .iter()
-            .filter_map(|tally| {
-                tally
-                    .fine_timeline
-                    .as_ref()
-                    .map(|timeline| timeline.slice(at).origin)
-            })
-            .collect();
-        let origin = (!origin.is_empty())
-            .then(|| rate(&mut origin.into_iter()))
-            .flatten();
-        let failed = any_failed
-            .then(|| rate(&mut current.iter().map(|slice| slice.failed)))
-            .flatten();
-        let metrics = read_metrics(&reads, &sample).into_iter().chain([
-            (TimelineMetric::ReadLatencyP99, p99(&current)),
-            (
-                TimelineMetric::Reads,
-                rate(&mut reads.iter().map(|slice| slice.stale.of)),
-            ),
-            (
-                TimelineMetric::Writes,
-                rate(&mut current.iter().map(|slice| slice.writes)),
-            ),
-            (TimelineMetric::Failures, failed),
-            (TimelineMetric::OriginRequests, origin),
-        ]);
-        points.extend(timeline_points(from, to, metrics));
+
+        interval.add_reads(&reads);
+        interval.add_traffic(&reads, &slices);
+        if has_failures {
+            interval.add_failures(&reads, &slices);
+        }
+        if has_incidents {
+            let requests = per_trial(&slices, |slice| slice.origin);
+            interval.add_per_second(TimelineMetric::OriginRequests, &requests);
+        }
     }
     points
 }
 
-/// The timeline of one location, with longer intervals.
+/// The timeline of one location, with longer intervals. It has only metrics of reads.
 pub(super) fn of_location(
     tallies: &[&LocationTally],
     timeline: &Timeline,
     sample: &EffectiveSample,
 ) -> Vec<TimelinePoint> {
-    let bounds: Vec<(f64, f64)> = timeline
-        .iter()
-        .map(|slice| (slice.from, slice.to))
-        .collect();
+    let all_slices: Vec<_> = timeline.iter().collect();
+
     let mut points = Vec::new();
-    let slice_count = bounds.len();
-    for (at, bounds) in bounds.chunks(SLICES_PER_INTERVAL).enumerate() {
-        let merged = |tally: &&LocationTally| {
+    for (index, slices) in all_slices.chunks(SLICES_PER_INTERVAL).enumerate() {
+        let first = index * SLICES_PER_INTERVAL;
+        let reads = per_trial(tallies, |tally| {
             let mut sum = LocationSlice::default();
-            let slices = tally
-                .timeline
-                .iter()
-                .skip(at * SLICES_PER_INTERVAL)
-                .take(bounds.len());
-            slices.for_each(|slice| sum.merge(slice));
+            for slice in &tally.timeline[first..first + slices.len()] {
+                sum.merge(slice);
+            }
             sum
+        });
+
+        let mut interval = IntervalPoints {
+            from: slices[0].from,
+            to: slices[slices.len() - 1].to,
+            sample: sample.during(slices.len() as f64 / all_slices.len() as f64),
+            points: &mut points,
         };
-        let reads: Vec<LocationSlice> = tallies.iter().map(merged).collect();
-        let interval_sample = sample.during(bounds.len() as f64 / slice_count as f64);
-        points.extend(timeline_points(
-            bounds[0].0,
-            bounds[bounds.len() - 1].1,
-            read_metrics(&reads, &interval_sample).into_iter(),
-        ));
+        interval.add_reads(&reads);
     }
     points
 }
 
-fn timeline_points(
+/// Adds the points of one interval. The methods take one element for each trial.
+struct IntervalPoints<'a> {
+    /// The start in seconds.
     from: f64,
+    /// The end in seconds.
     to: f64,
-    metrics: impl Iterator<Item = MetricEstimate>,
-) -> impl Iterator<Item = TimelinePoint> {
-    metrics.filter_map(move |(metric, estimate)| {
-        estimate.map(|estimate| TimelinePoint {
-            from,
-            to,
-            metric,
-            estimate,
-        })
-    })
+    sample: EffectiveSample,
+    points: &'a mut Vec<TimelinePoint>,
 }
 
-fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEstimate; 3] {
-    let share = |metric, of: fn(&LocationSlice) -> Fraction| {
-        let counts: Vec<(u64, u64)> = slices
-            .iter()
-            .map(of)
-            .map(|fraction| (fraction.hits, fraction.of))
-            .collect();
-        sample.share(metric, &counts)
-    };
-    let waited: Vec<(f64, u64)> = slices
-        .iter()
-        .map(|slice| (slice.waited as f64 / 1e9, slice.stale.of))
-        .collect();
-    [
-        (
-            TimelineMetric::StaleRate,
-            share(MetricName::StaleRate, |slice| slice.stale),
-        ),
-        (
-            TimelineMetric::HitRatio,
-            share(MetricName::HitRatio, |slice| slice.edge),
-        ),
-        (TimelineMetric::ReadLatencyMean, ratio(&waited)),
-    ]
-}
+impl IntervalPoints<'_> {
+    /// Adds the metrics that single locations have, too.
+    fn add_reads(&mut self, reads: &[LocationSlice]) {
+        let stale = per_trial(reads, |slice| (slice.stale.hits, slice.stale.of));
+        let stale_rate = self.sample.share(MetricName::StaleRate, &stale);
+        self.add(TimelineMetric::StaleRate, stale_rate);
 
-fn p99(slices: &[&NamespaceSlice]) -> Option<Estimate> {
-    let latencies: Vec<&Histogram> = slices.iter().map(|slice| &slice.latency).collect();
-    quantiles(&latencies, &[0.99])
-        .first()
-        .map(|nanos| nanos.in_unit(1e9))
+        let hits = per_trial(reads, |slice| (slice.edge.hits, slice.edge.of));
+        let hit_ratio = self.sample.share(MetricName::HitRatio, &hits);
+        self.add(TimelineMetric::HitRatio, hit_ratio);
+
+        let waited = per_trial(reads, |slice| {
+            (slice.waited as f64 / NANOS_PER_SECOND, slice.stale.of)
+        });
+        self.add(TimelineMetric::ReadLatencyMean, ratio(&waited));
+    }
+
+    fn add_traffic(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
+        let latencies = per_trial(slices, |slice| &slice.latency);
+        let p99 = quantiles(&latencies, &[0.99]).pop();
+        self.add(
+            TimelineMetric::ReadLatencyP99,
+            p99.map(|nanos| nanos.in_unit(NANOS_PER_SECOND)),
+        );
+
+        let answered_reads = per_trial(reads, |slice| slice.stale.of);
+        self.add_per_second(TimelineMetric::Reads, &answered_reads);
+
+        let answered_writes = per_trial(slices, |slice| slice.writes);
+        self.add_per_second(TimelineMetric::Writes, &answered_writes);
+    }
+
+    fn add_failures(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
+        let failed = per_trial(slices, |slice| slice.failed);
+        self.add_per_second(TimelineMetric::Failures, &failed);
+
+        let mut failed_reads = Vec::new();
+        let mut failed_writes = Vec::new();
+        for (answered, slice) in reads.iter().zip(slices) {
+            failed_reads.push((slice.failed_reads, slice.failed_reads + answered.stale.of));
+            failed_writes.push((slice.failed_writes, slice.failed_writes + slice.writes));
+        }
+
+        // Failures depend on the same independent events as their complement, the availability.
+        let of_reads = self.sample.share(MetricName::Availability, &failed_reads);
+        self.add(TimelineMetric::FailedReads, of_reads);
+        let of_writes = self.sample.share(MetricName::Availability, &failed_writes);
+        self.add(TimelineMetric::FailedWrites, of_writes);
+    }
+
+    fn add_per_second(&mut self, metric: TimelineMetric, counts: &[u64]) {
+        let seconds = self.to - self.from;
+        let rates = per_trial(counts, |&count| (count as f64 / seconds, 1));
+        self.add(metric, ratio(&rates));
+    }
+
+    fn add(&mut self, metric: TimelineMetric, estimate: Option<Estimate>) {
+        if let Some(estimate) = estimate {
+            self.points.push(TimelinePoint {
+                from: self.from,
+                to: self.to,
+                metric,
+                estimate,
+            });
+        }
+    }
 }

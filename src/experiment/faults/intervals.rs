@@ -1,10 +1,10 @@
 //! The times of faults, for tables and charts.
 
-use crate::trials::CaseTrials;
-use edgelag_core::base::{LocationIx, NamespaceIx};
+use crate::trials::{CaseTrials, per_trial};
+use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
-use edgelag_core::observe::Observations;
+use edgelag_core::model::faults::{Fault, FaultEffect, Schedule};
+use edgelag_core::observe::{FaultPeriod, Observations};
 
 /// One occurrence of a fault.
 #[derive(Clone, PartialEq, Debug)]
@@ -23,6 +23,9 @@ pub struct FaultInterval {
 
 /// The maximum number of locations in a label.
 const MAX_NAMED: usize = 3;
+
+/// Stands in labels for all locations.
+const ANY_LOCATION: &str = "any";
 
 /// The labels of faults in charts and on the report page, by kind. `*` stands for the location.
 pub const FAULT_LABELS: [(&str, &str); 11] = [
@@ -56,96 +59,94 @@ fn label(kind: &str, location: &str) -> String {
     known.map_or("*", |(_, label)| label).replace('*', location)
 }
 
-/// The faults that affect a namespace.
-pub(crate) fn fault_intervals<'t>(
-    outcome: &'t CaseTrials,
-    index: NamespaceIx,
-) -> Vec<FaultInterval> {
+/// The occurrences of the faults that affect a namespace.
+pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> Vec<FaultInterval> {
     let case = outcome.case;
-    let namespace = &case.namespaces[index];
-    let mut fault_intervals = Vec::new();
-    for (at, fault) in case.faults_affecting(index) {
-        let location = location_text(case, fault, namespace);
-        let periods =
-            |trial: &'t Observations| trial.faults.iter().filter(|it| usize::from(it.fault) == at);
-        // The time of a scheduled fault may be uncertain.
+
+    let mut intervals = Vec::new();
+    for (position, fault) in case.faults_affecting(namespace) {
+        let location = location_text(case, fault, &case.namespaces[namespace]);
+        let mut by_trial = per_trial(&outcome.trials, |trial| periods_of(trial, position));
+
+        // Even a scheduled fault differs between trials if its time is uncertain.
         let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. })
-            && outcome
-                .trials
-                .windows(2)
-                .all(|pair| periods(&pair[0]).eq(periods(&pair[1])));
-        let trials = outcome
-            .numbers
-            .iter()
-            .zip(&outcome.trials)
-            .take(if is_in_all_trials { 1 } else { usize::MAX });
-        for (&number, trial) in trials {
-            fault_intervals.extend(periods(trial).map(|period| FaultInterval {
-                trial: (!is_in_all_trials).then_some(number),
-                location: location.clone(),
-                kind: fault.kind,
-                from: period.from as f64 / 1e9,
-                to: period.until as f64 / 1e9,
-            }));
+            && by_trial.array_windows().all(|[a, b]| a == b);
+        if is_in_all_trials {
+            by_trial.truncate(1);
+        }
+
+        for (&number, periods) in outcome.numbers.iter().zip(by_trial) {
+            let trial = if is_in_all_trials { None } else { Some(number) };
+            for period in periods {
+                intervals.push(FaultInterval {
+                    trial,
+                    location: location.clone(),
+                    kind: fault.kind,
+                    from: Span::from_nanos(period.from).as_secs_f64(),
+                    to: Span::from_nanos(period.until).as_secs_f64(),
+                });
+            }
         }
     }
-    fault_intervals
+    intervals
+}
+
+/// The periods of the fault at this position in a trial.
+fn periods_of(trial: &Observations, fault: usize) -> Vec<FaultPeriod> {
+    let periods = trial.faults.iter().copied();
+    periods
+        .filter(|period| usize::from(period.fault) == fault)
+        .collect()
 }
 
 /// The location of a fault in words.
 fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
-    let name_list = |at: &[LocationIx]| {
-        let name = |location: &LocationIx| case.locations[*location].name.clone();
-        let names: Vec<String> = at.iter().take(MAX_NAMED).map(name).collect();
-        match at.len().saturating_sub(MAX_NAMED) {
-            0 => names.join(", "),
-            more => format!("{} and {more} more", names.join(", ")),
-        }
-    };
-    let link_end = |set: &[bool]| {
-        let at = set.iter().enumerate().filter(|(_, is_in)| **is_in);
-        let at: Vec<LocationIx> = at.map(|(at, _)| LocationIx::from_position(at)).collect();
-        if at.len() == set.len() {
-            "any".to_owned()
-        } else {
-            name_list(&at)
-        }
-    };
     match &fault.effect {
-        FaultEffect::Link {
-            ends,
-            impairment: LinkImpairment::Down,
-        } if fault.kind == "cut-off" => link_end(&ends.from),
+        FaultEffect::Link { ends, .. } if fault.kind == "cut-off" => link_end(case, &ends.from),
         FaultEffect::Link { ends, .. } => {
             let arrow = if ends.one_way { "→" } else { "–" };
-            format!("{} {arrow} {}", link_end(&ends.from), link_end(&ends.to))
+            let from = link_end(case, &ends.from);
+            let to = link_end(case, &ends.to);
+            format!("{from} {arrow} {to}")
         }
-        FaultEffect::Purges { to: None, .. } => "any".to_owned(),
-        effect => name_list(&fault_locations(effect, namespace)),
+        FaultEffect::Purges { to: None, .. } => ANY_LOCATION.to_owned(),
+        _ => name_list(case, &fault_locations(case, fault, namespace)),
     }
 }
 
-pub(crate) fn fault_locations(effect: &FaultEffect, namespace: &Namespace) -> Vec<LocationIx> {
-    match effect {
-        FaultEffect::Link { ends, .. } => {
-            let end = [&ends.from, &ends.to]
-                .into_iter()
-                .find(|end| end.contains(&false));
-            let at = end
-                .into_iter()
-                .flatten()
-                .enumerate()
-                .filter(|(_, is_in)| **is_in);
-            at.map(|(at, _)| LocationIx::from_position(at)).collect()
-        }
-        FaultEffect::Site { at, .. }
-        | FaultEffect::Slow { at, .. }
-        | FaultEffect::Clock { at, .. } => at.clone(),
-        FaultEffect::Purges { to, .. } => to.clone().unwrap_or_default(),
+/// One end of links in words. `is_at_end` has an element for each location.
+fn link_end(case: &Case, is_at_end: &[bool]) -> String {
+    if !is_at_end.contains(&false) {
+        return ANY_LOCATION.to_owned();
+    }
+
+    let all = (0..is_at_end.len()).map(LocationIx::from_position);
+    let locations: Vec<LocationIx> = all.filter(|&location| is_at_end[location]).collect();
+    name_list(case, &locations)
+}
+
+fn name_list(case: &Case, locations: &[LocationIx]) -> String {
+    let names: Vec<&str> = locations
+        .iter()
+        .take(MAX_NAMED)
+        .map(|&location| case.locations[location].name.as_str())
+        .collect();
+
+    match locations.len() - names.len() {
+        0 => names.join(", "),
+        more => format!("{} and {more} more", names.join(", ")),
+    }
+}
+
+/// The locations that a fault strikes, as one namespace sees it: a fault of several whole stores
+/// strikes only the replicas of this one.
+pub(crate) fn fault_locations(
+    case: &Case,
+    fault: &Fault,
+    namespace: &Namespace,
+) -> Vec<LocationIx> {
+    match fault.effect {
         FaultEffect::Store(_) | FaultEffect::ChangeStreams { .. } => namespace.placement.at.clone(),
-        FaultEffect::Replicas { replicas, .. } => replicas
-            .iter()
-            .map(|&replica| namespace.placement.at[replica])
-            .collect(),
+        _ => case.fault_places(fault),
     }
 }

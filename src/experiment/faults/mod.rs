@@ -1,6 +1,5 @@
-//! Faults in the results: when they occur, what operations see meanwhile, and the recovery.
+//! Faults in the results: when they occur, and the recovery.
 
-mod adjacent;
+mod baseline;
 pub(crate) mod intervals;
-pub(crate) mod phases;
 pub(crate) mod recovery;

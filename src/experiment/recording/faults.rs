@@ -51,7 +51,7 @@ pub(super) fn faults(
             continue;
         }
 
-        let locations = fault_locations(&fault.effect, namespace);
+        let locations = fault_locations(case, fault, namespace);
         faults.push(RecordedFault {
             label: fault_label(case, fault, namespace),
             is_outage: matches!(fault.effect, FaultEffect::Site { .. }),

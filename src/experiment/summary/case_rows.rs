@@ -6,7 +6,8 @@ use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::Row;
 use super::scope_table::ScopeTable;
 use super::{
-    caches, conflicts, cost, durations, failures, servers, sessions, staleness, time_stale,
+    caches, conflicts, cost, durations, failures, incidents, servers, sessions, staleness,
+    time_stale,
 };
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
@@ -19,13 +20,13 @@ use edgelag_world::LatencyControl;
 /// The scopes that get rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Detail {
-    /// Only all locations together.
+    /// Only all locations together, over the whole run.
     Overall,
-    /// Also each single location.
-    EachLocation,
+    /// Also each single location, and each phase.
+    Full,
 }
 
-/// The estimates from all trials of `outcome` together.
+/// The estimates from all trials of `outcome` together. Those of phases come last.
 pub(super) fn case_rows(
     outcome: &CaseTrials,
     failure_metrics: &FailureMetrics,
@@ -37,7 +38,7 @@ pub(super) fn case_rows(
         let namespace = NamespaceTrials::new(outcome, index, failure_metrics);
         rows.extend(namespace.overall_rows());
 
-        if detail == Detail::EachLocation {
+        if detail == Detail::Full {
             for location in 0..outcome.case.locations.len() {
                 rows.extend(namespace.location_rows(location));
             }
@@ -45,9 +46,16 @@ pub(super) fn case_rows(
     }
 
     rows.extend(cost::rows_of_all_namespaces(outcome));
-    if detail == Detail::EachLocation {
-        rows.extend(servers::rows(outcome));
+    if detail == Detail::Overall {
+        return rows;
     }
+    rows.extend(servers::rows(outcome));
+
+    for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
+        let reported = failure_metrics.of_namespace(&namespace.name);
+        rows.extend(incidents::phase_rows(outcome, index, reported));
+    }
+    rows.extend(servers::phase_rows(outcome));
     rows
 }
 
@@ -104,6 +112,8 @@ impl<'a> NamespaceTrials<'a> {
         }
         cost::add_cost(&mut table, self.outcome, self.index);
         failures::add_recovery(&mut table, self.outcome, self.index);
+        incidents::add_failed_after(&mut table, tallies, self.failures);
+        incidents::add_unanswered_for(&mut table, tallies);
 
         table.into_rows()
     }

@@ -10,7 +10,7 @@ use super::system_limits::{BeyondLimits, beyond_limits};
 use super::uncertainty::{Sensitivity, mean_over_realisations, sensitivities};
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
-use edgelag_core::case::{Measure, MetricName, RowSelection};
+use edgelag_core::case::{Measure, MetricName, Phase, RowSelection};
 
 /// The estimates of one case.
 #[derive(Clone, Debug)]
@@ -25,7 +25,9 @@ pub struct CaseSummary {
     pub sensitivities: Vec<Sensitivity>,
     /// The values of single trials; empty unless they were requested.
     pub trials: Vec<TrialRows>,
+    /// First the rows of the whole run, then those of phases.
     rows: Vec<Row>,
+    whole_run_count: usize,
     position_by_key: FxHashMap<Scope, FxHashMap<Measure, usize>>,
     positions_by_metric: FxHashMap<MetricName, Vec<usize>>,
 }
@@ -44,7 +46,7 @@ impl CaseSummary {
     /// of them report the same metrics.
     pub(crate) fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let rows = all_rows(outcome, failure_metrics);
-        let sensitivities = sensitivities(outcome, &rows);
+        let sensitivities = sensitivities(outcome, whole_run(&rows));
 
         CaseSummary {
             server_timelines: server_timelines(outcome),
@@ -92,6 +94,7 @@ impl CaseSummary {
             beyond_limits: Vec::new(),
             sensitivities: Vec::new(),
             trials: Vec::new(),
+            whole_run_count: whole_run(&rows).len(),
             rows,
             position_by_key,
             positions_by_metric,
@@ -107,9 +110,14 @@ impl CaseSummary {
         }
     }
 
-    /// All estimates, ordered by namespace and location. Those over all locations come first in
-    /// each namespace; those of all namespaces together come last.
+    /// All estimates of the whole run, ordered by namespace and location. Those over all locations
+    /// come first in each namespace; those of all namespaces together come last.
     pub fn rows(&self) -> &[Row] {
+        &self.rows[..self.whole_run_count]
+    }
+
+    /// [`CaseSummary::rows`], followed by the estimates of all phases.
+    pub fn rows_with_phases(&self) -> &[Row] {
         &self.rows
     }
 
@@ -119,14 +127,25 @@ impl CaseSummary {
         Some(&self.rows[position])
     }
 
-    /// The estimates of a metric in all scopes, for all operations and statistics. Like the
-    /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other row.
+    /// The estimates of a measure in a phase: one for each namespace, or for each site.
+    pub fn in_phase(&self, phase: &Phase, measure: Measure) -> impl Iterator<Item = &Row> {
+        self.of_metric_with_phases(measure.metric)
+            .filter(move |row| row.measure() == measure && row.scope().phase() == Some(phase))
+    }
+
+    /// The estimates of a metric over the whole run, for all operations and statistics. Like the
+    /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other metric.
     pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
+        self.of_metric_with_phases(metric)
+            .filter(|row| row.scope().phase().is_none())
+    }
+
+    fn of_metric_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
         let positions = self.positions_by_metric.get(&metric).into_iter().flatten();
         positions.map(|&position| &self.rows[position])
     }
 
-    /// The estimates of a measure in all scopes.
+    /// The estimates of a measure over the whole run.
     pub fn of_measure(&self, measure: Measure) -> impl Iterator<Item = &Row> {
         self.of_metric(measure.metric)
             .filter(move |row| row.measure() == measure)
@@ -160,10 +179,15 @@ impl CaseSummary {
     }
 }
 
+/// The rows that come before those of phases.
+fn whole_run(rows: &[Row]) -> &[Row] {
+    &rows[..rows.partition_point(|row| row.scope().phase().is_none())]
+}
+
 /// The estimates in all scopes. Their intervals allow for the interim analyses of the run.
 fn all_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Vec<Row> {
     let mut rows = mean_over_realisations(outcome, |trials| {
-        case_rows(trials, failure_metrics, Detail::EachLocation)
+        case_rows(trials, failure_metrics, Detail::Full)
     });
     for row in &mut rows {
         row.change(|sampled| sampled.with_interim_interval(outcome.analyses));

@@ -22,9 +22,9 @@ pub struct FailureMetrics {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct NamespaceFailures {
     /// Whether operations failed or can fail in any case.
-    may_fail: bool,
+    pub(super) may_fail: bool,
     /// Whether each kind of failure is reported, in the order of [`Failure::ALL`].
-    kinds: [bool; Failure::ALL.len()],
+    pub(super) kinds: [bool; Failure::ALL.len()],
     /// Whether any operation was retried.
     is_retried: bool,
     /// Whether any read was hedged.
@@ -149,7 +149,7 @@ pub(super) fn add_failures(
     }
 }
 
-fn metric_of(failure: Failure) -> MetricName {
+pub(super) fn metric_of(failure: Failure) -> MetricName {
     match failure {
         Failure::TimedOut => MetricName::TimedOut,
         Failure::Throttled => MetricName::Throttled,

@@ -10,6 +10,7 @@ mod conflicts;
 mod cost;
 mod durations;
 mod failures;
+mod incidents;
 mod row;
 mod scope_table;
 mod servers;
@@ -18,6 +19,7 @@ mod staleness;
 mod system_limits;
 mod time_stale;
 mod uncertainty;
+mod utilisation;
 
 use rustc_hash::FxHashMap;
 
@@ -86,7 +88,12 @@ impl Summary {
         self.rows().next().is_none()
     }
 
-    /// All estimates, in the order of `summary.csv`. Use it to list them, not to search.
+    /// All estimates including those of phases, in the order of `summary.csv`.
+    pub fn rows_with_phases(&self) -> impl Iterator<Item = &Row> {
+        self.cases.iter().flat_map(CaseSummary::rows_with_phases)
+    }
+
+    /// All estimates of the whole run. Use it to list them, not to search.
     pub fn rows(&self) -> impl Iterator<Item = &Row> {
         self.cases.iter().flat_map(CaseSummary::rows)
     }

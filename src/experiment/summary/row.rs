@@ -94,6 +94,7 @@ impl Row {
         };
 
         is_at_location
+            && self.scope().phase().is_none()
             && self.metric() == selection.metric.id
             && self.stat() == selection.stat
             && self.has_namespace_and_op_of(selection)

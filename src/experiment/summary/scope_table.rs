@@ -45,7 +45,11 @@ impl<'a> ScopeTable<'a> {
 
     /// The statistics that the table of metrics declares for a metric in this scope.
     pub(super) fn stats_of(&self, metric: MetricName) -> &'static [Stat] {
-        metric.definition().stats_at(self.scope.location())
+        let definition = metric.definition();
+        match self.scope.phase() {
+            Some(_) => definition.in_phases,
+            None => definition.stats_at(self.scope.location()),
+        }
     }
 
     /// Adds an estimate in the unit of its metric.

@@ -1,8 +1,8 @@
 //! The servers and the outgoing link of a location, which all namespaces share.
 
-use super::durations;
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use super::{durations, incidents, utilisation};
 use crate::curves::{TimelineMetric, TimelinePoint};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -32,7 +32,8 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
         let mut table = ScopeTable::new(case, scope, EffectiveSample::of_site(&tallies));
 
         if let Some(station) = &site.station {
-            add_utilisation(&mut table, station, &tallies);
+            let servers = utilisation::server_trials(outcome, location);
+            utilisation::add_mean_and_peak(&mut table, &servers);
             add_queue(&mut table, station, &tallies);
         }
         let egress = per_trial(&tallies, |tally| tally.egress);
@@ -43,14 +44,25 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
     rows
 }
 
-fn add_utilisation(table: &mut ScopeTable, station: &StationSpec, tallies: &[&SiteTally]) {
-    let measured_nanos = table.measured_seconds() * NANOS_PER_SECOND;
-    let servers = f64::from(station.servers);
+/// The utilisation of all locations with servers in each phase.
+pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
+    let case = outcome.case;
+    let phases = incidents::phases(case);
+    let sample = EffectiveSample::of_trials(outcome.trials.len());
 
-    let busy = per_trial(tallies, |tally| {
-        (tally.busy as f64 / servers / measured_nanos, 1)
-    });
-    table.add_mean(Measure::UTILISATION, &busy);
+    let mut rows = Vec::new();
+    for location in 0..case.sites.len() {
+        let servers = utilisation::server_trials(outcome, location);
+        let site = Scope::ALL.at(&case.locations[location].name);
+
+        for counted in &phases {
+            let scope = site.clone().in_phase(counted.phase.clone());
+            let mut table = ScopeTable::new(case, scope, sample);
+            utilisation::add_phase(&mut table, &servers, counted);
+            rows.extend(table.into_rows());
+        }
+    }
+    rows
 }
 
 fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&SiteTally]) {

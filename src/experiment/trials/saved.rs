@@ -1,5 +1,7 @@
 //! Serialises finished trials, so that a sweep can be resumed.
 
+use std::sync::Arc;
+
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use serde::{Deserialize, Serialize};
@@ -140,11 +142,16 @@ pub fn matches_case(observations: &Observations, case: &Case) -> bool {
 
 /// A trial with the dimensions of a case, in which nothing was counted.
 fn empty_trial(case: &Case) -> Observations {
+    let phase_times = case.phase_times(&[]).map(Arc::new);
+
     let mut namespaces = Vec::new();
     for namespace in &case.namespaces {
         let mut tally = NamespaceTally::new(case.locations.len(), std::iter::empty(), case.horizon);
         if namespace.has_faults {
             tally.enable_fine_timeline();
+        }
+        if let Some(times) = &phase_times {
+            tally.enable_phases(times);
         }
         namespaces.push(tally);
     }
@@ -153,7 +160,7 @@ fn empty_trial(case: &Case) -> Observations {
     for site in &case.sites {
         let tally = site
             .as_ref()
-            .map(|_| SiteTally::new(case.warmup, case.horizon));
+            .map(|_| SiteTally::new(case.warmup, case.horizon, phase_times.clone()));
         sites.push(tally.map(Box::new));
     }
 

@@ -4,7 +4,6 @@ mod beyond_limits;
 pub(crate) mod comparison;
 pub(crate) mod cost;
 pub(crate) mod details;
-mod fault_phases;
 pub(crate) mod goals;
 pub(crate) mod junit;
 pub(crate) mod live_metrics;

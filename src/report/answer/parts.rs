@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::comparison;
 use super::cost::costs;
 use super::details::{sessions, write_visibility};
-use super::fault_phases::{failing_locations, fault_phases_table};
 use super::goals;
 use super::overview::{MAX_ROWS, causes, key_metrics_table};
 use super::read_backs::read_backs;
@@ -134,21 +133,13 @@ pub(crate) fn answer(report: &Report, width: usize) -> Part {
     }
 }
 
-/// What everybody has to know besides the answer: old values that users notice, saturated servers,
-/// goals and faults.
+/// What everybody has to know besides the answer: old values that users notice, saturated servers
+/// and goals.
 pub fn reasons(report: &Report) -> Vec<Part> {
     let parts = [
         Part::text("Users who read back a write", read_backs(report)),
         Part::text("Saturated servers", server_load(report, SATURATED)),
         Part::text("Goals", goals::goals(report)),
-        Part::table(
-            "Before, during and after faults",
-            fault_phases_table(report),
-        )
-        .map(|part| Part {
-            lines: failing_locations(report),
-            ..part
-        }),
         Part::table("Uncertain inputs", sensitivity_table(report)),
         Part::table("If the forecast is wrong", regret_table(report)),
     ];

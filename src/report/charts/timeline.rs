@@ -47,7 +47,7 @@ pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {
             .any(|curves| curves.timeline.iter().any(|point| point.metric == metric))
     };
     let is_shown = |metric: TimelineMetric| match metric {
-        // Failures are shown only in runs with faults; only these record origin requests.
+        // Failures are shown only in runs with incidents; only these record origin requests.
         TimelineMetric::Failures => has(TimelineMetric::OriginRequests),
         TimelineMetric::OriginRequests => has(TimelineMetric::HitRatio),
         _ => true,

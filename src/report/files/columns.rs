@@ -49,6 +49,11 @@ const CASE: Columns = &column(
 );
 const NAMESPACE: Columns = &column("namespace", "Namespace; `*` for all namespaces together");
 const LOCATION: Columns = &column("location", "Location; `*` for all locations together");
+const PHASE: Columns = &column(
+    "phase",
+    "`*` for the whole run; `before`, `during` or `after` for all faults and peaks together; \
+     `during:NAME` and the like for one of several",
+);
 const OP: Columns = &column(
     "op",
     "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all",
@@ -90,13 +95,13 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "summary.csv",
         about: "One row per estimate.",
-        groups: &[PLACE, OP, FIGURE, SAMPLE],
+        groups: &[PLACE, OP, FIGURE, SAMPLE, PHASE],
     },
     TableFile {
         name: "trials.csv",
         about: "One row per metric and trial, as measured: without a control variate. Only with \
                 `--each-trial`.",
-        groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N],
+        groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N, PHASE],
     },
     TableFile {
         name: "latency_cdf.csv",

@@ -64,16 +64,12 @@ fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
 }
 
 fn summary(report: &Report) -> ResultFile {
-    let rows = report.summary.rows().map(|row| {
+    let rows = report.summary.rows_with_phases().map(|row| {
         let key = row.measure().names().map(str::to_owned).to_vec();
+        let mut values = csv_estimate(&row.estimate, Some(row.unit()), csv_number);
+        values.push(csv_text(&row.scope().phase_or_star()));
 
-        line(
-            report,
-            &row.case,
-            row.scope(),
-            key,
-            csv_estimate(&row.estimate, Some(row.unit()), csv_number),
-        )
+        line(report, &row.case, row.scope(), key, values)
     });
     csv("summary.csv", rows)
 }
@@ -89,6 +85,7 @@ fn trials(report: &Report) -> ResultFile {
                 csv_number(value),
                 row.unit().to_string(),
                 n.to_string(),
+                csv_text(&row.scope().phase_or_star()),
             ];
             line(report, &row.case, row.scope(), key, values)
         })

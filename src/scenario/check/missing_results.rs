@@ -200,6 +200,9 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
         MetricName::Recovery | MetricName::Recovered | MetricName::OriginSurge => {
             (namespace.has_faults, "no faults or outages")
         }
+        MetricName::FailedAfter | MetricName::UnansweredFor => {
+            (!case.incidents().is_empty(), "no faults or peaks")
+        }
 
         MetricName::LocalHitRatio => (namespace.local.is_some(), "no local caches"),
         MetricName::HitRatio | MetricName::CoalescedRatio => (edge.is_some(), "no edge caches"),

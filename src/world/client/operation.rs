@@ -480,7 +480,7 @@ impl World<'_> {
             invoked,
             measured,
         };
-        tally.count_failure(ended, failure);
+        tally.count_failure(ended, failure, self.context.now());
         if let Some(recorder) = &mut self.recorder {
             recorder.failed(operation.rng_stream, self.context.now(), failure);
         }

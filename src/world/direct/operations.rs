@@ -299,7 +299,7 @@ impl World<'_> {
         let state = &mut self.namespaces[namespace];
         state.tally.count_origin_request(reached);
         if measured {
-            state.count_origin_request(location);
+            state.tally.count_measured_origin_request(location, reached);
             state.count_origin_answer(location, key, snapshot);
         }
         let (kind, source) = (OpKind::Read, AnswerSource::Fetched);

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use rustc_hash::FxHashMap;
 
 use crate::event::FaultPhase;
-use crate::trial::Trial;
+use crate::trial::{Trial, fault_stream};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::conflicts::ClockFault;
@@ -74,22 +74,22 @@ pub(crate) struct Slowness {
 }
 
 impl<'a> Faults<'a> {
-    /// Draws the occurrences of all faults. `None` if the case has no faults.
+    /// The faults at the start of a trial. `None` if the case has no faults.
     pub(crate) fn of_trial(trial: &Trial<'a>) -> Option<Box<Faults<'a>>> {
         let case = trial.case;
         if case.faults.is_empty() {
             return None;
         }
+
+        let windows = trial.faults.clone();
+        let mut labels = Vec::new();
+        for window in &windows {
+            let fault = &case.faults[usize::from(window.fault)];
+            let stream = fault_stream(case, trial.rng_stream, fault);
+            labels.push(stream.substream(window.from.label()).bits());
+        }
+
         let stream = trial.rng_stream.named("fault");
-        let windows = (0..).zip(&case.faults).flat_map(|(at, fault)| {
-            let stream = stream.named(&fault.name);
-            let stream = fault
-                .location
-                .map_or(stream, |at| stream.named(&case.locations[at].name));
-            let occurrences = fault.occurrences(at, stream, case.horizon).into_iter();
-            occurrences.map(move |window| (window, stream.substream(window.from.label()).bits()))
-        });
-        let (windows, labels): (Vec<Occurrence>, Vec<u64>) = windows.unzip();
         let labels_of_sites = case
             .locations
             .iter()

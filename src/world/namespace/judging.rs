@@ -102,6 +102,7 @@ impl NamespaceState<'_> {
             &CompletedRead {
                 kind,
                 invoked,
+                began: since,
                 verdict,
                 edge,
                 cause,
@@ -155,11 +156,6 @@ impl NamespaceState<'_> {
         } else {
             0
         }
-    }
-
-    /// Counts a read of a location that the replicas must answer.
-    pub(crate) fn count_origin_request(&mut self, location: LocationIx) {
-        self.tally.location(location).origin_requests += 1;
     }
 
     /// Counts the bytes of the replicas' answer to a read of a location. Failures and "not found"

@@ -216,6 +216,9 @@ impl<'a> NamespaceState<'a> {
         if namespace.has_faults {
             tally.enable_fine_timeline();
         }
+        if let Some(times) = &trial.phase_times {
+            tally.enable_phases(times);
+        }
         NamespaceState {
             index,
             spec: namespace,

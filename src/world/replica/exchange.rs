@@ -94,7 +94,8 @@ impl World<'_> {
             let now = self.context.now();
             self.namespaces[namespace].tally.count_origin_request(now);
             if let Some(location) = self.measured_reader(requester) {
-                self.namespaces[namespace].count_origin_request(location);
+                let tally = &mut self.namespaces[namespace].tally;
+                tally.count_measured_origin_request(location, now);
             }
         }
         let spec = self.namespaces[namespace].spec;

@@ -111,7 +111,7 @@ impl<'a> Stations<'a> {
                     in_service: Slab::new(),
                     aborted: 0,
                     link_free: Time::MIN,
-                    tally: SiteTally::new(case.warmup, case.horizon),
+                    tally: SiteTally::new(case.warmup, case.horizon, trial.phase_times.clone()),
                     load: None,
                 })
             })

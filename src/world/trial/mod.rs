@@ -5,13 +5,17 @@ pub(crate) mod initial_entries;
 pub(crate) mod key_choice;
 pub(crate) mod streams;
 
+use std::sync::Arc;
+
 use crate::trial::initial_entries::ReadRates;
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::{Purpose, Streams};
 use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace};
+use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::network::{Leg, TrialNetwork};
 use edgelag_core::model::replication::{Message, Participant};
+use edgelag_core::observe::PhaseTimes;
 
 /// One trial of a case.
 pub(crate) struct Trial<'a> {
@@ -25,7 +29,29 @@ pub(crate) struct Trial<'a> {
     /// How each population chooses keys.
     pub(crate) keys: Vec<ClientKeys<'a>>,
     pub(crate) read_rates: ReadRates,
+    /// The occurrences of all faults, sorted by fault, then by time.
+    pub(crate) faults: Vec<Occurrence>,
+    /// When faults and peaks are active; `None` if the case has none.
+    pub(crate) phase_times: Option<Arc<PhaseTimes>>,
     on_progress: &'a OnProgress<'a>,
+}
+
+/// The random stream of a fault in the trial with the stream `root`.
+pub(crate) fn fault_stream(case: &Case, root: RngStream, fault: &Fault) -> RngStream {
+    let stream = root.named("fault").named(&fault.name);
+    match fault.location {
+        Some(location) => stream.named(&case.locations[location].name),
+        None => stream,
+    }
+}
+
+fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
+    let mut occurrences = Vec::new();
+    for (index, fault) in (0..=u16::MAX).zip(&case.faults) {
+        let stream = fault_stream(case, root, fault);
+        occurrences.extend(fault.occurrences(index, stream, case.horizon));
+    }
+    occurrences
 }
 
 impl<'a> Trial<'a> {
@@ -33,6 +59,8 @@ impl<'a> Trial<'a> {
         let case = case.in_trial(number);
         let rng_stream = RngStream::of_trial(case.seed, number);
         let links = TrialNetwork::of_trial(&case.network, rng_stream.named("detours"));
+        let faults = draw_faults(case, rng_stream);
+
         Trial {
             case,
             number,
@@ -41,6 +69,8 @@ impl<'a> Trial<'a> {
             links,
             keys: ClientKeys::of_case(case, rng_stream),
             read_rates: ReadRates::new(case),
+            phase_times: case.phase_times(&faults).map(Arc::new),
+            faults,
             on_progress,
         }
     }

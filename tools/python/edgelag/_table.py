@@ -32,15 +32,19 @@ class Table(dict[str, list[Any]]):
     def where(self, **wanted: object) -> "Table":
         """The rows with these values: `where(metric="latency", op="read", stat=["p50", "p99"], location="*")`.
 
+        Rows of the phases of faults and peaks are left out unless `phase` is given: `where(phase="during")`.
+
         Raises KeyError for an unknown column, and for a text that no row of its column has.
         """
+        if "*" in self.get("phase", ()):
+            wanted = {"phase": "*", **wanted}
         keep: Sequence[int] = range(self._length())
         for name, value in wanted.items():
             if name not in self:
                 raise KeyError(f"no column {name!r}; the columns are {', '.join(self)}")
             column, values = self[name], value if isinstance(value, (list, tuple, set)) else [value]
             # Verdicts are often absent for good reasons; a name that is absent is usually misspelt.
-            if name in ("metric", "stat", "op", "location", "namespace") and column:
+            if name in ("metric", "stat", "op", "location", "namespace", "phase") and column:
                 for absent in (value for value in values if value not in column):
                     known = ", ".join(dict.fromkeys(column))
                     raise KeyError(f"no row has the {name} {absent!r}; there are {known}{self._hint}")

@@ -32,6 +32,10 @@ impl Measure {
     pub const EDGE_HITS: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.
     pub const UTILISATION: Measure = Measure::of_all_ops(MetricName::Utilisation, Stat::Rate);
+    /// The same in their busiest period.
+    pub const PEAK_UTILISATION: Measure = Measure::UTILISATION.with_stat(Stat::Max);
+    /// The share of operations that still fail long after the last incident.
+    pub const FAILED_AFTER: Measure = Measure::of_all_ops(MetricName::FailedAfter, Stat::Rate);
     /// The whole bill of a month.
     pub const MONTHLY_COST: Measure = Measure::of_all_ops(MetricName::Cost, Stat::PerMonth);
 

@@ -78,6 +78,9 @@ pub struct Metric {
     pub stats: &'static [Stat],
     /// Statistics for single locations; empty if it exists only for all locations together.
     pub at_locations: &'static [Stat],
+    /// Statistics before, during and after incidents; empty if it covers only the whole run.
+    /// Phases have rows over all locations, or for each site if the metric is one of sites.
+    pub in_phases: &'static [Stat],
     /// Operations that it is reported for. See [`Metric::default_op`].
     pub ops: &'static [OpLabel],
     /// How comparisons rank its values.
@@ -105,7 +108,8 @@ impl Metric {
 
     /// Whether a statistic is a share, from 0 to 1.
     pub fn is_share(&self, stat: Stat) -> bool {
-        self.unit == MetricUnit::Number && stat == Stat::Rate
+        let is_peak_load = self.id == MetricName::Utilisation && stat == Stat::Max;
+        is_peak_load || (self.unit == MetricUnit::Number && stat == Stat::Rate)
     }
 
     /// The range of its default statistic, in words for the reference.

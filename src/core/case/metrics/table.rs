@@ -82,6 +82,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
         unit,
         stats: &[],
         at_locations: &[],
+        in_phases: &[],
         ops: &[],
         better: Better::Neither,
         independent: Trials,
@@ -168,6 +169,11 @@ impl Metric {
             at_locations,
             ..self
         }
+    }
+
+    /// Sets the statistics before, during and after incidents.
+    const fn in_phases(self, in_phases: &'static [Stat]) -> Metric {
+        Metric { in_phases, ..self }
     }
 
     const fn less_is_better(self) -> Metric {
@@ -262,6 +268,7 @@ metrics! {
 
     Availability = all_and_each_location("availability", Number, RATE, ANY)
         .means("Share of operations that were answered")
+        .in_phases(RATE)
         .independent_events(Operations)
         .ignores(IgnoredFailures::None)
         .more_is_better(),
@@ -270,35 +277,42 @@ metrics! {
         .means("Mean number of retries per operation"),
 
     TimedOut = of_failures(Failure::TimedOut.name(), Number, RATE, ANY)
-        .means("Share of operations that timed out"),
+        .means("Share of operations that timed out")
+        .in_phases(RATE),
 
     Throttled = of_failures(Failure::Throttled.name(), Number, RATE, ANY)
-        .means("Share of operations that were rejected because a quota was exceeded"),
+        .means("Share of operations that were rejected because a quota was exceeded")
+        .in_phases(RATE),
 
     Conflict = of_failures(Failure::Conflict.name(), Number, RATE, ANY)
-        .means("Share of operations that failed because the value had changed since it was read"),
+        .means("Share of operations that failed because the value had changed since it was read")
+        .in_phases(RATE),
 
     Unavailable = of_failures(Failure::Unavailable.name(), Number, RATE, ANY)
-        .means("Share of operations that failed because a location was down"),
+        .means("Share of operations that failed because a location was down")
+        .in_phases(RATE),
 
     Overloaded = of_failures(Failure::Overloaded.name(), Number, RATE, ANY_OR_SITE)
         .means(
             "Share of operations (for a location: requests) that were rejected because a queue \
              was full"
-        ),
+        )
+        .in_phases(RATE),
 
     Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
         .means("Mean number of hedged requests per operation")
         .independent_events(Operations),
 
     Operations = all_and_each_location("operations", PerSecond, RATE, ANY)
-        .means("Answered operations per second"),
+        .means("Answered operations per second")
+        .in_phases(RATE),
 
     StaleRate = of_anomalies("stale_rate", Number, RATE, READING_OR_LISTING)
         .means(
             "Share of answered reads that are stale: a newer write had committed before the read \
              started"
-        ),
+        )
+        .in_phases(RATE),
 
     HotKeysStaleRate = all_locations_only("hot_keys_stale_rate", Number, RATE, READ)
         .means("Stale rate of the hottest 1 % of the keys")
@@ -331,6 +345,7 @@ metrics! {
 
     Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
         .means("Time from the intended start of an operation at the client to its answer")
+        .in_phases(&[P50, P99])
         .at_locations(LATENCIES_OF_A_LOCATION)
         .ignores(IgnoredFailures::SameOperation)
         .less_is_better(),
@@ -384,6 +399,7 @@ metrics! {
 
     OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
         .means("Reads that reached the replicas, per second")
+        .in_phases(RATE)
         .less_is_better(),
 
     OriginPeak = all_locations_only("origin_peak", PerSecond, RATE, READ)
@@ -537,8 +553,29 @@ metrics! {
         .ignores(IgnoredFailures::None)
         .less_is_better(),
 
-    Utilisation = of_sites("utilisation", Number, RATE)
-        .means("Share of time that the servers of a location were busy"),
+    FailedAfter = all_locations_only("failed_after", Number, RATE, SITE)
+        .means(
+            "Share of operations that failed in the second half of the time after the last fault \
+             or peak"
+        )
+        .independent_events(Operations)
+        .ignores(IgnoredFailures::None)
+        .less_is_better(),
+
+    UnansweredFor = all_locations_only("unanswered_for", Seconds, &[Max, P50], READ_OR_WRITE)
+        .means(
+            "Longest time in which the clients of a location asked and got no answer; only with \
+             faults or peaks"
+        )
+        .ignores(IgnoredFailures::None)
+        .less_is_better(),
+
+    Utilisation = of_sites("utilisation", Number, &[Rate, Max])
+        .means(
+            "Share of time that the servers of a location were busy; `max` is that of their \
+             busiest period"
+        )
+        .in_phases(RATE),
 
     QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
         .means("Time that a request waited for a free server")

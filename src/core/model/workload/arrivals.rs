@@ -153,6 +153,29 @@ impl ArrivalProcess {
         })
     }
 
+    /// Arrivals per second at an instant. For a trace this is the mean, and for a closed loop an
+    /// upper bound, as in [`ArrivalProcess::per_second`].
+    pub fn rate_at(&self, time: Time) -> f64 {
+        match self {
+            ArrivalProcess::Daily { rate, day } => rate * day.at(time),
+            ArrivalProcess::Pulses { pulses, rate } => rate * pulses.height_at(time),
+            ArrivalProcess::Peak {
+                peak,
+                at_full_height,
+            } => {
+                if (peak.from..peak.until).contains(&time) {
+                    peak.height(time) * at_full_height.rate_at(time)
+                } else {
+                    0.0
+                }
+            }
+            ArrivalProcess::Steady(_)
+            | ArrivalProcess::Replayed(_)
+            | ArrivalProcess::Every(_)
+            | ArrivalProcess::Closed { .. } => self.per_second(time),
+        }
+    }
+
     /// Whether the rate follows the time of day.
     pub fn follows_day(&self) -> bool {
         matches!(self, ArrivalProcess::Daily { .. })

@@ -1,5 +1,6 @@
 //! Arrivals in pulses: bursts, flash crowds and peaks.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use rand::RngExt;
@@ -106,6 +107,31 @@ impl Pulses {
     /// The duration of the rise, and of the fall.
     pub(super) fn ramp(&self) -> Span {
         self.ramp
+    }
+
+    /// The pulses that begin before the horizon, cut there. Pulses that repeat more than 10,000
+    /// times are steady traffic rather than peaks; they give one period, up to the horizon.
+    pub fn periods(&self, horizon: Time) -> Vec<Range<Time>> {
+        const MAX_PERIODS: u64 = 10_000;
+
+        let start_of = |index| self.start(index).filter(|&start| start < horizon);
+        if self.every.is_some() && start_of(MAX_PERIODS).is_some() {
+            let whole_sequence = Time::ZERO + self.starts[0]..horizon;
+            return vec![whole_sequence];
+        }
+
+        (0..)
+            .map_while(start_of)
+            .map(|start| start..horizon.min(start + self.duration))
+            .collect()
+    }
+
+    /// The relative rate, 0 to 1, at an instant of the trial.
+    pub(super) fn height_at(&self, time: Time) -> f64 {
+        match self.start(self.first_ending_after(time)) {
+            Some(start) if start <= time => self.height(time.since(start)),
+            _ => 0.0,
+        }
     }
 
     /// The relative rate, 0 to 1, at this time after the start of a pulse.

@@ -4,6 +4,7 @@ pub(crate) mod caches;
 pub(crate) mod faults;
 pub(crate) mod overload;
 pub(crate) mod percentiles;
+mod situations;
 pub(crate) mod traces;
 pub(crate) mod workload;
 

@@ -3,38 +3,40 @@
 
 use indexmap::IndexMap;
 
-use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_highest_loads, estimate_loads};
+use super::situations::{Situation, situations};
+use crate::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, ReplacedTable};
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::site::StationSpec;
 
-/// Warns of servers and links with an offered load of 1 or more, and of replaced `[site]` tables.
+/// Warns of servers and links with an offered load of 1 or more at any time, and of replaced
+/// `[site]` tables.
 pub(crate) fn overloads(case: &Case) -> Vec<String> {
     let mean_loads = estimate_loads(case);
-    let highest_loads = estimate_highest_loads(case);
-    let period = Period::of_highest_load(case);
+    let highest_loads = highest_loads(case, &mean_loads);
 
     let mut warnings = Vec::new();
     for (position, site) in case.sites.iter().enumerate() {
         let Some(site) = site else { continue };
         let at = LocationIx::from_position(position);
         let location = &case.locations[at].name;
-        let load = highest_loads[at];
+        let HighestLoads { servers, link } = &highest_loads[at];
 
         if let Some(station) = &site.station {
-            let warning = server_warning(station, location, load, &period)
+            let warning = server_warning(station, location, servers)
                 .or_else(|| slow_server_warning(case, at, station, mean_loads[at]));
             warnings.extend(warning);
         }
 
         if let Some(bandwidth) = site.bandwidth {
-            let link_load = load.bits / bandwidth.as_bits_per_second();
+            let link_load = link.load.bits / bandwidth.as_bits_per_second();
             if link_load >= FULL_LOAD {
                 warnings.push(format!(
                     "offered load exceeds capacity: the load on the link of {location} is \
                      {link_load:.2}{}; its queue grows {}",
-                    period.when, period.growth
+                    link.time(),
+                    link.duration()
                 ));
             }
         }
@@ -44,52 +46,96 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
     warnings
 }
 
-/// The words of a warning for the time in which the load is highest.
-struct Period {
-    /// Follows the load; empty if the load is the mean of the whole trial.
-    when: String,
-    /// Follows "the queue grows".
-    growth: &'static str,
+/// The load of a location in some situation.
+#[derive(Clone)]
+struct TimedLoad {
+    load: OfferedLoad,
+    /// See [`Situation::when`]; `None` for the mean over the run.
+    when: Option<String>,
 }
 
-impl Period {
-    fn of_highest_load(case: &Case) -> Period {
-        match case.highest_peak() {
-            Some(peak) => Period {
-                when: format!(" during `peak.{}`", peak.name),
-                growth: "as long as this load lasts",
-            },
-            None => Period {
-                when: String::new(),
-                growth: "without bound",
-            },
+impl TimedLoad {
+    /// The words that follow the amount of the load.
+    fn time(&self) -> String {
+        match &self.when {
+            Some(when) => format!(" {when}"),
+            None => String::new(),
+        }
+    }
+
+    /// How long a queue grows under this load.
+    fn duration(&self) -> &'static str {
+        match self.when {
+            Some(_) => "as long as this load lasts",
+            None => "without bound",
         }
     }
 }
 
-fn server_warning(
-    station: &StationSpec,
-    location: &str,
-    load: OfferedLoad,
-    period: &Period,
-) -> Option<String> {
-    let Period { when, growth } = period;
+/// The situations in which the servers and the link of a location have most to do.
+struct HighestLoads {
+    servers: TimedLoad,
+    link: TimedLoad,
+}
+
+/// The highest loads of each location, among the mean and all situations.
+fn highest_loads(case: &Case, mean_loads: &[OfferedLoad]) -> Vec<HighestLoads> {
+    /// A situation must exceed the load by this factor, so that rounding errors name none.
+    const HIGHER: f64 = 1.0 + 1e-9;
+
+    let mut highest = Vec::new();
+    for &load in mean_loads {
+        let mean = TimedLoad { load, when: None };
+        highest.push(HighestLoads {
+            servers: mean.clone(),
+            link: mean,
+        });
+    }
+    if highest.is_empty() {
+        return highest;
+    }
+
+    for Situation { when, case, down } in situations(case) {
+        for (position, load) in estimate_loads(&case).into_iter().enumerate() {
+            if down.contains(&LocationIx::from_position(position)) {
+                continue;
+            }
+
+            let HighestLoads { servers, link } = &mut highest[position];
+            let timed = TimedLoad {
+                load,
+                when: Some(when.clone()),
+            };
+            if load.least_work() > HIGHER * servers.load.least_work() {
+                servers.clone_from(&timed);
+            }
+            if load.bits > HIGHER * link.load.bits {
+                *link = timed;
+            }
+        }
+    }
+    highest
+}
+
+fn server_warning(station: &StationSpec, location: &str, timed: &TimedLoad) -> Option<String> {
+    let load = timed.load;
     let servers = f64::from(station.servers);
     let uncached = load.uncached_work / servers;
     let with_misses = (load.uncached_work + load.miss_work) / servers;
     let with_hits = (load.uncached_work + load.hit_work) / servers;
 
+    let time = timed.time();
     let amount = if uncached >= FULL_LOAD {
-        format!("{uncached:.2}{when}")
+        format!("{uncached:.2}{time}")
     } else if with_misses >= FULL_LOAD {
-        format!("about {with_misses:.1}{when}, because caches miss too often")
+        format!("about {with_misses:.1}{time}, because caches miss too often")
     } else if with_hits >= FULL_LOAD {
-        format!("{with_hits:.2}{when} if its cache answers all reads")
+        format!("{with_hits:.2}{time} if its cache answers all reads")
     } else {
         return None;
     };
     let consequence = match station.queue {
-        None => format!("the queue grows {growth}"),
+        None => format!("the queue grows {}", timed.duration()),
         Some(_) => "a full queue rejects requests".to_owned(),
     };
     Some(format!(

@@ -328,7 +328,7 @@ impl<'a> GroupReads<'a> {
             .first()
             .is_some_and(|first| access.invoked(first) >= warmup)
         {
-            state.count_origin_request(location);
+            state.tally.count_measured_origin_request(location, begun);
             state.count_origin_answer(location, key, snapshot);
         }
         let snapshot = state.without_expired(key, snapshot, at);

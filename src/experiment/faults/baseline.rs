@@ -1,0 +1,266 @@
+//! Measures, for each fault of a trial, how long failures and stale reads take to return to their
+//! baseline.
+//!
+//! The baseline is the time before a fault, from the end of the warm-up or of the previous fault.
+//! The recovery period lasts until the next fault or the horizon. A fault is ignored if another
+//! fault is active when it ends, or if no operation started in its baseline.
+
+use rustc_hash::FxHashSet;
+
+use edgelag_core::base::{NamespaceIx, Time};
+use edgelag_core::case::Case;
+use edgelag_core::observe::{FaultPeriod, FineSlice, FineTimeline, Fraction, Merge, Observations};
+use edgelag_core::stats::CensoredDuration;
+
+/// Rates are judged over this many fine slices, which have the length of a slice of the timeline.
+const WINDOW: usize = FineTimeline::PER_SLICE;
+
+/// A rate is back at its baseline if it exceeds it by at most this many standard errors.
+const STANDARD_ERRORS: f64 = 2.0;
+
+/// The recovery of one namespace from one occurrence of a fault.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) struct FaultRecovery {
+    /// The position of the fault in the case's list.
+    pub(super) fault: usize,
+    /// The time from the end of the fault until the failure rate is back to the baseline.
+    pub(super) failures: CensoredDuration,
+    /// The same for the rate of stale reads.
+    pub(super) stale: CensoredDuration,
+    /// `None` if the baseline is shorter than a window.
+    pub(super) origin_peaks: Option<OriginPeaks>,
+}
+
+/// The most read requests to the replicas in one window, before a fault and after it.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) struct OriginPeaks {
+    pub(super) before: u64,
+    pub(super) after: u64,
+}
+
+impl FaultRecovery {
+    /// The time until both rates are back to the baseline.
+    pub(super) fn time(&self) -> CensoredDuration {
+        match (self.failures, self.stale) {
+            (CensoredDuration::Complete(failures), CensoredDuration::Complete(stale)) => {
+                CensoredDuration::Complete(failures.max(stale))
+            }
+            (censored, CensoredDuration::Complete(_)) | (_, censored) => censored,
+        }
+    }
+}
+
+/// A fine slice with its start.
+struct StartedSlice<'a> {
+    start: Time,
+    counts: &'a FineSlice,
+}
+
+/// The recoveries of a namespace from the faults that affect it in one trial.
+pub(super) fn fault_recoveries(
+    case: &Case,
+    trial: &Observations,
+    namespace: NamespaceIx,
+) -> Vec<FaultRecovery> {
+    let Some(timeline) = &trial.namespaces[namespace].fine_timeline else {
+        return Vec::new();
+    };
+    let slices: Vec<StartedSlice> = timeline
+        .iter()
+        .map(|(start, counts)| StartedSlice { start, counts })
+        .collect();
+
+    let affecting: FxHashSet<usize> = case
+        .faults_affecting(namespace)
+        .map(|(position, _)| position)
+        .collect();
+    let mut periods = trial.faults.clone();
+    periods.retain(|period| affecting.contains(&usize::from(period.fault)));
+
+    let adjacent = AdjacentFaults::new(&periods);
+    periods
+        .iter()
+        .filter_map(|period| recovery_from(period, &adjacent, &slices, case))
+        .collect()
+}
+
+fn recovery_from(
+    period: &FaultPeriod,
+    adjacent: &AdjacentFaults,
+    slices: &[StartedSlice],
+    case: &Case,
+) -> Option<FaultRecovery> {
+    let previous_end = adjacent.previous_end(period.from).unwrap_or(0);
+    let next_start = adjacent.next_start(period.until).unwrap_or(u64::MAX);
+    let baseline_start = previous_end.max(case.warmup.as_nanos());
+    let recovery_end = next_start.min(case.horizon.as_nanos());
+
+    let before = slices_within(slices, baseline_start, period.from);
+    let after = slices_within(slices, period.until, recovery_end);
+    let baseline = sum(before);
+    if failed_share(&baseline).of == 0 || after.len() < WINDOW {
+        return None;
+    }
+
+    Some(FaultRecovery {
+        fault: usize::from(period.fault),
+        failures: time_to_baseline(after, &baseline, failed_share),
+        stale: time_to_baseline(after, &baseline, stale_share),
+        origin_peaks: origin_peaks(before, after),
+    })
+}
+
+/// The slices that lie completely within a period, whose ends are in nanoseconds.
+fn slices_within<'a>(slices: &'a [StartedSlice], from: u64, until: u64) -> &'a [StartedSlice<'a>] {
+    let first = slices.partition_point(|slice| slice.start.as_nanos() < from);
+
+    // A slice ends where the next one starts.
+    let begun = slices.partition_point(|slice| slice.start.as_nanos() <= until);
+    let end = begun.saturating_sub(1);
+
+    &slices[first.min(end)..end]
+}
+
+fn sum(slices: &[StartedSlice]) -> FineSlice {
+    let mut sum = FineSlice::default();
+    for slice in slices {
+        sum.merge(slice.counts);
+    }
+    sum
+}
+
+fn failed_share(counts: &FineSlice) -> Fraction {
+    Fraction {
+        hits: counts.failed,
+        of: counts.answered + counts.failed,
+    }
+}
+
+fn stale_share(counts: &FineSlice) -> Fraction {
+    Fraction {
+        hits: counts.stale,
+        of: counts.reads,
+    }
+}
+
+/// The start of the first window in which a share is at its baseline. Times count from the first
+/// slice, which can start slightly after the end of the fault. `after` has at least one window.
+fn time_to_baseline(
+    after: &[StartedSlice],
+    baseline: &FineSlice,
+    share: fn(&FineSlice) -> Fraction,
+) -> CensoredDuration {
+    let mut seconds = 0.0;
+    for window in after.windows(WINDOW) {
+        seconds = window[0].start.since(after[0].start).as_secs_f64();
+        if is_at_baseline(share(&sum(window)), share(baseline)) {
+            return CensoredDuration::Complete(seconds);
+        }
+    }
+    CensoredDuration::Censored(seconds)
+}
+
+fn is_at_baseline(current: Fraction, baseline: Fraction) -> bool {
+    if current.of == 0 {
+        return baseline.of == 0;
+    }
+
+    let expected = baseline.hits as f64 / baseline.of.max(1) as f64;
+    let standard_error = (expected * (1.0 - expected) / current.of as f64).sqrt();
+    current.hits as f64 / current.of as f64 <= expected + STANDARD_ERRORS * standard_error
+}
+
+fn origin_peaks(before: &[StartedSlice], after: &[StartedSlice]) -> Option<OriginPeaks> {
+    // Both periods get the same length, because a maximum grows with the number of windows.
+    let length = before.len().min(after.len());
+
+    Some(OriginPeaks {
+        before: origin_peak(&before[before.len() - length..])?,
+        after: origin_peak(&after[..length])?,
+    })
+}
+
+fn origin_peak(slices: &[StartedSlice]) -> Option<u64> {
+    let requests = slices.windows(WINDOW).map(|window| sum(window).origin);
+    requests.max()
+}
+
+/// Finds the previous and the next fault of a trial in logarithmic time. Times are in nanoseconds.
+struct AdjacentFaults {
+    /// One for each fault, in order of time.
+    ends: Vec<FaultEnd>,
+}
+
+struct FaultEnd {
+    until: u64,
+    /// The earliest start of all faults that end then or later.
+    earliest_start: u64,
+}
+
+impl AdjacentFaults {
+    fn new(faults: &[FaultPeriod]) -> AdjacentFaults {
+        let mut ends: Vec<FaultEnd> = faults
+            .iter()
+            .map(|fault| FaultEnd {
+                until: fault.until,
+                earliest_start: fault.from,
+            })
+            .collect();
+        ends.sort_unstable_by_key(|end| end.until);
+
+        let mut earliest = u64::MAX;
+        for end in ends.iter_mut().rev() {
+            earliest = earliest.min(end.earliest_start);
+            end.earliest_start = earliest;
+        }
+        AdjacentFaults { ends }
+    }
+
+    /// The end of the last fault that has ended by `time`.
+    fn previous_end(&self, time: u64) -> Option<u64> {
+        let ended = self.ends.partition_point(|end| end.until <= time);
+        self.ends[..ended].last().map(|end| end.until)
+    }
+
+    /// The earliest start of the faults that have not ended by `time`.
+    fn next_start(&self, time: u64) -> Option<u64> {
+        let ended = self.ends.partition_point(|end| end.until <= time);
+        self.ends.get(ended).map(|end| end.earliest_start)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Faults from 10 to 20, 15 to 40, 30 to 35 (within the second) and 50 to 60.
+    #[test]
+    fn adjacent_faults_are_found_among_overlapping_ones() {
+        let fault = |(from, until)| FaultPeriod {
+            fault: 0,
+            from,
+            until,
+        };
+        let adjacent = AdjacentFaults::new(&[(10, 20), (15, 40), (30, 35), (50, 60)].map(fault));
+        let before = [10, 15, 30, 50].map(|from| adjacent.previous_end(from));
+        assert_eq!(before, [None, None, Some(20), Some(40)]);
+        let after = [20, 40, 35, 60].map(|until| adjacent.next_start(until));
+        assert_eq!(after, [Some(15), Some(50), Some(15), None]);
+    }
+
+    /// Long trials have 200,000 faults; comparing all pairs would take minutes.
+    #[test]
+    fn adjacent_faults_are_found_quickly_among_many() {
+        let fault = |n: u64| FaultPeriod {
+            fault: 0,
+            from: 10 * n + 1,
+            until: 10 * n + 5,
+        };
+        let faults: Vec<FaultPeriod> = (0..200_000).map(fault).collect();
+        let adjacent = AdjacentFaults::new(&faults);
+        for (earlier, later) in faults.iter().zip(&faults[1..]) {
+            assert_eq!(adjacent.previous_end(later.from), Some(earlier.until));
+            assert_eq!(adjacent.next_start(earlier.until), Some(later.from));
+        }
+    }
+}

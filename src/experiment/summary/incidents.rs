@@ -1,0 +1,214 @@
+//! What faults and peaks do to the operations of a namespace: the rows of each phase, the failures
+//! long after the last incident, and the longest time without an answer.
+
+use super::durations;
+use super::failures::{NamespaceFailures, metric_of};
+use super::row::Row;
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample, per_trial};
+use edgelag_core::base::{Failure, Span};
+use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{IncidentTally, NamespaceTally, PhaseTally, UnansweredTime};
+use edgelag_core::stats::{
+    CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
+};
+
+/// A phase of a case, and where tallies have its counts.
+pub(super) struct CountedPhase {
+    pub(super) phase: Phase,
+    /// The position of its group of incidents.
+    pub(super) group: usize,
+}
+
+/// All phases of a case, in the order of `summary.csv`; none without incidents.
+pub(super) fn phases(case: &Case) -> Vec<CountedPhase> {
+    let mut phases = Vec::new();
+    for (group, incident) in case.phase_groups().into_iter().enumerate() {
+        for stage in Stage::ALL {
+            let incident = incident.clone();
+            let phase = Phase { incident, stage };
+            phases.push(CountedPhase { phase, group });
+        }
+    }
+    phases
+}
+
+fn incident_tallies<'t>(tallies: &[&'t NamespaceTally]) -> Vec<&'t IncidentTally> {
+    let incidents = tallies.iter().map(|tally| tally.incidents.as_deref());
+    incidents.flatten().collect()
+}
+
+/// The rows of the namespace at this position in all phases, over all locations.
+pub(super) fn phase_rows(
+    outcome: &CaseTrials,
+    namespace: usize,
+    reported: NamespaceFailures,
+) -> Vec<Row> {
+    let case = outcome.case;
+    let tallies = incident_tallies(&outcome.namespace_tallies(namespace));
+    if tallies.is_empty() {
+        return Vec::new();
+    }
+    let sample = EffectiveSample::of(outcome, namespace);
+    let measured_seconds = case.horizon.since(case.warmup).as_secs_f64() * tallies.len() as f64;
+
+    let mut rows = Vec::new();
+    for CountedPhase { phase, group } in phases(case) {
+        // A trial in which a random fault does not occur says nothing about the time during it.
+        let trials: Vec<&PhaseTally> = tallies
+            .iter()
+            .filter_map(|tally| tally.groups.get(group))
+            .map(|stages| &stages[phase.stage as usize])
+            .filter(|trial| trial.length > Span::ZERO)
+            .collect();
+        let seconds: f64 = trials.iter().map(|trial| trial.length.as_secs_f64()).sum();
+
+        let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase);
+        let mut table = ScopeTable::new(case, scope, sample.during(seconds / measured_seconds));
+        for op in OpKind::ALL {
+            add_operations(&mut table, op, &trials, reported);
+        }
+        add_origin_requests(&mut table, &trials);
+
+        rows.extend(table.into_rows());
+    }
+    rows
+}
+
+/// Adds the rows of one kind of operation in a phase.
+fn add_operations(
+    table: &mut ScopeTable,
+    op: OpKind,
+    phases: &[&PhaseTally],
+    reported: NamespaceFailures,
+) {
+    let trials = per_trial(phases, |phase| phase.op(op));
+    if trials.iter().all(|trial| trial.started() == 0) {
+        return;
+    }
+
+    if reported.may_fail {
+        let answered = per_trial(&trials, |trial| (trial.latency.count(), trial.started()));
+        table.add_share(Measure::rate(op, MetricName::Availability), &answered);
+    }
+    for failure in Failure::ALL {
+        let index = failure as usize;
+        if reported.kinds[index] {
+            let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
+            table.add_share(Measure::rate(op, metric_of(failure)), &failed);
+        }
+    }
+
+    let throughput = per_second_of_phase(phases, |phase| phase.op(op).latency.count());
+    table.add(Measure::rate(op, MetricName::Operations), throughput);
+
+    let stale = per_trial(&trials, |trial| (trial.stale.hits, trial.stale.of));
+    table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
+
+    let latencies = per_trial(&trials, |trial| &trial.latency);
+    durations::add_percentiles(table, OpLabel::Op(op), MetricName::Latency, &latencies);
+}
+
+fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
+    let has_reads = phases.iter().any(|phase| {
+        let reads = phase.op(OpKind::Read).started() + phase.op(OpKind::Update).started();
+        reads + phase.origin_requests > 0
+    });
+
+    if has_reads {
+        table.add(
+            Measure::rate(OpKind::Read, MetricName::OriginRequests),
+            per_second_of_phase(phases, |phase| phase.origin_requests),
+        );
+    }
+}
+
+/// A count per second of a phase, whose length may differ between trials. Its `n` is the sum of
+/// the counts.
+fn per_second_of_phase(
+    phases: &[&PhaseTally],
+    count: impl Fn(&PhaseTally) -> u64,
+) -> Option<SampledEstimate> {
+    let ratios = per_trial(phases, |phase| {
+        let scaled = count(phase) as f64 * NANOS_PER_SECOND;
+        (scaled, phase.length.as_nanos())
+    });
+
+    let mut sampled = sampled_ratio(&ratios)?;
+    sampled.estimate.n = phases.iter().map(|phase| count(phase)).sum();
+    Some(sampled)
+}
+
+/// Adds the share of failures in the second half of the time after the last incident.
+pub(super) fn add_failed_after(
+    table: &mut ScopeTable,
+    tallies: &[&NamespaceTally],
+    reported: NamespaceFailures,
+) {
+    if !reported.may_fail {
+        return;
+    }
+
+    let counts: Vec<(u64, u64)> = incident_tallies(tallies)
+        .iter()
+        .filter(|tally| tally.failed_after.of > 0)
+        .map(|tally| (tally.failed_after.hits, tally.failed_after.of))
+        .collect();
+    table.add_share(Measure::FAILED_AFTER, &counts);
+}
+
+/// Adds the longest time without an answer, for reads and for writes.
+pub(super) fn add_unanswered_for(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+    let tallies = incident_tallies(tallies);
+
+    let reads = tallies.iter().map(|tally| tally.unanswered_reads.longest);
+    add_longest_times(table, OpKind::Read, reads.flatten().collect());
+
+    let writes = tallies.iter().map(|tally| tally.unanswered_writes.longest);
+    add_longest_times(table, OpKind::Write, writes.flatten().collect());
+}
+
+/// Adds the maximum and the median of the trials' longest times.
+fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<UnansweredTime>) {
+    let durations = per_trial(&trials, |time| {
+        let seconds = time.length.as_secs_f64();
+        if time.is_open {
+            vec![CensoredDuration::Censored(seconds)]
+        } else {
+            vec![CensoredDuration::Complete(seconds)]
+        }
+    });
+
+    trials.sort_unstable();
+    let Some(&longest) = trials.last() else {
+        return;
+    };
+    let maximum = Measure::new(op, MetricName::UnansweredFor, Stat::Max);
+    table.add_observed(maximum, observed(longest, trials.len()));
+
+    let median = maximum.with_stat(Stat::P50);
+    match sampled_censored(&durations, &[0.5]).pop() {
+        Some(sampled) if sampled.estimate.value.is_finite() => table.add(median, Some(sampled)),
+        // Too many times lasted until the end, so only a lower bound is known.
+        _ => {
+            let at_least = UnansweredTime {
+                is_open: true,
+                ..trials[(trials.len() - 1) / 2]
+            };
+            table.add_observed(median, observed(at_least, trials.len()));
+        }
+    }
+}
+
+/// A time as it was seen. If it is only a lower bound, its interval reaches to infinity.
+fn observed(time: UnansweredTime, trials: usize) -> Estimate {
+    let seconds = time.length.as_secs_f64();
+
+    let mut estimate = Estimate::without_interval(seconds, trials, trials as u64);
+    if time.is_open {
+        estimate.interval = Some((seconds, f64::INFINITY));
+    }
+    estimate
+}

@@ -1,0 +1,185 @@
+//! How busy the servers of a location are: on average, in each phase, and at their peak.
+//!
+//! The peak is the utilisation in the busiest period. The plain maximum over the slices of the
+//! timeline would be too high, because it picks the slice with the most luck, and the more so the
+//! shorter the slices are. So periods of several lengths compete, up to the whole measured time,
+//! and the one with the highest lower confidence bound wins. A steady load then has its mean as its
+//! peak, and a shorter period wins only if it is busier beyond doubt.
+
+use super::incidents::CountedPhase;
+use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use crate::trials::{CaseTrials, per_trial};
+use edgelag_core::base::LocationIx;
+use edgelag_core::case::{Case, Measure, Stage};
+use edgelag_core::observe::SiteTally;
+use edgelag_core::stats::{SampledEstimate, sampled_ratio};
+
+/// The lengths of the periods that compete for the peak, in slices of the timeline.
+const PERIOD_SLICES: [usize; 3] = [10, 3, 1];
+
+/// A period's lower bound lies this many standard errors below its utilisation. With a steady load,
+/// one of the 170 shorter periods then wins in about 2 of 100 runs.
+const STANDARD_ERRORS: f64 = 5.0;
+
+/// The servers of a location in one trial.
+pub(super) struct ServerTrial<'a> {
+    tally: &'a SiteTally,
+    /// Their number, which differs between trials if it is uncertain.
+    servers: f64,
+}
+
+/// The servers of the location at this position in each trial; none if it has no servers.
+pub(super) fn server_trials<'a>(outcome: &'a CaseTrials, location: usize) -> Vec<ServerTrial<'a>> {
+    let mut trials = Vec::new();
+    for (&number, tally) in outcome.numbers.iter().zip(outcome.site_tallies(location)) {
+        let case = outcome.case.in_trial(number);
+        if let Some(station) = case.station(LocationIx::from_position(location)) {
+            let servers = f64::from(station.servers);
+            trials.push(ServerTrial { tally, servers });
+        }
+    }
+    trials
+}
+
+/// Adds the mean and the peak.
+pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) {
+    let case = table.case();
+    table.add(
+        Measure::UTILISATION,
+        BusyPeriod::whole(case, trials).estimate(),
+    );
+
+    let peak = busiest_period(case, trials);
+    table.add(Measure::PEAK_UTILISATION, peak.estimate());
+}
+
+/// Adds the mean in a phase.
+pub(super) fn add_phase(table: &mut ScopeTable, trials: &[ServerTrial], counted: &CountedPhase) {
+    let period = BusyPeriod::of_phase(trials, counted.group, counted.phase.stage);
+    table.add(Measure::UTILISATION, period.estimate());
+}
+
+/// A part of the measured time.
+struct BusyPeriod {
+    /// For each trial that has the period: the busy time of an average server, and the length of
+    /// the period, both in nanoseconds.
+    trials: Vec<(f64, u64)>,
+}
+
+impl BusyPeriod {
+    fn whole(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
+        let length = case.horizon.since(case.warmup).as_nanos();
+        BusyPeriod {
+            trials: per_trial(trials, |trial| {
+                (trial.tally.busy as f64 / trial.servers, length)
+            }),
+        }
+    }
+
+    fn of_phase(trials: &[ServerTrial], group: usize, stage: Stage) -> BusyPeriod {
+        let mut period = BusyPeriod { trials: Vec::new() };
+        for trial in trials {
+            let Some(stages) = trial.tally.phases.get(group) else {
+                continue;
+            };
+
+            let phase = stages[stage as usize];
+            let length = phase.length.as_nanos();
+            if length > 0 {
+                let busy = phase.busy as f64 / trial.servers;
+                period.trials.push((busy, length));
+            }
+        }
+        period
+    }
+
+    fn estimate(&self) -> Option<SampledEstimate> {
+        let mut sampled = sampled_ratio(&self.trials)?;
+        sampled.estimate.n = self.trials.len() as u64;
+        if let Some((low, high)) = &mut sampled.estimate.interval {
+            *low = low.max(0.0);
+            *high = high.min(sampled.estimate.value.max(1.0));
+        }
+        Some(sampled)
+    }
+
+    /// A utilisation that the period reaches beyond doubt. `dispersion` is the variance of the busy
+    /// time of an average server divided by its mean, in nanoseconds.
+    fn lower_bound(&self, dispersion: f64) -> f64 {
+        let busy: f64 = self.trials.iter().map(|&(busy, _)| busy).sum();
+        let length: f64 = self.trials.iter().map(|&(_, length)| length as f64).sum();
+        if length == 0.0 {
+            return f64::NEG_INFINITY;
+        }
+
+        (busy - STANDARD_ERRORS * (busy * dispersion).sqrt()) / length
+    }
+}
+
+/// Among the whole measured time, the times of incidents and runs of slices, the period with the
+/// highest lower bound. Incidents compete because they may be much shorter than a slice.
+fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
+    let dispersion = dispersion(trials);
+    let groups = trials.first().map_or(0, |trial| trial.tally.phases.len());
+    let incidents = (0..groups).map(|group| BusyPeriod::of_phase(trials, group, Stage::During));
+
+    let mut busiest = BusyPeriod::whole(case, trials);
+    let mut highest_bound = busiest.lower_bound(dispersion);
+    for period in incidents.chain(runs_of_slices(case, trials)) {
+        let bound = period.lower_bound(dispersion);
+        if bound > highest_bound {
+            highest_bound = bound;
+            busiest = period;
+        }
+    }
+    busiest
+}
+
+/// The variance of the busy time of an average server divided by its mean, in nanoseconds.
+///
+/// With Poisson arrivals and service times S, the work in a period is a compound Poisson sum, whose
+/// variance divided by its mean is E(S²) / E(S).
+fn dispersion(trials: &[ServerTrial]) -> f64 {
+    const SQUARE_NANOS_PER_SQUARE_MICRO: f64 = 1e6;
+
+    let mut squares = 0.0;
+    let mut busy = 0.0;
+    for ServerTrial { tally, servers } in trials {
+        squares += tally.busy_squares as f64 * SQUARE_NANOS_PER_SQUARE_MICRO / (servers * servers);
+        busy += tally.busy as f64 / servers;
+    }
+
+    if busy > 0.0 { squares / busy } else { 0.0 }
+}
+
+/// All runs of successive slices after the warm-up that have one of the lengths [`PERIOD_SLICES`].
+fn runs_of_slices(case: &Case, trials: &[ServerTrial]) -> Vec<BusyPeriod> {
+    let Some(first_slice) = trials
+        .first()
+        .and_then(|trial| trial.tally.timeline().next())
+    else {
+        return Vec::new();
+    };
+    let slice_nanos = ((first_slice.to - first_slice.from) * NANOS_PER_SECOND).round() as u64;
+    let in_warmup = case.warmup.as_nanos().div_ceil(slice_nanos.max(1)) as usize;
+
+    let busy_by_trial: Vec<Vec<f64>> = per_trial(trials, |trial| {
+        let measured = trial.tally.timeline().skip(in_warmup);
+        measured
+            .map(|slice| slice.counts.busy as f64 / trial.servers)
+            .collect()
+    });
+    let slice_count = busy_by_trial[0].len();
+
+    let mut periods = Vec::new();
+    for slices in PERIOD_SLICES {
+        for end in slices..=slice_count {
+            let trials = per_trial(&busy_by_trial, |busy| {
+                let sum: f64 = busy[end - slices..end].iter().sum();
+                (sum, slices as u64 * slice_nanos)
+            });
+            periods.push(BusyPeriod { trials });
+        }
+    }
+    periods
+}

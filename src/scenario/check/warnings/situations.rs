@@ -1,0 +1,232 @@
+//! The situations in which the load differs from its mean: peaks, the hours of a day, and faults
+//! that move traffic. Each is a case in which that situation is permanent.
+
+use std::ops::Range;
+
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::case::{Case, IncidentKind, Stream, Timing};
+use edgelag_core::model::faults::{ClientsOfSite, Fault, FaultEffect, Schedule};
+
+/// At most this many peaks, and as many faults, are examined, because each estimate takes time.
+const MAX_SITUATIONS: usize = 32;
+
+/// At most this many periods of a repeated peak are examined.
+const MAX_PERIODS: usize = 16;
+
+/// The number of times at which daily traffic is examined.
+const TIMES_OF_DAY: u32 = 24;
+
+const DAY: Span = Span::from_nanos(24 * 3600 * 1_000_000_000);
+
+/// A time at which the load may be higher than on average.
+pub(super) struct Situation {
+    /// When it occurs, as the end of a sentence: "during the peak `sale`".
+    pub(super) when: String,
+    /// The case with the mean rates and the routes of that time.
+    pub(super) case: Case,
+    /// The locations that are down, and so have no load.
+    pub(super) down: Vec<LocationIx>,
+}
+
+/// The situations of a case, one by one, because each holds a copy of the case.
+pub(super) fn situations(case: &Case) -> impl Iterator<Item = Situation> {
+    let busy_times = busy_times(case);
+
+    let faults = case
+        .faults
+        .iter()
+        .filter(|fault| moves_traffic(case, fault));
+    let in_faults: Vec<(&Fault, Option<Time>)> = faults
+        .take(MAX_SITUATIONS)
+        .map(|fault| (fault, busiest_time_in(case, fault, &busy_times)))
+        .collect();
+
+    let in_peaks = busy_times.into_iter().map(|busy| Situation {
+        when: busy.when,
+        case: at_time(case, Some(busy.time)),
+        down: Vec::new(),
+    });
+    let in_faults = in_faults
+        .into_iter()
+        .map(|(fault, time)| during_fault(at_time(case, time), fault));
+    in_peaks.chain(in_faults)
+}
+
+/// An instant with much traffic.
+struct BusyTime {
+    when: String,
+    time: Time,
+}
+
+/// The busiest instant of each peak, and the hours of a day if the traffic follows them.
+fn busy_times(case: &Case) -> Vec<BusyTime> {
+    let mut busy_times = Vec::new();
+
+    if streams(case).any(|stream| stream.process.follows_day()) {
+        let step = case.horizon.since(Time::ZERO).min(DAY).as_nanos() / u64::from(TIMES_OF_DAY);
+        for index in 0..=u64::from(TIMES_OF_DAY) {
+            busy_times.push(BusyTime {
+                when: "at the busiest time of day".to_owned(),
+                time: Time::ZERO + Span::from_nanos(index * step),
+            });
+        }
+    }
+
+    let incidents = case.incidents();
+    let peaks = incidents.iter().filter(|incident| incident.kind.is_peak());
+    for peak in peaks.take(MAX_SITUATIONS) {
+        let Timing::Fixed(periods) = &peak.timing else {
+            continue;
+        };
+        let instants = periods.iter().take(MAX_PERIODS).flat_map(instants_in);
+        if let Some(time) = busiest(case, instants) {
+            let when = match peak.kind {
+                IncidentKind::Peak => format!("during `peak.{}`", peak.name),
+                _ => format!("during the peak `{}`", peak.name),
+            };
+            busy_times.push(BusyTime { when, time });
+        }
+    }
+    busy_times
+}
+
+fn streams(case: &Case) -> impl Iterator<Item = &Stream> {
+    case.populations.iter().flat_map(|clients| &clients.streams)
+}
+
+/// The start, the middle and the last instant of a period. A peak with ramps is highest in its
+/// middle, and one that overlaps another does so at one of its ends.
+fn instants_in(period: &Range<Time>) -> [Time; 3] {
+    let middle = period.start + period.end.since(period.start).half();
+    let last = period.end.earlier_by(Span::from_nanos(1));
+    [period.start, middle, last]
+}
+
+/// The instant at which most operations arrive.
+fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
+    let mut busiest = None;
+    let mut highest_rate = f64::NEG_INFINITY;
+    for time in instants {
+        let rate = streams(case)
+            .map(|stream| stream.process.rate_at(time))
+            .sum();
+        if rate > highest_rate {
+            highest_rate = rate;
+            busiest = Some(time);
+        }
+    }
+    busiest
+}
+
+/// The busiest instant while a fault is active; `None` if the fault is random.
+fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
+    let Schedule::At { from, until } = fault.schedule else {
+        return None;
+    };
+    let period = from..until.min(case.horizon);
+
+    let times = busy_times.iter().map(|busy| busy.time);
+    let within = times.filter(|time| period.contains(time));
+    busiest(case, within.chain(instants_in(&period)))
+}
+
+/// The case with the rates of an instant as its mean rates; unchanged for `None`.
+fn at_time(case: &Case, time: Option<Time>) -> Case {
+    let mut case = case.clone();
+    let Some(time) = time else {
+        return case;
+    };
+
+    for clients in &mut case.populations {
+        for stream in &mut clients.streams {
+            // An arrival may count as several operations, if it reads several keys.
+            let mean_arrivals = stream.process.per_second(case.horizon);
+            if mean_arrivals > 0.0 {
+                stream.per_second *= stream.process.rate_at(time) / mean_arrivals;
+            }
+        }
+    }
+    case
+}
+
+/// Whether a fault takes sites or replicas down for long enough that others take over.
+fn moves_traffic(case: &Case, fault: &Fault) -> bool {
+    let longest = match fault.schedule {
+        Schedule::At { from, until } => until.min(case.horizon).since(from),
+        Schedule::Drawn { .. } => case.horizon.since(Time::ZERO),
+    };
+    let takes_down = matches!(
+        fault.effect,
+        FaultEffect::Site { .. } | FaultEffect::Replicas { .. }
+    );
+
+    takes_down && fault.detection_delay < longest
+}
+
+/// The situation after everybody has detected a fault. It keeps the initial leader, because the
+/// winner of an election is not known.
+fn during_fault(mut case: Case, fault: &Fault) -> Situation {
+    for position in 0..case.namespaces.len() {
+        let namespace = NamespaceIx::from_position(position);
+        avoid_replicas(&mut case, namespace, &fault.effect);
+        move_clients(&mut case, namespace, &fault.effect);
+    }
+
+    Situation {
+        when: format!("during `fault.{}`", fault.name),
+        down: case.fault_places(fault),
+        case,
+    }
+}
+
+/// Makes each location prefer the replicas that are up.
+fn avoid_replicas(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
+    let placement = &mut case.namespaces[namespace].placement;
+    let is_down: Vec<bool> = placement
+        .at
+        .iter()
+        .map(|&at| effect.takes_down(at, namespace, &placement.at).is_some())
+        .collect();
+
+    for order in &mut placement.nearest {
+        order.sort_by_key(|&replica| is_down[replica]);
+    }
+}
+
+/// Moves the clients of sites that are down to the nearest other site, or removes their traffic.
+fn move_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
+    let FaultEffect::Site {
+        at: closed,
+        clients,
+        caches_only,
+        ..
+    } = effect
+    else {
+        return;
+    };
+    if *caches_only && case.namespaces[namespace].edge.is_none() {
+        return;
+    }
+
+    let mut open: Vec<LocationIx> = Vec::new();
+    if *clients == ClientsOfSite::NextNearest {
+        let locations = case.clients(namespace).flat_map(|clients| &clients.at);
+        open.extend(locations.filter(|at| !closed.contains(at)));
+    }
+
+    let streams = case
+        .populations
+        .iter_mut()
+        .filter(|population| population.namespace == namespace)
+        .flat_map(|population| &mut population.streams);
+    for stream in streams.filter(|stream| closed.contains(&stream.location)) {
+        let distance = |&other: &LocationIx| {
+            let round_trip = case.network.base_round_trip(stream.location, other);
+            (round_trip, other)
+        };
+        match open.iter().copied().min_by_key(distance) {
+            Some(nearest) => stream.location = nearest,
+            None => stream.per_second = 0.0,
+        }
+    }
+}
