@@ -21,7 +21,7 @@ RUNS = int(os.environ.get("RUNS", "5"))
 COMMANDS = [
     "run scenarios/quickstart.toml",
     "run scenarios/user-preferences.toml",
-    "compare scenarios/user-preferences.toml --on workers-kv,dynamodb-mrec,etcd",
+    "run scenarios/user-preferences.toml --on workers-kv,dynamodb-mrec,etcd",
     "run scenarios/policies-side-by-side.toml",
     "run scenarios/partition.toml",
     "run scenarios/bench/global-kv.toml",

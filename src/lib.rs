@@ -5,7 +5,7 @@
 //! tables and the page that the command `edgelag` writes.
 //!
 //! ```
-//! use edgelag::{Metric, Op, Options};
+//! use edgelag::{Metric, Mistake, Op, Options};
 //!
 //! let scenario = r#"
 //!     horizon = "60s"
@@ -46,5 +46,5 @@
 #[doc(inline)]
 pub use edgelag_api::{
     CostPart, Error, Estimate, GoalCheck, Metric, Op, Operation, Options, Query, ReplicationPolicy,
-    Results, Stat, Status, run,
+    Results, ScenarioError, Stat, Status, run,
 };

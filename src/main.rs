@@ -1,52 +1,52 @@
 //! The `edgelag` program: its arguments, and which part answers them.
 
+use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::process::ExitCode;
 
 use anstream::ColorChoice;
-use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use edgelag_classroom::PlayArgs;
-use edgelag_command::{CliError, handle_limits, print_bytes, write_message};
+use edgelag_command::output::print_json;
+use edgelag_command::{CliError, handle_limits, print_bytes, renamed_command, write_message};
 use edgelag_serve::ServeArgs;
 
 /// Simulate staleness and latency of a geo-distributed key-value store.
-///
-/// Reads a scenario file. Writes stale-read rates, latency distributions and the causes of stale
-/// reads, with confidence intervals, as CSV tables and charts.
 #[derive(Debug, Parser)]
-#[command(
-    version,
-    max_term_width = 100,
-    after_help = AFTER_HELP,
-    after_long_help = AFTER_LONG_HELP
-)]
+#[command(version, max_term_width = 100, after_help = AFTER_HELP, help_template = HELP_TEMPLATE)]
 struct Args {
     #[command(subcommand)]
     command: Command,
     /// When to colour the output
-    #[arg(long, global = true, value_enum, default_value_t = Color::Auto, value_name = "WHEN")]
+    #[arg(
+        long,
+        global = true,
+        value_enum,
+        default_value_t = Color::Auto,
+        value_name = "WHEN",
+        display_order = 900
+    )]
     color: Color,
 }
 
 const AFTER_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my.toml`.";
-const AFTER_LONG_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my.toml`.
 
-Exit codes:
-  0    success; the goals are met
-  1    a goal is missed; for `solve`: no point meets all goals; for `validate`: the simulation does \
-        not fit;
-       for `verify`: a guarantee is violated
-  2    an error in the arguments or the scenario
-  3    a goal is undecided; more trials or a longer horizon are needed; for `validate`: more \
-        samples;
-       for `verify`: a guarantee is undecided
-  4    an I/O error
-  5    `merge`: trials are missing, so the results are partial
-  101  a bug in edgelag
-  130  interrupted (143: terminated); `run` and `compare` write the finished trials, marked \
-        partial;
-       `sweep` and `solve` keep them: rerun the command to resume";
+/// clap cannot group commands, so their list is made here and takes the place of `before-help`.
+const HELP_TEMPLATE: &str = "\
+{about-with-newline}
+{usage-heading} {usage}
+
+{before-help}Options:
+{options}{after-help}";
+
+/// The commands under their headings, as the help lists them.
+const GROUPS: [(&str, &[&str]); 4] = [
+    ("Simulate", &["new", "check", "run", "why", "report"]),
+    ("Measure a real store", &["probe", "calibrate", "validate"]),
+    ("Test your code", &["serve", "history"]),
+    ("Learn and look up", &["play", "list", "generate"]),
+];
 
 /// The commands that simulate and explain, and those that other parts add.
 #[derive(Debug, Subcommand)]
@@ -61,21 +61,44 @@ enum Command {
     /// come from outside; none exists at first.
     #[command(after_help = ServeArgs::EXAMPLES)]
     Serve(ServeArgs),
-    /// Catch an old value in the browser; then change a scenario and see its results at once
+    /// Catch an old value, take lessons and try scenarios in the browser
     ///
     /// The playground gives the same results as `edgelag run`, without a network connection. Its
     /// address contains the scenario, so a link shows the same results wherever the playground
     /// runs. Its list of scenarios starts with twelve lessons.
     #[command(after_help = PlayArgs::EXAMPLES)]
     Play(PlayArgs),
-    /// Print a shell completion script
+    /// Print a JSON Schema, shell completions or manual pages
+    #[command(subcommand)]
+    Generate(Generated),
+}
+
+/// What `generate` prints.
+#[derive(Debug, Subcommand)]
+enum Generated {
+    /// The JSON Schema of scenario files, for editor support, or of results
+    Schema {
+        /// Which files or output the schema describes
+        #[arg(value_enum, default_value_t = SchemaSubject::Scenario)]
+        subject: SchemaSubject,
+    },
+    /// A shell completion script
     Completions {
         /// The shell
         #[arg(value_enum)]
         shell: Shell,
     },
-    /// Print the manual pages (roff)
+    /// The manual pages (roff)
     Man,
+}
+
+/// What a JSON Schema describes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+enum SchemaSubject {
+    /// Scenario files
+    Scenario,
+    /// The output of `--format json`
+    Results,
 }
 
 /// When to colour the output.
@@ -110,58 +133,106 @@ fn main() -> ExitCode {
 }
 
 fn start() -> ExitCode {
-    let args = match Args::try_parse() {
+    let arguments: Vec<OsString> = std::env::args_os().collect();
+    if let Some(error) = renamed_command(arguments.get(1..).unwrap_or_default()) {
+        return error.report();
+    }
+
+    let parsed = with_grouped_commands(Args::command())
+        .try_get_matches_from(arguments)
+        .and_then(|matches| Args::from_arg_matches(&matches));
+    let args = match parsed {
         Ok(args) => args,
-        Err(usage) if usage.use_stderr() => {
-            write_message(&usage.render().ansi().to_string());
-            return ExitCode::from(2);
-        }
-        Err(help) => {
-            return match help.print() {
-                Err(error) if error.kind() != ErrorKind::BrokenPipe => ExitCode::from(4),
-                _ => ExitCode::SUCCESS,
-            };
-        }
+        Err(error) => return print_help_or_usage(&error),
     };
+
     ColorChoice::from(args.color).write_global();
-    let handlers =
-        handle_limits().map_err(|error| CliError::io("installing signal handlers", &error));
-    match handlers.and_then(|()| run(&args.command)) {
-        Ok(code) => code,
-        Err(failure) => failure.report(),
+    if let Err(error) = handle_limits() {
+        return CliError::io("installing signal handlers", &error).report();
+    }
+    run(&args.command).unwrap_or_else(|error| error.report())
+}
+
+/// Adds the list of commands for [`HELP_TEMPLATE`].
+fn with_grouped_commands(program: clap::Command) -> clap::Command {
+    let heading_style = *program.get_styles().get_header();
+    let name_style = *program.get_styles().get_literal();
+    let names = GROUPS.iter().flat_map(|(_, names)| *names);
+    let width = names.map(|name| name.len()).max().unwrap_or(0);
+
+    let mut groups = Vec::new();
+    for (heading, names) in GROUPS {
+        let mut group = format!("{heading_style}{heading}:{heading_style:#}");
+        for name in names {
+            let about = program
+                .find_subcommand(name)
+                .and_then(clap::Command::get_about);
+            let about = about.map(ToString::to_string).unwrap_or_default();
+            group.push_str(&format!(
+                "\n  {name_style}{name:width$}{name_style:#}  {about}"
+            ));
+        }
+        groups.push(group);
+    }
+    program.before_help(groups.join("\n\n"))
+}
+
+/// clap returns the help and the version as errors, too.
+fn print_help_or_usage(error: &clap::Error) -> ExitCode {
+    if error.use_stderr() {
+        write_message(&error.render().ansi().to_string());
+        return ExitCode::from(2);
+    }
+    match error.print() {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => ExitCode::from(4),
+        _ => ExitCode::SUCCESS,
     }
 }
 
 fn run(command: &Command) -> Result<ExitCode, CliError> {
     match command {
-        Command::Simulate(command) => return command.run(),
-        Command::Serve(args) => return edgelag_serve::serve(args),
-        Command::Play(args) => return edgelag_classroom::play(args),
-        Command::Completions { shell } => {
-            let mut script = Vec::new();
-            clap_complete::generate(*shell, &mut Args::command(), "edgelag", &mut script);
-            print_bytes(&script)?;
-        }
-        Command::Man => print_bytes(&manual()?)?,
+        Command::Simulate(command) => command.run(),
+        Command::Serve(args) => edgelag_serve::serve(args),
+        Command::Play(args) => edgelag_classroom::play(args),
+        Command::Generate(generated) => generate(generated).map(|()| ExitCode::SUCCESS),
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-/// The manual pages of the program and of each subcommand, concatenated.
-fn manual() -> Result<Vec<u8>, CliError> {
-    let mut pages = Vec::new();
-    let mut command = Args::command();
-    command.build();
-    let write =
-        |command: clap::Command, pages: &mut Vec<u8>| clap_mangen::Man::new(command).render(pages);
-    write(command.clone(), &mut pages).map_err(|e| CliError::io("writing the manual pages", &e))?;
-    for subcommand in command
-        .get_subcommands()
-        .filter(|c| c.get_name() != "help" && !c.is_hide_set())
-    {
-        let name = format!("edgelag-{}", subcommand.get_name());
-        let page = subcommand.clone().name(name);
-        write(page, &mut pages).map_err(|e| CliError::io("writing the manual pages", &e))?;
+fn generate(generated: &Generated) -> Result<(), CliError> {
+    match generated {
+        Generated::Schema { subject } => print_json(match subject {
+            SchemaSubject::Scenario => edgelag_api::SCENARIO_SCHEMA,
+            SchemaSubject::Results => edgelag_api::RESULTS_SCHEMA,
+        }),
+        Generated::Completions { shell } => {
+            let mut script = Vec::new();
+            clap_complete::generate(*shell, &mut Args::command(), "edgelag", &mut script);
+            print_bytes(&script)
+        }
+        Generated::Man => {
+            let pages =
+                manual().map_err(|error| CliError::io("writing the manual pages", &error))?;
+            print_bytes(&pages)
+        }
     }
+}
+
+/// The manual pages of the program and of each command, concatenated.
+fn manual() -> std::io::Result<Vec<u8>> {
+    let mut program = Args::command();
+    program.build();
+
+    let mut pages = Vec::new();
+    write_pages("edgelag", &program, &mut pages)?;
     Ok(pages)
+}
+
+fn write_pages(name: &str, command: &clap::Command, pages: &mut Vec<u8>) -> std::io::Result<()> {
+    clap_mangen::Man::new(command.clone().name(name.to_owned())).render(pages)?;
+    for inner in command.get_subcommands() {
+        if inner.get_name() != "help" && !inner.is_hide_set() {
+            write_pages(&format!("{name}-{}", inner.get_name()), inner, pages)?;
+        }
+    }
+    Ok(())
 }

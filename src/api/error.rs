@@ -3,35 +3,154 @@
 use thiserror::Error;
 
 use edgelag_experiment::RunError;
+use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
 
 /// The reason why there are no results. Messages are plain text; those that quote the scenario have
 /// several lines.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The scenario, an edit or a file that it names is invalid. Lists all errors with their
-    /// positions and some fixes.
-    #[error("{0}")]
-    Scenario(String),
-    /// A trial exceeds the limit of its events, its memory or its queues.
-    #[error("{0}")]
-    Overrun(String),
+    /// The scenario, an option that changes it, or a file that it names is invalid.
+    #[error(transparent)]
+    Scenario(ScenarioError),
+    /// A file that the scenario names cannot be stored with the results.
+    #[error("cannot read {name}: {reason}")]
+    File {
+        /// The name that the scenario gives the file.
+        name: String,
+        /// Why it cannot be read.
+        reason: String,
+    },
+    /// The text of [`Options::until`](crate::Options::until) is no precision for this scenario.
+    #[error("invalid precision `{text}`: {reason}")]
+    Precision {
+        /// The text.
+        text: String,
+        /// What is wrong with it.
+        reason: String,
+    },
+    /// No case has the figure that is to be minimised or maximised.
+    #[error("no case has a value of the objective `{objective}`: {reason}")]
+    Objective {
+        /// The objective as it is written.
+        objective: String,
+        /// Why the first case has no value.
+        reason: String,
+    },
+    /// More requests waited for servers than `[limits] waiting` allows.
+    #[error("{message}")]
+    Overrun {
+        /// The number of the trial, from 0.
+        trial: u32,
+        /// The location with the longest queue.
+        location: String,
+        /// The whole message, with the case, the time and what helps.
+        message: String,
+    },
     /// The progress function stopped the run before its first trial ended.
     #[error("the run was stopped before its first trial ended")]
     Stopped,
-    /// A query matches no estimate or several.
-    #[error("{0}")]
-    Query(String),
+    /// No estimate matches a query.
+    #[error("the results have no estimate of `{metric}`{}", no_estimate_reason(.unmet))]
+    NoEstimate {
+        /// The name of the metric.
+        metric: &'static str,
+        /// What no estimate of the metric has, such as "the location `SIN`"; `None` if the results
+        /// lack the metric altogether.
+        unmet: Option<String>,
+    },
+    /// Several estimates match a query.
+    #[error("{count} estimates of `{metric}` match; select one with `{}`", .methods.join("` and `"))]
+    SeveralEstimates {
+        /// The name of the metric.
+        metric: &'static str,
+        /// How many estimates match.
+        count: usize,
+        /// The methods of [`Query`](crate::Query) that tell them apart.
+        methods: Vec<&'static str>,
+    },
     /// The operating system refuses to start threads.
-    #[error("threads cannot be started: {0}")]
-    Threads(String),
+    #[error("threads cannot be started: {reason}")]
+    Threads {
+        /// The message of the operating system.
+        reason: String,
+    },
+}
+
+#[expect(clippy::ref_option, reason = "thiserror passes fields by reference")]
+fn no_estimate_reason(unmet: &Option<String>) -> String {
+    match unmet {
+        Some(criterion) => format!(" for {criterion}"),
+        None => String::new(),
+    }
+}
+
+/// All mistakes that were found in a scenario. It prints them with the lines that they refer to.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+#[error("{rendered}")]
+pub struct ScenarioError {
+    /// The mistakes; at least one.
+    pub mistakes: Vec<Mistake>,
+    rendered: String,
+}
+
+/// One mistake in a scenario.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Mistake {
+    /// What is wrong, in one line.
+    pub message: String,
+    /// How to mend it; may be empty.
+    pub help: Vec<String>,
+    /// The text in which it is: a file name, `preset:NAME`, or an option such as `--set`.
+    pub source: String,
+    /// The line in that text, from 1.
+    pub line: usize,
+    /// The character in that line, from 1.
+    pub column: usize,
+}
+
+impl Mistake {
+    fn new(diagnostic: &Diagnostic, sources: &SourceMap) -> Mistake {
+        let located = sources.locate(&diagnostic.primary.place);
+        let source = located.as_ref().map_or("", |located| located.name);
+        let before = located
+            .as_ref()
+            .map_or("", |located| &located.text[..located.range.start]);
+        let line_before = before.rsplit('\n').next().unwrap_or_default();
+
+        Mistake {
+            message: diagnostic.message.clone(),
+            help: diagnostic.help.clone(),
+            source: source.to_owned(),
+            line: before.matches('\n').count() + 1,
+            column: line_before.chars().count() + 1,
+        }
+    }
+}
+
+impl From<LoadError> for Error {
+    fn from(error: LoadError) -> Error {
+        let diagnostics = error.diagnostics.iter();
+        let mistakes = diagnostics.map(|diagnostic| Mistake::new(diagnostic, &error.sources));
+        Error::Scenario(ScenarioError {
+            mistakes: mistakes.collect(),
+            rendered: error.to_string(),
+        })
+    }
 }
 
 impl From<RunError> for Error {
     fn from(error: RunError) -> Error {
         match error {
-            RunError::Threads(error) => Error::Threads(error.to_string()),
-            RunError::Overrun(overrun) => Error::Overrun(overrun.to_string()),
+            RunError::Threads(error) => Error::Threads {
+                reason: error.to_string(),
+            },
+            RunError::Overrun(overrun) => Error::Overrun {
+                message: overrun.to_string(),
+                trial: overrun.trial,
+                location: overrun.location,
+            },
         }
     }
 }

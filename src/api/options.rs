@@ -8,28 +8,28 @@ use std::{fmt, io};
 use edgelag_core::base::SourceFile;
 use edgelag_core::model::replication::{CustomPolicies, ReplicationPolicy};
 use edgelag_scenario::Scenario;
-use edgelag_scenario::Setting;
-use edgelag_scenario::text::escape;
+
+use crate::edits::{Edits, quote};
 
 type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a;
 type OnProgress<'a> = dyn Fn(f64) -> bool + Send + Sync + 'a;
 
-/// How a scenario is run. The default runs the scenario as it is written, on all cores.
+/// How a scenario is run. The default runs the scenario as it is written, on all cores. Most
+/// methods are the options of `edgelag run` with the same name, and messages call them so.
 ///
 /// ```
 /// # use edgelag_api::Options;
-/// let options = Options::new().trials(20).set("namespace.settings.cache.edge.ttl=30s");
+/// let options = Options::new().trials(20).vary("ttl=5s,30s,60s");
 /// ```
 #[derive(Clone, Default)]
 pub struct Options<'a> {
     name: Option<String>,
-    trials: Option<u32>,
-    seed: Option<u64>,
     threads: Option<usize>,
-    edits: Vec<String>,
     contents: BTreeMap<String, Vec<u8>>,
     read: Option<Arc<ReadFile<'a>>>,
     progress: Option<Arc<OnProgress<'a>>>,
+    pub(super) edits: Edits,
+    pub(super) until: Option<String>,
     pub(super) policies: CustomPolicies,
     pub(super) png: bool,
 }
@@ -43,45 +43,95 @@ impl<'a> Options<'a> {
     /// Names the scenario in tables and error messages: `quickstart` for `quickstart.toml`. The
     /// default is `scenario`.
     #[must_use]
-    pub fn name(self, name: impl Into<String>) -> Self {
-        Options {
-            name: Some(name.into()),
-            ..self
-        }
+    pub fn name(mut self, name: impl Into<String>) -> Self {
+        self.name = Some(name.into());
+        self
+    }
+
+    /// Runs the workload on these presets or scenario files, such as `["workers-kv", "my.toml"]`.
+    #[must_use]
+    pub fn on(mut self, systems: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.edits.on.extend(systems.into_iter().map(Into::into));
+        self
+    }
+
+    /// Puts the replicas of every system in these places, the leader in the first one. The
+    /// [warnings](crate::Results::warnings) name the systems that do not fit there.
+    #[must_use]
+    pub fn regions(mut self, places: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.edits
+            .regions
+            .extend(places.into_iter().map(Into::into));
+        self
+    }
+
+    /// Tries several values of a key, such as `ttl=5s,30s,60s`. Several calls try all combinations.
+    #[must_use]
+    pub fn vary(mut self, values: impl Into<String>) -> Self {
+        self.edits.vary.push(values.into());
+        self
+    }
+
+    /// Sets a goal, such as `stale_for < 5s`. Can be called several times; together, these goals
+    /// replace those of the scenario.
+    #[must_use]
+    pub fn require(mut self, goal: impl Into<String>) -> Self {
+        self.edits.require.push(goal.into());
+        self
+    }
+
+    /// Searches the case that meets all goals with the lowest value of a figure, such as `cost`.
+    /// Replaces any other objective.
+    #[must_use]
+    pub fn minimise(mut self, figure: impl Into<String>) -> Self {
+        self.edits.minimise = Some(figure.into());
+        self.edits.maximise = None;
+        self
+    }
+
+    /// Searches the case that meets all goals with the highest value of a figure, such as `load`.
+    /// Replaces any other objective.
+    #[must_use]
+    pub fn maximise(mut self, figure: impl Into<String>) -> Self {
+        self.edits.maximise = Some(figure.into());
+        self.edits.minimise = None;
+        self
+    }
+
+    /// Changes a key of the scenario, such as `horizon=60s`. The end of a key is enough if only one
+    /// key has it. Can be called several times.
+    #[must_use]
+    pub fn set(mut self, edit: impl Into<String>) -> Self {
+        self.edits.set.push(edit.into());
+        self
     }
 
     /// Sets the number of trials. More trials give narrower intervals.
     #[must_use]
-    pub fn trials(self, trials: u32) -> Self {
-        Options {
-            trials: Some(trials),
-            ..self
-        }
+    pub fn trials(mut self, trials: u32) -> Self {
+        self.edits.trials = Some(trials);
+        self
+    }
+
+    /// Doubles the trials, up to 16 times their number, until the main figures are known within a
+    /// share of their value, such as `2%`.
+    #[must_use]
+    pub fn until(mut self, precision: impl Into<String>) -> Self {
+        self.until = Some(precision.into());
+        self
     }
 
     /// Sets the seed of all random draws.
     #[must_use]
-    pub fn seed(self, seed: u64) -> Self {
-        Options {
-            seed: Some(seed),
-            ..self
-        }
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.edits.seed = Some(seed);
+        self
     }
 
-    /// Limits the number of threads. Fewer run if their trials together would exceed the scenario's
-    /// memory limit.
+    /// Limits the number of threads. Results do not depend on it.
     #[must_use]
-    pub fn threads(self, threads: usize) -> Self {
-        Options {
-            threads: Some(threads),
-            ..self
-        }
-    }
-
-    /// Changes a key of the scenario, like `--set KEY=VALUE`. Can be called several times.
-    #[must_use]
-    pub fn set(mut self, edit: impl Into<String>) -> Self {
-        self.edits.push(edit.into());
+    pub fn threads(mut self, threads: usize) -> Self {
+        self.threads = Some(threads);
         self
     }
 
@@ -99,11 +149,12 @@ impl<'a> Options<'a> {
     /// let options = Options::new().read_files(|name| std::fs::read(format!("scenarios/{name}")));
     /// ```
     #[must_use]
-    pub fn read_files(self, read: impl Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a) -> Self {
-        Options {
-            read: Some(Arc::new(read)),
-            ..self
-        }
+    pub fn read_files(
+        mut self,
+        read: impl Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a,
+    ) -> Self {
+        self.read = Some(Arc::new(read));
+        self
     }
 
     /// Adds a replication policy of your own. A namespace uses it with
@@ -120,31 +171,37 @@ impl<'a> Options<'a> {
 
     /// Calls a function with the finished share of the run, 0 to 1, from several threads. The run
     /// stops when the function returns `false`; its results are then
-    /// [partial](crate::Results::is_partial).
+    /// [partial](crate::Results::is_partial). A search, or a run with a precision, may end before
+    /// the share is 1.
     #[must_use]
-    pub fn on_progress(self, progress: impl Fn(f64) -> bool + Send + Sync + 'a) -> Self {
-        Options {
-            progress: Some(Arc::new(progress)),
-            ..self
-        }
+    pub fn on_progress(mut self, progress: impl Fn(f64) -> bool + Send + Sync + 'a) -> Self {
+        self.progress = Some(Arc::new(progress));
+        self
     }
 
     /// Adds a PNG of each chart to the files of the results. Needs the feature `png`.
     #[must_use]
-    pub fn png(self, png: bool) -> Self {
-        Options { png, ..self }
+    pub fn png(mut self, png: bool) -> Self {
+        self.png = png;
+        self
     }
 
     pub(super) fn scenario_name(&self) -> &str {
         self.name.as_deref().unwrap_or("scenario")
     }
 
+    /// What messages and commands call the text of the scenario.
+    pub(super) fn file_name(&self) -> String {
+        format!("{}.toml", self.scenario_name())
+    }
+
     pub(super) fn thread_count(&self) -> usize {
-        let cores = || std::thread::available_parallelism().map_or(1, NonZero::get);
         if cfg!(target_arch = "wasm32") {
-            1
-        } else {
-            self.threads.unwrap_or_else(cores).max(1)
+            return 1;
+        }
+        match self.threads {
+            Some(threads) => threads.max(1),
+            None => std::thread::available_parallelism().map_or(1, NonZero::get),
         }
     }
 
@@ -155,70 +212,37 @@ impl<'a> Options<'a> {
             .is_none_or(|progress| progress(share))
     }
 
-    /// All edits, each with the name that error messages give it.
-    pub(super) fn settings(&self) -> Vec<Setting> {
-        let edits = self.edits.iter().map(|edit| Setting::new("edit", edit));
-        let seed = self
-            .seed
-            .map(|seed| Setting::new("seed", format!("seed={seed}")));
-        let trials = self
-            .trials
-            .map(|trials| Setting::new("trials", format!("trials={trials}")));
-        edits.chain(seed).chain(trials).collect()
-    }
-
     pub(super) fn file_named(&self, name: &str) -> Result<SourceFile, String> {
-        match (self.contents.get(name), &self.read) {
-            (Some(content), _) => Ok(content.clone().into()),
-            (None, Some(read)) => read(name)
-                .map(SourceFile::from)
-                .map_err(|error| error.to_string()),
-            (None, None) => Err("no such file is provided".to_owned()),
+        if let Some(content) = self.contents.get(name) {
+            return Ok(content.clone().into());
         }
+        let Some(read) = &self.read else {
+            return Err("no such file is provided".to_owned());
+        };
+        read(name)
+            .map(SourceFile::from)
+            .map_err(|error| error.to_string())
     }
 
     /// The command that gives the same results.
     pub(super) fn command(&self, scenario: &Scenario) -> String {
-        let verb = match scenario {
-            scenario if !scenario.variants.is_empty() => "compare",
-            scenario if !scenario.axes.is_empty() => "sweep",
-            _ => "run",
-        };
-        let quoted = |word: &str| edgelag_report::shell_quote(&escape(word));
-        let mut words = vec![format!(
-            "edgelag {verb} {}",
-            quoted(&format!("{}.toml", self.scenario_name()))
-        )];
-        words.extend(
-            self.edits
-                .iter()
-                .map(|edit| format!("--set {}", quoted(edit))),
-        );
-        words.extend(edgelag_report::seed_and_trials(scenario));
-        words.join(" ")
+        let command = self.edits.command("run", &[self.file_name()], scenario);
+        match &self.until {
+            Some(precision) => format!("{command} --until {}", quote(precision)),
+            None => command,
+        }
     }
 }
 
 impl fmt::Debug for Options<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let Options {
-            name,
-            trials,
-            seed,
-            threads,
-            edits,
-            png,
-            ..
-        } = self;
-        let mut output = formatter.debug_struct("Options");
-        output
-            .field("name", name)
-            .field("trials", trials)
-            .field("seed", seed)
-            .field("threads", threads);
-        output
-            .field("edits", edits)
-            .field("png", png)
+        formatter
+            .debug_struct("Options")
+            .field("name", &self.name)
+            .field("edits", &self.edits)
+            .field("until", &self.until)
+            .field("threads", &self.threads)
+            .field("png", &self.png)
             .finish_non_exhaustive()
     }
 }

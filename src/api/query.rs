@@ -4,9 +4,6 @@ use super::{CostPart, Error, Estimate, Metric, Op, Results, Stat};
 use edgelag_core::case::{OpLabel, RowSelection};
 use edgelag_experiment::{CaseSummary, Row};
 
-/// Reads a cell of a row.
-type Cell = fn(&Row) -> &str;
-
 /// A query for estimates of one metric.
 ///
 /// Without a location it selects the estimate for all locations together. Without a statistic it
@@ -86,8 +83,8 @@ impl<'r> Query<'r> {
     pub fn estimate(&self) -> Result<Estimate, Error> {
         match self.matches()[..] {
             [row] => Ok(row.into()),
-            [] => Err(Error::Query(self.no_match_message())),
-            ref several => Err(Error::Query(self.several_matches_message(several))),
+            [] => Err(self.no_estimate()),
+            ref several => Err(self.several_estimates(several)),
         }
     }
 
@@ -118,58 +115,87 @@ impl<'r> Query<'r> {
         }
     }
 
-    /// Names the first criterion that no estimate of the metric meets.
-    fn no_match_message(&self) -> String {
-        let RowSelection {
-            metric,
-            namespace,
-            location,
-            op,
-            stat,
-        } = self.selection();
-        let rows = || self.results.summary().of_metric(metric.id);
-        let criteria: [(&str, Option<&str>, Cell); 5] = [
-            ("case", self.case.as_deref(), |row| &row.case),
-            ("namespace", namespace.as_deref(), |row| {
-                row.scope().namespace_or_star()
-            }),
-            ("location", location.as_deref(), |row| {
-                row.scope().location_or_star()
-            }),
-            ("operation", op.map(OpLabel::name), |row| row.op().name()),
-            ("statistic", Some(stat.name()), |row| row.stat().name()),
-        ];
-        let name = metric.name;
+    /// The error that names the first criterion that no estimate of the metric meets.
+    fn no_estimate(&self) -> Error {
+        let selection = self.selection();
+        let metric = selection.metric.name;
+        let rows = || self.results.summary().of_metric(selection.metric.id);
         if rows().next().is_none() {
-            return format!("the results have no estimate of `{name}`");
+            return Error::NoEstimate {
+                metric,
+                unmet: None,
+            };
         }
-        let missing = criteria.into_iter().find_map(|(name, value, cell)| {
-            let value = value?;
-            rows()
-                .all(|row| cell(row) != value)
-                .then(|| format!(" for the {name} `{value}`"))
-        });
-        let missing = missing.unwrap_or_else(|| " that matches the whole query".to_owned());
-        format!("the results have no estimate of `{name}`{missing}")
+
+        let criteria = [
+            (CASE, self.case.as_deref()),
+            (NAMESPACE, selection.namespace.as_deref()),
+            (LOCATION, selection.location.as_deref()),
+            (OPERATION, selection.op.map(OpLabel::name)),
+            (STATISTIC, Some(selection.stat.name())),
+        ];
+        let mut unmet = "this combination of criteria".to_owned();
+        for (criterion, wanted) in criteria {
+            if let Some(wanted) = wanted
+                && rows().all(|row| (criterion.cell)(row) != wanted)
+            {
+                unmet = format!("the {} `{wanted}`", criterion.name);
+                break;
+            }
+        }
+        Error::NoEstimate {
+            metric,
+            unmet: Some(unmet),
+        }
     }
 
-    /// Names the methods that select one of the estimates.
-    fn several_matches_message(&self, matches: &[&Row]) -> String {
-        let varying: [(&str, Cell); 4] = [
-            ("in_case", |row| &row.case),
-            ("in_namespace", |row| row.scope().namespace_or_star()),
-            ("at", |row| row.scope().location_or_star()),
-            ("op", |row| row.op().name()),
-        ];
-        let varying = varying
-            .into_iter()
-            .filter(|(_, cell)| matches.iter().any(|row| cell(row) != cell(matches[0])));
-        let methods: Vec<String> = varying.map(|(method, _)| format!("`{method}`")).collect();
-        let name = self.rows.metric.name;
-        format!(
-            "{} estimates of `{name}` match; select one with {}",
-            matches.len(),
-            methods.join(" and ")
-        )
+    /// The error that names the methods that select one of the estimates.
+    fn several_estimates(&self, matches: &[&Row]) -> Error {
+        let mut methods = Vec::new();
+        for Criterion { method, cell, .. } in [CASE, NAMESPACE, LOCATION, OPERATION] {
+            if matches.iter().any(|row| cell(row) != cell(matches[0])) {
+                methods.push(method);
+            }
+        }
+        Error::SeveralEstimates {
+            metric: self.rows.metric.name,
+            count: matches.len(),
+            methods,
+        }
     }
 }
+
+/// Something by which a query selects rows.
+struct Criterion {
+    /// What messages call it.
+    name: &'static str,
+    /// The method of [`Query`] that sets it.
+    method: &'static str,
+    cell: fn(&Row) -> &str,
+}
+
+const CASE: Criterion = Criterion {
+    name: "case",
+    method: "in_case",
+    cell: |row| &row.case,
+};
+const NAMESPACE: Criterion = Criterion {
+    name: "namespace",
+    method: "in_namespace",
+    cell: |row| row.scope().namespace_or_star(),
+};
+const LOCATION: Criterion = Criterion {
+    name: "location",
+    method: "at",
+    cell: |row| row.scope().location_or_star(),
+};
+const OPERATION: Criterion = Criterion {
+    name: "operation",
+    method: "op",
+    cell: |row| row.op().name(),
+};
+const STATISTIC: Criterion = Criterion {
+    name: "statistic",
+    method: "stat",
+    cell: |row| row.stat().name(),
+};

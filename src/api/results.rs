@@ -6,24 +6,21 @@ use std::sync::OnceLock;
 use serde::ser::{Serialize, Serializer};
 
 use super::{Estimate, GoalCheck, Metric, Options, Query, ResultsDocument, Status};
-use edgelag_experiment::{
-    Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_status,
-};
+use crate::pipeline::Findings;
+use edgelag_experiment::{Summary, TheoryRow, overall_status};
 use edgelag_report::{Bundle, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
 
 /// Results of a run: estimates with intervals, checks of goals, and the files that the command
 /// writes.
 ///
-/// They serialise to what `edgelag run --format json` and `edgelag compare --format json` print.
+/// They serialise to what `edgelag run --format json` prints.
 pub struct Results {
     name: String,
     command: String,
     png: bool,
     scenario: Scenario,
-    measured: ExperimentResults,
-    comparison: Option<Comparison>,
-    partial: bool,
+    findings: Findings,
     /// The files that the scenario names.
     inputs: Vec<ScenarioInput>,
     /// Created on first use.
@@ -34,22 +31,15 @@ impl Results {
     pub(super) fn new(
         options: &Options,
         scenario: Scenario,
-        (results, comparison): (ExperimentResults, Option<Comparison>),
-        partial: bool,
+        findings: Findings,
         inputs: Vec<ScenarioInput>,
     ) -> Results {
-        let (name, command) = (
-            options.scenario_name().to_owned(),
-            options.command(&scenario),
-        );
         Results {
-            name,
-            command,
+            name: options.edits.results_name(options.scenario_name()),
+            command: options.command(&scenario),
             png: options.png,
             scenario,
-            measured: results,
-            comparison,
-            partial,
+            findings,
             inputs,
             files: OnceLock::new(),
         }
@@ -79,12 +69,12 @@ impl Results {
 
     /// The check of each goal in each case, in the order of `goals.csv`.
     pub fn goals(&self) -> impl Iterator<Item = GoalCheck> + '_ {
-        GoalCheck::all(&self.measured)
+        GoalCheck::all(&self.findings.results)
     }
 
     /// The worst status of any goal in any case; `None` without goals.
     pub fn status(&self) -> Option<Status> {
-        overall_status(&self.measured.assessments)
+        overall_status(&self.findings.results.assessments)
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.
@@ -94,7 +84,7 @@ impl Results {
 
     /// Whether the run was stopped before all trials ended.
     pub fn is_partial(&self) -> bool {
-        self.partial
+        self.findings.is_partial
     }
 
     /// The content of a file that the command writes: `summary.csv`, `latency_cdf.csv`,
@@ -120,13 +110,13 @@ impl Results {
     /// The estimates for which a formula is known.
     #[doc(hidden)]
     pub fn theory(&self) -> &[TheoryRow] {
-        &self.measured.theory
+        &self.findings.results.theory
     }
 
     /// All estimates.
     #[doc(hidden)]
     pub fn summary(&self) -> &Summary {
-        &self.measured.summary
+        &self.findings.results.summary
     }
 
     fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
@@ -134,11 +124,8 @@ impl Results {
             name: &self.name,
             warnings: &self.scenario.warnings(),
             command: &self.command,
-            comparison: self.comparison.as_ref(),
-            axes: &self.scenario.axes,
             inputs: &self.inputs,
-            partial: self.partial,
-            ..Bundle::new(&self.scenario, &self.measured)
+            ..self.findings.bundle(&self.scenario)
         })
     }
 }
@@ -151,8 +138,8 @@ impl Serialize for Results {
 
 impl fmt::Debug for Results {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let mut output = formatter.debug_struct("Results");
-        output
+        formatter
+            .debug_struct("Results")
             .field("scenario", &self.name)
             .field("estimates", &self.summary().rows_with_phases().count())
             .finish_non_exhaustive()

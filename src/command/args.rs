@@ -1,76 +1,46 @@
 //! The command-line arguments. Their doc comments are the help texts.
 
-#![allow(
-    rustdoc::broken_intra_doc_links,
-    reason = "`[sweep]` is a table of scenarios"
-)]
-
 mod calibrate;
-mod export;
+mod history;
+mod list;
 mod output;
-mod planning;
 mod probe;
+mod run;
+mod scenario;
+mod shard;
 mod validate;
-mod verify;
 
 use std::path::PathBuf;
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args as ClapArgs, Subcommand, ValueEnum, ValueHint};
 
 pub use calibrate::CalibrateArgs;
-use edgelag_world::Execution;
-pub use export::{ExportCommand, HistoryArgs, TrialArgs, WriteEndArg};
-pub use output::{OutputArgs, ResultFormat, UntilArg};
-pub use planning::{MergeArgs, RunnerArgs, Shard, SolveArgs, SweepArgs};
+pub use history::{ExportArgs, HistoryCommand, TrialArgs, VerifyArgs, VerifyFormat, WriteEndArg};
+pub use list::ListCommand;
+pub use output::{OutputArgs, ResultFormat};
 pub use probe::ProbeArgs;
+pub use run::{CheckArgs, ReportArgs, RunArgs};
+pub use scenario::{CasesArgs, ExecutionArgs, OverrideArgs, ScenarioArgs};
+pub use shard::{Shard, ShardArg};
 pub use validate::{CardFormat, ValidateArgs};
-pub use verify::{VerifyArgs, VerifyFormat};
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run a scenario and write its results
-    Run(RunArgs),
-    /// Compare scenarios, or the variants of one scenario, and report significant differences
+    /// Write a commented scenario to start from
+    New(NewArgs),
+    /// Validate a scenario and show what it would run
+    Check(CheckArgs),
+    /// Simulate a scenario, compare systems or settings, check goals
     ///
-    /// Compares each variant with the first one. Variants are scenario files, presets, or the
-    /// [variant.NAME] tables of one file. Such a table contains changes to the scenario; its key
-    /// `extends` names another scenario to start from. The n-th trials of all variants use the same
-    /// random numbers, so differences are computed trial by trial.
-    Compare(CompareArgs),
-    /// Run all combinations of the values in [sweep]
-    ///
-    /// The [sweep] table of the scenario lists values by dotted key, or gives a range: { from =
-    /// "10/s", to = "1000/s", steps = 7, scale = "log" }. Finished trials are saved in the results
-    /// folder; rerun the command to resume an interrupted sweep. Writes the files of `run`,
-    /// sweep.csv and sweep.svg. --shard runs a part of the trials, so that several machines can
-    /// share a sweep; `edgelag merge` combines the parts.
-    #[command(after_long_help = planning::SWEEP_EXAMPLES)]
-    Sweep(SweepArgs),
-    /// Combine the shards of a sweep into one set of results
-    #[command(after_long_help = planning::MERGE_EXAMPLES)]
-    Merge(MergeArgs),
-    /// Find the best point of a sweep that meets all goals
-    ///
-    /// The scenario names the figure to minimise or maximise, e.g. minimise =
-    /// 'latency{op="read"}.p99'. Starts with a few trials of every point, all with the same random
-    /// numbers. Points that fail a goal or are significantly worse than a point that meets all
-    /// goals get no more trials. Writes the files of `run`. Finished
-    /// trials are saved; rerun the command to resume.
-    #[command(after_long_help = planning::SOLVE_EXAMPLES)]
-    Solve(SolveArgs),
+    /// The scenario and the options say how many cases there are: one, or one for each system,
+    /// variant and value. The n-th trials of all cases use the same random numbers. Finished trials
+    /// are saved in the results folder, so the same command resumes an interrupted run.
+    #[command(after_help = run::RUN_HELP)]
+    Run(Box<RunArgs>),
     /// Run trials for `--executor`
     #[command(hide = true)]
     Worker(ExecutionArgs),
-    /// Validate a scenario and show what it would run
-    Check(CheckArgs),
-    /// Recreate report.html from run.json in a results folder
-    ///
-    /// `run` and `compare` write report.html themselves. It is one file that works in any browser
-    /// without a network connection. It shows the answer, a map, charts and the details of
-    /// `--verbose`.
-    Report(ReportArgs),
-    /// Explain individual stale reads: the cause, and changes that prevent them
+    /// Explain stale reads: their cause, and what prevents them
     ///
     /// Repeats one trial and selects stale reads: the most overdue one, a typical one, and one for
     /// each other cause. --location, --key, --namespace and --at select others. For each read it
@@ -78,18 +48,18 @@ pub enum Command {
     /// is fresh when one setting is changed. Writes why.csv and a space-time diagram of each read
     /// (why-1.svg, ...) into the results folder.
     Why(WhyArgs),
-    /// Check a trial or a recorded history for linearizability and session guarantees
+    /// Combine shards or saved trials into results; recreate the page
     ///
-    /// Prints which guarantees hold, and for each violated one the smallest set of operations that
-    /// proves it. Most stores promise only some guarantees: name them with --require.
-    Verify(VerifyArgs),
-    /// Export the operations of one trial for other programs
-    Export {
-        #[command(subcommand)]
-        command: ExportCommand,
-    },
-    /// Write a commented scenario to start from
-    New(NewArgs),
+    /// Folders with saved trials, of `run --shard` or of an interrupted run, give the files and the
+    /// answer of `run`. For a folder with finished results, report.html is made again from run.json.
+    #[command(after_help = run::REPORT_HELP)]
+    Report(ReportArgs),
+    /// Measure how stale the reads of a real store are
+    ///
+    /// Writes to a new key with one command of yours and reads it with another, at the rates that
+    /// you set. Prints the share of stale reads and the time until a write is visible.
+    #[command(after_help = probe::PROBE_EXAMPLES)]
+    Probe(ProbeArgs),
     /// Turn your own measurements into a part of a scenario
     ///
     /// Recognises each file by its content. Writes round trips, service times, arrival rates, and
@@ -97,135 +67,19 @@ pub enum Command {
     /// missing, and what would make the numbers misleading.
     #[command(after_help = calibrate::CALIBRATE_EXAMPLES)]
     Calibrate(CalibrateArgs),
-    /// Measure how stale the reads of a real store are, and when writes become visible
-    ///
-    /// Writes to a new key with one command of yours and reads it with another, at the rates that
-    /// you set. Prints the share of stale reads and the time until a write is visible.
-    #[command(after_help = probe::PROBE_EXAMPLES)]
-    Probe(ProbeArgs),
     /// Compare what a scenario predicts with what you measured
     ///
     /// Runs the scenario and puts its latencies, hit ratios and shares of stale reads beside yours,
-    /// with the intervals of both. If they differ, it names what explains the difference.
+    /// with the intervals of both. If they differ, it names what explains the difference. The exit
+    /// code is 1 if the simulation does not fit, and 3 if more samples are needed.
     #[command(after_help = validate::VALIDATE_EXAMPLES)]
     Validate(ValidateArgs),
-    /// List the built-in scenarios that model real systems, or print one
-    Presets(PresetsArgs),
-    /// List the built-in price lists for cost estimates, or print one
-    Prices(PricesArgs),
-    /// List the built-in locations with city, country, region and population
-    Places {
-        /// Only locations with this text in any column, e.g. `tokyo`, `DE` or `europe`
-        filter: Option<String>,
-    },
-    /// List all metrics with their meaning
-    Metrics,
-    /// Print the JSON Schema of scenario files, for editor support, or of results
-    Schema {
-        /// Which files or output the schema describes
-        #[arg(value_enum, default_value_t = SchemaSubject::Scenario)]
-        subject: SchemaSubject,
-    },
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct ScenarioArgs {
-    /// A scenario file, `preset:NAME`, or `-` for standard input
-    #[arg(value_hint = ValueHint::FilePath)]
-    pub(super) scenario: PathBuf,
-    #[command(flatten)]
-    pub(super) edits: OverrideArgs,
-}
-
-/// Changes to a scenario.
-#[derive(Clone, Debug, ClapArgs)]
-pub struct OverrideArgs {
-    /// Override a value of the scenario, e.g. `--set namespace.kv.cache.edge.ttl=30s`; a table in
-    /// braces replaces the whole table; repeatable
-    #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub set: Vec<String>,
-    /// Skip invalid rows of traces instead of reporting an error; the number of skipped rows is
-    /// reported
-    #[arg(long)]
-    pub skip_bad_rows: bool,
-    /// Seed of the random numbers [default: from the scenario]
-    #[arg(
-        long,
-        value_name = "N",
-        value_parser = clap::value_parser!(u64).range(..=i64::MAX as u64)
-    )]
-    pub seed: Option<u64>,
-    /// Number of independent trials of each case [default: from the scenario]
-    #[arg(long, value_name = "N")]
-    pub trials: Option<u32>,
-}
-
-/// Options of execution.
-#[derive(Debug, ClapArgs)]
-pub struct ExecutionArgs {
-    /// Number of threads; does not change the results [default: number of cores]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    pub(super) threads: Option<u16>,
-    /// How trials are simulated: `direct`, or `general` for every message in order of time. Does
-    /// not change the results [default: direct]
-    #[arg(long, value_parser = execution(), value_name = "HOW")]
-    pub(super) execution: Option<Execution>,
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct CheckArgs {
-    #[command(flatten)]
-    pub(super) scenario: ScenarioArgs,
-    /// Check the workload of the scenario on these presets or scenario files, as for `compare --on`
-    #[arg(long, value_name = "SYSTEM", value_delimiter = ',')]
-    pub(super) on: Vec<String>,
-    /// Print all values of the merged scenario, each with the file and line that it comes from
-    #[arg(long)]
-    pub(super) resolved: bool,
-    #[command(flatten)]
-    pub(super) execution_args: ExecutionArgs,
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct RunArgs {
-    #[command(flatten)]
-    pub(super) scenario: ScenarioArgs,
-    #[command(flatten)]
-    pub(super) execution_args: ExecutionArgs,
-    #[command(flatten)]
-    pub(super) until: UntilArg,
-    #[command(flatten)]
-    pub(super) results: OutputArgs,
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct CompareArgs {
-    /// Scenario files or `preset:NAME`, compared with the first one; or one file with variants or
-    /// systems
-    #[arg(required = true, value_name = "SCENARIO", value_hint = ValueHint::FilePath)]
-    pub(super) scenarios: Vec<PathBuf>,
-    /// Run the workload of one scenario on these presets or scenario files, e.g.
-    /// `--on workers-kv,etcd,my.toml`
-    #[arg(long, value_name = "SYSTEM", value_delimiter = ',')]
-    pub(super) on: Vec<String>,
-    /// Compare scenarios although their clients, keys, locations, networks or faults differ
-    #[arg(long, conflicts_with = "on")]
-    pub(super) allow_different_workloads: bool,
-    #[command(flatten)]
-    pub(super) edits: OverrideArgs,
-    #[command(flatten)]
-    pub(super) execution_args: ExecutionArgs,
-    #[command(flatten)]
-    pub(super) until: UntilArg,
-    #[command(flatten)]
-    pub(super) results: OutputArgs,
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct ReportArgs {
-    /// Results folder, e.g. results/quickstart
-    #[arg(value_name = "DIR", value_hint = ValueHint::DirPath)]
-    pub(super) folder: PathBuf,
+    /// Check single operations for guarantees, or export them
+    #[command(subcommand)]
+    History(HistoryCommand),
+    /// Show the built-in presets, prices, places or metrics
+    #[command(subcommand)]
+    List(ListCommand),
 }
 
 #[derive(Debug, ClapArgs)]
@@ -300,59 +154,10 @@ pub struct NewArgs {
     pub(super) on: Option<String>,
 }
 
-#[derive(Debug, ClapArgs)]
-pub struct PresetsArgs {
-    #[command(subcommand)]
-    pub(super) command: Option<PresetsCommand>,
-}
-
-#[derive(Debug, Subcommand)]
-pub enum PresetsCommand {
-    /// Print a built-in scenario with the sources of its numbers
-    Show {
-        /// Name of the scenario
-        name: String,
-    },
-}
-
-#[derive(Debug, ClapArgs)]
-pub struct PricesArgs {
-    #[command(subcommand)]
-    pub(super) command: Option<PricesCommand>,
-}
-
-#[derive(Debug, Subcommand)]
-pub enum PricesCommand {
-    /// Print a price list with its source and date
-    Show {
-        /// Name of the price list
-        name: String,
-    },
-}
-
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub enum Format {
     /// The explanations as text
     Human,
     /// The explanations as JSON
     Json,
-}
-
-/// What a JSON Schema describes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum SchemaSubject {
-    /// Scenario files
-    Scenario,
-    /// The output of `--format json`
-    Results,
-}
-
-fn execution() -> impl TypedValueParser<Value = Execution> {
-    PossibleValuesParser::new(["direct", "general"]).map(|name| {
-        if name == "general" {
-            Execution::General
-        } else {
-            Execution::Direct
-        }
-    })
 }

@@ -10,18 +10,17 @@ use super::execution;
 use super::failure::CliError;
 use super::output::{count_locations, format_range, pluralize, print, print_scenario};
 use super::pilot::{Forecast, estimate};
-use super::source::{self, Loaded};
+use super::source::{Loaded, Request};
 use edgelag_core::base::format_memory;
 use edgelag_core::case::{Case, Population};
 
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
+    let request = Request::of(&args.cases)?;
     if args.resolved {
-        return print_scenario(&source::resolved(&args.scenario, &args.on)?);
+        return print_scenario(&request.resolved()?);
     }
-    let Loaded { name, scenario, .. } = match &args.on[..] {
-        [] => source::scenario(&args.scenario)?,
-        systems => source::on_systems(&args.scenario.scenario, systems, &args.scenario.edits)?,
-    };
+
+    let Loaded { name, scenario, .. } = request.load()?;
     let mut text = format!("{name}: valid\n");
     if !scenario.title.is_empty() {
         let _ = writeln!(text, "{}", scenario.title);
@@ -37,11 +36,8 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         format_range(scenario.cases.iter().map(operations_per_second)),
     );
     let threads = execution::threads(&args.execution_args);
-    let Forecast {
-        seconds,
-        bytes,
-        sweep_bytes,
-    } = estimate(&execution::plan(&args.execution_args, &scenario), threads);
+    let Forecast { seconds, bytes } =
+        estimate(&execution::plan(&args.execution_args, &scenario), threads);
     let _ = writeln!(
         text,
         "to run it: about {} and {} of memory on {}",
@@ -49,13 +45,6 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         format_memory(bytes),
         pluralize(threads, "thread")
     );
-    if !scenario.axes.is_empty() {
-        let _ = writeln!(
-            text,
-            "with `sweep` or `solve` instead of `run`: about {} of memory",
-            format_memory(sweep_bytes)
-        );
-    }
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
         let _ = writeln!(text, "  {}", case.label);
     }

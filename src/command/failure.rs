@@ -44,10 +44,7 @@ impl CliError {
 
     /// Converts the error of a run.
     pub fn from_run(error: RunError) -> CliError {
-        match error {
-            RunError::Threads(error) => CliError::io("starting threads", &io::Error::other(error)),
-            RunError::Overrun(_) => CliError::user(error),
-        }
+        edgelag_api::Error::from(error).into()
     }
 
     /// Prints the message and returns the exit code.
@@ -58,5 +55,19 @@ impl CliError {
         };
         write_message(message);
         ExitCode::from(code)
+    }
+}
+
+impl From<edgelag_api::Error> for CliError {
+    fn from(error: edgelag_api::Error) -> CliError {
+        match error {
+            edgelag_api::Error::Threads { reason } => {
+                CliError::io("starting threads", &io::Error::other(reason))
+            }
+            edgelag_api::Error::Precision { reason, .. } => {
+                CliError::user(format!("--until: {reason}"))
+            }
+            other => CliError::user(other),
+        }
     }
 }

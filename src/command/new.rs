@@ -7,8 +7,8 @@ use std::path::Path;
 
 use super::args::NewArgs;
 use super::failure::CliError;
+use super::list::presets::find;
 use super::output::{display_path, print_message, print_scenario};
-use super::presets::find;
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_scenario::{Preset, compositions};

@@ -49,7 +49,10 @@ pub fn print_document(text: &str) -> Result<(), CliError> {
 }
 
 /// Prints JSON on standard output.
-pub(super) fn print_json(text: &str) -> Result<(), CliError> {
+///
+/// # Errors
+/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
+pub fn print_json(text: &str) -> Result<(), CliError> {
     print_bytes(escape_json(text).as_bytes())
 }
 

@@ -20,11 +20,8 @@ use edgelag_world::{Execution, TrialError, run_trial};
 pub(super) struct Forecast {
     /// Time in seconds, without the report.
     pub(super) seconds: f64,
-    /// Peak memory in bytes of `run` and `compare`, which keep all trials.
+    /// Peak memory in bytes. Each thread holds the trials of one case; the results of all are kept.
     pub(super) bytes: f64,
-    /// Peak memory in bytes of `sweep` and `solve`, which keep the trials of one case and the
-    /// results of all.
-    pub(super) sweep_bytes: f64,
 }
 
 /// Most cases of a run that are tried.
@@ -63,10 +60,10 @@ pub(super) fn estimate(plan: &Plan, threads: usize) -> Forecast {
         PROGRAM + HELD * (allocated() as f64 + running * largest + mean(|trial| trial.kept) * kept)
     };
     let cases = plan.cases.len() as f64;
+    let held_trials = trials as f64 / cases * cases.min(threads as f64);
     Forecast {
         seconds: mean(|trial| trial.seconds) * trials as f64 / threads as f64,
-        bytes: bytes(trials as f64),
-        sweep_bytes: bytes(trials as f64 / cases + RESULTS * cases),
+        bytes: bytes(held_trials + RESULTS * cases),
     }
 }
 

@@ -135,7 +135,7 @@ impl Probe<'_> {
         Ok(())
     }
 
-    /// All reads and writes, in the format of `edgelag export history`.
+    /// All reads and writes, in the format of `edgelag history export`.
     fn operations(&self) -> String {
         let mut operations = thread::scope(|scope| {
             let readers = self

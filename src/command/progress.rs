@@ -8,31 +8,17 @@
 
 use std::fmt::Write;
 use std::io::IsTerminal;
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use console::Term;
 use indicatif::{HumanDuration, ProgressBar, ProgressState, ProgressStyle};
 
-use super::output::print_message;
-use edgelag_experiment::CaseTrials;
+use edgelag_core::observe::Observations;
+use edgelag_experiment::{CaseTrials, Plan, TrialId};
 use edgelag_report::live_metrics;
 
-/// The progress of a run.
-pub(crate) struct Progress {
-    bar: ProgressBar,
-    trials: f64,
-    state: Mutex<State>,
-    /// When the metrics on the screen were drawn.
-    last_drawn: Mutex<Instant>,
-}
-
-struct State {
-    finished: f64,
-    last_message: Instant,
-    /// The time between lines; `None` without lines.
-    log_interval: Option<Duration>,
-}
+use crate::output::print_message;
 
 /// Steps of the bar.
 const STEPS: f64 = 1_000.0;
@@ -41,88 +27,138 @@ const LOG_INTERVAL: Duration = Duration::from_mins(1);
 const DRAW_INTERVAL: Duration = Duration::from_millis(400);
 /// Lines of the screen reserved for the progress bar, the command line and spacing.
 const OTHER_LINES: usize = 4;
+/// More cases would not fit on the screen, and their trials are better left on the disk.
+const MAX_LIVE_CASES: usize = 20;
+
+/// The progress of a run.
+pub(crate) struct Progress {
+    bar: ProgressBar,
+    trials: f64,
+    /// The time between lines of progress; `None` if there is a bar, or nothing is shown.
+    log_interval: Option<Duration>,
+    state: Mutex<State>,
+}
+
+struct State {
+    /// The number of finished trials, with fractions.
+    finished: f64,
+    last_line: Instant,
+}
 
 impl Progress {
     /// Starts at 0 of `trials`; prints nothing if `quiet`.
     pub(crate) fn new(trials: u64, no_bar: bool, quiet: bool) -> Progress {
-        let in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
-        let with_bar = !quiet && !no_bar && !in_ci && std::io::stderr().is_terminal();
-        let bar = if with_bar {
-            ProgressBar::new(STEPS as u64)
-        } else {
-            ProgressBar::hidden()
-        };
-        let style =
-            ProgressStyle::with_template("{prefix}{bar:40} {percent:>3} % of {msg}, {left}")
-                .expect("the template is a constant")
-                .with_key("left", |state: &ProgressState, text: &mut dyn Write| {
-                    let _ = match state.pos() {
-                        0 => write!(text, "estimating the time"),
-                        _ => write!(text, "about {:#} left", HumanDuration(state.eta())),
-                    };
-                });
-        bar.set_style(style);
-        bar.set_message(format!("{trials} trials"));
-        // The Python module draws its own bar from frequent lines.
-        let milliseconds = std::env::var("EDGELAG_PROGRESS_MS")
-            .ok()
-            .and_then(|text| text.parse().ok());
-        let log_interval =
-            (!quiet && !with_bar).then(|| milliseconds.map_or(LOG_INTERVAL, Duration::from_millis));
-        let state = State {
-            finished: 0.0,
-            last_message: Instant::now(),
-            log_interval,
-        };
+        let is_in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
+        let has_bar = !quiet && !no_bar && !is_in_ci && std::io::stderr().is_terminal();
+
+        let mut bar = ProgressBar::hidden();
+        let mut log_interval = None;
+        if has_bar {
+            bar = ProgressBar::new(STEPS as u64)
+                .with_style(bar_style())
+                .with_message(format!("{trials} trials"));
+        } else if !quiet {
+            log_interval = Some(requested_log_interval().unwrap_or(LOG_INTERVAL));
+        }
+
         Progress {
             bar,
             trials: trials as f64,
-            state: Mutex::new(state),
-            last_drawn: Mutex::new(Instant::now()),
+            log_interval,
+            state: Mutex::new(State {
+                finished: 0.0,
+                last_line: Instant::now(),
+            }),
         }
     }
 
     /// Adds a completed fraction of a trial.
     pub(crate) fn add(&self, fraction: f64) {
-        let Ok(mut state) = self.state.lock() else {
-            return;
-        };
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.finished += fraction;
         let share = (state.finished / self.trials).min(1.0);
         self.bar.set_position((share * STEPS) as u64);
-        if state
-            .log_interval
-            .is_some_and(|interval| state.last_message.elapsed() >= interval)
+
+        if let Some(interval) = self.log_interval
+            && state.last_line.elapsed() >= interval
         {
-            state.last_message = Instant::now();
+            state.last_line = Instant::now();
+            let percent = share * 100.0;
             print_message(&format!(
-                "progress: {:.0} % of {} trials",
-                share * 100.0,
+                "progress: {percent:.0} % of {} trials",
                 self.trials
             ));
         }
     }
 
-    /// Shows the main metrics with their confidence intervals above the bar, from the second trial
-    /// on.
-    pub(super) fn show(&self, outcomes: &[CaseTrials]) {
-        let Ok(mut last_drawn) = self.last_drawn.lock() else {
-            return;
-        };
-        let has_intervals = outcomes.iter().any(|outcome| outcome.trials.len() > 1);
-        if self.bar.is_hidden() || !has_intervals || last_drawn.elapsed() < DRAW_INTERVAL {
-            return;
-        }
-        let rows = usize::from(Term::stderr().size().0)
-            .saturating_sub(OTHER_LINES)
-            .max(1);
-        self.bar
-            .set_prefix(format!("{}\n", live_metrics(outcomes, rows)));
-        *last_drawn = Instant::now();
-    }
-
     /// Removes the bar.
     pub(crate) fn finish(&self) {
         self.bar.finish_and_clear();
+    }
+}
+
+fn bar_style() -> ProgressStyle {
+    let time_left = |state: &ProgressState, text: &mut dyn Write| {
+        // The text is a string, so writing cannot fail.
+        let _ = match state.pos() {
+            0 => write!(text, "estimating the time"),
+            _ => write!(text, "about {:#} left", HumanDuration(state.eta())),
+        };
+    };
+    ProgressStyle::with_template("{prefix}{bar:40} {percent:>3} % of {msg}, {left}")
+        .expect("the template is a constant")
+        .with_key("left", time_left)
+}
+
+/// The Python module draws its own bar from frequent lines.
+fn requested_log_interval() -> Option<Duration> {
+    let milliseconds = std::env::var("EDGELAG_PROGRESS_MS").ok()?.parse().ok()?;
+    Some(Duration::from_millis(milliseconds))
+}
+
+/// The main metrics with their confidence intervals above the bar, from the second trial on.
+pub(crate) struct LiveTable<'a> {
+    bar: &'a ProgressBar,
+    state: Mutex<LiveState<'a>>,
+}
+
+struct LiveState<'a> {
+    /// The trials that this process has finished.
+    cases: Vec<CaseTrials<'a>>,
+    last_drawn: Instant,
+}
+
+impl<'a> LiveTable<'a> {
+    /// An empty table; `None` if there is no bar, or if there are too many cases.
+    pub(crate) fn new(progress: &'a Progress, plan: &Plan<'a>) -> Option<LiveTable<'a>> {
+        if progress.bar.is_hidden() || plan.cases.len() > MAX_LIVE_CASES {
+            return None;
+        }
+
+        let cases = plan.cases.iter().map(|case| CaseTrials::new(case, plan));
+        Some(LiveTable {
+            bar: &progress.bar,
+            state: Mutex::new(LiveState {
+                cases: cases.collect(),
+                last_drawn: Instant::now(),
+            }),
+        })
+    }
+
+    /// Adds a finished trial, and draws the table unless it has just been drawn.
+    pub(crate) fn add(&self, id: TrialId, observations: Observations) {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        state.cases[id.case].add(id.trial, observations);
+
+        let has_intervals = state.cases.iter().any(|case| case.trials.len() > 1);
+        if !has_intervals || state.last_drawn.elapsed() < DRAW_INTERVAL {
+            return;
+        }
+
+        let (screen_lines, _) = Term::stderr().size();
+        let lines = usize::from(screen_lines).saturating_sub(OTHER_LINES).max(1);
+        self.bar
+            .set_prefix(format!("{}\n", live_metrics(&state.cases, lines)));
+        state.last_drawn = Instant::now();
     }
 }

@@ -2,25 +2,49 @@
 
 use std::io::ErrorKind;
 use std::path::Path;
+use std::process::ExitCode;
 
 use serde_json::Value;
 
-use super::args::ReportArgs;
+use super::args::{OutputArgs, ReportArgs};
 use super::failure::CliError;
 use super::folder::{Directory, MANIFEST, ResultsFolder};
 use super::output::{display_path, print};
+use super::run::merge::{has_saved_trials, merge};
 use edgelag_report::{PAGE, PageContent, ResultFile};
 
+/// Writes the results of saved trials, or the page of finished results.
+pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
+    match &args.folders[..] {
+        [folder] if !has_saved_trials(folder) => {
+            recreate_page(folder, &args.results)?;
+            Ok(ExitCode::SUCCESS)
+        }
+        folders => merge(folders, &args.results),
+    }
+}
+
 /// Recreates the report page of a results folder from `run.json`.
-pub(super) fn report(args: &ReportArgs) -> Result<(), CliError> {
-    let path = &args.folder;
+fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     // Check before the folder is locked; read again afterwards, when no other run can replace the
     // manifest.
     manifest(&open(path)?)?;
+    if args.needs_trials() {
+        return Err(CliError::user(format!(
+            "{} has no saved trials, so only its page can be made again\n  = help: give these \
+             options to `edgelag run`",
+            display_path(path)
+        )));
+    }
+
     let mut folder = ResultsFolder::open(path, false)?;
     let manifest = manifest(folder.directory())?;
     let page = create_page(folder.directory(), &manifest)?;
     folder.put(&[page], |_| false, &manifest)?;
+
+    if args.quiet {
+        return Ok(());
+    }
     print(&format!("{}\n", display_path(&path.join(PAGE))))
 }
 
@@ -73,7 +97,7 @@ fn manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
 fn not_results_folder(path: &Path, reason: &str) -> CliError {
     CliError::user(format!(
         "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
-         `edgelag run` or `edgelag compare`, by default in results/",
+         `edgelag run`, by default in results/",
         display_path(path)
     ))
 }

@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
 
 #[cfg(unix)]
 use signal_hook::{consts::signal, flag};
@@ -35,6 +38,9 @@ pub struct Signals {
 
 /// Stands for a signal after too much memory was used.
 const MEMORY: usize = usize::MAX;
+
+/// How often [`Signals::exit_on_signal_during`] looks for a signal.
+const WATCH_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Signals {
     /// Installs the handlers of SIGINT and SIGTERM, once in a process.
@@ -82,6 +88,40 @@ impl Signals {
             max_memory: usize::try_from(limit.as_u64()).unwrap_or(usize::MAX),
             ..self
         }
+    }
+
+    /// Does work that changes nothing outside the process, and therefore can be abandoned anywhere.
+    /// If a signal arrives meanwhile, `before_exit` is called and the program ends. So no loop in
+    /// statistics, charts or pages has to look for signals, and none can forget to.
+    pub(crate) fn exit_on_signal_during<R>(
+        &self,
+        work: impl FnOnce() -> R,
+        before_exit: impl FnOnce() + Send,
+    ) -> Result<R, CliError> {
+        let (working, watched) = mpsc::channel::<()>();
+        let watch = move || {
+            loop {
+                let has_ended =
+                    watched.recv_timeout(WATCH_INTERVAL) != Err(RecvTimeoutError::Timeout);
+                if let Some(code) = self.exit_code() {
+                    before_exit();
+                    std::process::exit(code.into());
+                }
+                if has_ended {
+                    return;
+                }
+            }
+        };
+
+        // The scope waits for the watcher, so the program never ends after this function returns.
+        thread::scope(|scope| {
+            thread::Builder::new()
+                .spawn_scoped(scope, watch)
+                .map_err(|error| CliError::io("starting threads", &error))?;
+            let result = work();
+            drop(working);
+            Ok(result)
+        })
     }
 
     /// The exit code of the received signal: 128 plus its number; 2 if too much memory is used.

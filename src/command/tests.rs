@@ -155,37 +155,28 @@ fn compare_replaces_all_results_or_none() {
     assert_atomic(
         "compare",
         &[RUN],
-        "compare @/compare.toml -q -o @/out --threads 1",
+        "run @/compare.toml -q -o @/out --threads 1",
     );
 }
 
 #[test]
 fn sweep_replaces_all_results_or_none() {
-    assert_atomic(
-        "sweep",
-        &[RUN],
-        "sweep @/sweep.toml -q -o @/out --threads 1",
-    );
+    assert_atomic("sweep", &[RUN], "run @/sweep.toml -q -o @/out --threads 1");
 }
 
 #[test]
 fn solve_replaces_all_results_or_none() {
-    assert_atomic(
-        "solve",
-        &[RUN],
-        "solve @/solve.toml -q -o @/out --threads 1",
-    );
+    assert_atomic("solve", &[RUN], "run @/solve.toml -q -o @/out --threads 1");
 }
 
 #[test]
 fn merge_replaces_all_results_or_none() {
-    let shard = |number| {
-        format!("sweep @/sweep.toml -q --shard {number}/2 -o @/shards/{number} --threads 1")
-    };
+    let shard =
+        |number| format!("run @/sweep.toml -q --shard {number}/2 -o @/shards/{number} --threads 1");
     assert_atomic(
         "merge",
         &[RUN, &shard(1), &shard(2)],
-        "merge @/shards -q -o @/out",
+        "report @/shards -q -o @/out",
     );
 }
 
@@ -201,6 +192,6 @@ fn report_replaces_all_results_or_none() {
 
 #[test]
 fn export_replaces_all_results_or_none() {
-    let export = "export history @/run.toml --out @/out/history.csv";
+    let export = "history export @/run.toml --out @/out/history.csv";
     assert_atomic("export", &[export], &format!("{export} --seed 5"));
 }

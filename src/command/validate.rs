@@ -9,9 +9,9 @@ use serde_json::json;
 use super::args::{CardFormat, OverrideArgs, TrialArgs, ValidateArgs};
 use super::calibrate::{measurements, text};
 use super::execution;
-use super::export::{as_history, read_history, record};
 use super::failure::CliError;
 use super::folder::write_named;
+use super::history::export::{as_history, read_history, record};
 use super::output::{display_path, print_document, print_json, print_message, print_results};
 use super::progress::Progress;
 use super::signals::Signals;
@@ -21,7 +21,7 @@ use super::why::ExplainInput;
 use super::writer::exit_code;
 use edgelag_core::case::{Case, Population};
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{Order, Validated, overall_validation, predict, run_plan};
+use edgelag_experiment::{Validated, overall_validation, predict, run};
 use edgelag_measurements::{Observation, Places, judged, location, observations};
 use edgelag_report::{WriteEnd, measured_name, validation, validation_chart, validation_json};
 use edgelag_scenario::{Scenario, quoted};
@@ -68,8 +68,8 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     if !measured.is_empty() {
         let plan = execution::plan(&args.execution_args, &loaded.scenario);
         let threads = execution::threads(&args.execution_args);
-        let outcomes = run_plan(plan, Order::Cases, threads, &on_progress, &|_| {})
-            .map_err(CliError::from_run)?;
+        let outcomes =
+            run(plan.cases, threads, plan.execution, &on_progress).map_err(CliError::from_run)?;
         if let Some(code) = signals.exit_code() {
             return Ok(ExitCode::from(code));
         }

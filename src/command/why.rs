@@ -9,8 +9,8 @@ use std::process::ExitCode;
 
 use super::args::{Format, WhyArgs};
 use super::execution::{self, cores};
-use super::export::{check_order, check_size, check_trial, select_case};
 use super::failure::CliError;
+use super::history::export::{check_order, check_size, check_trial, select_case};
 use super::output::{display_path, pluralize, print_json, print_message, print_results};
 use super::progress::Progress;
 use super::signals::Signals;

@@ -25,7 +25,6 @@ pub use decision::assessment::{Assessment, overall_status};
 pub use decision::checks::{Check, Doubt, Status};
 pub use decision::compare::{
     Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, compare,
-    keep_common_trials,
 };
 pub use decision::figures::{FigureValue, Figures, Missing};
 pub use decision::leaders::{
@@ -39,7 +38,7 @@ pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};
 pub use faults::recovery::{Recovery, RecoveryMetric};
 pub use map::{Link, Map, MapLocation, Usage, maps};
 pub use results::{CaseRun, Results};
-pub use run::{OnTrialFinished, Order, run, run_plan};
+pub use run::run;
 pub use scope::Scope;
 pub use standings::StalePeak;
 pub use summary::{
@@ -48,7 +47,7 @@ pub use summary::{
 };
 pub use theory::{Formula, TheoryRow, beside_theory};
 pub use trials::{
-    CaseId, CaseTrials, JournalHeader, MAX_ANALYSES, MAX_SHARDS, Plan, RunError, StoredFile,
-    TrialId, decode, each_trial, encode, matches_case,
+    CaseId, CaseTrials, MAX_ANALYSES, Plan, RunError, TrialId, decode, each_trial, encode,
+    matches_case,
 };
 pub use validation::{Conformity, Validated, overall as overall_validation, predict};

@@ -4,6 +4,7 @@
 use crate::curves::{Curves, curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::checks::Check;
+use crate::decision::compare::{Comparison, Side, compare_sides};
 use crate::map::{Map, maps};
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::theory::{TheoryRow, beside_theory};
@@ -60,16 +61,11 @@ impl CaseRun {
 
     /// Summarises the trials of a case.
     pub fn of(outcome: &CaseTrials) -> CaseRun {
-        let mut fingerprint: u64 = 0;
-        for trial in &outcome.trials {
-            fingerprint = fingerprint.rotate_left(1) ^ trial.fingerprint;
-        }
-
         CaseRun {
             label: outcome.case.label.clone(),
             execution: outcome.execution,
             trials: outcome.trials.len() as u32,
-            fingerprint,
+            fingerprint: outcome.fingerprint(),
         }
     }
 }
@@ -135,13 +131,38 @@ impl Results {
         }
     }
 
+    /// Each run with its case, in one pass over the cases of the scenario that was run.
+    pub fn runs_with_cases<'c>(
+        &self,
+        cases: &'c [Case],
+    ) -> impl Iterator<Item = (&CaseRun, &'c Case)> {
+        // Runs are in the order of the cases, but partial results lack some.
+        let mut cases = cases.iter();
+        self.case_runs.iter().map_while(move |run| {
+            let case = cases.find(|case| case.label == run.label)?;
+            Some((run, case))
+        })
+    }
+
+    /// Compares each variant with the first one. All must have the same trials.
+    pub fn compare(&self, cases: &[Case]) -> Comparison {
+        let mut sides = Vec::new();
+        for (run, case) in self.runs_with_cases(cases) {
+            sides.push(Side {
+                case,
+                fingerprint: run.fingerprint,
+            });
+        }
+        compare_sides(&sides, &self.summary)
+    }
+
     /// Explains a typical stale read; `None` if there is none, or if this would take too long.
     pub fn typical_read(&self, scenario: &Scenario) -> Option<TypicalRead> {
         let stale_key = self.stale_key.as_ref()?;
 
         let mut operations = 0.0;
-        for run in &self.case_runs {
-            operations += run.case(&scenario.cases).operations() * f64::from(run.trials);
+        for (run, case) in self.runs_with_cases(&scenario.cases) {
+            operations += case.operations() * f64::from(run.trials);
         }
         stale_key.explain(scenario, operations)
     }

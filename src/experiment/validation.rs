@@ -44,7 +44,7 @@ pub struct Validated {
     pub measured: Observation,
     /// The predicted value.
     pub predicted: Estimate,
-    /// The unit of both, as in `edgelag metrics`.
+    /// The unit of both, as in `edgelag list metrics`.
     pub unit: MetricUnit,
     /// Whether they agree; inconclusive if there are too few samples.
     pub verdict: Conformity,

@@ -1,4 +1,4 @@
-//! Reads a history of operations, as `edgelag export history` and `edgelag probe` write it.
+//! Reads a history of operations, as `edgelag history export` and `edgelag probe` write it.
 
 use csv::StringRecord;
 use edgelag_core::model::workload::OpKind;

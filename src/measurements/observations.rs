@@ -15,7 +15,7 @@ pub struct Observation {
     pub location: String,
     /// `read` or `write`.
     pub operation: &'static str,
-    /// The metric, as in `edgelag metrics`.
+    /// The metric, as in `edgelag list metrics`.
     pub metric: &'static str,
     /// The statistic: `p50`, `mean`, `rate`, …
     pub stat: String,

@@ -221,7 +221,7 @@ pub fn preset_named(name: &str) -> Option<&'static Preset> {
 ///
 /// `prefix` is what the user must write before the name of a preset, such as `preset:`.
 pub fn suggest_preset(name: &str, prefix: &str) -> String {
-    const LIST_HELP: &str = "`edgelag presets` lists all presets";
+    const LIST_HELP: &str = "`edgelag list presets` lists all presets";
     const MAX_RELATED: usize = 5;
 
     let names: Vec<&str> = all_presets().map(|preset| preset.name).collect();

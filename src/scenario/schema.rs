@@ -124,7 +124,7 @@ fn play_schema() -> Value {
 
 fn compare_schema() -> Value {
     json!({
-        "description": "Systems that store the data, for `edgelag compare`. Each defines replicas, \
+        "description": "Systems that store the data, for `edgelag run`. Each defines replicas, \
                         replication, caches, service times, limits and prices; this scenario \
                         defines everything else.",
         "type": "object",
@@ -144,7 +144,7 @@ fn variant_schema() -> Value {
     json!({
         "description": "Variants to compare, by name. Each contains edits: dotted keys, or tables \
                         that are merged into the scenario. `extends` adds the system of a preset \
-                        or file, without its workload. Run `edgelag compare` to compare them.",
+                        or file, without its workload. Run `edgelag run` to compare them.",
         "type": "object",
         "additionalProperties": {
             "type": "object",

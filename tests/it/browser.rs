@@ -55,13 +55,10 @@ struct Opened {
 }
 
 impl Opened {
-    fn new(scenario: &str, command: &str) -> Opened {
+    fn new(scenario: &str) -> Opened {
         let browser = Browser::start();
         let folder = Folder::empty().file("world.toml", scenario);
-        folder
-            .edgelag(&format!("{command} world.toml -o out -q"))
-            .run()
-            .exits(0);
+        folder.edgelag("run world.toml -o out -q").run().exits(0);
         let opened = Opened { folder, browser };
         opened.open(DESK);
         opened
@@ -124,7 +121,7 @@ impl Opened {
     reason = "who wants the pictures names their folder"
 )]
 fn the_page_fits_all_screens() {
-    let page = Opened::new(WORLD, "run");
+    let page = Opened::new(WORLD);
     for (width, is_dark) in [
         (1440, false),
         (1440, true),
@@ -160,7 +157,7 @@ fn the_page_fits_all_screens() {
 #[ignore = "needs Chromium"]
 fn charts_have_pointer_selection_and_zoom() {
     let variants = "[variant.short]\n[variant.long]\nnamespace.kv.cache.edge.ttl = '20s'\n";
-    let page = Opened::new(&format!("{WORLD}{variants}"), "compare");
+    let page = Opened::new(&format!("{WORLD}{variants}"));
     let chart = "[data-file='staleness_cdf.svg']";
     let first = |selector: &str| format!("document.querySelector(\"{chart} {selector}\")");
     page.browser
@@ -228,7 +225,7 @@ fn hostile_names_do_no_harm() {
          [variant.{hebrew}.network]\nrtt.constant = \"90ms\"\n"
     );
     let scenario = format!("# Question: is {} harmless?\n{scenario}", HOSTILE[0]);
-    let page = Opened::new(&scenario, "compare");
+    let page = Opened::new(&scenario);
     let scripts = page
         .browser
         .eval("return document.querySelectorAll('script:not([data-file])').length");

@@ -155,7 +155,7 @@ fn places_are_listed() {
     let folder = Folder::empty();
     let codes = |filter: &str| -> Vec<String> {
         let listed = folder
-            .edgelag(&format!("places {filter}"))
+            .edgelag(&format!("list places {filter}"))
             .run()
             .exits(0)
             .stdout();
@@ -172,7 +172,7 @@ fn places_are_listed() {
     assert_eq!(codes("nyc"), ["JFK"]);
     let people = |filter: &str| {
         folder
-            .edgelag(&format!("places {filter}"))
+            .edgelag(&format!("list places {filter}"))
             .run()
             .exits(0)
             .stdout()
@@ -187,7 +187,7 @@ fn places_are_listed() {
         "Adelaide is not in Germany"
     );
     folder
-        .edgelag("places atlantis")
+        .edgelag("list places atlantis")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -227,7 +227,7 @@ error: unknown location `London`
             .file("s.toml", text)
             .file("t.csv", format!("time,location,key\n{rows}"));
         folder
-            .edgelag("export history s.toml")
+            .edgelag("history export s.toml")
             .run()
             .exits(0)
             .stdout()

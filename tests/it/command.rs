@@ -1,6 +1,8 @@
 //! The command line: exit codes (design, section 6), streams and the results folder.
 
+mod options;
 mod results;
+mod resuming;
 
 use std::fs;
 use std::process::Command;
@@ -20,20 +22,20 @@ fn successful_commands_print_results_only() {
         "run small.toml",
         "check small.toml",
         "new",
-        "presets",
-        "presets show workers-kv",
-        "schema",
-        "completions bash",
-        "completions zsh",
-        "completions fish",
-        "man",
+        "list presets",
+        "list presets workers-kv",
+        "generate schema",
+        "generate completions bash",
+        "generate completions zsh",
+        "generate completions fish",
+        "generate man",
         "--help",
         "run --help",
-        "compare small.toml small.toml",
-        "compare --help",
-        "sweep --help",
-        "merge --help",
-        "solve --help",
+        "run small.toml small.toml",
+        "run --help",
+        "run --help",
+        "report --help",
+        "run --help",
         "--version",
     ] {
         let ran = folder.edgelag(args).run().exits(0).says_nothing();
@@ -109,8 +111,8 @@ fn invalid_arguments_have_exit_code_2() {
         "run small.toml --seed -1",
         "run small.toml --seed 9223372036854775808",
         "run small.toml --trials 1.5",
-        "completions tcl",
-        "presets show worker-kv",
+        "generate completions tcl",
+        "list presets worker-kv",
         "run preset:worker-kv",
         "check nope.toml",
         "check .",
@@ -170,7 +172,7 @@ fn control_characters_in_arguments_are_escaped() {
     let folder = Folder::with_small();
     for args in [
         "check",
-        "presets show",
+        "list presets",
         "run small.toml --set",
         "run small.toml -o",
     ] {
@@ -194,10 +196,10 @@ fn a_full_standard_output_is_a_failure() {
     for args in [
         "run small.toml",
         "check small.toml",
-        "schema",
-        "man",
+        "generate schema",
+        "generate man",
         "--help",
-        "completions bash",
+        "generate completions bash",
         "new",
     ] {
         let full = fs::OpenOptions::new()
@@ -219,12 +221,12 @@ fn a_full_standard_output_is_a_failure() {
 fn a_broken_pipe_is_no_failure() {
     let folder = Folder::with_small();
     for args in [
-        "schema",
-        "man",
+        "generate schema",
+        "generate man",
         "--help",
         "run small.toml",
-        "presets",
-        "completions zsh",
+        "list presets",
+        "generate completions zsh",
     ] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
@@ -437,7 +439,7 @@ fn json_is_json_and_only_that() {
         .iter()
         .find(|row| row["metric"] == "stale_rate" && row["location"] == "*");
     assert!((0.0..=1.0).contains(&stale.unwrap()["value"].as_f64().unwrap()));
-    let schema = folder.edgelag("schema").run().exits(0).stdout();
+    let schema = folder.edgelag("generate schema").run().exits(0).stdout();
     let schema: Value = serde_json::from_str(&schema).expect("it is JSON");
     assert!(schema["properties"]["horizon"].is_object());
 }
@@ -517,7 +519,7 @@ error: the scenario is empty
 #[ignore = "slow: 4 s"]
 fn all_included_scenarios_pass_check() {
     let folder = Folder::empty();
-    let listed = folder.edgelag("presets").run().exits(0).stdout();
+    let listed = folder.edgelag("list presets").run().exits(0).stdout();
     let presets: Vec<&str> = listed.lines().take_while(|line| !line.is_empty()).collect();
     assert!(presets.len() >= 3);
     for line in presets {
@@ -528,7 +530,7 @@ fn all_included_scenarios_pass_check() {
             .exits(0)
             .says_nothing();
         let text = folder
-            .edgelag(&format!("presets show {name}"))
+            .edgelag(&format!("list presets {name}"))
             .run()
             .exits(0)
             .stdout();

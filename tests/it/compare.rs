@@ -56,7 +56,7 @@ fn identical_variants_have_no_difference() {
         ("small.toml small.toml", "small-vs-small-2"),
         ("twins.toml", "twins"),
     ] {
-        let ran = folder.edgelag(&format!("compare {args} -v")).run().exits(0);
+        let ran = folder.edgelag(&format!("run {args} -v")).run().exits(0);
         let warning = if out == "twins" {
             "warning: the variants `a` and `b` are equal\n"
         } else {
@@ -164,7 +164,7 @@ fn variants_have_the_same_arrivals_and_links() {
 fn verdicts_appear_in_text_tables_and_json() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
     let ran = folder
-        .edgelag("compare q.toml -v")
+        .edgelag("run q.toml -v")
         .run()
         .exits(0)
         .says_nothing();
@@ -184,7 +184,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         assert!(output.contains(line), "`{line}` is not in:\n{output}");
     }
     let json = folder
-        .edgelag("compare q.toml --format json")
+        .edgelag("run q.toml --format json")
         .run()
         .exits(0)
         .says_nothing()
@@ -250,7 +250,7 @@ fn some_metrics_have_no_better_direction() {
     );
     let folder = Folder::empty().file("s.toml", text);
     let ran = folder
-        .edgelag("compare s.toml -v")
+        .edgelag("run s.toml -v")
         .run()
         .exits(0)
         .says_nothing();
@@ -286,12 +286,12 @@ fn some_metrics_have_no_better_direction() {
 fn comparisons_do_not_depend_on_threads() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
     folder
-        .edgelag("compare q.toml --threads 1 -o one -q")
+        .edgelag("run q.toml --threads 1 -o one -q")
         .run()
         .exits(0)
         .prints_nothing();
     folder
-        .edgelag("compare q.toml --threads 2 -o two -q")
+        .edgelag("run q.toml --threads 2 -o two -q")
         .run()
         .exits(0)
         .prints_nothing();
@@ -312,9 +312,7 @@ fn the_manifest_lists_each_variant() {
     );
     let folder = Folder::empty().file("s.toml", text);
     folder
-        .edgelag(
-            "compare s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone",
-        )
+        .edgelag("run s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone")
         .run()
         .exits(0);
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
@@ -360,10 +358,7 @@ fn several_files_are_run_with_one_seed() {
         .replace("seed = 7\ntrials = 4\n", "seed = 8\ntrials = 9\n")
         .replace("ttl = \"2s\"", "ttl = \"1s\"");
     let folder = Folder::with_small().file("other.toml", other);
-    let ran = folder
-        .edgelag("compare small.toml other.toml")
-        .run()
-        .exits(0);
+    let ran = folder.edgelag("run small.toml other.toml").run().exits(0);
     assert_text(
         ran.stderr(),
         str![[r#"
@@ -387,7 +382,7 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
     );
     let settings = "--seed 3 --trials 2 --set namespace.kv.cache.edge.ttl=4s -o out";
     let ran = folder
-        .edgelag(&format!("compare small.toml other.toml {settings}"))
+        .edgelag(&format!("run small.toml other.toml {settings}"))
         .run()
         .exits(0);
     assert_eq!(ran.stderr(), "");
@@ -402,7 +397,7 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
         "the setting makes them the same"
     );
     let ran = folder
-        .edgelag("compare preset:dynamo-quorum small.toml --trials 2 --allow-different-workloads")
+        .edgelag("run preset:dynamo-quorum small.toml --trials 2 --allow-different-workloads")
         .run()
         .exits(0);
     assert_eq!(
@@ -446,7 +441,7 @@ fn differences_too_small_to_show_are_not_relevant() {
         ),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
-        let ran = folder.edgelag("compare case.toml").run().exits(0);
+        let ran = folder.edgelag("run case.toml").run().exits(0);
         assert!(ran.stdout().contains(answer), "{}", ran.stdout());
     }
 }
@@ -478,7 +473,7 @@ warning: the value of `seed` has no effect, because the scenario sweeps it; to r
         .exits(0)
         .says_nothing();
     folder
-        .edgelag("compare small.toml swept.toml")
+        .edgelag("run small.toml swept.toml")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -492,9 +487,7 @@ error: `swept` cannot be one side of a comparison: it has a `sweep` table
 
 "#]]);
     folder
-        .edgelag(&format!(
-            "compare small.toml swept.toml --set sweep={{}} {set}"
-        ))
+        .edgelag(&format!("run small.toml swept.toml --set sweep={{}} {set}"))
         .run()
         .exits(0);
 }
@@ -505,7 +498,7 @@ fn namespaces_of_a_single_variant_are_listed() {
     let second = "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\n\
                   replication.quorum = { r = 1, w = 1 }\n";
     let folder = Folder::with_small().file("two.toml", with(second));
-    let ran = folder.edgelag("compare small.toml two.toml").run().exits(0);
+    let ran = folder.edgelag("run small.toml two.toml").run().exits(0);
     assert_text(
         ran.stderr(),
         str![[r#"
@@ -522,8 +515,7 @@ note: not compared, because the other variant has no namespace of that name: `lo
 fn variants_are_cases_of_a_run() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
     let ran: Ran = folder.edgelag("run q.toml").run().exits(0);
-    let note =
-        "note: `run` does not compare the variants; to compare them: edgelag compare q.toml\n";
+    let note = "note: `run` does not compare the variants; to compare them: edgelag run q.toml\n";
     assert_eq!(ran.stderr(), note);
     assert!(
         !folder
@@ -531,7 +523,7 @@ fn variants_are_cases_of_a_run() {
             .contains(&"comparison.csv".to_owned())
     );
     let of_run = folder.text("results/q/summary.csv");
-    folder.edgelag("compare q.toml").run().exits(0);
+    folder.edgelag("run q.toml").run().exits(0);
     assert_eq!(folder.text("results/q/summary.csv"), of_run);
     let checked = folder
         .edgelag("check q.toml")
@@ -546,7 +538,7 @@ fn variants_are_cases_of_a_run() {
     // A setting may apply to a single variant.
     folder
         .edgelag(
-            "compare q.toml -o out --set \
+            "run q.toml -o out --set \
              variant.weak.\"namespace.kv.replication\"={quorum={r=2,w=2}}",
         )
         .run()

@@ -336,7 +336,7 @@ fn costs_are_reported_and_compared() {
     );
     let folder = Folder::empty().file("s.toml", text);
     let told = folder
-        .edgelag("compare s.toml -o out -v")
+        .edgelag("run s.toml -o out -v")
         .run()
         .exits(0)
         .sentences();

@@ -5,12 +5,13 @@
 
 mod seldom;
 
+use edgelag_api::pipeline::{Detail, MemoryStore, Pipeline};
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::Measure;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
 use edgelag_core::stats::{Estimate, Histogram, quantiles};
-use edgelag_experiment::{self as experiment, Order, Plan, Summary};
+use edgelag_experiment::{self as experiment, Summary};
 use edgelag_world::Execution;
 
 use crate::lab::{FindByName, all_rows, load_with, measure};
@@ -330,14 +331,15 @@ fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run()
         let scenario = load_with(&text, &[format!("seed={seed}")]);
         let until = edgelag_scenario::precision("stale_rate{op=\"read\"} ± 2%", &scenario.cases[0])
             .unwrap();
-        let plan = Plan {
-            cases: &scenario.cases,
-            execution: Execution::Direct,
-            until: Some(&until),
-        };
-        let outcomes = experiment::run_plan(plan, Order::Cases, 2, &|_| true, &|_| {})
-            .expect("two threads start");
-        let stale = experiment::summarise(&outcomes)
+        let pipeline = Pipeline::new(&scenario, Execution::Direct, Some(&until), 2).unwrap();
+        let mut store = MemoryStore::new(pipeline.plan(), 2, &|_| true);
+        let allotment = pipeline.allot(&mut store).unwrap();
+        let findings = pipeline
+            .findings(&allotment, &store, Detail::Estimates)
+            .unwrap();
+        let stale = findings
+            .results
+            .summary
             .find("kv", "read", "stale_rate", "rate")
             .unwrap();
         let (lo, hi) = stale.interval.expect("four trials have an interval");

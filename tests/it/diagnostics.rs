@@ -119,7 +119,7 @@ error: unknown location `middle-earth`
 15 | at = "middle-earth"
    |      ^^^^^^^^^^^^^^ not a location
    |
-   = help: use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or define it under [locations.own]; `edgelag places` lists all built-in locations
+   = help: use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or define it under [locations.own]; `edgelag list places` lists all built-in locations
 
 "#]],
     );

@@ -293,7 +293,7 @@ impl Ran {
     }
 }
 
-fn signal(process: u32, signal: &str) {
+pub(crate) fn signal(process: u32, signal: &str) {
     let status = Command::new("kill")
         .arg(signal)
         .arg(process.to_string())

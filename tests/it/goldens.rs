@@ -18,9 +18,9 @@ use crate::repository::{assert_generated, root};
 
 /// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
 #[track_caller]
-fn run(command: &str, scenario: &str, folder: &Folder) -> Ran {
+fn run(scenario: &str, options: &str, folder: &Folder) -> Ran {
     folder
-        .edgelag(&format!("{command} scenarios/{scenario}.toml --out"))
+        .edgelag(&format!("run scenarios/{scenario}.toml {options} --out"))
         .arg(folder.at("out"))
         .within(root())
         .run()
@@ -30,9 +30,9 @@ fn run(command: &str, scenario: &str, folder: &Folder) -> Ran {
 /// Runs a published scenario, and compares each of its files with the published file or its
 /// fingerprint.
 #[track_caller]
-fn assert_reproduced(command: &str, scenario: &str) {
+fn assert_reproduced(scenario: &str) {
     let folder = Folder::empty();
-    let ran = run(command, scenario, &folder);
+    let ran = run(scenario, "--format human", &folder);
     let published = format!("results/published/{scenario}");
 
     let out = folder.at("out").display().to_string();
@@ -109,12 +109,12 @@ fn assert_one_answer(folder: &Folder, ran: &Ran) {
 
 /// JSON and Markdown have the published answer. A run prints one format, so each needs a run.
 #[track_caller]
-fn assert_formats_have_the_answer(command: &str, scenario: &str) {
+fn assert_formats_have_the_answer(scenario: &str) {
     let published = root().join(format!("results/published/{scenario}/answer.txt"));
     let published = fs::read_to_string(published).unwrap().replace("\n  ", " ");
 
     let folder = Folder::empty();
-    let json = run(&format!("{command} --format json"), scenario, &folder).stdout();
+    let json = run(scenario, "--format json", &folder).stdout();
     let answer = answer(&folder);
     assert_eq!(
         published.lines().take(answer.len()).collect::<Vec<_>>(),
@@ -125,7 +125,7 @@ fn assert_formats_have_the_answer(command: &str, scenario: &str) {
     assert_eq!(json["answer"], Value::from(answer.clone()));
 
     let folder = Folder::empty();
-    let markdown = run(&format!("{command} --format markdown"), scenario, &folder).stdout();
+    let markdown = run(scenario, "--format markdown", &folder).stdout();
     // The goals are a second list.
     let first_list: Vec<String> = markdown
         .lines()
@@ -140,94 +140,94 @@ fn assert_formats_have_the_answer(command: &str, scenario: &str) {
 /// The two shortest published comparisons.
 #[test]
 fn json_and_markdown_have_the_published_answer() {
-    assert_formats_have_the_answer("compare", "partition");
-    assert_formats_have_the_answer("run", "trace-replay");
+    assert_formats_have_the_answer("partition");
+    assert_formats_have_the_answer("trace-replay");
 }
 
 /// All other published scenarios with several cases.
 #[test]
 #[ignore = "slow: 170 s"]
 fn before_release_json_and_markdown_have_all_published_answers() {
-    assert_formats_have_the_answer("compare", "flash-crowd");
-    assert_formats_have_the_answer("compare", "policies-side-by-side");
-    assert_formats_have_the_answer("run", "cost-of-ttl");
-    assert_formats_have_the_answer("run", "edge-cache-ttl");
-    assert_formats_have_the_answer("run", "outage-and-refill");
-    assert_formats_have_the_answer("run", "quorum-n-r-w");
-    assert_formats_have_the_answer("solve", "capacity-plan");
-    assert_formats_have_the_answer("solve", "capacity-plan-cheapest");
+    assert_formats_have_the_answer("flash-crowd");
+    assert_formats_have_the_answer("policies-side-by-side");
+    assert_formats_have_the_answer("cost-of-ttl");
+    assert_formats_have_the_answer("edge-cache-ttl");
+    assert_formats_have_the_answer("outage-and-refill");
+    assert_formats_have_the_answer("quorum-n-r-w");
+    assert_formats_have_the_answer("capacity-plan");
+    assert_formats_have_the_answer("capacity-plan-cheapest");
 }
 
 #[test]
 fn quickstart() {
-    assert_reproduced("run", "quickstart");
+    assert_reproduced("quickstart");
 }
 
 #[test]
 fn user_preferences() {
-    assert_reproduced("run", "user-preferences");
+    assert_reproduced("user-preferences");
 }
 
 #[test]
 fn two_namespaces() {
-    assert_reproduced("run", "two-namespaces");
+    assert_reproduced("two-namespaces");
 }
 
 #[test]
 fn partition() {
-    assert_reproduced("compare", "partition");
+    assert_reproduced("partition");
 }
 
 #[test]
 fn trace_replay() {
-    assert_reproduced("run", "trace-replay");
+    assert_reproduced("trace-replay");
 }
 
 #[test]
 fn cost_of_ttl() {
-    assert_reproduced("run", "cost-of-ttl");
+    assert_reproduced("cost-of-ttl");
 }
 
 #[test]
 #[ignore = "slow: 3 s"]
 fn edge_cache_ttl() {
-    assert_reproduced("run", "edge-cache-ttl");
+    assert_reproduced("edge-cache-ttl");
 }
 
 #[test]
 #[ignore = "slow: 4 s"]
 fn flash_crowd() {
-    assert_reproduced("compare", "flash-crowd");
+    assert_reproduced("flash-crowd");
 }
 
 #[test]
 #[ignore = "slow: 7 s"]
 fn quorum_n_r_w() {
-    assert_reproduced("run", "quorum-n-r-w");
+    assert_reproduced("quorum-n-r-w");
 }
 
 #[test]
 #[ignore = "slow: 13 s"]
 fn outage_and_refill() {
-    assert_reproduced("run", "outage-and-refill");
+    assert_reproduced("outage-and-refill");
 }
 
 #[test]
 #[ignore = "slow: 17 s"]
 fn policies_side_by_side() {
-    assert_reproduced("compare", "policies-side-by-side");
+    assert_reproduced("policies-side-by-side");
 }
 
 #[test]
 #[ignore = "slow: 32 s"]
 fn capacity_plan() {
-    assert_reproduced("solve", "capacity-plan");
+    assert_reproduced("capacity-plan");
 }
 
 #[test]
 #[ignore = "slow: 27 s"]
 fn capacity_plan_cheapest() {
-    assert_reproduced("solve", "capacity-plan-cheapest");
+    assert_reproduced("capacity-plan-cheapest");
 }
 
 /// The README shows the exact output of its first command.
@@ -255,7 +255,7 @@ fn the_guide_shows_the_current_verdicts() {
     let folder = Folder::empty();
     let scenario = root().join("scenarios/quorum-or-cache.toml");
     let printed = folder
-        .edgelag("compare --out out")
+        .edgelag("run --out out")
         .arg(scenario)
         .run()
         .exits(0)

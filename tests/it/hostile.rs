@@ -94,10 +94,10 @@ fn a_sweep_writes_through_no_link() {
         .file("mine.txt", MINE);
     fs::create_dir(folder.at("out")).unwrap();
     symlink("../mine.txt", folder.at("out/.trials.edgelag.tmp")).unwrap();
-    folder.edgelag("sweep s.toml -q -o out").run().exits(0);
+    folder.edgelag("run s.toml -q -o out").run().exits(0);
     symlink("../mine.txt", folder.at("out/trials.edgelag")).unwrap();
     folder
-        .edgelag("sweep s.toml -q -o out")
+        .edgelag("run s.toml -q -o out")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
@@ -105,7 +105,7 @@ error: opening out/trials.edgelag: it is a symbolic link; links are not followed
 
 "#]]);
     folder
-        .edgelag("merge out -q -o merged")
+        .edgelag("report out -q -o merged")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
@@ -217,7 +217,7 @@ fn pipes_in_the_place_of_files_are_refused() {
         ("run.json", "run small.toml -o out"),
         (".edgelag.lock", "report out"),
         (".edgelag.lock", "run small.toml -o out"),
-        ("trials.edgelag", "merge out"),
+        ("trials.edgelag", "report out"),
     ] {
         let folder = results();
         let _ = fs::remove_file(folder.at("out").join(name));

@@ -183,7 +183,7 @@ fn operations<const N: usize>(
 ) -> [(String, f64, u32); N] {
     let folder = Folder::empty().file("lesson.toml", lesson.scenario);
     let history = folder
-        .edgelag("export history lesson.toml")
+        .edgelag("history export lesson.toml")
         .run()
         .exits(0)
         .stdout();

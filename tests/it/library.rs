@@ -32,10 +32,10 @@ fn results(options: &Options) -> Results {
 }
 
 /// `edgelag COMMAND small.toml` writes and prints exactly what the library returns.
-fn same_as_command(command: &str, text: &str) {
+fn same_as_command(text: &str) {
     let folder = Folder::empty().file("small.toml", text);
     let args = format!(
-        "{command} small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
+        "run small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
          --out out"
     );
     let printed = folder.edgelag(&args).run().exits(0).stdout();
@@ -62,20 +62,22 @@ fn same_as_command(command: &str, text: &str) {
     for (name, content) in results.files() {
         assert!(
             content == folder.bytes(&format!("out/{name}")),
-            "{command}: {name} differs"
+            "{name} differs"
         );
     }
 }
 
 #[test]
 fn files_are_those_of_the_command() {
-    same_as_command("run", SCENARIO);
-    same_as_command(
-        "sweep",
-        &format!("{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"),
-    );
+    same_as_command(SCENARIO);
+    same_as_command(&format!(
+        "{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"
+    ));
     let variants = "[variant.one]\n\"namespace.settings.keys.count\" = 1\n[variant.ten]\n";
-    same_as_command("compare", &format!("{SCENARIO}\n{variants}"));
+    same_as_command(&format!("{SCENARIO}\n{variants}"));
+    same_as_command(&format!(
+        "minimise = \"stale\"\n{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"
+    ));
 }
 
 #[test]

@@ -106,7 +106,7 @@ error: the scenario has no location in South America
 5 | client.c = { at = 'south-america', namespace = 'kv', arrivals.poisson = '9/s' }
   |                   ^^^^^^^^^^^^^^^
   |
-  = help: `edgelag places` shows the region of each city
+  = help: `edgelag list places` shows the region of each city
 
 "#]],
     );

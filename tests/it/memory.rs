@@ -215,30 +215,23 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
     );
 }
 
-/// 100 cases of 20 trials: `run` keeps 2,000 trials, and `sweep` those of one case and the results
-/// of all.
+/// A run keeps the trials of one case for each thread, and the results of all. So 100 cases of 20
+/// trials need far less than one case of 2,000.
 #[test]
-fn a_sweep_has_an_estimate_of_its_own() {
+fn the_trials_of_many_cases_are_not_kept_together() {
     let sweep = "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", \
                  steps = 100 }\n";
     let folder =
         Folder::with_small().file("sweep.toml", format!("{}{sweep}", crate::edgelag::SMALL));
-    assert!(
-        !folder
-            .edgelag("check small.toml")
-            .run()
-            .exits(0)
-            .stdout()
-            .contains("`sweep`")
-    );
-    let text = folder
-        .edgelag("check sweep.toml --trials 20 --threads 1")
-        .run()
-        .exits(0)
-        .stdout();
-    let [run, sweep] = [" and ", "instead of `run`: about "].map(|before| {
+    let estimate = |arguments: &str| {
+        let command = format!("check {arguments} --threads 1");
+        let text = folder.edgelag(&command).run().exits(0).stdout();
         let (_, estimates) = text.split_once("to run it").expect("there is an estimate");
-        bytes(estimates.split_once(before).expect("there are two").1)
-    });
-    assert!(run > 10.0 * sweep, "{text}");
+        let (_, memory) = estimates.split_once(" and ").expect("it has two parts");
+        bytes(memory)
+    };
+
+    let one_case = estimate("small.toml --trials 2000");
+    let many_cases = estimate("sweep.toml --trials 20");
+    assert!(one_case > 10.0 * many_cases, "{one_case} and {many_cases}");
 }

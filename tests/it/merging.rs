@@ -289,7 +289,7 @@ fn features_that_need_a_total_order_are_refused() {
         ran.stderr().clone()
     };
     assert_eq!(
-        refused("export history s.toml"),
+        refused("history export s.toml"),
         "error: a history needs a total order of the versions of a key, but the replicas of namespace \
          `kv` merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a clock for this \
          namespace\n"

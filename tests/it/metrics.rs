@@ -9,7 +9,11 @@ use crate::repository::root;
 
 #[test]
 fn the_command_lists_them() {
-    let listed = Folder::empty().edgelag("metrics").run().exits(0).stdout();
+    let listed = Folder::empty()
+        .edgelag("list metrics")
+        .run()
+        .exits(0)
+        .stdout();
     for metric in METRICS {
         let has_it = |line: &str| line.starts_with(metric.name) && line.contains(metric.meaning);
         assert!(

@@ -69,7 +69,7 @@ fn the_page_needs_only_the_manifest() {
 fn a_comparison_has_a_page() {
     let folder = small().file("other.toml", SMALL.replace("r = 1", "r = 2"));
     folder
-        .edgelag("compare --quiet --out both small.toml other.toml")
+        .edgelag("run --quiet --out both small.toml other.toml")
         .run()
         .exits(0);
     let written = folder.bytes("both/report.html");
@@ -77,7 +77,7 @@ fn a_comparison_has_a_page() {
     assert!(folder.bytes("both/report.html") == written);
     let page = folder.text("both/report.html");
     assert!(page.contains("other compared with small"));
-    assert!(page.contains("edgelag compare small.toml other.toml --seed 7 --trials 4"));
+    assert!(page.contains("edgelag run small.toml other.toml --seed 7 --trials 4"));
 }
 
 /// The title of a chart states what it shows, in the words of the answer.
@@ -112,7 +112,7 @@ fn titles_name_no_system_without_a_significant_difference() {
     let variants = "[variant.a]\n[variant.b]\n\"client.users.arrivals.poisson\" = \"20.01/s\"\n";
     let folder = Folder::empty().file("alike.toml", format!("{SMALL}{variants}"));
     let ran = folder
-        .edgelag("compare alike.toml --trials 3 -o out")
+        .edgelag("run alike.toml --trials 3 -o out")
         .run()
         .exits(0);
     assert!(
@@ -186,7 +186,7 @@ fn a_system_has_one_colour_and_shows_values_at_the_pointer() {
     let plain = SMALL.replace("cache.edge = { ttl = \"2s\" }", "");
     let folder = Folder::with_small().file("plain.toml", plain);
     folder
-        .edgelag("compare plain.toml small.toml -q -o both")
+        .edgelag("run plain.toml small.toml -q -o both")
         .run()
         .exits(0);
     let timeline = folder.text("both/timeline.svg");
@@ -311,7 +311,7 @@ fn folders_without_results_are_refused() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: nowhere is not a results folder of edgelag: it is not a folder
-  = help: use a folder written by `edgelag run` or `edgelag compare`, by default in results/
+  = help: use a folder written by `edgelag run` or `edgelag run`, by default in results/
 
 "#]]);
     assert!(!folder.at("nowhere").exists(), "looking makes no folder");

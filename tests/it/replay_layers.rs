@@ -90,18 +90,18 @@ fn large_traces_work_with_shares() {
     .replace("w = 1 } }", "w = 1 }, cache.edge.ttl = \"1s\" }");
     let folder = Folder::empty().file("s.toml", &text).file("t.csv", &trace);
     folder
-        .edgelag("sweep s.toml --quiet --out whole")
+        .edgelag("run s.toml --quiet --out whole")
         .run()
         .exits(0);
     for share in ["1/2", "2/2"] {
         folder
-            .edgelag(&format!("sweep s.toml --quiet --shard {share}"))
+            .edgelag(&format!("run s.toml --quiet --shard {share}"))
             .run()
             .exits(0);
     }
     assert!(folder.bytes("results/s-shards/1-of-2/trials.edgelag").len() < 1 << 20);
     folder
-        .edgelag("merge results/s-shards --quiet --out merged")
+        .edgelag("report results/s-shards --quiet --out merged")
         .run()
         .exits(0);
     assert_eq!(
@@ -110,7 +110,7 @@ fn large_traces_work_with_shares() {
     );
     let folder = folder.file("t.csv", TRACE);
     let error = folder
-        .edgelag("merge results/s-shards --quiet --out other")
+        .edgelag("report results/s-shards --quiet --out other")
         .run()
         .exits(2)
         .stderr();
@@ -124,7 +124,7 @@ error: t.csv has changed since the shards were run
     );
     std::fs::remove_file(folder.at("t.csv")).expect("it was there");
     let error = folder
-        .edgelag("merge results/s-shards --quiet --out other")
+        .edgelag("report results/s-shards --quiet --out other")
         .run()
         .exits(2)
         .stderr();

@@ -34,7 +34,7 @@ mix = { write = 1 }
 fn solve(text: &str, goal: &str, more: &str) -> (Folder, crate::edgelag::Ran) {
     let folder = Folder::empty().file("s.toml", text);
     let ran = folder
-        .edgelag(&format!("solve s.toml {more}"))
+        .edgelag(&format!("run s.toml {more}"))
         .set(&format!("require=['{goal}']"))
         .run();
     (folder, ran)
@@ -57,7 +57,7 @@ fn an_interrupted_search_gives_the_same_results() {
     let folder = Folder::empty().file("s.toml", TTL);
     let command = || {
         folder
-            .edgelag("solve s.toml")
+            .edgelag("run s.toml")
             .set("require=['stale_rate < 22%']")
     };
     finish_after_kills(&folder, command, 8_000);

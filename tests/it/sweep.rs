@@ -9,7 +9,6 @@ mod slurm;
 
 use edgelag_core::base::RngStream;
 use rand::RngExt;
-use snapbox::str;
 
 use crate::edgelag::{Edgelag, Folder, Ran, until};
 
@@ -38,7 +37,7 @@ mix = { read = 0.9, write = 0.1 }
 #[track_caller]
 pub(super) fn undisturbed(text: &str) -> Vec<(String, Vec<u8>)> {
     let folder = Folder::empty().file("s.toml", text);
-    let code = folder.edgelag("sweep s.toml").run().code();
+    let code = folder.edgelag("run s.toml").run().code();
     assert!(matches!(code, 0 | 1 | 3), "{code}");
     folder.results("results/s")
 }
@@ -72,25 +71,14 @@ fn an_interrupted_sweep_gives_the_same_results() {
         .replace("10s", "1min");
     let expected = undisturbed(&text);
     let folder = Folder::empty().file("s.toml", text);
-    finish_after_kills(&folder, || folder.edgelag("sweep s.toml"), 20_000);
+    finish_after_kills(&folder, || folder.edgelag("run s.toml"), 20_000);
     assert!(folder.results("results/s") == expected, "the bytes differ");
 }
 
-/// `run` covers the same points. Its tables are identical to those of `sweep`, except the command
-/// in the manifest and the page.
 #[test]
-fn a_sweep_gives_the_results_of_a_run() {
+fn a_sweep_has_a_column_for_each_axis() {
     let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("run s.toml -o run").run().exits(0);
-    folder.edgelag("sweep s.toml -o sweep").run().exits(0);
-    for (name, bytes) in folder.results("run") {
-        if name != "run.json" && name != "report.html" {
-            assert!(
-                folder.bytes(&format!("sweep/{name}")) == bytes,
-                "{name} differs"
-            );
-        }
-    }
+    folder.edgelag("run s.toml -o sweep").run().exits(0);
     let names = folder.names("sweep");
     assert!(
         names.contains(&"sweep.svg".to_owned()) && !names.contains(&"trials.edgelag".to_owned())
@@ -102,37 +90,5 @@ fn a_sweep_gives_the_results_of_a_run() {
     assert!(
         table.contains("s,w=2 poisson=10/s,2,10,kv,*,read,stale_rate,rate,"),
         "{table}"
-    );
-}
-
-#[test]
-fn scenarios_without_a_sweep_are_refused() {
-    let folder = Folder::with_small();
-    folder
-        .edgelag("sweep small.toml")
-        .run()
-        .exits(2)
-        .stderr_eq(str![[r#"
-error: small.toml has no [sweep] table
-  = help: to run a single case: edgelag run small.toml
-  = help: or add a list or a range of values: [sweep] "client.users.arrivals.poisson" = { from = "10/s", to = "1000/s", steps = 7, scale = "log" }
-
-"#]]);
-    let variants = format!("{}[variant.a]\n[variant.b]\n", crate::edgelag::SMALL);
-    let folder = folder.file("arms.toml", variants);
-    folder
-        .edgelag("sweep arms.toml")
-        .run()
-        .exits(2)
-        .stderr_eq(str![[r#"
-warning: the variants `a` and `b` are equal
-error: arms.toml has variants; a sweep needs a [sweep] table instead
-  = help: to compare the variants: edgelag compare arms.toml
-
-"#]]);
-    assert_eq!(
-        folder.names("."),
-        ["arms.toml", "small.toml"],
-        "mistakes leave nothing behind"
     );
 }

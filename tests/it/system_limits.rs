@@ -76,7 +76,7 @@ fn a_ttl_below_the_minimum_is_warned_of() {
 fn a_system_beyond_its_limits_is_not_ranked() {
     let folder = Folder::empty().file("app.toml", WORKLOAD);
     let text = folder
-        .edgelag("compare app.toml --on cloudfront-kvs,etcd,dynamodb-mrec")
+        .edgelag("run app.toml --on cloudfront-kvs,etcd,dynamodb-mrec")
         .run()
         .exits(0)
         .stdout();

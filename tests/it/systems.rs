@@ -159,12 +159,12 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
         .file("listed.toml", listed)
         .file("mine.toml", SMALL);
     folder
-        .edgelag("compare app.toml --on etcd,mine.toml -o a")
+        .edgelag("run app.toml --on etcd,mine.toml -o a")
         .run()
         .exits(0)
         .says_nothing();
     folder
-        .edgelag("compare listed.toml -o b")
+        .edgelag("run listed.toml -o b")
         .run()
         .exits(0)
         .says_nothing();
@@ -194,7 +194,7 @@ fn results_of_systems_do_not_replace_those_of_the_scenario() {
     folder.edgelag("run small.toml -q").run().exits(0);
     let before = folder.text("results/small/summary.csv");
     folder
-        .edgelag("compare small.toml --on other.toml,etcd -q")
+        .edgelag("run small.toml --on other.toml,etcd -q")
         .run()
         .exits(0);
     assert_eq!(folder.text("results/small/summary.csv"), before);
@@ -210,7 +210,7 @@ fn check_accepts_systems() {
         format!("{WORKLOAD}[fault.cut]\nwhat.cut-off.at = \"SIN\"\n"),
     );
     for systems in ["etcd", "etcd,small", "etcd,small.toml"] {
-        let [check, compare] = ["check", "compare"].map(|command| {
+        let [check, compare] = ["check", "run"].map(|command| {
             folder
                 .edgelag(&format!("{command} app.toml --on {systems}"))
                 .run()
@@ -222,8 +222,8 @@ fn check_accepts_systems() {
     }
     let folder = folder.file("app.toml", WORKLOAD);
     let on = "app.toml --on etcd,small.toml --set horizon=3s";
-    let [check, compare] = ["check", "compare"]
-        .map(|command| folder.edgelag(&format!("{command} {on}")).run().exits(0));
+    let [check, compare] =
+        ["check", "run"].map(|command| folder.edgelag(&format!("{command} {on}")).run().exits(0));
     assert_eq!(check.stderr(), compare.stderr());
     assert!(
         check.stdout().contains(" · 2 cases · "),
@@ -298,31 +298,11 @@ fn results_contain_the_files_of_the_workload() {
         "from,to,rtt_ms\nFRA,SIN,150\nFRA,IAD,90\nIAD,SIN,220\n",
     );
     folder
-        .edgelag("compare app.toml --on small.toml,other.toml -o out")
+        .edgelag("run app.toml --on small.toml,other.toml -o out")
         .run()
         .exits(0);
     std::fs::remove_file(folder.at("rtt.csv")).unwrap();
     folder.edgelag("why out --quiet").run().exits(0);
-}
-
-/// Commands that are suggested keep the changes of the user.
-#[test]
-fn suggested_commands_keep_the_settings() {
-    let listed = format!("{WORKLOAD}[compare]\nsystems = [\"etcd\", \"zookeeper\"]\n");
-    let folder = Folder::with_small().file("listed.toml", listed);
-    let options = "--set horizon=3s --trials 2";
-    for (command, suggestion) in [
-        ("run listed.toml", "edgelag compare listed.toml"),
-        ("sweep listed.toml", "edgelag compare listed.toml"),
-        ("sweep small.toml", "edgelag run small.toml"),
-        ("compare small.toml", "edgelag compare small.toml"),
-    ] {
-        let said = folder
-            .edgelag(&format!("{command} {options}"))
-            .run()
-            .stderr();
-        assert!(said.contains(&format!("{suggestion} {options}")), "{said}");
-    }
 }
 
 /// The traps of people who compared presets: different workloads, and a scenario that hides the
@@ -331,7 +311,7 @@ fn suggested_commands_keep_the_settings() {
 fn unlike_scenarios_are_not_compared_unawares() {
     let folder = Folder::with_small();
     folder
-        .edgelag("compare preset:workers-kv preset:dynamodb-mrec preset:etcd")
+        .edgelag("run preset:workers-kv preset:dynamodb-mrec preset:etcd")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -346,7 +326,7 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
    = help: client.users.arrivals: `{ poisson = "100/s" }` in `dynamodb-mrec`, `{ poisson = "20/s" }` in `workers-kv`
    = help: client.users.mix: `{ read = 0.95, write = 0.05 }` in `dynamodb-mrec`, `{ read = 0.999, update = 0.0009, delete = 0.0001 }` in `workers-kv`
    = help: client.users.access: not set in `dynamodb-mrec`, `{ lognormal = { median = "0.28ms", sigma = 1.7 } }` in `workers-kv`
-   = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
+   = help: to compare systems under one workload: edgelag run SCENARIO --on SYSTEM,SYSTEM
    = help: to compare them anyway: --allow-different-workloads
 
 "#]]);
@@ -358,7 +338,7 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
     assert_text(
         warnings.join("\n"),
         str![[r#"
-the variant `mrec` keeps `namespace.kv.replication` of the scenario instead of that of preset:dynamodb-mrec; to compare systems under one workload, use `edgelag compare SCENARIO --on SYSTEM,…`
+the variant `mrec` keeps `namespace.kv.replication` of the scenario instead of that of preset:dynamodb-mrec; to compare systems under one workload, use `edgelag run SCENARIO --on SYSTEM,…`
 the variants `current` and `same` are equal
 "#]],
     );
@@ -392,11 +372,7 @@ fn the_merged_scenario_names_its_sources() {
 #[test]
 fn wrong_systems_are_reported() {
     let mut messages = Transcript::default();
-    for systems in [
-        r#"["etcd"]"#,
-        r#"["etcd", "etcd"]"#,
-        r#"["etcd", "dynamodb-mrecc"]"#,
-    ] {
+    for systems in ["[]", r#"["etcd", "etcd"]"#, r#"["etcd", "dynamodb-mrecc"]"#] {
         let error = load(WORKLOAD, &[&format!("compare.systems={systems}")]).unwrap_err();
         messages.add(systems, error.to_string());
     }

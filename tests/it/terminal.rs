@@ -37,7 +37,7 @@ fn a_table_of_five_variants_has_all_metrics() {
     let folder = names.iter().fold(Folder::empty(), |folder, name| {
         folder.file(&format!("{name}.toml"), SMALL)
     });
-    let command = format!("compare {}.toml --trials 2 -o out", names.join(".toml "));
+    let command = format!("run {}.toml --trials 2 -o out", names.join(".toml "));
     let narrow = folder.edgelag(&command).run().exits(0).stdout();
     assert_narrow(&narrow);
     let wide = folder
@@ -98,7 +98,7 @@ fn a_comparison_of_many_systems_fits_a_screen() {
     let text = format!("{SMALL}{}", (0..17).map(variant).collect::<String>());
     let folder = Folder::empty().file("s.toml", text);
     let text = folder
-        .edgelag("compare s.toml --color always")
+        .edgelag("run s.toml --color always")
         .run()
         .exits(0)
         .stdout();
@@ -119,7 +119,7 @@ fn a_comparison_of_many_systems_fits_a_screen() {
             .contains("\u{1b}[1;32m")
     };
     assert!(highlighted(0), "{text}");
-    let plain = folder.edgelag("compare s.toml").run().exits(0).stdout();
+    let plain = folder.edgelag("run s.toml").run().exits(0).stdout();
     assert!(!plain.contains('\u{1b}'), "{plain}");
     assert_text(plain, stored("terminal/many_variants"));
 }
@@ -137,7 +137,7 @@ fn two_variants_are_compared_side_by_side() {
     );
     let text = Folder::empty()
         .file("s.toml", text)
-        .edgelag("compare s.toml --seed 9")
+        .edgelag("run s.toml --seed 9")
         .run()
         .exits(0)
         .stdout();
@@ -173,7 +173,7 @@ fn a_system_that_answers_too_little_is_not_ranked() {
     );
     let text = Folder::empty()
         .file("s.toml", text)
-        .edgelag("compare s.toml")
+        .edgelag("run s.toml")
         .run()
         .exits(0)
         .stdout();
@@ -248,7 +248,7 @@ fn the_best_system_depends_on_the_figure() {
     let text = text.replace("22s", "62s");
     let text = Folder::empty()
         .file("s.toml", text)
-        .edgelag("compare s.toml")
+        .edgelag("run s.toml")
         .run()
         .exits(0)
         .stdout();

@@ -57,19 +57,20 @@ fn single_trials_add_up_to_the_summary() {
 }
 
 #[test]
-fn a_sweep_has_the_same_trials_as_a_run() {
+fn a_shard_has_the_same_trials_as_a_run() {
     let folder = Folder::empty().file(
         "s.toml",
         format!("{SMALL}\n[sweep]\nhorizon = [\"20s\", \"30s\"]\n"),
     );
-    for command in ["run", "sweep"] {
-        folder
-            .edgelag(&format!("{command} s.toml --each-trial -o {command}"))
-            .run()
-            .exits(0);
+    for command in [
+        "run s.toml --each-trial -o run",
+        "run s.toml --shard 1/1 -o shard",
+        "report shard --each-trial -o merged",
+    ] {
+        folder.edgelag(command).run().exits(0);
     }
     assert_eq!(
         folder.text("run/trials.csv"),
-        folder.text("sweep/trials.csv")
+        folder.text("merged/trials.csv")
     );
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use edgelag_experiment::{self as experiment, CaseTrials, Order, Row};
+use edgelag_experiment::{self as experiment, CaseTrials, Row, TrialId};
 use edgelag_report::live_metrics;
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
@@ -19,17 +19,21 @@ fn seen<T: Send>(
     look: impl Fn(&[CaseTrials]) -> T + Sync,
 ) -> (Vec<T>, Vec<CaseTrials<'_>>) {
     let looks = Mutex::new(Vec::new());
-    let heed = |outcomes: &[CaseTrials]| looks.lock().expect("nobody panics").push(look(outcomes));
     let plan = experiment::Plan {
         cases: &scenario.cases,
         execution: Execution::Direct,
         until: None,
     };
-    let outcomes = experiment::run_plan(plan, Order::Cases, threads, &|_| true, &heed);
-    (
-        looks.into_inner().expect("nobody panics"),
-        outcomes.expect("the threads start"),
-    )
+    let outcomes = Mutex::new(vec![CaseTrials::new(&scenario.cases[0], &plan)]);
+    let on_finished = |id: TrialId, observations| {
+        let mut outcomes = outcomes.lock().unwrap();
+        outcomes[id.case].add(id.trial, observations);
+        looks.lock().unwrap().push(look(&outcomes));
+    };
+
+    let trials: Vec<TrialId> = plan.jobs().collect();
+    experiment::each_trial(&plan, &trials, threads, &|_| true, &on_finished).unwrap();
+    (looks.into_inner().unwrap(), outcomes.into_inner().unwrap())
 }
 
 /// Each update adds the next trial in order, and the last one equals the summary.
@@ -107,7 +111,7 @@ fn trials_are_added_to_the_points_of_a_sweep() {
         format!("{SMALL}\n[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"20s\"]\n"),
     );
     let message = folder
-        .edgelag(&format!("sweep ttls.toml --until {until} -o out"))
+        .edgelag(&format!("run ttls.toml --until {until} -o out"))
         .run()
         .exits(0)
         .stderr();
@@ -135,7 +139,7 @@ fn a_wrong_precision_is_an_error() {
     let folder = Folder::with_small();
 
     let mut messages = Transcript::default();
-    for until in ["0%", "soon", "stale+-1%"] {
+    for until in ["0%", "soon", "stael+-1%"] {
         let output = folder
             .edgelag(&format!("run small.toml -o out --until {until}"))
             .run()

@@ -45,7 +45,7 @@ pub(crate) struct PublishedFigure {
     /// Why edgelag differs from it, or what kind of limit it is; may be empty.
     #[serde(default)]
     pub(crate) reason: String,
-    /// The region of the clients, as in `edgelag places`; all regions if empty.
+    /// The region of the clients, as in `edgelag list places`; all regions if empty.
     #[serde(default)]
     pub(crate) region: String,
 }

@@ -45,8 +45,8 @@ const HEAD: usize = 32;
 const COMMANDS: [&str; 5] = [
     "report @/results",
     "why @/results --quiet",
-    "merge @/shares/1 @/shares/2 --quiet --out @/merged",
-    "sweep @/plan.toml --quiet --shard 1/2 --out @/shares/1",
+    "report @/shares/1 @/shares/2 --quiet --out @/merged",
+    "run @/plan.toml --quiet --shard 1/2 --out @/shares/1",
     "run @/plan.toml --quiet --out @/results",
 ];
 
@@ -69,8 +69,8 @@ impl Folders {
         folders.write("plan.toml", SCENARIO.as_bytes());
         for command in [
             "run @/plan.toml --quiet --out @/results",
-            "sweep @/plan.toml --quiet --shard 1/2 --out @/shares/1",
-            "sweep @/plan.toml --quiet --shard 2/2 --out @/shares/2",
+            "run @/plan.toml --quiet --shard 1/2 --out @/shares/1",
+            "run @/plan.toml --quiet --shard 2/2 --out @/shares/2",
         ] {
             let output = folders.carry_out(command);
             assert!(
@@ -146,7 +146,7 @@ impl Folders {
             })
             .collect();
         match output.status.code() {
-            // 5: `merge` has left out damaged trials, and says so.
+            // 5: `report` has left out damaged trials, and says so.
             None | Some(6..) => Some(format!("{}: {stderr}", output.status)),
             _ if !top.is_empty() => Some(format!("it wrote {}", top.join(", "))),
             _ if fs::read(self.root.join("secret")).is_ok_and(|is| is == OUTSIDE.as_bytes()) => {

@@ -18,4 +18,4 @@ quoted() {
 sweep=$(sbatch --parsable --array="1-$tasks" "$here/sweep.sbatch" "$scenario" "$results-shards")
 # Exit codes 1 and 3 report failed and inconclusive goals, not errors.
 sbatch --parsable --dependency="afterok:$sweep" --job-name=edgelag-merge \
-    --wrap "edgelag merge $(quoted "$results-shards") --out $(quoted "$results") || test \$? = 1 -o \$? = 3"
+    --wrap "edgelag report $(quoted "$results-shards") --out $(quoted "$results") || test \$? = 1 -o \$? = 3"

@@ -8,6 +8,8 @@ use edgelag_report::HAS_PNG;
 use crate::failure::CliError;
 use crate::folder::ResultsFolder;
 
+const OUTPUT: &str = "Output";
+
 /// Options of the results and the output.
 #[derive(Debug, ClapArgs)]
 #[expect(
@@ -16,32 +18,38 @@ use crate::folder::ResultsFolder;
 )]
 pub struct OutputArgs {
     /// Results folder [default: results/SCENARIO]
-    #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = OUTPUT)]
     pub(crate) out: Option<PathBuf>,
     /// Write into a folder that contains other files; replace only files with the same names
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) force: bool,
     /// Also write the charts as PNG
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) png: bool,
     /// Also write trials.csv: the value of each metric in each trial
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) each_trial: bool,
     /// Output format
-    #[arg(long, value_enum, default_value_t = ResultFormat::Human)]
+    #[arg(long, value_enum, default_value_t = ResultFormat::Human, help_heading = OUTPUT)]
     pub(crate) format: ResultFormat,
     /// Hide the progress bar
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) no_progress: bool,
     /// Print no results and no progress
-    #[arg(short, long)]
+    #[arg(short, long, help_heading = OUTPUT)]
     pub(crate) quiet: bool,
     /// Also print causes, visibility, costs, differences and all metrics
-    #[arg(short, long, conflicts_with = "quiet")]
+    #[arg(short, long, conflicts_with = "quiet", help_heading = OUTPUT)]
     pub(crate) verbose: bool,
 }
 
 impl OutputArgs {
+    /// Whether an option asks for other files or another text than a results folder has.
+    pub(crate) fn needs_trials(&self) -> bool {
+        let has_other_files = self.out.is_some() || self.png || self.each_trial;
+        has_other_files || self.verbose || self.format != ResultFormat::Human
+    }
+
     /// Opens the results folder.
     pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
         if self.png && !HAS_PNG {
@@ -54,22 +62,12 @@ impl OutputArgs {
     }
 }
 
-/// The option `--until`.
-#[derive(Debug, ClapArgs)]
-pub struct UntilArg {
-    /// Double the trials, up to 16 times their number, until the main figures are known within ± 2%
-    /// of their value, or one metric, written as in goals, within a half-width:
-    /// 'stale_rate{op="read"} ± 0.2%'
-    #[arg(long, value_name = "PRECISION")]
-    pub(crate) until: Option<String>,
-}
-
 /// Output formats of results.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub enum ResultFormat {
     /// The verdict and a table
     Human,
-    /// All estimates, differences and goals; `edgelag schema results` describes the format
+    /// All estimates, differences and goals; `edgelag generate schema results` describes the format
     Json,
     /// Goals as tests, in JUnit XML
     Junit,

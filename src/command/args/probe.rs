@@ -41,7 +41,7 @@ pub struct ProbeArgs {
     /// Time after which a command is stopped, and after which the first write must be visible
     #[arg(long, value_name = "TIME", default_value = "1min", value_parser = interval)]
     pub(crate) limit: Duration,
-    /// File for all reads and writes, in the format of `edgelag export history`
+    /// File for all reads and writes, in the format of `edgelag history export`
     #[arg(
         short,
         long,

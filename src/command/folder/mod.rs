@@ -1,4 +1,4 @@
-//! Folders that edgelag writes and reads: results, and saved trials of a sweep.
+//! Folders that edgelag writes and reads: results, and saved trials.
 //!
 //! A folder may come from an untrusted source, so its content is never trusted. All access goes
 //! through `Directory`, which enforces these rules:
@@ -23,5 +23,7 @@ mod single_file;
 pub(crate) use directory::{Directory, PlainFile};
 #[cfg(test)]
 pub(super) use fault_injection::{Step, tests::FaultInjector};
-pub(crate) use results::{JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder};
+pub(crate) use results::{
+    EARLIER_JOURNAL, JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder,
+};
 pub use single_file::write_named;

@@ -28,12 +28,14 @@ pub(crate) struct ResultsFolder {
 }
 
 const LOCK: &str = ".edgelag.lock";
-/// The file in which a sweep saves its finished trials.
+/// The file in which a run saves its finished trials.
 pub(crate) const JOURNAL: &str = "trials.edgelag";
 /// The temporary name of that file, until its header is written.
 pub(crate) const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
-/// Files that an interrupted sweep may have left.
-const SWEEP_FILES: [&str; 2] = [JOURNAL, UNFINISHED_JOURNAL];
+/// The name of that file after a run of another scenario has set it aside.
+pub(crate) const EARLIER_JOURNAL: &str = "trials.earlier.edgelag";
+/// Files that an interrupted run may have left.
+const JOURNAL_FILES: [&str; 3] = [JOURNAL, UNFINISHED_JOURNAL, EARLIER_JOURNAL];
 /// The manifest; a folder that contains it is a results folder.
 pub(crate) const MANIFEST: &str = "run.json";
 
@@ -81,6 +83,12 @@ impl ResultsFolder {
     /// The folder itself.
     pub(crate) fn directory(&self) -> &Directory {
         &self.directory
+    }
+
+    /// Tidies up before the folder is closed or the program ends.
+    pub(crate) fn remove_lock_file(&self) {
+        // A remaining lock file has no effect.
+        let _ = self.directory.remove(LOCK);
     }
 
     /// The manifest of an earlier finished run.
@@ -131,7 +139,7 @@ impl ResultsFolder {
                 [known.clone(), unfinished_name(known), replaced_name(known)].contains(name)
             };
             name == LOCK
-                || SWEEP_FILES.contains(&name.as_str())
+                || JOURNAL_FILES.contains(&name.as_str())
                 || self.earlier_files.iter().any(is_earlier_file)
         };
         Ok(!names.iter().all(is_ours))
@@ -229,8 +237,7 @@ impl ResultsFolder {
 
 impl Drop for ResultsFolder {
     fn drop(&mut self) {
-        // A remaining lock file has no effect.
-        let _ = self.directory.remove(LOCK);
+        self.remove_lock_file();
     }
 }
 

@@ -10,7 +10,7 @@ use crate::failure::CliError;
 use crate::folder::{ResultsFolder, default_folder};
 use crate::output::display_path;
 use crate::report::create_page;
-use crate::rerun;
+use crate::source::rerun;
 use crate::why::time;
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
@@ -175,7 +175,7 @@ fn command(input: &ExplainInput, args: &WhyArgs) -> String {
     let mut words = vec![rerun::command(
         "why",
         &[&args.source],
-        &args.edits,
+        &args.edits.to_edits(),
         scenario,
     )];
     let in_seconds = |at: Span| {

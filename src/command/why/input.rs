@@ -10,6 +10,7 @@ use crate::failure::CliError;
 use crate::folder::{Directory, MANIFEST};
 use crate::output::{display_path, print_message};
 use crate::source::{Loaded, Source, load_variants};
+use edgelag_api::Edits;
 use edgelag_core::base::SourceFile;
 use edgelag_core::case::Case;
 use edgelag_report::ScenarioInput;
@@ -54,7 +55,7 @@ impl ExplainInput {
             return;
         };
         let edits = &args.edits;
-        if !edits.set.is_empty() || edits.seed.is_some() || edits.trials.is_some() {
+        if edits.to_edits() != Edits::default() {
             return;
         }
         let cases = manifest["cases"].as_array().map_or(&[][..], Vec::as_slice);
@@ -76,7 +77,7 @@ fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<ExplainInput, CliEr
     let not_results_folder = |reason: &dyn std::fmt::Display| {
         CliError::user(format!(
             "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
-             `edgelag run` or `edgelag compare`, or a scenario file",
+             `edgelag run`, or a scenario file",
             display_path(folder)
         ))
     };

@@ -22,7 +22,7 @@ pub struct CaseTrials<'a> {
 
 impl<'a> CaseTrials<'a> {
     /// A case of a plan, without any trial yet.
-    pub(crate) fn new(case: &'a Case, plan: &Plan) -> CaseTrials<'a> {
+    pub fn new(case: &'a Case, plan: &Plan) -> CaseTrials<'a> {
         CaseTrials {
             case,
             execution: plan.execution,
@@ -33,10 +33,19 @@ impl<'a> CaseTrials<'a> {
     }
 
     /// Inserts a trial in order of its number.
-    pub(crate) fn add(&mut self, number: u32, trial: Observations) {
+    pub fn add(&mut self, number: u32, trial: Observations) {
         let position = self.numbers.partition_point(|&other| other < number);
         self.numbers.insert(position, number);
         self.trials.insert(position, trial);
+    }
+
+    /// The fingerprints of the trials, combined in their order.
+    pub(crate) fn fingerprint(&self) -> u64 {
+        let mut fingerprint: u64 = 0;
+        for trial in &self.trials {
+            fingerprint = fingerprint.rotate_left(1) ^ trial.fingerprint;
+        }
+        fingerprint
     }
 
     /// Each trial with the case that it simulated. The cases differ if inputs are uncertain.

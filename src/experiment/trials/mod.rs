@@ -13,4 +13,4 @@ pub(crate) use effective_sample::EffectiveSample;
 pub(crate) use longest_stale::LongestStale;
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
-pub use saved::{CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case};
+pub use saved::{CaseId, decode, encode, matches_case};

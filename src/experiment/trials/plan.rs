@@ -1,7 +1,5 @@
 //! Which trials a run needs.
 
-use std::ops::Range;
-
 use edgelag_core::case::{Case, Precision};
 use edgelag_core::stats::InterimAnalyses;
 use edgelag_world::Execution;
@@ -32,12 +30,18 @@ pub struct TrialId {
 impl Plan<'_> {
     /// The trials of a case if the requested precision is never reached.
     pub fn max_trials(&self, case: &Case) -> u32 {
-        trials_at(case, self.analyses().count() - 1)
+        case.trials << (self.analyses().count() - 1)
     }
 
     /// All trials, ordered by case. With a precision, those of the first analysis.
     pub fn jobs(&self) -> impl Iterator<Item = TrialId> {
-        self.jobs_for(0).into_iter()
+        let cases = self.cases.iter().enumerate();
+        cases.flat_map(|(position, case)| {
+            (0..case.trials).map(move |trial| TrialId {
+                case: position,
+                trial,
+            })
+        })
     }
 
     /// How often the trials are analysed at most.
@@ -47,31 +51,4 @@ impl Plan<'_> {
             None => InterimAnalyses::ONE,
         }
     }
-
-    /// The trials that an analysis, from 0, has in addition to earlier ones, ordered by case.
-    pub fn jobs_for(&self, analysis: u32) -> Vec<TrialId> {
-        let mut jobs = Vec::new();
-        for (position, case) in self.cases.iter().enumerate() {
-            for trial in trials_added_for(case, analysis) {
-                jobs.push(TrialId {
-                    case: position,
-                    trial,
-                });
-            }
-        }
-        jobs
-    }
-}
-
-/// The number of trials that a case has at an analysis, from 0.
-fn trials_at(case: &Case, analysis: u32) -> u32 {
-    case.trials << analysis
-}
-
-fn trials_added_for(case: &Case, analysis: u32) -> Range<u32> {
-    let finished = match analysis.checked_sub(1) {
-        Some(previous) => trials_at(case, previous),
-        None => 0,
-    };
-    finished..trials_at(case, analysis)
 }

@@ -20,7 +20,7 @@ pub enum RunError {
 }
 
 /// Runs the given trials on `threads` threads and calls `on_finished` with each finished trial,
-/// from any thread. `on_progress` is as in [`run_plan`](crate::run_plan).
+/// from any thread. `on_progress` is as in [`run`](crate::run()).
 ///
 /// # Errors
 /// If threads cannot be started, or the queues of a trial exceed their limit.

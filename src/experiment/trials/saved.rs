@@ -1,4 +1,4 @@
-//! Serialises finished trials, so that a sweep can be resumed.
+//! Serialises finished trials, so that a run can be resumed.
 
 use std::sync::Arc;
 
@@ -7,96 +7,18 @@ use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::plan::{Plan, TrialId};
 use edgelag_core::case::Case;
 use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
 use edgelag_scenario::ContentHash;
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
 /// equal ids give equal trials.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct CaseId([u8; 32]);
 
-/// The header of a file of saved trials. It contains everything that is needed to compute the
-/// results.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct JournalHeader {
-    /// The version of edgelag.
-    pub version: String,
-    /// The name of the scenario.
-    pub scenario: String,
-    /// The question of the scenario.
-    pub question: String,
-    /// The command that repeats the run.
-    pub command: String,
-    /// The resolved text of the scenario.
-    pub resolved: String,
-    /// The files that the scenario names.
-    pub files: Vec<(String, StoredFile)>,
-    /// The number of the shard, from 1, and the number of shards; `(1, 1)` is the complete sweep.
-    pub shard: (u32, u32),
-    /// The cases in order, with their greatest numbers of trials.
-    pub cases: Vec<(CaseId, u32)>,
-}
-
-/// A file that the scenario names.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum StoredFile {
-    /// A copy.
-    Whole {
-        /// The path of the original, relative to the folder of the original command.
-        path: String,
-        /// The content.
-        content: Vec<u8>,
-    },
-    /// A reference to a file that is too large to copy.
-    Elsewhere {
-        /// The path, relative to the folder of the original command.
-        path: String,
-        /// The SHA-256 of the content.
-        hash: [u8; 32],
-    },
-}
-
-/// The maximum number of shards.
-pub const MAX_SHARDS: u32 = 100_000;
-
-impl JournalHeader {
-    /// Whether the shard numbers are valid; a header from a file may be corrupt.
-    pub fn is_valid(&self) -> bool {
-        let (number, count) = self.shard;
-        (1..=count).contains(&number) && count <= MAX_SHARDS
-    }
-
-    /// Whether a trial belongs to this shard.
-    pub fn has(&self, job: TrialId) -> bool {
-        let (number, _) = self.shard;
-        self.shard_of(job) == number
-    }
-
-    /// The number of a trial's shard, from 1. Trials are distributed round-robin over all cases.
-    pub fn shard_of(&self, job: TrialId) -> u32 {
-        let earlier_trials: u64 = self.cases[..job.case]
-            .iter()
-            .map(|&(_, trials)| u64::from(trials))
-            .sum();
-        let position = earlier_trials + u64::from(job.trial);
-
-        let (_, shards) = self.shard;
-        (position % u64::from(shards)) as u32 + 1
-    }
-}
-
 impl CaseId {
-    /// The ids of all planned cases, with their greatest numbers of trials.
-    pub fn of_plan(content: ContentHash, plan: &Plan) -> Vec<(CaseId, u32)> {
-        let cases = plan.cases.iter().enumerate();
-        cases
-            .map(|(position, case)| (CaseId::of(content, position), plan.max_trials(case)))
-            .collect()
-    }
-
-    fn of(content: ContentHash, position: usize) -> CaseId {
+    /// The id of the case at this position in a scenario with this content.
+    pub fn of(content: ContentHash, position: usize) -> CaseId {
         let mut hash = Sha256::new_with_prefix(content.0);
         hash.update(format!("{} {position}", env!("CARGO_PKG_VERSION")));
         CaseId(hash.finalize().into())

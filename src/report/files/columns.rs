@@ -336,7 +336,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "comparison.csv",
-        about: "Differences between variants. Written by `edgelag compare`.",
+        about: "Differences between variants. Written by `edgelag run`.",
         groups: &[
             NAMESPACE,
             LOCATION,
@@ -361,8 +361,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "sweep.csv",
-        about: "Key figures by the values of the sweep. Written by `edgelag sweep` and \
-                `edgelag solve`.",
+        about: "Key figures by the values of the sweep. Written by `edgelag run` and \
+                `edgelag run`.",
         groups: &[
             SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
         ],
@@ -396,7 +396,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "history.csv",
-        about: "Operations in order of their start: of one trial (`edgelag export history`) or of \
+        about: "Operations in order of their start: of one trial (`edgelag history export`) or of \
                 a real store (`edgelag probe`).",
         groups: &[
             &column(

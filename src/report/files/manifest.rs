@@ -26,9 +26,8 @@ impl Bundle<'_> {
             scenario, results, ..
         } = self;
         let cases: Vec<Value> = results
-            .case_runs
-            .iter()
-            .map(|run| case(run, run.case(asked)))
+            .runs_with_cases(asked)
+            .map(|(run, of_run)| case(run, of_run))
             .collect();
         let mut manifest = json!({
             "edgelag": env!("CARGO_PKG_VERSION"),

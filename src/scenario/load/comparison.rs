@@ -6,6 +6,7 @@ use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
 use indexmap::IndexSet;
 
+use super::content::FileHashes;
 use super::goal_keys::{check_former_keys, check_same_objective};
 use super::settings::{Setting, apply_settings};
 use super::sweep::combinations::paths_of_chosen_replicas;
@@ -22,7 +23,7 @@ use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Table};
 
 /// The advice for scenarios that cannot be compared as they are.
 pub(super) const COMPARE_ON_HELP: &str =
-    "to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM";
+    "to compare systems under one workload: edgelag run SCENARIO --on SYSTEM,SYSTEM";
 
 /// A variant as a complete document, not yet deserialized.
 pub(super) struct VariantDraft<'a> {
@@ -55,7 +56,7 @@ pub(super) fn resolve_variants(
         u64::from(variant.trials())
     }));
 
-    let mut cases = resolve_cases(&mut variants, policies)?;
+    let (mut cases, content) = resolve_cases(&mut variants, policies)?;
     notes.extend(different_times_note(&cases));
     notes.extend(uncompared_namespaces_note(&cases));
 
@@ -79,7 +80,7 @@ pub(super) fn resolve_variants(
         axes: Vec::new(),
         variants: variants.iter().map(ParsedVariant::to_variant).collect(),
         merged_toml: String::new(),
-        content: ContentHash::default(),
+        content,
         play: Vec::new(),
         notes,
         setting_warnings: warnings.into_iter().collect(),
@@ -96,10 +97,11 @@ fn shared_value<T: PartialEq>(mut values: impl Iterator<Item = T>) -> Option<T> 
     Some(first)
 }
 
+/// The case of each variant, and a hash of everything that they depend on.
 fn resolve_cases(
     variants: &mut [ParsedVariant],
     policies: &CustomPolicies,
-) -> Result<Vec<Case>, LoadError> {
+) -> Result<(Vec<Case>, ContentHash), LoadError> {
     let first = &variants[0];
     let seed = first.seed();
     let trials = first.trials();
@@ -107,31 +109,34 @@ fn resolve_cases(
         actual: variants.len(),
         limit: first.file.limits.cases,
     };
-    let mut common = CommonInputs::new(first.files, policies);
 
     let mut cases: Vec<Case> = Vec::new();
-    for variant in variants {
-        variant.set_seed_and_trials(seed, trials)?;
+    let mut hashes = Vec::new();
+    // `common` caches files by their relative name. For a variant in another folder, the same name
+    // may mean another file, so that variant needs a new cache.
+    for neighbours in variants.chunk_by_mut(|a, b| std::ptr::addr_eq(a.files, b.files)) {
+        let file_hashes = FileHashes::new(neighbours[0].files);
+        let open = |name: &str| file_hashes.open(name);
+        let mut common = CommonInputs::new(&open, policies);
 
-        // `common` caches files by their relative name. For a variant in another folder, the same
-        // name may mean another file, so that variant needs a new cache.
-        if !std::ptr::addr_eq(common.files, variant.files) {
-            common = CommonInputs::new(variant.files, policies);
-        }
+        for variant in neighbours {
+            variant.set_seed_and_trials(seed, trials)?;
 
-        let document = &variant.document;
-        let case = variant.resolve(count, &mut common).map_err(|errors| {
-            let errors = with_unknown_names(errors, document);
-            document.failure(add_variant_help(errors, &variant.name))
-        })?;
-        if let Some(first_case) = cases.first() {
-            check_comparable(first_case, &case, document)
-                .and_then(|()| check_same_objective(&case, first_case, document))
-                .map_err(|error| document.failure(error))?;
+            let document = &variant.document;
+            let case = variant.resolve(count, &mut common).map_err(|errors| {
+                let errors = with_unknown_names(errors, document);
+                document.failure(add_variant_help(errors, &variant.name))
+            })?;
+            if let Some(first_case) = cases.first() {
+                check_comparable(first_case, &case, document)
+                    .and_then(|()| check_same_objective(&case, first_case, document))
+                    .map_err(|error| document.failure(error))?;
+            }
+            hashes.push(file_hashes.content_hash(&document.to_toml(), std::slice::from_ref(&case)));
+            cases.push(case);
         }
-        cases.push(case);
     }
-    Ok(cases)
+    Ok((cases, ContentHash::of_all(&hashes)))
 }
 
 /// A draft together with its deserialized content.
@@ -188,7 +193,8 @@ impl<'a> ParsedVariant<'a> {
             Setting::new(ORIGIN, format!("seed={seed}")),
             Setting::new(ORIGIN, format!("trials={trials}")),
         ];
-        apply_settings(&mut self.document, &settings)
+        apply_settings(&mut self.document, &settings)?;
+        Ok(())
     }
 
     fn resolve(&self, count: CaseCount, common: &mut CommonInputs) -> Result<Case, Diagnostics> {
@@ -226,7 +232,7 @@ fn check_single_case(document: &Document, name: &str) -> Result<(), Diagnostic> 
     const TABLES_WITH_HELP: [(&str, &str); 3] = [
         (
             SWEEP,
-            "set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}",
+            "remove the sweep with --set sweep={}, and name its values with --vary KEY=A,B",
         ),
         (
             VARIANTS,

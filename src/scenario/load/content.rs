@@ -14,6 +14,17 @@ use crate::text::Files;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ContentHash(pub [u8; 32]);
 
+impl ContentHash {
+    /// The hash of several scenarios in this order.
+    pub(super) fn of_all(parts: &[ContentHash]) -> ContentHash {
+        let mut hash = Sha256::new();
+        for ContentHash(part) in parts {
+            hash.update(part);
+        }
+        ContentHash(hash.finalize().into())
+    }
+}
+
 /// Opens the files that a scenario names, and remembers them for their hashes.
 pub(super) struct FileHashes<'f> {
     files: &'f Files<'f>,
@@ -39,11 +50,11 @@ impl<'f> FileHashes<'f> {
 
     /// Hashes the merged text, the opened files and the traces of the cases. The cases are resolved
     /// by now, so every file that they depend on has been opened.
-    pub(super) fn content_hash(self, merged: &str, cases: &[Case]) -> ContentHash {
+    pub(super) fn content_hash(&self, merged: &str, cases: &[Case]) -> ContentHash {
         let mut hash = Sha256::new();
         add_part(&mut hash, without_limits(merged).as_bytes());
 
-        for (name, file) in self.opened.into_inner() {
+        for (name, file) in self.opened.borrow().iter() {
             add_part(&mut hash, name.as_bytes());
             add_part(&mut hash, &file.sha256_as_read().unwrap_or_default());
         }

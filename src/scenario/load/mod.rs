@@ -12,7 +12,9 @@ mod misspelt_tables;
 mod play;
 mod provenance;
 mod quantity;
+mod regions;
 mod settings;
+mod short_keys;
 mod single_case;
 mod sweep;
 mod system_parts;
@@ -20,6 +22,8 @@ mod systems;
 mod traffic_forms;
 mod uncertain;
 mod variants;
+mod varied_variants;
+mod vary;
 mod warnings;
 mod workloads;
 
@@ -36,13 +40,11 @@ use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError};
-use base::{CHOICES, parse_with_bases};
+use base::parse_with_bases;
 use comparison::VariantDraft;
 use content::FileHashes;
-use misspelt_tables::TableNames;
 use settings::apply_settings;
 use sweep::{Sweep, SweepPoint, combinations};
-use traffic_forms::remove_traffic_replaced_by;
 
 pub use base::is_scenario_file;
 pub use content::ContentHash;
@@ -71,13 +73,13 @@ pub struct Scenario {
     /// The variants, in the order of `cases`; empty if nothing is compared.
     pub variants: Vec<Variant>,
     /// The scenario as one TOML text, after its bases and settings have been merged into it. Empty
-    /// if systems or scenario files are compared; each [`Variant`] then has the only complete text.
+    /// if systems or scenario files are compared, or if variants are varied; each [`Variant`] then has the only complete text.
     pub merged_toml: String,
     /// A hash of everything that the results depend on.
     pub content: ContentHash,
     /// The settings that the playground shows first.
     pub play: Vec<PlaySetting>,
-    /// Notes to show before a comparison of the variants.
+    /// Notes on how the cases were put together, to show before they run.
     pub notes: Vec<String>,
     /// Warnings about settings, and about how the variants were put together.
     setting_warnings: Vec<String>,
@@ -134,16 +136,22 @@ pub fn load_with_policies(
     let settings = settings::apply_comparison_settings(&mut document, settings)?;
     let play = play::take_play_settings(&mut document)?;
 
+    let mut notes = Vec::new();
+    if let Some(on_system) = systems::on_only_system(&document, &settings, files, &mut notes)? {
+        document = on_system;
+    }
+
     let mut scenario = if document.get(COMPARE).is_some() {
         systems::load_on_systems(&document, &settings, files, policies)?
     } else if document.get(VARIANTS).is_some() {
         variants::load_variants(&document, &settings, files, policies)?
     } else {
-        apply_settings(&mut document, &settings)?;
-        let sweep_warnings = sweep::ignored_setting_warnings(&document, &settings);
+        notes.extend(apply_settings(&mut document, &settings)?.notes);
+        let sweep_warnings = settings::ignored_setting_warnings(&document, &settings);
         let mut scenario = load_sweep(&mut document, files, policies)
             .map_err(|errors| document.failure(errors))?;
         scenario.setting_warnings.extend(sweep_warnings);
+        scenario.notes.extend(notes);
         scenario
     };
 
@@ -189,7 +197,6 @@ pub fn load_side_by_side(
         let mut document = parse_with_bases(text.path, text.bytes, text.files)?;
         // A comparison has no sliders, so the table `play` is only checked and removed.
         play::take_play_settings(&mut document)?;
-        apply_settings(&mut document, settings)?;
         drafts.push(VariantDraft {
             name: text.name.to_owned(),
             document,
@@ -197,10 +204,16 @@ pub fn load_side_by_side(
         });
     }
 
+    let mut notes = Vec::new();
+    varied_variants::apply_fixed_settings(&mut drafts, settings, &mut notes)?;
     if allowed == Workloads::Equal {
         equal_workloads::check_equal_workloads(&drafts)?;
     }
-    comparison::resolve_variants(drafts, &CustomPolicies::new())
+    let drafts = varied_variants::vary_variants(drafts, settings, &mut notes)?;
+
+    let mut scenario = comparison::resolve_variants(drafts, &CustomPolicies::new())?;
+    scenario.notes.extend(notes);
+    Ok(scenario)
 }
 
 /// How many cases a scenario has, and how many it may have.
@@ -286,13 +299,7 @@ fn resolve_point(
     count: CaseCount,
     common: &mut CommonInputs,
 ) -> Result<(Case, ScenarioFile), Diagnostics> {
-    let mut document = scenario.clone();
-    for (key, value) in &point.values {
-        document.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
-        remove_traffic_replaced_by(&mut document, &key.path);
-    }
-    TableNames::of(scenario).check_created_tables(&document)?;
-
+    let mut document = point.apply_to(scenario)?;
     let uncertain = uncertain::replace_with_medians(&mut document)?;
     let file: ScenarioFile = document
         .deserialize()

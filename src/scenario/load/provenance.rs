@@ -26,10 +26,22 @@ pub fn merged_toml_with_sources(
     let settings = apply_comparison_settings(&mut document, settings)?;
 
     let mut unused_notes = Vec::new();
+    if let Some(on_system) =
+        systems::on_only_system(&document, &settings, files, &mut unused_notes)?
+    {
+        document = on_system;
+    }
+
     let drafts = if document.get(COMPARE).is_some() {
         systems::draft_each_system(&document, &settings, files, &mut unused_notes)?
     } else if document.get(VARIANTS).is_some() {
-        variants::draft_each_variant(&document, &settings, files, &mut unused_notes)?
+        variants::draft_each_variant(
+            &document,
+            &settings,
+            files,
+            &mut Vec::new(),
+            &mut unused_notes,
+        )?
     } else {
         apply_settings(&mut document, &settings)?;
         return Ok(values_with_sources(&document));

@@ -9,11 +9,12 @@ use std::collections::BTreeMap;
 use edgelag_core::case::SweepAxis;
 
 use super::SWEEP;
+use super::base::CHOICES;
+use super::misspelt_tables::TableNames;
 use super::quantity::{BaseQuantity, DIMENSIONLESS};
-use super::settings::Setting;
+use super::traffic_forms::remove_traffic_replaced_by;
 use crate::text::{
-    Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Table, Value, escape, parse_path,
-    quoted, split_assignment,
+    Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Table, Value, parse_path, quoted,
 };
 use combinations::{CaseBudget, expand_combinations, is_combinations, paths_of_chosen_replicas};
 
@@ -89,6 +90,19 @@ pub(super) struct SweepPoint {
     pub(super) values: Vec<(SweptKey, Node)>,
     /// Whether a value is one of the combinations of `{ choose = …, from = … }`.
     pub(super) is_combination: bool,
+}
+
+impl SweepPoint {
+    /// A copy of the scenario with the values of this point.
+    pub(super) fn apply_to(&self, scenario: &Document) -> Result<Document, Diagnostics> {
+        let mut document = scenario.clone();
+        for (key, value) in &self.values {
+            document.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
+            remove_traffic_replaced_by(&mut document, &key.path);
+        }
+        TableNames::of(scenario).check_created_tables(&document)?;
+        Ok(document)
+    }
 }
 
 /// A key of the scenario that a sweep varies.
@@ -394,23 +408,6 @@ fn format_value(value: &Node) -> String {
     }
 }
 
-/// Warnings about settings of the command line that the sweep replaces at each of its points.
-pub(super) fn ignored_setting_warnings(document: &Document, settings: &[Setting]) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for setting in settings {
-        if let Some((path, _)) = split_assignment(&setting.assignment)
-            && is_swept(document, path)
-        {
-            warnings.push(format!(
-                "the value of `{}` has no effect, because the scenario sweeps it; to run a single \
-                 case, add --set sweep={{}} to `edgelag run`",
-                escape(path.trim())
-            ));
-        }
-    }
-    warnings
-}
-
 /// Moves each `replicas = { choose = …, from = … }` of a namespace into the table `sweep`, as its
 /// last axis. Like any other value, it has no effect if the sweep already varies these replicas.
 pub(super) fn add_combinations_of_replicas(document: &mut Document) -> Result<(), Diagnostics> {
@@ -426,16 +423,22 @@ pub(super) fn add_combinations_of_replicas(document: &mut Document) -> Result<()
     Ok(())
 }
 
-/// Whether the sweep of a document varies the key at `path`. No values are read, because the limit
+/// Whether the sweep of a document varies the key at `path`.
+pub(super) fn is_swept(document: &Document, path: &str) -> bool {
+    unquoted_keys(path).is_some_and(|keys| swept_paths(document).contains(&keys))
+}
+
+/// The keys of each path that the sweep of a document varies. No values are read, because the limit
 /// on their number may not be known yet.
-fn is_swept(document: &Document, path: &str) -> bool {
+pub(super) fn swept_paths(document: &Document) -> Vec<Vec<String>> {
     let mut swept = Vec::new();
     for entry in document.entries(SWEEP) {
         collect_swept_paths(entry.key.clone(), &entry.node, &mut swept);
     }
-
-    let keys = unquoted_keys(path);
-    swept.iter().any(|swept| unquoted_keys(swept) == keys)
+    swept
+        .iter()
+        .filter_map(|path| unquoted_keys(path))
+        .collect()
 }
 
 /// Adds the paths of the keys that the entry of a sweep at `path` varies.
@@ -456,7 +459,7 @@ fn collect_swept_paths(path: String, node: &Node, swept: &mut Vec<String>) {
 
 /// Splits a path into its keys, so that `a.b` and `a."b"` compare as equal. `None` if the path is
 /// invalid.
-fn unquoted_keys(path: &str) -> Option<Vec<String>> {
+pub(super) fn unquoted_keys(path: &str) -> Option<Vec<String>> {
     let segments = parse_path(path, 0).ok()?;
     Some(segments.into_iter().map(|segment| segment.key).collect())
 }

@@ -8,8 +8,9 @@ use serde::Deserialize;
 
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};
-use super::settings::{Setting, apply_settings};
+use super::settings::{Setting, SettingKind};
 use super::system_parts::{extract_system, remove_system};
+use super::varied_variants::{apply_fixed_settings, vary_variants};
 use super::workloads::any_namespace_has;
 use super::{COMPARE, Scenario, VARIANTS};
 use crate::spec::clients::TOTAL_RATE_KEYS;
@@ -40,9 +41,45 @@ pub(super) fn load_on_systems(
     Ok(scenario)
 }
 
-/// Combines the workload of the scenario with each system in its table `compare`. Adds `notes` that
-/// tell the user which parts of the scenario and of the systems are not used.
+/// The workload of the scenario on the system in its table `compare`, if that lists only one. The
+/// result is an ordinary scenario, to which the settings are yet to be applied.
+pub(super) fn on_only_system(
+    document: &Document,
+    settings: &[Setting],
+    files: &Files,
+    notes: &mut Vec<String>,
+) -> Result<Option<Document>, LoadError> {
+    let systems = document.get(&format!("{COMPARE}.systems"));
+    if !matches!(systems.and_then(Node::as_array), Some([_])) {
+        return Ok(None);
+    }
+    let mut drafts = combine_with_each_system(document, settings, files, notes)?;
+    Ok(drafts.pop().map(|draft| draft.document))
+}
+
+/// Combines the workload of the scenario with each system in its table `compare`, and applies the
+/// settings. Adds `notes` that tell the user which parts of the scenario and of the systems are not
+/// used.
 pub(super) fn draft_each_system<'f>(
+    document: &Document,
+    settings: &[Setting],
+    files: &'f Files<'f>,
+    notes: &mut Vec<String>,
+) -> Result<Vec<VariantDraft<'f>>, LoadError> {
+    let mut drafts = combine_with_each_system(document, settings, files, notes)?;
+    apply_fixed_settings(&mut drafts, settings, notes)?;
+
+    let has_prices = drafts
+        .iter()
+        .any(|draft| any_namespace_has(&draft.document, "price"));
+    if has_prices {
+        notes.extend(changed_load_note(settings, &drafts[0].document));
+    }
+    vary_variants(drafts, settings, notes)
+}
+
+/// Layers the workload over each system, and checks that the settings will suit that system.
+fn combine_with_each_system<'f>(
     document: &Document,
     settings: &[Setting],
     files: &'f Files<'f>,
@@ -64,26 +101,21 @@ pub(super) fn draft_each_system<'f>(
 
         let base = read_system(system, &workload, files)?;
         let base = extract_system(base, &name, &workload, notes)?;
-        let mut document = Document::layer(base, workload.clone(), &keys_not_merged());
+        let document = Document::layer(base, workload.clone(), &keys_not_merged());
 
-        for setting in settings {
-            if let Some(problem) = policy_replacement_problem(setting, &document, &name) {
+        for setting in settings
+            .iter()
+            .flat_map(|setting| setting.with_full_paths(&document))
+        {
+            if let Some(problem) = policy_replacement_problem(&setting, &document, &name) {
                 return Err(fail(problem));
             }
         }
-        apply_settings(&mut document, settings)?;
         drafts.push(VariantDraft {
             name,
             document,
             files,
         });
-    }
-
-    let has_prices = drafts
-        .iter()
-        .any(|draft| any_namespace_has(&draft.document, "price"));
-    if has_prices {
-        notes.extend(changed_load_note(settings));
     }
     Ok(drafts)
 }
@@ -104,8 +136,8 @@ fn take_systems(document: &mut Document) -> Result<Vec<Spanned<String>>, Diagnos
     }
 
     let CompareSpec { systems } = compare.deserialize()?;
-    if systems.get_ref().len() < 2 {
-        let message = "a comparison needs at least two systems";
+    if systems.get_ref().is_empty() {
+        let message = "the list of systems is empty";
         let help = "list them: systems = [\"workers-kv\", \"etcd\"]";
         return Err(Diagnostic::new_with_help(message, systems.span(), help).into());
     }
@@ -217,7 +249,12 @@ fn is_rate_of_client(path: &str) -> bool {
 
 /// A note on how to scale the costs, if a setting changes the arrival rate of a client. Users often
 /// lower the rate only to shorten the run, and still want the costs of the original load.
-fn changed_load_note(settings: &[Setting]) -> Option<String> {
+fn changed_load_note(settings: &[Setting], document: &Document) -> Option<String> {
+    let settings: Vec<Setting> = settings
+        .iter()
+        .filter(|setting| setting.kind == SettingKind::Value)
+        .flat_map(|setting| setting.with_full_paths(document))
+        .collect();
     let path = settings
         .iter()
         .filter_map(|setting| setting.assignment.split_once('='))

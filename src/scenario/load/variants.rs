@@ -7,9 +7,10 @@ use edgelag_core::model::replication::CustomPolicies;
 use super::base::{CHOICES, Chain, keys_not_merged, merge_into_base, read_base};
 use super::comparison::{VariantDraft, add_variant_help, resolve_variants};
 use super::misspelt_tables::TableNames;
-use super::settings::{Setting, apply_settings};
+use super::settings::{Setting, SettingKind};
 use super::system_parts::extract_system;
 use super::traffic_forms::{remove_replaced_traffic, remove_traffic_replaced_by};
+use super::varied_variants::{apply_fixed_settings, vary_variants};
 use super::workloads::{SYSTEM_KEYS, namespace_paths};
 use super::{Scenario, VARIANTS, read_limits};
 use crate::check::size_limits::check_total_size;
@@ -32,12 +33,20 @@ pub(super) fn load_variants(
     policies: &CustomPolicies,
 ) -> Result<Scenario, LoadError> {
     let mut warnings = Vec::new();
-    let drafts = draft_each_variant(document, settings, files, &mut warnings)?;
+    let mut notes = Vec::new();
+    let drafts = draft_each_variant(document, settings, files, &mut warnings, &mut notes)?;
     warnings.extend(equal_variant_warnings(&drafts));
 
     let mut scenario = resolve_variants(drafts, policies)?;
     scenario.copy_title_and_question(document);
-    scenario.merged_toml = document.to_toml();
+    scenario.notes.extend(notes);
+    // A varied variant has no entry of its own in the table `variant`.
+    if settings
+        .iter()
+        .all(|setting| setting.kind != SettingKind::Values)
+    {
+        scenario.merged_toml = document.to_toml();
+    }
     scenario.setting_warnings.extend(warnings);
     Ok(scenario)
 }
@@ -50,6 +59,7 @@ pub(super) fn draft_each_variant<'f>(
     settings: &[Setting],
     files: &'f Files<'f>,
     warnings: &mut Vec<String>,
+    notes: &mut Vec<String>,
 ) -> Result<Vec<VariantDraft<'f>>, LoadError> {
     let mut scenario = document.clone();
     let variants = scenario
@@ -60,15 +70,16 @@ pub(super) fn draft_each_variant<'f>(
 
     let mut drafts = Vec::new();
     for variant in variants {
-        let mut document = apply_variant(&scenario, variant, files, warnings)?;
-        apply_settings(&mut document, settings)?;
+        let document = apply_variant(&scenario, variant, files, warnings)?;
         drafts.push(VariantDraft {
             name: variant.key.clone(),
             document,
             files,
         });
     }
-    Ok(drafts)
+
+    apply_fixed_settings(&mut drafts, settings, notes)?;
+    vary_variants(drafts, settings, notes)
 }
 
 /// Checks the number of variants, their names and the form of their edits. Returns `node`, the
@@ -229,7 +240,7 @@ fn overridden_system_warning(
     }
     Some(format!(
         "the variant `{name}` keeps {} of the scenario instead of that of {}; to compare systems \
-         under one workload, use `edgelag compare SCENARIO --on SYSTEM,…`",
+         under one workload, use `edgelag run SCENARIO --on SYSTEM,…`",
         kept.join(", "),
         extends.as_str().unwrap_or_default()
     ))

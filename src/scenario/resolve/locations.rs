@@ -377,7 +377,7 @@ impl<'a> LocationTable<'a> {
             errors.push(Diagnostic::new_with_help(
                 format!("the scenario has no location in {}", area.name()),
                 place.clone(),
-                "`edgelag places` shows the region of each city",
+                "`edgelag list places` shows the region of each city",
             ));
         }
         self.resolve_each(names, place, errors)
@@ -394,7 +394,7 @@ impl<'a> LocationTable<'a> {
             format!("did you mean `{similar}`?")
         } else {
             "use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or \
-             define it under [locations.own]; `edgelag places` lists all built-in locations"
+             define it under [locations.own]; `edgelag list places` lists all built-in locations"
                 .to_owned()
         };
 

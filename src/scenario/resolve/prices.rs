@@ -27,7 +27,7 @@ pub(super) fn resolve_price(
         errors.push(Diagnostic::new_with_help(
             "`price` sets no prices",
             spec.span(),
-            "name a list, such as price.list = \"workers-kv-paid\" (`edgelag prices` shows all), \
+            "name a list, such as price.list = \"workers-kv-paid\" (`edgelag list prices` shows all), \
              or set figures, such as price.reads = { each_million = 0.50, included = 10_000_000 }",
         ));
         return None;

@@ -156,6 +156,32 @@ impl Document {
         Ok(())
     }
 
+    /// Parses values from the command line that are separated by commas. Each is read as in
+    /// [`Document::apply_assignment`]. `prefix` and `list` become a source called `origin`.
+    pub(crate) fn parse_list(
+        &mut self,
+        origin: &str,
+        prefix: &str,
+        list: &str,
+    ) -> Result<WrittenList, Diagnostics> {
+        let text = format!("{prefix}{list}");
+        let text_start = self.sources.add(origin, text.as_str());
+        check_text(&text).map_err(|error| error.shifted(text_start))?;
+
+        let list_start = text_start + prefix.len();
+        let mut items = Vec::new();
+        let mut item_start = list_start;
+        for item in split_items(list) {
+            items.push(parse_assigned_value(item, item_start)?);
+            item_start += item.len() + ",".len();
+        }
+        Ok(WrittenList {
+            prefix_place: text_start..list_start,
+            place: list_start..list_start + list.len(),
+            items,
+        })
+    }
+
     /// Sets a value that is written elsewhere in this document, such as in a sweep. Errors in the
     /// path, and the keys that it creates, get the place `path_place`.
     ///
@@ -345,6 +371,34 @@ fn entry_to_line(entry: &Entry) -> String {
 pub fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
     let equals = find_unquoted(assignment, '=')?;
     Some((&assignment[..equals], &assignment[equals + 1..]))
+}
+
+/// The result of [`Document::parse_list`].
+pub(crate) struct WrittenList {
+    pub(crate) prefix_place: SourceRange,
+    pub(crate) place: SourceRange,
+    /// At least one.
+    pub(crate) items: Vec<Node>,
+}
+
+/// Splits a list at the commas that are outside of quotes, brackets and braces.
+fn split_items(list: &str) -> Vec<&str> {
+    let mut items = Vec::new();
+    let mut item_start = 0;
+    let mut depth = 0_usize;
+    for (position, character) in path::unquoted_characters(list) {
+        match character {
+            '[' | '{' => depth += 1,
+            ']' | '}' => depth = depth.saturating_sub(1),
+            ',' if depth == 0 => {
+                items.push(&list[item_start..position]);
+                item_start = position + ",".len();
+            }
+            _ => {}
+        }
+    }
+    items.push(&list[item_start..]);
+    items
 }
 
 /// Parses the value of an assignment, whose text begins at `offset` in the source map.

@@ -104,19 +104,27 @@ pub(super) fn trimmed_place(text: &str, offset: usize) -> SourceRange {
 
 /// The position of the first `target` outside quotes.
 pub(super) fn find_unquoted(text: &str, target: char) -> Option<usize> {
+    let (position, _) = unquoted_characters(text).find(|&(_, character)| character == target)?;
+    Some(position)
+}
+
+/// The characters outside quotes, with their positions.
+pub(super) fn unquoted_characters(text: &str) -> impl Iterator<Item = (usize, char)> {
     let mut open_quote = None;
     let mut characters = text.char_indices();
-    while let Some((position, character)) = characters.next() {
-        match open_quote {
-            None if character == target => return Some(position),
-            None if matches!(character, '"' | '\'') => open_quote = Some(character),
-            // As in TOML, a backslash escapes the next character only between double quotes.
-            Some('"') if character == '\\' => _ = characters.next(),
-            Some(quote) if character == quote => open_quote = None,
-            _ => {}
+    std::iter::from_fn(move || {
+        while let Some((position, character)) = characters.next() {
+            match open_quote {
+                None if matches!(character, '"' | '\'') => open_quote = Some(character),
+                None => return Some((position, character)),
+                // As in TOML, a backslash escapes the next character only between double quotes.
+                Some('"') if character == '\\' => _ = characters.next(),
+                Some(quote) if character == quote => open_quote = None,
+                Some(_) => {}
+            }
         }
-    }
-    None
+        None
+    })
 }
 
 /// The node at `path`.

@@ -49,7 +49,7 @@ fn a_run_leaves_what_its_manifest_lists() {
 fn a_rerun_replaces_what_the_last_one_left() {
     let folder = Folder::with_small();
     folder
-        .edgelag("compare small.toml preset:etcd --allow-different-workloads -o out")
+        .edgelag("run small.toml preset:etcd --allow-different-workloads -o out")
         .run()
         .exits(0);
     assert!(folder.names("out").contains(&"comparison.csv".to_owned()));
@@ -131,14 +131,17 @@ error: opening out: another run is writing to this folder
     assert_complete(&folder, "out");
 }
 
-/// BI094: Ctrl-C and termination give exit code 128 + the signal. Results of completed trials are
-/// written and marked as partial.
+/// BI094: Ctrl-C and termination give exit code 128 + the signal. Finished trials are kept,
+/// and `report` makes partial results of them.
 #[test]
-fn an_interrupted_run_writes_what_it_has() {
+fn an_interrupted_run_keeps_what_it_has() {
     for (name, code) in [("-INT", 130), ("-TERM", 143)] {
         let folder = Folder::with_small();
-        interrupted(|| long_run(&folder), name, "the results are partial").exits(code);
-        let manifest = assert_complete(&folder, "out");
+        interrupted(|| long_run(&folder), name, "rerun the command to resume").exits(code);
+        assert_eq!(folder.names("out"), ["trials.edgelag"]);
+
+        folder.edgelag("report out -o partial").run().exits(5);
+        let manifest = assert_complete(&folder, "partial");
         assert_eq!(manifest["partial"], true);
         let trials = manifest["cases"][0]["trials"].as_u64().unwrap();
         assert!((1..4000).contains(&trials), "{trials} trials were done");

@@ -120,7 +120,7 @@ error: `other` and `first` have different workloads
   |                   ^^^^^^^^^^^^^^
   |
   = help: locations.edges: `["SIN", "NRT"]` in `other`, `["FRA", "SIN"]` in `first`
-  = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
+  = help: to compare systems under one workload: edgelag run SCENARIO --on SYSTEM,SYSTEM
   = help: to compare them anyway: --allow-different-workloads
 
 "#]],

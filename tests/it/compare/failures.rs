@@ -19,7 +19,7 @@ for = "12s"
 #[test]
 fn a_dead_primary_does_not_win() {
     let folder = Folder::empty().file("s.toml", with(DEAD_PRIMARY));
-    let text = folder.edgelag("compare s.toml -v").run().exits(0).stdout();
+    let text = folder.edgelag("run s.toml -v").run().exits(0).stdout();
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
     let row = |op: &str, metric: &str| {
         let found = rows
@@ -61,7 +61,7 @@ fn failed_writes_do_not_excuse_stale_reads() {
          \"namespace.kv.cache\" = { edge = { ttl = \"1h\" } }",
     );
     let folder = Folder::empty().file("s.toml", with(&cached));
-    folder.edgelag("compare s.toml").run().exits(0);
+    folder.edgelag("run s.toml").run().exits(0);
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
     let verdict = |op: &str, metric: &str| {
         let found = rows
@@ -91,7 +91,7 @@ fn a_closed_loop_does_not_win_an_outage() {
                     'client.app.arrivals' = { closed = { clients = 10, think = '19ms' } }\n";
     let text = Folder::empty()
         .file("s.toml", scenario)
-        .edgelag("compare s.toml -v")
+        .edgelag("run s.toml -v")
         .run()
         .exits(0)
         .stdout();
@@ -105,7 +105,7 @@ fn a_closed_loop_does_not_win_an_outage() {
     );
 }
 
-/// The list for Redis has no price for traffic to users (`edgelag prices show elasticache-redis`).
+/// The list for Redis has no price for traffic to users (`edgelag list prices elasticache-redis`).
 #[test]
 fn the_cheapest_system_says_if_its_traffic_has_no_price() {
     for (egress, is_partial) in [("", true), (", egress.each_gb = 0.09", false)] {
@@ -114,7 +114,7 @@ fn the_cheapest_system_says_if_its_traffic_has_no_price() {
              [variant.b.namespace.kv]\nprice.base_per_month = 9000\n"
         );
         let folder = Folder::empty().file("s.toml", with(&variants));
-        let text = folder.edgelag("compare s.toml").run().exits(0).sentences();
+        let text = folder.edgelag("run s.toml").run().exits(0).sentences();
         assert!(text.contains("Cheapest: a, "), "{text}");
         assert_eq!(
             text.contains("traffic to users has no price"),

@@ -4,7 +4,7 @@ use serde_json::Value;
 use snapbox::{IntoData, str};
 
 use super::with;
-use crate::edgelag::{Folder, SMALL, interrupted};
+use crate::edgelag::{Folder, SMALL, interrupted, until};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 /// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last
@@ -22,23 +22,8 @@ fn says(args: &str, variants: &str, expected: impl IntoData) {
 }
 
 #[test]
-fn one_scenario_is_nothing_to_compare() {
-    says(
-        "compare small.toml",
-        "",
-        str![[r#"
-error: small.toml has no variants to compare
-  = help: add another scenario or preset: edgelag compare small.toml OTHER.toml
-  = help: or run its workload on several systems: edgelag compare small.toml --on workers-kv,etcd
-  = help: or define two variants with changes by dotted key: [variant.NAME] "namespace.kv.cache.edge.ttl" = "30s"
-
-"#]],
-    );
-}
-
-#[test]
 fn no_variants() {
-    for command in ["check", "run", "compare"] {
+    for command in ["check", "run"] {
         says(
             &format!("{command} s.toml"),
             "[variant]\n",
@@ -59,7 +44,7 @@ error: the table `variant` is empty
 #[test]
 fn one_variant() {
     says(
-        "compare s.toml",
+        "run s.toml",
         "[variant.fast]\n\"namespace.kv.cache.edge.ttl\" = \"1s\"\n",
         str![[r#"
 error: `fast` is the only variant; a comparison needs at least two
@@ -77,7 +62,7 @@ error: `fast` is the only variant; a comparison needs at least two
 #[test]
 fn an_unknown_key_in_a_variant() {
     says(
-        "compare s.toml",
+        "run s.toml",
         "[variant.a]\n[variant.b]\n\"namespace.kv.cache.edge.tll\" = \"1s\"\n",
         str![[r#"
 error: unknown key `tll`
@@ -92,7 +77,7 @@ error: unknown key `tll`
 "#]],
     );
     says(
-        "compare s.toml",
+        "run s.toml",
         "[variant.a]\nabout = \"as it is\"\n[variant.b]\n",
         str![[r#"
 error: unknown key `about`
@@ -147,7 +132,7 @@ error: cannot set `x` below a string
 #[test]
 fn invalid_variants() {
     says(
-        "compare s.toml",
+        "run s.toml",
         "[variant.a]\nseed = 3\n[variant.A]\n[variant.\"b/../c\"]\n[variant]\nd = 4\n",
         str![[r#"
 error: `seed` cannot differ between variants
@@ -185,7 +170,7 @@ error: the variant `d` must be a table of edits
 #[test]
 fn a_sweep_within_a_comparison() {
     says(
-        "compare s.toml small.toml",
+        "run s.toml small.toml",
         "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"3s\"]\n",
         str![[r#"
 error: `s` cannot be one side of a comparison: it has a `sweep` table
@@ -203,7 +188,7 @@ error: `s` cannot be one side of a comparison: it has a `sweep` table
 #[test]
 fn several_files_one_of_which_has_variants() {
     says(
-        "compare small.toml s.toml",
+        "run small.toml s.toml",
         "[variant.a]\n[variant.b]\n",
         str![[r#"
 error: `s` cannot be one side of a comparison: it has a `variant` table
@@ -221,7 +206,7 @@ error: `s` cannot be one side of a comparison: it has a `variant` table
 #[test]
 fn a_variant_that_extends_a_missing_file() {
     says(
-        "compare s.toml",
+        "run s.toml",
         "[variant.a]\n[variant.b]\nextends = \"preset:worker-kv\"\n",
         str![[r#"
 error: unknown preset `worker-kv`
@@ -243,7 +228,7 @@ fn no_namespace_in_common() {
         .replace("\"kv\"", "\"log\"");
     let folder = Folder::with_small().file("log.toml", other);
     let ran = folder
-        .edgelag("compare small.toml log.toml")
+        .edgelag("run small.toml log.toml")
         .run()
         .exits(2)
         .prints_nothing();
@@ -257,7 +242,7 @@ error: `small` and `log` have no namespace name in common
   |  ^^^^^^^^^
   |
   = help: only namespaces with the same name are compared: `small` has kv, `log` has log
-  = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
+  = help: to compare systems under one workload: edgelag run SCENARIO --on SYSTEM,SYSTEM
 
 "#]],
     );
@@ -269,12 +254,12 @@ fn invalid_arguments_of_compare() {
 
     let mut messages = Transcript::default();
     for (args, code) in [
-        ("compare", 2),
-        ("compare small.toml preset:worker-kv", 2),
-        ("compare small.toml nowhere.toml", 2),
-        ("compare small.toml etcd", 2),
-        ("compare small.toml small.toml -o small.toml/out", 4),
-        ("compare small.toml small.toml --execution aggregate", 2),
+        ("run", 2),
+        ("run small.toml preset:worker-kv", 2),
+        ("run small.toml nowhere.toml", 2),
+        ("run small.toml etcd", 2),
+        ("run small.toml small.toml -o small.toml/out", 4),
+        ("run small.toml small.toml --execution aggregate", 2),
     ] {
         folder
             .edgelag(args)
@@ -293,8 +278,12 @@ fn an_interrupted_comparison_pairs_completed_trials() {
     let folder = Folder::empty().file("s.toml", with("[variant.a]\n[variant.b]\n[variant.c]\n"));
     // This would take a minute.
     let compare =
-        || folder.edgelag("compare s.toml -o out --threads 2 --trials 1000 --set horizon=1000s");
-    interrupted(compare, "-INT", "the results are partial").exits(130);
+        || folder.edgelag("run s.toml -o out --threads 2 --trials 1000 --set horizon=1000s");
+    // The first interruption may come before each variant has a trial.
+    until("a trial of each variant", || {
+        interrupted(compare, "-INT", "rerun the command to resume").exits(130);
+        folder.edgelag("report out").run().code() == 5
+    });
     let manifest: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
     let trials: Vec<u64> = manifest["cases"]
         .as_array()

@@ -102,7 +102,7 @@ fn assert_one_answer(sample: &Sample) -> bool {
 
     let folder = Folder::empty().file("case.toml", sample.text());
     let terminal = folder
-        .edgelag("compare case.toml -o out")
+        .edgelag("run case.toml -o out")
         .run()
         .exits(0)
         .sentences();

@@ -113,14 +113,14 @@ fn a_catalogue_at_dynamodb() {
 #[test]
 fn each_is_listed_and_shown_with_its_source() {
     let folder = Folder::empty();
-    let listed = folder.edgelag("prices").run().exits(0).stdout();
+    let listed = folder.edgelag("list prices").run().exits(0).stdout();
     for (name, list) in price_lists() {
         assert!(
             listed.contains(name.as_str()) && listed.contains(&list.about),
             "{name}: {listed}"
         );
         let shown = folder
-            .edgelag(&format!("prices show {name}"))
+            .edgelag(&format!("list prices {name}"))
             .run()
             .exits(0)
             .stdout();
@@ -130,7 +130,7 @@ fn each_is_listed_and_shown_with_its_source() {
         );
     }
     let error = folder
-        .edgelag("prices show worker-kv-paid")
+        .edgelag("list prices worker-kv-paid")
         .run()
         .exits(2)
         .stderr();

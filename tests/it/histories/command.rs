@@ -1,4 +1,4 @@
-//! The command `edgelag export history`, and errors in session settings.
+//! The command `edgelag history export`, and errors in session settings.
 
 use snapbox::str;
 
@@ -16,7 +16,7 @@ const MOVING: &str = "sessions = { users = 3, route_change = \"10%\" }";
 fn a_history_goes_to_standard_output_or_a_file() {
     let folder = small(MOVING);
     let printed = folder
-        .edgelag("export history small.toml --trial 2")
+        .edgelag("history export small.toml --trial 2")
         .run()
         .exits(0)
         .says_nothing()
@@ -27,7 +27,7 @@ fn a_history_goes_to_standard_output_or_a_file() {
         Some("client,op,key,value,start_ns,end_ns,ok,version")
     );
     assert!(lines.all(|line| line.starts_with("users/FRA/") || line.starts_with("users/SIN/")));
-    let into_file = "export history small.toml --trial 2 --out h.csv";
+    let into_file = "history export small.toml --trial 2 --out h.csv";
     folder
         .edgelag(into_file)
         .run()
@@ -37,7 +37,7 @@ fn a_history_goes_to_standard_output_or_a_file() {
     assert_eq!(folder.text("h.csv"), printed);
     assert_eq!(folder.names("."), ["h.csv", "small.toml"]);
     let other = folder
-        .edgelag("export history small.toml --trial 3")
+        .edgelag("history export small.toml --trial 3")
         .run()
         .exits(0)
         .stdout();
@@ -51,7 +51,7 @@ fn without_sessions_each_operation_is_a_client() {
     let folder = Folder::with_small();
     let updates = "client.users.mix={ update = 1 }";
     let printed = folder
-        .edgelag("export history small.toml")
+        .edgelag("history export small.toml")
         .set(updates)
         .run()
         .exits(0)
@@ -80,10 +80,10 @@ fn invalid_exports_are_refused() {
 
     let mut messages = Transcript::default();
     for args in [
-        "export history small.toml",
-        "export history small.toml --case r=3",
-        "export history small.toml --case r=2 --trial 4",
-        "export",
+        "history export small.toml",
+        "history export small.toml --case r=3",
+        "history export small.toml --case r=2 --trial 4",
+        "history export",
     ] {
         folder
             .edgelag(args)
@@ -95,7 +95,7 @@ fn invalid_exports_are_refused() {
     messages.assert_eq(stored("histories/command/invalid_exports_are_refused"));
 
     folder
-        .edgelag("export history small.toml --case r=2")
+        .edgelag("history export small.toml --case r=2")
         .run()
         .exits(0);
     let large = [
@@ -103,7 +103,7 @@ fn invalid_exports_are_refused() {
         "limits.memory=200MiB",
     ];
     let run = large.iter().fold(
-        folder.edgelag("export history small.toml --case r=1"),
+        folder.edgelag("history export small.toml --case r=1"),
         |run, set| run.set(set),
     );
     let refused = run.run().exits(2).prints_nothing();

@@ -1,4 +1,4 @@
-//! `edgelag verify`, compared with the naive checker and with a search through all orders and all
+//! `edgelag history verify`, compared with the naive checker and with a search through all orders and all
 //! subsets.
 
 mod by_hand;

@@ -2,8 +2,10 @@
 
 use std::fs;
 
+use edgelag_command::JournalHeader;
+use edgelag_command::args::Shard;
 use edgelag_core::observe::{Observations, SpreadSample};
-use edgelag_experiment::{CaseId, JournalHeader, decode, encode};
+use edgelag_experiment::{CaseId, decode, encode};
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
@@ -39,7 +41,7 @@ fn joined(entries: &[Vec<u8>]) -> Vec<u8> {
 /// A shard and its entries, starting with the header.
 fn shard() -> (Folder, Vec<Vec<u8>>) {
     let folder = Folder::empty().file("s.toml", crate::sweep::FOUR);
-    folder.edgelag("sweep s.toml -q --shard 1/1").run().exits(0);
+    folder.edgelag("run s.toml -q --shard 1/1").run().exits(0);
     let entries = entries(&folder.bytes(JOURNAL));
     (folder, entries)
 }
@@ -53,7 +55,7 @@ fn merge_with(
     let mut entries = entries.clone();
     entries[at] = entry;
     fs::write(folder.at(JOURNAL), joined(&entries)).unwrap();
-    folder.edgelag("merge results/s-shards -q").run()
+    folder.edgelag("report results/s-shards -q").run()
 }
 
 /// The scenario name determines the results folder, so it must not lead outside `results`.
@@ -92,9 +94,9 @@ error: `[NAME]` is not a valid folder name
 fn invalid_shares_are_refused() {
     let shard = shard();
     let header: JournalHeader = postcard::from_bytes(&shard.1[0]).unwrap();
-    for number in [(0, 0), (0, 1), (2, 1), (1, u32::MAX)] {
+    for (number, count) in [(0, 0), (0, 1), (2, 1), (1, u32::MAX)] {
         let forged = JournalHeader {
-            shard: number,
+            shard: Some(Shard { number, count }),
             ..header.clone()
         };
         let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());

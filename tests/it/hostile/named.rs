@@ -9,7 +9,7 @@ use snapbox::str;
 use crate::edgelag::{Folder, SMALL};
 use crate::snapshot::{Transcript, stored};
 
-const EXPORT: &str = "export history small.toml --out";
+const EXPORT: &str = "history export small.toml --out";
 
 /// Pipes and devices are written to, not replaced.
 #[test]
@@ -152,7 +152,7 @@ error: cannot read `nowhere.csv`: No such file or directory (os error 2)
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     folder
-        .edgelag("export history small.toml")
+        .edgelag("history export small.toml")
         .stdout_to(writer)
         .run()
         .exits(0)
@@ -184,6 +184,8 @@ fn system_limits_are_failures() {
         code == Some(4) && said.contains("File too large"),
         "{code:?}: {said}"
     );
+    // Trials that were saved before the failure stay.
+    let _ = fs::remove_file(folder.at("out/trials.edgelag"));
     assert!(folder.results("out") == before, "{:?}", folder.names("out"));
     let (code, said) = limited(
         "-v 400000",
@@ -196,5 +198,6 @@ fn system_limits_are_failures() {
     // Rust aborts the program in this case. The lock file remains but is not locked.
     assert_eq!(folder.bytes("out/.edgelag.lock"), b"");
     fs::remove_file(folder.at("out/.edgelag.lock")).unwrap();
+    fs::remove_file(folder.at("out/trials.edgelag")).unwrap();
     assert!(folder.results("out") == before, "{:?}", folder.names("out"));
 }

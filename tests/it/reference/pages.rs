@@ -53,7 +53,7 @@ pub(super) fn exit_codes() -> String {
 
 /// The tables of a results folder with their columns.
 pub(super) fn files() -> String {
-    let about = "The commands `run`, `compare`, `sweep` and `solve` write these files into the \
+    let about = "The command `run` writes these files into the \
                  results folder. CSV files are UTF-8, with a comma between cells and a point in \
                  decimals.";
     let mut page = head("Files", about);

@@ -106,13 +106,13 @@ seed = [1, 2]
 fn shards_with_an_upper_tier_are_merged() {
     let expected = undisturbed(UPPER);
     let folder = Folder::empty().file("s.toml", UPPER);
-    folder.edgelag("sweep s.toml --shard 1/2").run().exits(0);
+    folder.edgelag("run s.toml --shard 1/2").run().exits(0);
     let folder = folder.file(
         "s.toml",
         format!("# Between the shards somebody has added a comment.\n{UPPER}"),
     );
-    folder.edgelag("sweep s.toml --shard 2/2").run().exits(0);
-    folder.edgelag("merge results/s-shards").run().exits(0);
+    folder.edgelag("run s.toml --shard 2/2").run().exits(0);
+    folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
 }
 
@@ -134,22 +134,22 @@ fn trials_with_another_matrix_are_not_reused() {
         .file("s.toml", text)
         .file("m.csv", matrix(60));
     folder
-        .edgelag("sweep s.toml -q --shard 1/2 -o shard")
+        .edgelag("run s.toml -q --shard 1/2 -o shard")
         .run()
         .exits(0);
     folder
-        .edgelag("sweep s.toml -q --shard 1/2 -o shard")
+        .edgelag("run s.toml -q --shard 1/2 -o shard")
         .run()
         .exits(0);
     let folder = folder.file("m.csv", matrix(80));
     folder
-        .edgelag("sweep s.toml --shard 1/2 -o shard")
+        .edgelag("run s.toml --shard 1/2 -o shard")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
 error: shard/trials.edgelag contains 2 trials of another scenario, seed or settings
-  = note: they were written by `edgelag sweep s.toml --trials 2`
-  = note: this command is `edgelag sweep s.toml --trials 2`
+  = note: they were written by `edgelag run s.toml --trials 2`
+  = note: this command is `edgelag run s.toml --trials 2`
   = help: rerun the first command to resume it
   = help: or choose another folder with --out, or delete the file to start again
 
@@ -163,7 +163,7 @@ fn too_few_trials_for_a_ranking_give_the_range() {
     let (scenario, _) = super::FOUR.split_once("[sweep]").unwrap();
     let axis = r#""namespace.kv.cache.edge.ttl" = { from = "50ms", to = "5s", steps = 100 }"#;
     let folder = Folder::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
-    let text = folder.edgelag("sweep s.toml").run().exits(0).stdout();
+    let text = folder.edgelag("run s.toml").run().exits(0).stdout();
     assert!(
         text.starts_with("Freshest: 3 trials are too few to rank 100 cases; they range from ttl="),
         "{text}"

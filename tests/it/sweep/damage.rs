@@ -14,7 +14,7 @@ const JOURNAL: &str = "results/s/trials.edgelag";
 fn killed() -> Folder {
     let folder = Folder::empty().file("s.toml", FOUR);
     folder
-        .edgelag("sweep s.toml --shard 1/1 -o results/s")
+        .edgelag("run s.toml --shard 1/1 -o results/s")
         .run()
         .exits(0);
     let journal = folder.bytes(JOURNAL);
@@ -62,7 +62,7 @@ fn damaged_trials_are_run_again() {
         let folder = Folder::empty().file("s.toml", FOUR);
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), damaged).unwrap();
-        let resumed = folder.edgelag("sweep s.toml").run().exits(0);
+        let resumed = folder.edgelag("run s.toml").run().exits(0);
         // The number of usable trials depends on the damage.
         assert_text_like(
             resumed.stderr(),
@@ -88,14 +88,14 @@ fn a_file_without_a_header_is_not_overwritten() {
         let folder = Folder::empty().file("s.toml", FOUR);
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), bytes).unwrap();
-        let ran = folder.edgelag("sweep s.toml").run().exits(2);
+        let ran = folder.edgelag("run s.toml").run().exits(2);
         ran.stderr_eq(str![[r#"
 error: results/s/trials.edgelag is damaged, or is not a file of saved trials
   = help: move or delete it, or replace it with --force
 
 "#]]);
         folder
-            .edgelag("merge results/s -o m")
+            .edgelag("report results/s -o m")
             .run()
             .exits(2)
             .stderr_eq(str![[r#"
@@ -105,7 +105,7 @@ error: results/s/trials.edgelag is damaged, or is not a file of saved trials
 "#]]);
         assert!(folder.bytes(JOURNAL) == bytes, "it is lost");
         folder
-            .edgelag("sweep s.toml --force")
+            .edgelag("run s.toml --force")
             .run()
             .exits(0)
             .says_nothing();
@@ -117,10 +117,10 @@ fn an_empty_file_counts_as_missing() {
     let folder = Folder::empty().file("s.toml", FOUR);
     fs::create_dir_all(folder.at("results/s")).unwrap();
     fs::write(folder.at(JOURNAL), "").unwrap();
-    folder.edgelag("sweep s.toml").run().exits(0).says_nothing();
+    folder.edgelag("run s.toml").run().exits(0).says_nothing();
 }
 
-/// Trials of another scenario are neither used nor deleted.
+/// A shard of another scenario is neither used nor deleted.
 #[test]
 fn trials_of_another_scenario_are_refused() {
     let folder = killed();
@@ -129,7 +129,7 @@ fn trials_of_another_scenario_are_refused() {
     let mut messages = Transcript::default();
     for args in ["--seed 9", "--trials 4", "--set namespace.kv.keys.count=6"] {
         let ran = folder
-            .edgelag(&format!("sweep s.toml {args}"))
+            .edgelag(&format!("run s.toml --shard 1/1 -o results/s {args}"))
             .run()
             .exits(2);
         ran.add_stderr_to(&mut messages, args);
@@ -139,13 +139,13 @@ fn trials_of_another_scenario_are_refused() {
     ));
 
     folder
-        .edgelag("sweep s.toml --shard 1/2 -o results/s")
+        .edgelag("run s.toml --shard 1/2 -o results/s")
         .run()
         .exits(2)
         .stderr_like(str![[r#"
 error: results/s/trials.edgelag contains [..] trials of shard 1 of 1
-  = note: they were written by `edgelag sweep s.toml --seed 3 --trials 3`
-  = note: this command is `edgelag sweep s.toml --seed 3 --trials 3`
+  = note: they were written by `edgelag run s.toml --seed 3 --trials 3`
+  = note: this command is `edgelag run s.toml --seed 3 --trials 3`
   = help: rerun the first command to resume it
   = help: or choose another folder with --out, or delete the file to start again
 
@@ -157,10 +157,10 @@ error: results/s/trials.edgelag contains [..] trials of shard 1 of 1
 #[test]
 fn a_second_process_is_refused() {
     let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
-    let mut first = folder.edgelag("sweep s.toml").start();
+    let mut first = folder.edgelag("run s.toml").start();
     until("the file", || folder.at(JOURNAL).exists());
     folder
-        .edgelag("sweep s.toml")
+        .edgelag("run s.toml")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"

@@ -12,7 +12,7 @@ fn shared(of: u32) -> Folder {
     let folder = Folder::empty().file("s.toml", FOUR);
     for number in 1..=of {
         folder
-            .edgelag(&format!("sweep s.toml --shard {number}/{of}"))
+            .edgelag(&format!("run s.toml --shard {number}/{of}"))
             .run()
             .exits(0)
             .says_nothing();
@@ -29,9 +29,9 @@ fn three_shards_give_the_results_of_the_whole_sweep() {
         folder.names("results/s-shards"),
         ["1-of-3", "2-of-3", "3-of-3"]
     );
-    folder.edgelag("merge results/s-shards").run().exits(0);
+    folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
-    let again = folder.edgelag("sweep s.toml --shard 2/3").run().exits(0);
+    let again = folder.edgelag("run s.toml --shard 2/3").run().exits(0);
     assert!(
         again
             .stdout()
@@ -45,7 +45,7 @@ shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
 "#]]);
     folder
         .edgelag(
-            "merge results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m",
+            "report results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m",
         )
         .run()
         .exits(0);
@@ -70,17 +70,17 @@ fn the_order_of_axes_survives_merging() {
     let folder = Folder::empty().file("s.toml", text);
     for number in [1, 2] {
         folder
-            .edgelag(&format!("sweep s.toml --shard {number}/2"))
+            .edgelag(&format!("run s.toml --shard {number}/2"))
             .run()
             .exits(0);
     }
-    folder.edgelag("merge results/s-shards").run().exits(0);
+    folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
     let manifest: serde_json::Value =
         serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     let merged = manifest["resolved"].as_str().unwrap();
     let folder = folder.file("s.toml", merged);
-    folder.edgelag("sweep s.toml -o again").run().exits(0);
+    folder.edgelag("run s.toml -o again").run().exits(0);
     assert_eq!(
         folder.text("again/summary.csv"),
         folder.text("results/s/summary.csv")
@@ -91,7 +91,7 @@ fn the_order_of_axes_survives_merging() {
 fn missing_incomplete_or_unrelated_shards_are_reported() {
     let folder = shared(3);
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
-    let said = folder.edgelag("merge results/s-shards").run().exits(5);
+    let said = folder.edgelag("report results/s-shards").run().exits(5);
     assert!(said.stderr().contains("8 of 12 trials"), "{said:?}");
     said.stderr_eq(str![[r#"
 warning: the results are partial: 8 of 12 trials
@@ -112,7 +112,7 @@ warning: the results are partial: 8 of 12 trials
         &journal[..journal.len() - 1],
     )
     .unwrap();
-    let said = folder.edgelag("merge results/s-shards").run().exits(5);
+    let said = folder.edgelag("report results/s-shards").run().exits(5);
     assert!(said.stderr().contains("11 of 12 trials"), "{said:?}");
     said.stderr_eq(str![[r#"
 warning: the results are partial: 11 of 12 trials
@@ -122,36 +122,39 @@ warning: the results are partial: 11 of 12 trials
 
 "#]]);
     // A complete copy supplies what the other copy lacks.
-    folder.edgelag("merge results/s-shards away").run().exits(0);
+    folder
+        .edgelag("report results/s-shards away")
+        .run()
+        .exits(0);
     assert!(
         folder.results("results/s") == undisturbed(FOUR),
         "the bytes differ"
     );
     fs::remove_dir_all(folder.at("results/s-shards/cut")).unwrap();
     folder
-        .edgelag("sweep s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
+        .edgelag("run s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
         .run()
         .exits(0);
-    let said = folder.edgelag("merge results/s-shards").run().exits(2);
+    let said = folder.edgelag("report results/s-shards").run().exits(2);
     said.stderr_eq(str![[r#"
 error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.edgelag are not shards of the same sweep: their scenarios, seeds or settings differ
 
 "#]]);
     folder
-        .edgelag("merge results")
+        .edgelag("report results")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
 error: results contains no shard of a sweep: trials.edgelag is missing there and in its subfolders
-  = help: run a shard: edgelag sweep FILE --shard I/N
+  = help: run a shard: edgelag run FILE --shard I/N
 
 "#]]);
-    folder.edgelag("merge nowhere").run().exits(4);
+    folder.edgelag("report nowhere").run().exits(4);
 
     let mut messages = Transcript::default();
     for shard in ["0/3", "4/3", "1", "a/b", "1/0"] {
         folder
-            .edgelag("sweep s.toml --shard")
+            .edgelag("run s.toml --shard")
             .arg(shard)
             .run()
             .exits(2)
@@ -167,15 +170,15 @@ error: results contains no shard of a sweep: trials.edgelag is missing there and
 #[test]
 fn partial_results_have_the_rows_of_their_points() {
     let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("sweep s.toml -o whole").run().exits(0);
+    folder.edgelag("run s.toml -o whole").run().exits(0);
     for number in 4..=6 {
         folder
-            .edgelag(&format!("sweep s.toml --shard {number}/12"))
+            .edgelag(&format!("run s.toml --shard {number}/12"))
             .run()
             .exits(0);
     }
     folder
-        .edgelag("merge results/s-shards")
+        .edgelag("report results/s-shards")
         .run()
         .exits(5)
         .stderr_eq(str![[r#"
@@ -214,21 +217,21 @@ fn schedulers_number_the_shards() {
     ] {
         let folder = Folder::empty().file("s.toml", FOUR);
         for index in [first, first + 1] {
-            let task = folder.edgelag(&format!("sweep s.toml --shard {shard} -o shards"));
+            let task = folder.edgelag(&format!("run s.toml --shard {shard} -o shards"));
             task.env("SLURM_ARRAY_TASK_COUNT", "2")
                 .env(variable, &index.to_string())
                 .run()
                 .exits(0);
         }
         assert_eq!(folder.names("shards"), ["1-of-2", "2-of-2"], "{variable}");
-        folder.edgelag("merge shards").run().exits(0);
+        folder.edgelag("report shards").run().exits(0);
         assert!(
             folder.results("results/s") == expected,
             "{variable}: the bytes differ"
         );
     }
     let folder = Folder::empty().file("s.toml", FOUR);
-    let task = |shard: &str| folder.edgelag(&format!("sweep s.toml --shard {shard}"));
+    let task = |shard: &str| folder.edgelag(&format!("run s.toml --shard {shard}"));
     task("auto/2").run().exits(2).stderr_eq(str![[r#"
 error: invalid value 'auto/2' for '--shard <I/N>': this is no task of a job array: none of HQ_TASK_ID, SLURM_ARRAY_TASK_ID, AWS_BATCH_JOB_ARRAY_INDEX, JOB_COMPLETION_INDEX is set
 
@@ -265,10 +268,10 @@ For more information, try '--help'.
 #[test]
 fn each_format_says_that_results_are_partial() {
     let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("sweep s.toml --shard 1/2").run().exits(0);
+    folder.edgelag("run s.toml --shard 1/2").run().exits(0);
     let merged = |format: &str| {
         let ran = folder
-            .edgelag(&format!("merge results/s-shards --format {format}"))
+            .edgelag(&format!("report results/s-shards --format {format}"))
             .run();
         ran.exits(5)
             .stderr_eq(str![[r#"
@@ -296,21 +299,21 @@ warning: the results are partial: 6 of 12 trials
 
 /// Its trials are so long that the sweep cannot end before it is killed.
 #[test]
-fn an_interrupted_sweep_with_a_precision_is_not_merged() {
+fn a_run_without_finished_trials_has_no_results() {
     let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
-    let mut sweep = folder.edgelag("sweep s.toml --until 2%").start();
+    let mut sweep = folder.edgelag("run s.toml --until 2%").start();
     crate::edgelag::until("the file", || {
         folder.at("results/s/trials.edgelag").exists()
     });
     sweep.kill().unwrap();
     sweep.wait().unwrap();
     folder
-        .edgelag("merge results/s -o merged")
+        .edgelag("report results/s -o merged")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
 error: these trials are of an interrupted sweep with --until, so trials may be missing
-  = help: resume it: edgelag sweep s.toml --seed 3 --trials 3 --until 2%
+  = help: resume it: edgelag run s.toml --seed 3 --trials 3 --until 2%
 
 "#]]);
 }

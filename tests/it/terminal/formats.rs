@@ -43,7 +43,7 @@ fn junit_has_a_test_for_each_goal() {
 
     // Differences never fail a build, as they do not change the exit code.
     let xml = folder
-        .edgelag("compare small.toml small.toml --format junit")
+        .edgelag("run small.toml small.toml --format junit")
         .run()
         .exits(0)
         .stdout();
@@ -140,7 +140,7 @@ fn json_results_match_the_published_schema() {
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
     let folder = folder.file("solve.toml", format!("minimise = 'stale'\n{SMALL}{sweep}"));
     let schema = folder
-        .edgelag("schema results")
+        .edgelag("generate schema results")
         .run()
         .exits(0)
         .says_nothing()
@@ -149,8 +149,8 @@ fn json_results_match_the_published_schema() {
     assert_eq!(schema["title"], "edgelag results");
     for (args, code, field) in [
         ("run goals.toml", 1, "goals"),
-        ("compare small.toml small.toml", 0, "comparison"),
-        ("solve solve.toml", 0, "estimates"),
+        ("run small.toml small.toml", 0, "comparison"),
+        ("run solve.toml", 0, "estimates"),
     ] {
         let ran = folder
             .edgelag(&format!("{args} --format json"))

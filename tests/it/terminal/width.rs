@@ -14,12 +14,12 @@ const PANIC: i32 = 101;
 
 /// Lists, errors, and results of the included scenarios. Runs are short: only their texts matter.
 const COMMANDS: [&str; 26] = [
-    "metrics",
-    "presets",
-    "presets show nothing-of-this-name",
-    "places",
-    "places london",
-    "prices",
+    "list metrics",
+    "list presets",
+    "list presets nothing-of-this-name",
+    "list places",
+    "list places london",
+    "list prices",
     "run preset:dynamo",
     "run nowhere.toml",
     "check @quickstart.toml --set namespace.preferences.cache.edge.tttl=5s",
@@ -33,10 +33,10 @@ const COMMANDS: [&str; 26] = [
     "run @user-preferences.toml -v --trials 2 --set warmup=20s --set horizon=80s",
     "run @outage-and-refill.toml -v --trials 2",
     "run @cost-of-ttl.toml -v --trials 1 --set warmup=1s --set horizon=10s",
-    "compare @policies-side-by-side.toml -v --trials 1",
-    "compare @quorum-or-cache.toml -v --trials 2",
-    "sweep @quickstart.toml",
-    "solve @capacity-plan-cheapest.toml -v --trials 2 --set warmup=1s --set horizon=20s",
+    "run @policies-side-by-side.toml -v --trials 1",
+    "run @quorum-or-cache.toml -v --trials 2",
+    "run @quickstart.toml",
+    "run @capacity-plan-cheapest.toml -v --trials 2 --set warmup=1s --set horizon=20s",
     "why @quickstart.toml",
     "why @user-preferences.toml --location London --set horizon=400s",
     "why @quickstart.toml --location Atlantis",
@@ -112,9 +112,9 @@ fn other_widths_are_used() {
             .max()
             .unwrap()
     };
-    assert!(widest("metrics", None) > 120);
-    assert!((100..=120).contains(&widest("metrics", Some("120"))));
-    assert!(widest("metrics", Some("60")) <= 60);
+    assert!(widest("list metrics", None) > 120);
+    assert!((100..=120).contains(&widest("list metrics", Some("120"))));
+    assert!(widest("list metrics", Some("60")) <= 60);
     assert!(widest("run small.toml -v", None) <= 80);
     assert!(widest("run small.toml -v", Some("50")) <= 50);
 }
@@ -136,7 +136,7 @@ fn hidden_characters_in_names_become_visible() {
         "run s.toml --format json",
         "run s.toml --format markdown",
         "why s.toml",
-        "compare s.toml s.toml -v",
+        "run s.toml s.toml -v",
         "check labels.toml",
         "run labels.toml -v",
     ] {

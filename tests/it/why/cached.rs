@@ -68,7 +68,7 @@ fn replication_does_not_help_if_the_cache_had_fetched_the_value_before_the_write
     let folder = Folder::empty().file("hand.toml", scenario("100ms", "9950ms"));
     let seed = seed(&folder, 10_100..14_800);
     let export =
-        format!("export history hand.toml --seed {seed} --set namespace.kv.replication.quorum.r=3");
+        format!("history export hand.toml --seed {seed} --set namespace.kv.replication.quorum.r=3");
     let history = folder.edgelag(&export).run().exits(0).stdout();
     let read = history
         .lines()

@@ -57,7 +57,7 @@ fn instant(nanos: u64) -> String {
 /// An operation of a client in the history: start, end, and the returned version, if any.
 fn operation(folder: &Folder, client: &str) -> (u64, u64, Option<u64>) {
     let history = folder
-        .edgelag("export history hand.toml")
+        .edgelag("history export hand.toml")
         .run()
         .exits(0)
         .stdout();

@@ -1,4 +1,4 @@
-//! Reads the output of `edgelag export history` without the program's own types.
+//! Reads the output of `edgelag history export` without the program's own types.
 
 use edgelag_core::case::Case;
 use edgelag_report::{WriteEnd, write_history};

@@ -52,7 +52,7 @@ fn compared_scenarios_have_their_own_files() {
         fs::write(folder.at(&format!("{name}/rtt.csv")), round_trips).unwrap();
     }
     folder
-        .edgelag("compare a/a.toml b/b.toml -q -o out")
+        .edgelag("run a/a.toml b/b.toml -q -o out")
         .run()
         .exits(0);
     let of_scenario = folder

@@ -32,7 +32,7 @@ fn instant(nanos: u64) -> String {
 /// The start of a client's first operation.
 pub(super) fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
     let history = folder
-        .edgelag(&format!("export history hand.toml --seed {seed}"))
+        .edgelag(&format!("history export hand.toml --seed {seed}"))
         .run()
         .exits(0)
         .stdout();

@@ -123,7 +123,7 @@ class Results:
 
 
 def load(folder: str | os.PathLike[str]) -> Results:
-    """Reads a results folder, for example after `edgelag merge`. Raises OSError if it has no run.json."""
+    """Reads a results folder, for example after `edgelag report`. Raises OSError if it has no run.json."""
     manifest = Path(folder, "run.json").read_bytes()
     # The folder may come from somebody else, so only its own regular files are read.
     paths = [Path(folder, name) for name in json.loads(manifest)["files"] if Path(name).name == name]

@@ -37,7 +37,7 @@ def joined(attempts, retrying):
 
 def export(edgelag, scenario, settings, number, write_end, *options):
     overrides = [option for key, value in settings.items() for option in ("--set", f"{key}={value}")]
-    command = [edgelag, "export", "history", scenario, "--trial", str(number), "--write-end", write_end]
+    command = [edgelag, "history", "export", scenario, "--trial", str(number), "--write-end", write_end]
     history = subprocess.run([*command, *options, *overrides], check=True, stdout=subprocess.PIPE, text=True).stdout
     return csv.DictReader(history.splitlines())
 

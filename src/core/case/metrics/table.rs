@@ -225,7 +225,7 @@ macro_rules! metrics {
                 $(.$method($($value)?))*,
         )*];
 
-        /// A metric. `edgelag metrics` prints the same list.
+        /// A metric. `edgelag list metrics` prints the same list.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[non_exhaustive]
         pub enum MetricName {

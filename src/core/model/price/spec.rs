@@ -15,7 +15,7 @@ const GIGABYTE: f64 = 1e9;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceSpec {
-    /// Name of a built-in price list; `edgelag prices` shows them. Other keys in this table replace
+    /// Name of a built-in price list; `edgelag list prices` shows them. Other keys in this table replace
     /// the corresponding prices of the list.
     pub list: Option<Spanned<String>>,
     /// Successful client reads and the reads of updates, whether or not a cache answered.

@@ -3,11 +3,9 @@
 
 mod unanswered;
 
-use std::collections::BTreeMap;
-
 use crate::summary::{CaseSummary, Row, Summary};
 use crate::trials::CaseTrials;
-use edgelag_core::case::Better;
+use edgelag_core::case::{Better, Case};
 use edgelag_core::stats::{Difference, Outcomes, difference};
 pub use unanswered::{ENOUGH_ANSWERED, FailingVariant, Unanswered};
 
@@ -70,29 +68,30 @@ impl DifferenceVerdict {
     }
 }
 
-/// Keeps only the trials that all variants have finished, because only these can be paired.
-pub fn keep_common_trials(outcomes: &mut Vec<CaseTrials>, variants: usize) {
-    let mut counts: BTreeMap<u32, usize> = BTreeMap::new();
-    for number in outcomes.iter().flat_map(|outcome| &outcome.numbers) {
-        *counts.entry(*number).or_default() += 1;
-    }
-    for outcome in outcomes.iter_mut() {
-        let numbers = std::mem::take(&mut outcome.numbers);
-        let trials = std::mem::take(&mut outcome.trials);
-        let common = numbers
-            .into_iter()
-            .zip(trials)
-            .filter(|(number, _)| counts[number] == variants);
-        (outcome.numbers, outcome.trials) = common.unzip();
-    }
-    outcomes.retain(|outcome| !outcome.trials.is_empty());
+/// One side of a comparison.
+pub(crate) struct Side<'c> {
+    pub(crate) case: &'c Case,
+    /// The combined fingerprint of its trials.
+    pub(crate) fingerprint: u64,
 }
 
 /// Compares each variant with the first one, in the namespaces, locations and metrics that both
-/// have. `outcomes` must come from [`keep_common_trials`]; `summary` must be their summary.
+/// have. All variants must have the same trials; `summary` must be their summary.
 pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
+    let mut sides = Vec::new();
+    for outcome in outcomes {
+        sides.push(Side {
+            case: outcome.case,
+            fingerprint: outcome.fingerprint(),
+        });
+    }
+    compare_sides(&sides, summary)
+}
+
+/// As [`compare`], without the trials themselves.
+pub(crate) fn compare_sides(sides: &[Side], summary: &Summary) -> Comparison {
     let mut rows = Vec::new();
-    let Some((first, others)) = outcomes.split_first() else {
+    let Some((first, others)) = sides.split_first() else {
         return Comparison { rows };
     };
     let first_rows = summary
@@ -100,7 +99,7 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
         .map_or(&[][..], CaseSummary::rows);
     for other in others {
         let first_row = rows.len();
-        let are_same_runs = fingerprints(first).eq(fingerprints(other));
+        let are_same_runs = first.fingerprint == other.fingerprint;
         let outcomes = if are_same_runs {
             Outcomes::Identical
         } else {
@@ -125,7 +124,7 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
         }
         unanswered::mark(&mut rows[first_row..]);
         // A closed loop asks less during a fault, so fewer of its operations fail or wait.
-        let is_closed = |outcome: &CaseTrials| outcome.case.closed_loop_clients().next().is_some();
+        let is_closed = |side: &Side| side.case.closed_loop_clients().next().is_some();
         let can_fail = rows[first_row..].iter().any(|row| row.unanswered.is_some());
         for row in rows[first_row..]
             .iter_mut()
@@ -135,8 +134,4 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
         }
     }
     Comparison { rows }
-}
-
-fn fingerprints<'o>(outcome: &'o CaseTrials) -> impl Iterator<Item = u64> + use<'o> {
-    outcome.trials.iter().map(|trial| trial.fingerprint)
 }

@@ -61,7 +61,7 @@ pub(super) fn unknown_figure_error(name: &Lexeme) -> GoalError {
                 .to_owned()
         }
         Some(similar) => format!("did you mean `{similar}`?"),
-        None => "`edgelag metrics` lists all figures and metrics".to_owned(),
+        None => "`edgelag list metrics` lists all figures and metrics".to_owned(),
     };
     GoalError::new(
         name.range.clone(),

@@ -35,7 +35,7 @@ pub(super) fn reads(scenario: &str, trace: &str) -> BTreeMap<String, Vec<(i64, &
         .file("change.csv", include_str!("change.csv"));
     let folder = folder.file("reads.csv", trace);
     let history = folder
-        .edgelag("export history cities.toml")
+        .edgelag("history export cities.toml")
         .run()
         .exits(0)
         .stdout();
@@ -95,7 +95,7 @@ fn yours(published: &str) -> Vec<Value> {
         workload.replace("[namespace.kv]", store) + &sweep,
     );
     folder
-        .edgelag("sweep yours.toml --trials 2 -o out -q")
+        .edgelag("run yours.toml --trials 2 -o out -q")
         .run()
         .exits(0);
     let costs = costs(&folder.text("out/summary.csv"));

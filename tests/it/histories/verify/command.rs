@@ -1,4 +1,4 @@
-//! The command `edgelag verify`. Expected texts are written by hand.
+//! The command `edgelag history verify`. Expected texts are written by hand.
 
 use serde_json::{Value, json};
 use snapbox::str;
@@ -17,7 +17,7 @@ fn with_history(history: &str) -> Folder {
 fn the_answer_comes_first_and_the_witness_is_drawn() {
     let folder = with_history(STALE);
     let text = folder
-        .edgelag("verify --history h.csv --chart w.svg")
+        .edgelag("history verify --history h.csv --chart w.svg")
         .run()
         .exits(1)
         .says_nothing()
@@ -51,7 +51,7 @@ Violation of linearizability: The last read returns a value that had been replac
     );
     assert!(folder.text("w.svg").contains("(key x, line 4)"));
     let json = folder
-        .edgelag("verify --history h.csv --format json")
+        .edgelag("history verify --history h.csv --format json")
         .run()
         .exits(1)
         .stdout();
@@ -67,7 +67,7 @@ Violation of linearizability: The last read returns a value that had been replac
 fn only_required_guarantees_decide_the_exit_code() {
     let folder = with_history(STALE);
     folder
-        .edgelag("verify --history h.csv --require sessions --chart w.svg")
+        .edgelag("history verify --history h.csv --require sessions --chart w.svg")
         .run()
         .exits(0)
         .stderr_eq(str![[r#"
@@ -75,12 +75,12 @@ note: no witness to draw in w.svg
 
 "#]]);
     folder
-        .edgelag("verify --history h.csv --require monotonic_reads,linearizability")
+        .edgelag("history verify --history h.csv --require monotonic_reads,linearizability")
         .run()
         .exits(1);
     // The writes overlap, so only versions would show whether C went back.
     let open = with_history("A w x a 0 3; B w x b 1 3; C r x b 4 5; C r x a 6 7");
-    open.edgelag("verify --history h.csv --require monotonic_reads")
+    open.edgelag("history verify --history h.csv --require monotonic_reads")
         .run()
         .exits(3);
 }
@@ -89,11 +89,11 @@ note: no witness to draw in w.svg
 fn a_trial_and_its_export_have_the_same_result() {
     let folder = Folder::with_small();
     folder
-        .edgelag("export history small.toml --trial 2 --out h.csv")
+        .edgelag("history export small.toml --trial 2 --out h.csv")
         .run()
         .exits(0);
     let of_trial = folder
-        .edgelag("verify small.toml --trial 2")
+        .edgelag("history verify small.toml --trial 2")
         .run()
         .exits(1)
         .stderr_eq(str![[r#"
@@ -103,14 +103,18 @@ note: the clients have no `sessions`, so session guarantees show little
         .stdout();
     assert_eq!(
         folder
-            .edgelag("verify --history h.csv")
+            .edgelag("history verify --history h.csv")
             .run()
             .exits(1)
             .stdout(),
         of_trial
     );
     assert_ne!(
-        folder.edgelag("verify small.toml").run().exits(1).stdout(),
+        folder
+            .edgelag("history verify small.toml")
+            .run()
+            .exits(1)
+            .stdout(),
         of_trial
     );
 }
@@ -124,7 +128,7 @@ fn a_search_ends_at_its_limit() {
         .collect::<String>();
     let folder = with_history(&format!("{writes} B r x 0 11 12; B r x 1 13 14"));
     let ran = folder
-        .edgelag("verify --history h.csv --require linearizability")
+        .edgelag("history verify --history h.csv --require linearizability")
         .run()
         .exits(3);
     assert!(ran.stdout().contains("undecided: values repeat"));
@@ -145,7 +149,7 @@ fn invalid_input_is_refused() {
     ] {
         let folder = Folder::empty().file("h.csv", format!("{head}{row}"));
         folder
-            .edgelag("verify --history h.csv")
+            .edgelag("history verify --history h.csv")
             .run()
             .exits(2)
             .prints_nothing()
@@ -155,7 +159,7 @@ fn invalid_input_is_refused() {
 
     let folder = Folder::with_small().file("h.csv", "client,op\n");
     folder
-        .edgelag("verify --history h.csv")
+        .edgelag("history verify --history h.csv")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -171,10 +175,10 @@ error: cannot read h.csv: the column `key` is missing
         "--history h.csv --seed 1",
     ] {
         folder
-            .edgelag(format!("verify {args}").trim())
+            .edgelag(format!("history verify {args}").trim())
             .run()
             .exits(2)
-            .add_stderr_to(&mut usages, format!("verify {args}"));
+            .add_stderr_to(&mut usages, format!("history verify {args}"));
     }
     usages.assert_eq(stored(
         "histories/verify/command/invalid_input_is_refused_usage",
@@ -183,7 +187,7 @@ error: cannot read h.csv: the column `key` is missing
     let extreme =
         "A w x \u{1b}[2J -9223372036854775807 0; B r x - 9223372036854775806 9223372036854775806";
     let ran = with_history(extreme)
-        .edgelag("verify --history h.csv --chart w.svg")
+        .edgelag("history verify --history h.csv --chart w.svg")
         .run()
         .exits(1);
     assert!(!ran.stdout().contains('\u{1b}'));
@@ -197,7 +201,7 @@ fn verify_rows(rows: &str, line_end: &str, args: &str) -> crate::edgelag::Ran {
         format!("{HEAD} / {rows} / ").replace(" / ", line_end),
     );
     folder
-        .edgelag(format!("verify --history h.csv {args}").trim())
+        .edgelag(format!("history verify --history h.csv {args}").trim())
         .run()
 }
 
@@ -304,7 +308,7 @@ fn the_time_axis_is_not_cut_within_a_usual_operation() {
     let folder =
         with_history("A w x light 0 20; A w x dark 50 ?; B r x dark 60 70; B r x light 80 90");
     folder
-        .edgelag("verify --history h.csv --chart w.svg")
+        .edgelag("history verify --history h.csv --chart w.svg")
         .run()
         .exits(1);
     let svg = folder.text("w.svg").replace("&quot;", "\"");

@@ -1,0 +1,123 @@
+//! What a run changes in its scenario: the options that the library and the command share.
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_report::{seed_and_trials, shell_quote};
+use edgelag_scenario::text::escape;
+use edgelag_scenario::{Scenario, Setting};
+
+/// The changes to a scenario. Each field holds the values of the option with its name.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Edits {
+    /// The presets or scenario files on which the workload runs.
+    pub on: Vec<String>,
+    /// The places of the replicas.
+    pub regions: Vec<String>,
+    /// Assignments `key=value`.
+    pub set: Vec<String>,
+    /// Lists of values `key=value,value,…`.
+    pub vary: Vec<String>,
+    /// Goals, such as `stale < 1%`.
+    pub require: Vec<String>,
+    /// The figure whose lowest value is sought.
+    pub minimise: Option<String>,
+    /// The figure whose highest value is sought.
+    pub maximise: Option<String>,
+    /// The simulated time of a trial, with its unit.
+    pub horizon: Option<String>,
+    /// Whether invalid rows of traces are skipped.
+    pub skip_bad_rows: bool,
+    /// The seed of all random draws.
+    pub seed: Option<u64>,
+    /// The number of trials of each case.
+    pub trials: Option<u32>,
+}
+
+impl Edits {
+    /// The settings for the loader. Each overrides those before it, so `--set` can change what
+    /// `--regions` has placed.
+    pub fn settings(&self) -> Vec<Setting> {
+        let mut settings = Vec::new();
+        if !self.regions.is_empty() {
+            settings.push(Setting::regions(&self.regions));
+        }
+        if let Some(horizon) = &self.horizon {
+            settings.push(Setting::new("--horizon", format!("horizon={horizon}")));
+        }
+        settings.extend(self.set.iter().map(Setting::from_set));
+
+        if let Some(seed) = self.seed {
+            settings.push(Setting::new("--seed", format!("seed={seed}")));
+        }
+        if self.skip_bad_rows {
+            settings.push(Setting::new("--skip-bad-rows", "skip_bad_rows=true"));
+        }
+        if let Some(trials) = self.trials {
+            settings.push(Setting::new("--trials", format!("trials={trials}")));
+        }
+
+        if !self.require.is_empty() {
+            settings.push(Setting::require(&self.require));
+        }
+        settings.extend(self.minimise.as_deref().map(Setting::minimise));
+        settings.extend(self.maximise.as_deref().map(Setting::maximise));
+
+        settings.extend(self.vary.iter().map(Setting::vary));
+        if !self.on.is_empty() {
+            let systems = toml::Value::from(self.on.clone());
+            settings.push(Setting::new("--on", format!("compare.systems={systems}")));
+        }
+        settings
+    }
+
+    /// The name of the results of the scenario `name`. Other cases than those of the file get
+    /// another name, so that their folder does not replace that of the scenario's own results.
+    pub fn results_name(&self, name: &str) -> String {
+        let mut name = name.to_owned();
+        if !self.on.is_empty() {
+            name.push_str("-on-systems");
+        }
+        if !self.vary.is_empty() {
+            name.push_str("-varied");
+        }
+        name
+    }
+
+    /// The command line `edgelag VERB ARGUMENTS …` that makes these changes, with the seed and the
+    /// number of trials of the loaded scenario.
+    pub fn command(&self, verb: &str, arguments: &[String], scenario: &Scenario) -> String {
+        let mut words = vec!["edgelag".to_owned(), verb.to_owned()];
+        words.extend(arguments.iter().map(|argument| quote(argument)));
+
+        for (option, list) in [("--on", &self.on), ("--regions", &self.regions)] {
+            if !list.is_empty() {
+                words.push(format!("{option} {}", quote(&list.join(","))));
+            }
+        }
+
+        let repeated = [
+            ("--vary", &self.vary[..]),
+            ("--require", &self.require[..]),
+            ("--minimise", self.minimise.as_slice()),
+            ("--maximise", self.maximise.as_slice()),
+            ("--horizon", self.horizon.as_slice()),
+            ("--set", &self.set[..]),
+        ];
+        for (option, values) in repeated {
+            for value in values {
+                words.push(format!("{option} {}", quote(value)));
+            }
+        }
+
+        if self.skip_bad_rows {
+            words.push("--skip-bad-rows".to_owned());
+        }
+        words.extend(seed_and_trials(scenario));
+        words.join(" ")
+    }
+}
+
+/// Quotes a word for a shell, with its control characters escaped.
+pub fn quote(word: &str) -> String {
+    shell_quote(&escape(word))
+}

@@ -1,0 +1,99 @@
+//! Computes the results from finished trials. Each thread holds the trials of one case at a time.
+
+use edgelag_core::base::parallel;
+use edgelag_experiment::{Comparison, FailureMetrics, Results, TrialId};
+use edgelag_report::Bundle;
+use edgelag_scenario::Scenario;
+
+use super::{Allotment, Pipeline, TrialStore};
+
+/// Everything that a run has found out.
+#[derive(Debug)]
+pub struct Findings {
+    /// The estimates, curves and checks of each case.
+    pub results: Results,
+    /// The differences between variants that have the same trials.
+    pub comparison: Option<Comparison>,
+    /// Whether trials are missing.
+    pub is_partial: bool,
+}
+
+/// Which values the results contain.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Detail {
+    /// The estimates over all trials.
+    Estimates,
+    /// Also the value of each metric in each trial.
+    EachTrial,
+}
+
+impl Pipeline<'_> {
+    /// Computes the results of the allotted trials. The store may forget them.
+    ///
+    /// # Errors
+    /// The errors of the store.
+    pub fn findings<S: TrialStore>(
+        &self,
+        allotment: &Allotment,
+        store: &S,
+        detail: Detail,
+    ) -> Result<Findings, S::Error> {
+        let failure_metrics = self.failure_metrics(allotment, store)?;
+        let results_of_case = |trials: &Vec<TrialId>| {
+            let mut case_trials = self.collect_case(trials, |trial| store.take(trial))?;
+            case_trials.analyses = allotment.analyses;
+
+            let mut results = Results::of_case(&case_trials, &failure_metrics);
+            if detail == Detail::EachTrial {
+                results.summary.add_trials(&case_trials, &failure_metrics);
+            }
+            Ok(results)
+        };
+
+        let mut results = Results::default();
+        for of_case in self.on_threads(|| parallel::map(&allotment.trials, results_of_case)) {
+            results.append(of_case?);
+        }
+
+        // A search can give its cases different trials, which cannot be paired.
+        let runs = &results.case_runs;
+        let mut comparison = None;
+        if self.pairs_trials() && runs.iter().all(|run| run.trials == runs[0].trials) {
+            comparison = Some(results.compare(self.plan.cases));
+        }
+        Ok(Findings {
+            results,
+            comparison,
+            is_partial: allotment.is_partial,
+        })
+    }
+
+    /// All cases report the same kinds of failures, so these are collected first.
+    fn failure_metrics<S: TrialStore>(
+        &self,
+        allotment: &Allotment,
+        store: &S,
+    ) -> Result<FailureMetrics, S::Error> {
+        let mut failure_metrics = FailureMetrics::default();
+        for &trial in allotment.trials.iter().flatten() {
+            failure_metrics.add(&self.read_case(&[trial], store)?);
+        }
+        Ok(failure_metrics)
+    }
+}
+
+impl Findings {
+    /// The data for files and reports, yet without a name, a command, warnings and inputs.
+    pub fn bundle<'a>(&'a self, scenario: &'a Scenario) -> Bundle<'a> {
+        let mut bundle = Bundle {
+            comparison: self.comparison.as_ref(),
+            partial: self.is_partial,
+            ..Bundle::new(scenario, &self.results)
+        };
+        // A case finds its values on the axes by its position, so all cases are needed.
+        if self.results.case_runs.len() == scenario.cases.len() {
+            bundle.axes = &scenario.axes;
+        }
+        bundle
+    }
+}

@@ -1,0 +1,118 @@
+//! The way from a loaded scenario to its results, which the library and the command share.
+//!
+//! ```text
+//! Scenario ──► Pipeline::allot ──► Allotment ──► Pipeline::findings ──► Findings ──► Bundle
+//!                    │ ▲                                ▲
+//!            "run these" "read this"               "read this"
+//!                    ▼ │                                │
+//!                          TrialStore ──────────────────┘
+//! ```
+//!
+//! The pipeline decides which trials count. Where they run and where they are kept is up to the
+//! [`TrialStore`]: in memory for the library; in a journal, shards or other machines for the command.
+//! Decisions are made between rounds and only from the trials that were asked for, so neither
+//! threads nor trials that a store happens to have influence the results.
+
+mod allotment;
+mod findings;
+mod store;
+
+use edgelag_core::base::parallel::Pool;
+use edgelag_core::case::Precision;
+use edgelag_experiment::{Plan, RunError};
+use edgelag_scenario::{Scenario, why_no_value};
+use edgelag_world::Execution;
+
+use crate::Error;
+
+pub use allotment::Allotment;
+pub use findings::{Detail, Findings};
+pub use store::{MemoryStore, TrialStore};
+
+/// A scenario that is ready to run.
+pub struct Pipeline<'a> {
+    scenario: &'a Scenario,
+    plan: Plan<'a>,
+    pool: Pool,
+}
+
+impl<'a> Pipeline<'a> {
+    /// Plans the trials of a scenario. With `until`, they are doubled until that precision is
+    /// reached. They are analysed on `threads` threads.
+    ///
+    /// # Errors
+    /// No case has a value of the objective, or the threads cannot be started.
+    pub fn new(
+        scenario: &'a Scenario,
+        execution: Execution,
+        until: Option<&'a Precision>,
+        threads: usize,
+    ) -> Result<Pipeline<'a>, Error> {
+        check_objective(scenario)?;
+        Ok(Pipeline {
+            scenario,
+            plan: Plan {
+                cases: &scenario.cases,
+                execution,
+                until,
+            },
+            pool: Pool::new(threads).map_err(RunError::from)?,
+        })
+    }
+
+    /// The cases and their trials.
+    pub fn plan(&self) -> Plan<'a> {
+        self.plan
+    }
+
+    /// Does work on the threads of the pipeline, such as drawing the charts.
+    pub fn on_threads<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+        self.pool.install(work)
+    }
+
+    /// Whether the cases are compared trial by trial, and therefore need the same trials.
+    fn pairs_trials(&self) -> bool {
+        !self.scenario.variants.is_empty()
+    }
+}
+
+/// Checks that the objective, if there is one, can tell any cases apart.
+fn check_objective(scenario: &Scenario) -> Result<(), Error> {
+    let Some(objective) = &scenario.cases[0].objective else {
+        return Ok(());
+    };
+
+    let reasons = scenario
+        .cases
+        .iter()
+        .map(|case| why_no_value(case, &objective.selection));
+    match reasons.collect::<Option<Vec<_>>>() {
+        Some(reasons) => Err(Error::Objective {
+            objective: objective.text.clone(),
+            reason: reasons[0].clone(),
+        }),
+        None => Ok(()),
+    }
+}
+
+/// Reads a precision, as of `--until`, for a scenario.
+///
+/// # Errors
+/// Why the text is no precision, or why this scenario cannot have one.
+pub fn read_precision(text: &str, scenario: &Scenario) -> Result<Precision, Error> {
+    let invalid = |reason| Error::Precision {
+        text: text.to_owned(),
+        reason,
+    };
+
+    let is_uncertain = scenario
+        .cases
+        .iter()
+        .any(|case| !case.uncertainty.inputs.is_empty());
+    if is_uncertain {
+        return Err(invalid(
+            "cannot add trials to a scenario with uncertain numbers; set --trials".into(),
+        ));
+    }
+    edgelag_scenario::precision(text, &scenario.cases[0]).map_err(invalid)
+}

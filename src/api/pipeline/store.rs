@@ -1,0 +1,91 @@
+//! Where trials run, and where they are kept until the results are computed.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use edgelag_core::observe::Observations;
+use edgelag_experiment::{Plan, RunError, TrialId, each_trial};
+use edgelag_world::OnProgress;
+
+/// Runs trials and keeps them.
+pub trait TrialStore: Sync {
+    /// Why trials cannot be run or read.
+    type Error: Send;
+
+    /// Runs those of the trials that it does not have. Some may still be missing afterwards, for
+    /// example after an interruption; the run then ends.
+    ///
+    /// # Errors
+    /// The trials cannot be run or kept.
+    fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), Self::Error>;
+
+    /// Whether a trial has finished.
+    fn has(&self, trial: TrialId) -> bool;
+
+    /// Reads a trial that it [has](TrialStore::has).
+    ///
+    /// # Errors
+    /// The trial cannot be read.
+    fn read(&self, trial: TrialId) -> Result<Observations, Self::Error>;
+
+    /// Reads a trial for the last time, so the store may forget it.
+    ///
+    /// # Errors
+    /// The trial cannot be read.
+    fn take(&self, trial: TrialId) -> Result<Observations, Self::Error> {
+        self.read(trial)
+    }
+}
+
+/// Runs trials in this process and keeps them in memory.
+pub struct MemoryStore<'a> {
+    plan: Plan<'a>,
+    threads: usize,
+    on_progress: &'a OnProgress<'a>,
+    trials: Mutex<BTreeMap<TrialId, Observations>>,
+}
+
+const ONLY_FINISHED: &str = "only finished trials are read";
+
+impl<'a> MemoryStore<'a> {
+    /// An empty store. All threads call `on_progress` with small increments of progress, in trials;
+    /// no further trial finishes once it returns `false`.
+    pub fn new(plan: Plan<'a>, threads: usize, on_progress: &'a OnProgress<'a>) -> MemoryStore<'a> {
+        MemoryStore {
+            plan,
+            threads,
+            on_progress,
+            trials: Mutex::default(),
+        }
+    }
+
+    fn trials(&self) -> MutexGuard<'_, BTreeMap<TrialId, Observations>> {
+        self.trials.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl TrialStore for MemoryStore<'_> {
+    type Error = RunError;
+
+    fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), RunError> {
+        let mut missing = trials.to_vec();
+        missing.retain(|&trial| !self.has(trial));
+
+        let keep = |trial, observations| {
+            self.trials().insert(trial, observations);
+        };
+        each_trial(&self.plan, &missing, self.threads, self.on_progress, &keep)
+    }
+
+    fn has(&self, trial: TrialId) -> bool {
+        self.trials().contains_key(&trial)
+    }
+
+    fn read(&self, trial: TrialId) -> Result<Observations, RunError> {
+        Ok(self.trials().get(&trial).expect(ONLY_FINISHED).clone())
+    }
+
+    fn take(&self, trial: TrialId) -> Result<Observations, RunError> {
+        Ok(self.trials().remove(&trial).expect(ONLY_FINISHED))
+    }
+}

@@ -1,0 +1,24 @@
+//! Arguments of `edgelag list`.
+
+use clap::Subcommand;
+
+#[derive(Debug, Subcommand)]
+pub enum ListCommand {
+    /// The built-in scenarios that model real systems
+    Presets {
+        /// Print this one, with the sources of its numbers
+        name: Option<String>,
+    },
+    /// The built-in price lists for cost estimates
+    Prices {
+        /// Print this one, with its source and date
+        name: Option<String>,
+    },
+    /// The built-in locations with city, country, region and population
+    Places {
+        /// Only locations with this text in any column, e.g. `tokyo`, `DE` or `europe`
+        filter: Option<String>,
+    },
+    /// The figures for goals, and all other metrics
+    Metrics,
+}

@@ -1,0 +1,77 @@
+//! Arguments of `edgelag run`, `check` and `report`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, ValueHint};
+
+use super::output::OutputArgs;
+use super::scenario::{CasesArgs, EXECUTION, ExecutionArgs};
+use super::shard::ShardArg;
+
+pub(super) const RUN_HELP: &str = "\
+Examples:
+  edgelag run my.toml --on workers-kv,dynamodb-mrec --regions FRA,IAD
+  edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale < 1%' --minimise cost
+
+Exit codes:
+  0    done; if there are goals, a case meets them
+  1    no case meets the goals
+  2    an error in the arguments or the scenario
+  3    undecided: more trials or a longer horizon are needed
+  4    an I/O error
+  101  a bug in edgelag
+  130  interrupted (143: terminated); rerun the command to resume";
+
+pub(super) const REPORT_HELP: &str = "\
+Examples:
+  edgelag report results/my               after an interruption: the results so far
+  edgelag report shards -o results/plan   all shards in the subfolders of shards
+  edgelag report shards/1 shards/2
+
+If trials are missing, the results are marked partial and the exit code is 5.";
+
+#[derive(Debug, ClapArgs)]
+pub struct RunArgs {
+    #[command(flatten)]
+    pub(crate) cases: CasesArgs,
+    #[command(flatten)]
+    pub(crate) results: OutputArgs,
+    /// Add trials until the main figures are this precise: 2%
+    ///
+    /// Doubles the trials, up to 16 times their number. For one figure, give a half-width:
+    /// 'stale_rate{op="read"} ± 0.2%'.
+    #[arg(long, value_name = "PRECISION", help_heading = EXECUTION)]
+    pub(crate) until: Option<String>,
+    /// Run only shard I of N (from 1); `edgelag report` combines the shards
+    ///
+    /// `auto/N` takes I from Slurm, Kubernetes, AWS Batch or HyperQueue, and writes into a
+    /// subfolder of --out; with Slurm, `auto` also takes N [default folder:
+    /// results/SCENARIO-shards/I-of-N]
+    #[arg(long, value_name = "I/N", conflicts_with = "until", help_heading = EXECUTION, hide_short_help = true)]
+    pub(crate) shard: Option<ShardArg>,
+    /// Ask the caller for trials; for the Python module
+    #[arg(long, hide = true)]
+    pub(crate) executor: bool,
+    #[command(flatten)]
+    pub(crate) execution_args: ExecutionArgs,
+}
+
+#[derive(Debug, ClapArgs)]
+pub struct CheckArgs {
+    #[command(flatten)]
+    pub(crate) cases: CasesArgs,
+    /// Print all values of the merged scenario, each with the file and line that it comes from
+    #[arg(long)]
+    pub(crate) resolved: bool,
+    #[command(flatten)]
+    pub(crate) execution_args: ExecutionArgs,
+}
+
+#[derive(Debug, ClapArgs)]
+pub struct ReportArgs {
+    /// A results folder; or folders with shards, or folders that contain such folders
+    #[arg(required = true, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) folders: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(crate) results: OutputArgs,
+}

@@ -1,0 +1,121 @@
+//! The option `--shard`: a part of the trials, chosen by the user or by a scheduler.
+
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+/// The maximum number of shards.
+const MAX_SHARDS: u32 = 100_000;
+
+/// One of several parts into which the trials of a run are dealt.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Shard {
+    /// From 1 to `count`.
+    pub number: u32,
+    /// The number of shards.
+    pub count: u32,
+}
+
+impl Shard {
+    pub(crate) fn is_valid(self) -> bool {
+        self.count <= MAX_SHARDS && (1..=self.count).contains(&self.number)
+    }
+
+    fn parse(number: &str, count: &str) -> Option<Shard> {
+        let shard = Shard {
+            number: number.parse().ok()?,
+            count: count.parse().ok()?,
+        };
+        shard.is_valid().then_some(shard)
+    }
+}
+
+/// The value of `--shard`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ShardArg {
+    pub(crate) shard: Shard,
+    /// Whether a scheduler gave the number. Then all shards have the same command line.
+    pub(crate) is_automatic: bool,
+}
+
+impl FromStr for ShardArg {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<ShardArg, String> {
+        const EXPECTED: &str = "expected I/N with I from 1 to N, e.g. 3/20, or auto/N";
+
+        let shard = match text.split_once('/') {
+            None if text == "auto" => shard_of_task(None)?,
+            None => return Err(EXPECTED.to_owned()),
+            Some(("auto", count)) => shard_of_task(Some(count))?,
+            Some((number, count)) => Shard::parse(number, count).ok_or(EXPECTED)?,
+        };
+        Ok(ShardArg {
+            shard,
+            is_automatic: text.starts_with("auto"),
+        })
+    }
+}
+
+/// The environment variables with which a scheduler describes a task of a job array.
+struct Scheduler {
+    index: &'static str,
+    count: Option<&'static str>,
+}
+
+/// HyperQueue, Slurm, AWS Batch and Kubernetes. Each can run inside a later one, whose variables it
+/// inherits.
+const SCHEDULERS: [Scheduler; 4] = [
+    Scheduler {
+        index: "HQ_TASK_ID",
+        count: None,
+    },
+    Scheduler {
+        index: "SLURM_ARRAY_TASK_ID",
+        count: Some("SLURM_ARRAY_TASK_COUNT"),
+    },
+    Scheduler {
+        index: "AWS_BATCH_JOB_ARRAY_INDEX",
+        count: None,
+    },
+    Scheduler {
+        index: "JOB_COMPLETION_INDEX",
+        count: None,
+    },
+];
+
+/// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks count
+/// from 0 or from 1.
+fn shard_of_task(given_count: Option<&str>) -> Result<Shard, String> {
+    let task = SCHEDULERS
+        .iter()
+        .find_map(|scheduler| Some((scheduler, variable(scheduler.index)?)));
+    let Some((scheduler, index)) = task else {
+        let names = SCHEDULERS.map(|scheduler| scheduler.index).join(", ");
+        return Err(format!(
+            "this is no task of a job array: none of {names} is set"
+        ));
+    };
+
+    let count = match given_count {
+        Some(count) => count.to_owned(),
+        None => scheduler
+            .count
+            .and_then(variable)
+            .ok_or("the scheduler does not give the number of tasks; add it, e.g. auto/20")?,
+    };
+
+    let number = if index == "0" { &count } else { &index };
+    Shard::parse(number, &count).ok_or_else(|| {
+        let name = scheduler.index;
+        format!("{name} is {index:?}; expected a number from 0 to the number of shards, {count:?}")
+    })
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the merged results do not depend on the shards"
+)]
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
+}

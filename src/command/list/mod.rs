@@ -1,0 +1,20 @@
+//! `edgelag list`: what is built in.
+
+mod metrics;
+mod places;
+pub(crate) mod presets;
+mod prices;
+
+use crate::args::ListCommand;
+use crate::failure::CliError;
+
+pub(crate) fn list(command: &ListCommand) -> Result<(), CliError> {
+    match command {
+        ListCommand::Presets { name: None } => presets::list(),
+        ListCommand::Presets { name: Some(name) } => presets::show(name),
+        ListCommand::Prices { name: None } => prices::list(),
+        ListCommand::Prices { name: Some(name) } => prices::show(name),
+        ListCommand::Places { filter } => places::list(filter.as_deref()),
+        ListCommand::Metrics => metrics::list(),
+    }
+}

@@ -1,0 +1,141 @@
+//! Keys of settings that are written by their end only: `ttl` for `namespace.kv.cache.edge.ttl`.
+
+use indexmap::IndexSet;
+use itertools::Itertools;
+use serde::de::{self, Deserialize, Deserializer, Visitor};
+
+use edgelag_core::base::Problem;
+
+use super::sweep::{swept_paths, unquoted_keys};
+use super::{COMPARE, PLAY, SWEEP, VARIANTS};
+use crate::spec::file::ScenarioFile;
+use crate::text::{Document, Node, quoted};
+
+/// The top-level keys that the loader removes before it reads a [`ScenarioFile`].
+const LOADER_KEYS: [&str; 5] = [COMPARE, PLAY, SWEEP, VARIANTS, "extends"];
+
+/// The most candidates that an error lists.
+const MAX_LISTED: usize = 8;
+
+/// The keys of a path, without quotes.
+type Keys = Vec<String>;
+
+/// The full paths that `written` stands for; none if no key of the scenario ends with it.
+///
+/// A path that begins with a top-level key stands for itself. The last keys of a short path need
+/// not exist yet: `edge.purge.by` is found by `edge`. There are several paths only if the tiers of
+/// one cache have the same value, which users take for one setting.
+///
+/// # Errors
+/// Several unrelated keys end with `written`.
+pub(super) fn full_paths(written: &str, document: &Document) -> Result<Vec<String>, Problem> {
+    // An invalid path is reported when it is applied.
+    let Some(keys) = unquoted_keys(written).filter(|keys| !is_top_level(&keys[0])) else {
+        return Ok(vec![written.to_owned()]);
+    };
+
+    let existing = existing_paths(document);
+    for length in (1..=keys.len()).rev() {
+        let (end, new_keys) = keys.split_at(length);
+        let found: Vec<Keys> = existing
+            .iter()
+            .filter(|path| path.ends_with(end))
+            .map(|path| [path, new_keys].concat())
+            .collect();
+        if found.is_empty() {
+            continue;
+        }
+
+        let paths: Vec<String> = found.iter().map(|keys| to_path(keys)).collect();
+        if found.len() == 1 || are_equal_tiers(&found, document) {
+            return Ok(paths);
+        }
+        return Err(ambiguous(written.trim(), &paths));
+    }
+    Ok(Vec::new())
+}
+
+fn to_path(keys: &[String]) -> String {
+    keys.iter().map(|key| quoted(key)).join(".")
+}
+
+/// The paths of all values and tables of the scenario, and those that only its sweep sets.
+fn existing_paths(document: &Document) -> IndexSet<Keys> {
+    let mut paths = IndexSet::new();
+    for entry in document.root().as_table().into_iter().flatten() {
+        if !LOADER_KEYS.contains(&entry.key.as_str()) {
+            add_paths(&mut paths, vec![entry.key.clone()], &entry.node);
+        }
+    }
+    paths.extend(swept_paths(document));
+    paths
+}
+
+fn add_paths(paths: &mut IndexSet<Keys>, path: Keys, node: &Node) {
+    for entry in node.as_table().into_iter().flatten() {
+        let mut inner = path.clone();
+        inner.push(entry.key.clone());
+        add_paths(paths, inner, &entry.node);
+    }
+    paths.insert(path);
+}
+
+/// Whether the paths are `namespace.NAME.cache.TIER.…`, differ only in the tier, and have the same
+/// value.
+fn are_equal_tiers(paths: &[Keys], document: &Document) -> bool {
+    let mut settings = Vec::new();
+    for path in paths {
+        let [top, namespace, cache, _tier, in_tier @ ..] = &path[..] else {
+            return false;
+        };
+        if top != "namespace" || cache != "cache" {
+            return false;
+        }
+        let value = document.get(&to_path(path)).map(Node::to_inline);
+        settings.push((namespace, in_tier, value));
+    }
+    settings.iter().all_equal()
+}
+
+fn ambiguous(written: &str, paths: &[String]) -> Problem {
+    let mut listed = paths.iter().take(MAX_LISTED).join(", ");
+    if paths.len() > MAX_LISTED {
+        listed.push_str(", …");
+    }
+    Problem::new(format!("{} keys end with `{written}`", paths.len()))
+        .help(format!("write more of the one that you mean: {listed}"))
+}
+
+/// Whether a scenario may have this key at its top level.
+fn is_top_level(key: &str) -> bool {
+    let mut fields: &[&str] = &[];
+    // The deserializer always fails, after it has seen the names.
+    let _ = ScenarioFile::deserialize(FieldNames(&mut fields));
+    fields.contains(&key) || LOADER_KEYS.contains(&key)
+}
+
+/// A deserializer that only records the fields of a struct, so that no list of them is needed here.
+struct FieldNames<'a>(&'a mut &'static [&'static str]);
+
+impl<'de> Deserializer<'de> for FieldNames<'_> {
+    type Error = de::value::Error;
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        _name: &'static str,
+        fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, Self::Error> {
+        *self.0 = fields;
+        self.deserialize_any(visitor)
+    }
+
+    fn deserialize_any<V: Visitor<'de>>(self, _visitor: V) -> Result<V::Value, Self::Error> {
+        Err(de::Error::custom("there are no values"))
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
+    }
+}

@@ -1,0 +1,100 @@
+//! `--vary KEY=A,B`: an axis of the sweep that is written on the command line.
+
+use super::SWEEP;
+use super::base::CHOICES;
+use super::sweep::{WrittenAxis, read_axes, unquoted_keys};
+use crate::text::{Diagnostics, Document, Entry, Node, SourceRange, Table, Value, quoted};
+
+/// The keys that the sweep of the scenario changes together under the name `written`, if it has
+/// such an axis.
+pub(super) fn keys_of_named_axis(written: &str, document: &Document) -> Option<Vec<String>> {
+    let axes = axes_of(document);
+    let axis = axes.into_iter().find(|axis| axis.path == written.trim())?;
+    Some(axis.keys.into_iter().map(|key| key.path).collect())
+}
+
+/// Adds an axis that gives `values` to all `paths`, in place of the axes that vary any of them. The
+/// user has written the paths as `written`. Messages call the option `origin`.
+pub(super) fn add_axis(
+    document: &mut Document,
+    origin: &str,
+    written: &str,
+    paths: &[String],
+    values: &str,
+) -> Result<(), Diagnostics> {
+    let list = document.parse_list(origin, &format!("{written}="), values)?;
+    let place = list.prefix_place;
+    let values = match &list.items[..] {
+        [only] if only.get("from").is_some() => only.clone(),
+        _ => Node {
+            place: list.place,
+            value: Value::Array(list.items),
+        },
+    };
+
+    remove_axes_of(paths, document);
+    let (name, axis) = match paths {
+        [path] => (path.trim(), values),
+        _ => (written.trim(), joint_axis(paths, values, &place)),
+    };
+    document.set_value(&format!("{SWEEP}.{}", quoted(name)), &place, axis, CHOICES)
+}
+
+/// The table `{ keys = […], values = … }`.
+fn joint_axis(paths: &[String], values: Node, place: &SourceRange) -> Node {
+    let node = |value| Node {
+        place: place.clone(),
+        value,
+    };
+    let entry = |key: &str, node| Entry {
+        key: key.to_owned(),
+        key_place: place.clone(),
+        node,
+    };
+
+    let keys = paths.iter().map(|path| node(Value::String(path.clone())));
+    let keys = node(Value::Array(keys.collect()));
+    let table = Table::from_iter([entry("keys", keys), entry("values", values)]);
+    Node::table(table, place.clone())
+}
+
+fn remove_axes_of(paths: &[String], document: &mut Document) {
+    let varied: Vec<_> = paths.iter().map(|path| unquoted_keys(path)).collect();
+    for axis in axes_of(document) {
+        let mut swept = axis.keys.iter().map(|key| unquoted_keys(&key.path));
+        if swept.any(|keys| varied.contains(&keys)) {
+            remove_axis(&axis.path, document);
+        }
+    }
+}
+
+/// Removes an axis whose path is written as one quoted key, or as nested tables.
+fn remove_axis(path: &str, document: &mut Document) {
+    if document
+        .take(&format!("{SWEEP}.{}", quoted(path)))
+        .is_some()
+    {
+        return;
+    }
+
+    let mut removed = format!("{SWEEP}.{path}");
+    document.take(&removed);
+    // An empty table would be read as an axis without values.
+    while let Some((parent, _)) = removed.rsplit_once('.')
+        && document.table(parent).is_some_and(Table::is_empty)
+    {
+        removed = parent.to_owned();
+        document.take(&removed);
+    }
+}
+
+/// The axes of the sweep. Its errors are reported when it is read.
+fn axes_of(document: &Document) -> Vec<WrittenAxis> {
+    // The table `limits` has not been read yet, so a generous fixed limit bounds the work.
+    const MAX_STEPS: u64 = 1 << 16;
+
+    let Some(sweep) = document.get(SWEEP) else {
+        return Vec::new();
+    };
+    read_axes(sweep, MAX_STEPS).unwrap_or_default()
+}

@@ -1,0 +1,267 @@
+//! The options of `run` that make cases: each gives the bytes of the scenario that spells it out.
+
+use edgelag_scenario::{Scenario, Setting, load, presets};
+use snapbox::str;
+
+use crate::edgelag::{Folder, SMALL};
+
+fn loaded(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
+    let no_files = |_: &str| Err("there are no files".to_owned());
+    load("s.toml", text.as_bytes(), settings, &no_files).map_err(|error| error.to_string())
+}
+
+fn on_preset(preset: &str, settings: &[Setting]) -> Scenario {
+    let text = format!("extends = \"preset:{preset}\"");
+    loaded(&text, settings).unwrap_or_else(|error| panic!("{preset}: {error}"))
+}
+
+/// The value at a path in a case, as TOML.
+fn value(scenario: &Scenario, case: usize, path: &str) -> String {
+    let value = scenario.single_case(case, 0).toml_at(path);
+    value.unwrap_or_else(|| panic!("{path} is missing"))
+}
+
+fn labels(scenario: &Scenario) -> Vec<&str> {
+    let cases = scenario.cases.iter();
+    cases.map(|case| case.label.as_str()).collect()
+}
+
+fn regions(places: &str) -> Setting {
+    Setting::regions(&[places.to_owned()])
+}
+
+#[test]
+fn varied_values_give_the_results_of_a_sweep() {
+    let cached = format!("{SMALL}\n[namespace.kv.cache.upper]\nat = [\"FRA\"]\nttl = \"9s\"\n");
+    let sweep = "[sweep]\n\"namespace.kv.cache.upper.ttl\" = [\"1s\", \"4s\"]\nseed = [1, 2]\n";
+    let folder = Folder::empty()
+        .file("s.toml", &cached)
+        .file("s-varied.toml", format!("{cached}{sweep}"));
+
+    let varied = "run s.toml --vary upper.ttl=1s,4s --vary seed=1,2";
+    folder.edgelag(varied).run().exits(0);
+    folder.edgelag("run s-varied.toml -o sweep").run().exits(0);
+
+    assert_eq!(
+        folder.text("results/s-varied/sweep.csv"),
+        folder.text("sweep/sweep.csv")
+    );
+    let manifest = folder.text("results/s-varied/run.json");
+    assert!(manifest.contains(&format!("edgelag {varied} --trials")));
+}
+
+#[test]
+fn equal_ttls_of_two_tiers_change_together() {
+    let scenario = on_preset("workers-kv", &[Setting::vary("ttl=30s,5min")]);
+    assert_eq!(labels(&scenario), ["ttl=30s", "ttl=5min"]);
+    for tier in ["edge", "upper"] {
+        let path = format!("namespace.kv.cache.{tier}.ttl");
+        assert_eq!(value(&scenario, 1, &path), "\"5min\"");
+    }
+}
+
+#[test]
+fn the_end_of_several_keys_is_an_error_that_lists_them() {
+    Folder::empty()
+        .edgelag("check preset:workers-kv --set upper.ttl=1h --set ttl=30s")
+        .run()
+        .exits(2)
+        .stderr_eq(str![[r#"
+error: 2 keys end with `ttl`
+ --> --set:1:1
+  |
+1 | ttl=30s
+  | ^^^
+  |
+  = help: write more of the one that you mean: namespace.kv.cache.edge.ttl, namespace.kv.cache.upper.ttl
+
+"#]]);
+}
+
+/// Workers KV has `namespace.kv.limits`, but no top-level `limits`.
+#[test]
+fn a_top_level_key_is_never_the_end_of_another() {
+    let scenario = on_preset("workers-kv", &[Setting::from_set("limits.cases=7")]);
+    assert_eq!(value(&scenario, 0, "limits.cases"), "7");
+}
+
+#[test]
+fn a_new_key_is_found_by_its_table() {
+    let setting = Setting::from_set("edge.stale_if_error=1h");
+    let scenario = on_preset("workers-kv", &[setting]);
+    let path = "namespace.kv.cache.edge.stale_if_error";
+    assert_eq!(value(&scenario, 0, path), "\"1h\"");
+}
+
+#[test]
+fn values_can_be_lists_tables_and_ranges() {
+    let cases = |values: &str| {
+        let scenario = on_preset("cdn-purge", &[Setting::vary(values)]);
+        labels(&scenario).join(" ")
+    };
+    assert_eq!(
+        cases(r#"replicas=["FRA"],["FRA","IAD"]"#),
+        "replicas=[FRA] replicas=[FRA,IAD]"
+    );
+    assert_eq!(
+        cases(r#"purge=off,{ by = "key", delay = "1s" }"#),
+        "purge=off purge={by:key,delay:1s}"
+    );
+    assert_eq!(
+        cases(r#"ttl={ from = "1s", to = "3s", steps = 3 }"#),
+        "ttl=1s ttl=2s ttl=3s"
+    );
+}
+
+#[test]
+fn varied_values_replace_those_of_the_file() {
+    for axis in [
+        "\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]",
+        "namespace.kv.cache.edge.ttl = [\"1s\", \"2s\"]",
+        "ttl = { keys = [\"namespace.kv.cache.edge.ttl\"], values = [\"1s\", \"2s\"] }",
+    ] {
+        let text = format!("extends = \"preset:cdn-purge\"\n[sweep]\n{axis}");
+        let scenario = loaded(&text, &[Setting::vary("ttl=7s,8s,9s")]).unwrap();
+        assert_eq!(labels(&scenario), ["ttl=7s", "ttl=8s", "ttl=9s"], "{axis}");
+    }
+}
+
+#[test]
+fn a_system_without_the_varied_key_runs_once() {
+    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    let scenario = on_preset("cdn-purge", &[Setting::vary("ttl=30s,60s"), on]);
+    assert_eq!(
+        labels(&scenario),
+        ["workers-kv ttl=30s", "workers-kv ttl=60s", "etcd"]
+    );
+    let note = "--vary does not change what has no `ttl`: `etcd`".to_owned();
+    assert!(scenario.notes.contains(&note), "{:?}", scenario.notes);
+}
+
+#[test]
+fn a_key_that_no_system_has_is_an_error() {
+    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    for setting in [Setting::vary("tll=1s,2s"), Setting::from_set("tll=1s")] {
+        let error = loaded("extends = \"preset:etcd\"", &[setting, on.clone()]).unwrap_err();
+        assert!(error.contains("`tll`"), "{error}");
+    }
+}
+
+/// The law of `--regions`, for every preset and for one to five places: the result is valid, and
+/// either each place has a replica and all replicas are in the places' regions, or a note says what
+/// differs. The first place always has one.
+#[test]
+fn every_system_moves_to_the_regions_or_says_why_not() {
+    const PLACES: [&str; 5] = ["SYD", "aws:sa-east-1", "JNB", "BOM", "MAD"];
+
+    let mut refused = Vec::new();
+    for preset in presets() {
+        for count in [1, 2, 3, 5] {
+            let places = &PLACES[..count];
+            let on = Setting::from_set(format!("compare.systems=[\"{}\"]", preset.name));
+            let scenario = match loaded(SMALL, &[regions(&places.join(",")), on]) {
+                Ok(scenario) => scenario,
+                Err(error) => {
+                    let message = error.lines().next().unwrap_or_default();
+                    refused.push(format!("{} in {count}: {message}", preset.name));
+                    continue;
+                }
+            };
+
+            let case = scenario.single_case(0, 0);
+            let replicas: Vec<String> = case.read("namespace.kv.replicas").unwrap();
+            assert_eq!(replicas[0], places[0], "{}", preset.name);
+
+            let is_in_a_place =
+                |replica: &String| places.iter().any(|place| replica.starts_with(place));
+            let has_replica = |place: &&str| replicas.iter().any(|replica| replica == place);
+            let fits = replicas.iter().all(is_in_a_place) && places.iter().all(has_replica);
+            let has_note = scenario.notes.iter().any(|note| note.starts_with("`kv`"));
+            assert_eq!(fits, !has_note, "{}: {replicas:?}", preset.name);
+        }
+    }
+    // A single place cannot hold what needs a second region; that is an error, not a silent change.
+    refused.retain(|refusal| !refusal.contains(" in 1: "));
+    assert!(refused.is_empty(), "{refused:#?}");
+}
+
+#[test]
+fn leaders_zones_and_quorums_move_with_the_replicas() {
+    let five = regions("SYD,GRU,JNB,BOM,MAD");
+    let at = |scenario: &Scenario, key: &str| value(scenario, 0, &format!("namespace.kv.{key}"));
+
+    let etcd = on_preset("etcd", std::slice::from_ref(&five));
+    assert_eq!(at(&etcd, "replication.consensus.leader"), "\"SYD\"");
+
+    // Two of three is a majority, so it becomes three of five.
+    let dynamo = on_preset("dynamo-quorum", &[five]);
+    assert_eq!(at(&dynamo, "replication.quorum.n"), "5");
+    assert_eq!(at(&dynamo, "replication.quorum.w"), "3");
+
+    let cassandra = on_preset("cassandra-local-quorum", &[regions("SYD,GRU,JNB")]);
+    assert_eq!(at(&cassandra, "replication.quorum.w"), "2");
+    assert_eq!(
+        at(&cassandra, "replication.quorum.regions"),
+        r#"[["SYD", "SYD-2", "SYD-3"], ["GRU", "GRU-2", "GRU-3"], ["JNB", "JNB-2", "JNB-3"]]"#
+    );
+
+    // The service times of this preset are given by place.
+    let postgres = on_preset("postgres-async", &[regions("SYD,GRU")]);
+    assert_eq!(value(&postgres, 0, "site.store.at"), r#"["SYD", "GRU"]"#);
+}
+
+#[test]
+fn an_old_command_shows_its_successor_with_the_same_arguments() {
+    for (old, new) in [
+        ("run a.toml --on x,y", "run a.toml --on x,y"),
+        (
+            "--color never sweep a;b.toml",
+            "--color never run 'a;b.toml'",
+        ),
+        ("run a.toml", "run a.toml"),
+        ("report shards -o out", "report shards -o out"),
+        (
+            "history verify --history h.csv",
+            "history verify --history h.csv",
+        ),
+        ("history export a.toml", "history export a.toml"),
+        ("presets show etcd", "list presets etcd"),
+        ("places tokyo", "list places tokyo"),
+        ("generate schema results", "generate schema results"),
+    ] {
+        let ran = Folder::empty().edgelag(old).run().exits(2).prints_nothing();
+        let message = ran.stderr();
+        assert!(
+            message.ends_with(&format!("help: edgelag {new}\n")),
+            "{message}"
+        );
+    }
+}
+
+#[test]
+fn the_help_lists_thirteen_commands_in_groups() {
+    let help = Folder::empty().edgelag("--help").run().exits(0).stdout();
+    assert!(help.ends_with("Start with `edgelag new my.toml`, then `edgelag run my.toml`.\n"));
+
+    // The completions come from the commands themselves, so a command without a group shows here.
+    let completions = Folder::empty()
+        .edgelag("generate completions fish")
+        .run()
+        .stdout();
+    let mut commands = Vec::new();
+    for line in completions
+        .lines()
+        .filter(|line| line.contains("needs_command\" -f -a "))
+    {
+        commands.extend(line.split('"').nth(3));
+    }
+    commands.retain(|name| !["help", "worker"].contains(name));
+
+    assert_eq!(commands.len(), 13, "{commands:?}");
+    for name in commands {
+        assert!(
+            help.contains(&format!("\n  {name} ")),
+            "{name} is not in {help}"
+        );
+    }
+}

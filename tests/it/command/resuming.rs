@@ -1,0 +1,97 @@
+//! Every kind of run can be interrupted, resumed and split into shards.
+
+use std::time::{Duration, Instant};
+
+use crate::edgelag::{Folder, Ran, SMALL, interrupted, signal, until};
+
+const RESUME: &str = "rerun the command to resume";
+
+/// The expected bytes are those of the same command without shards.
+#[test]
+fn shards_of_every_kind_of_run_give_its_results() {
+    let cached = format!("{SMALL}\n[namespace.kv.cache.upper]\nat = [\"FRA\"]\nttl = \"9s\"\n");
+    for arguments in [
+        "small.toml",
+        "small.toml other.toml",
+        "small.toml --on etcd,other.toml --regions FRA,IAD,SIN --vary upper.ttl=1s,4s",
+        "other.toml --vary upper.ttl=1ms,9s,20s --minimise stale --trials 8",
+    ] {
+        let folder = Folder::with_small().file("other.toml", &cached);
+        let run = format!("run {arguments} --horizon 10s");
+        let whole = folder.edgelag(&format!("{run} -o whole")).run();
+        for shard in 1..=2 {
+            let command = format!("{run} --shard {shard}/2 -o shards/{shard}");
+            folder.edgelag(&command).run().exits(0);
+        }
+
+        // The shards contain all that they need.
+        std::fs::remove_file(folder.at("other.toml")).unwrap();
+        folder
+            .edgelag("report shards -o merged")
+            .run()
+            .exits(whole.code());
+        assert!(
+            folder.results("merged") == folder.results("whole"),
+            "{arguments}"
+        );
+    }
+}
+
+#[test]
+fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
+    let folder = Folder::with_small();
+    let long = || folder.edgelag("run small.toml -o out --trials 4000 --horizon 1000s --threads 1");
+    interrupted(long, "-INT", RESUME).exits(130);
+
+    let short = folder
+        .edgelag("run small.toml -o out")
+        .run()
+        .exits(0)
+        .stderr();
+    assert!(short.contains("an interrupted run has left"), "{short}");
+    assert!(short.contains("--horizon 1000s"), "{short}");
+
+    let resumed = interrupted(long, "-INT", RESUME).exits(130).stderr();
+    assert!(resumed.contains("resuming: "), "{resumed}");
+}
+
+/// The results of 1,000 cases take many seconds. The signal arrives when the last trial is saved.
+#[test]
+#[ignore = "slow: 15 s"]
+fn a_signal_stops_the_work_after_the_trials_within_a_second() {
+    let folder = Folder::with_small();
+    let run = "run small.toml --trials 1 --horizon 2s --set warmup=0s --threads 1 \
+               --vary seed={from=1,to=1000,steps=1000}";
+    folder
+        .edgelag(&format!("{run} -o out --shard 1/1"))
+        .run()
+        .exits(0);
+
+    let child = folder.edgelag("report out -o merged").start();
+    until("the lock", || folder.at("merged/.edgelag.lock").exists());
+    std::thread::sleep(Duration::from_millis(500));
+    assert_stops(child);
+    assert!(folder.names("merged").is_empty());
+
+    let all_trials = folder.bytes("out/trials.edgelag").len() as u64;
+    let child = folder.edgelag(&format!("{run} -o whole")).start();
+    until("the last trial", || {
+        // The header of a shard is a few bytes longer.
+        let journal = std::fs::metadata(folder.at("whole/trials.edgelag"));
+        journal.is_ok_and(|journal| journal.len() + 8 >= all_trials)
+    });
+    std::thread::sleep(Duration::from_millis(500));
+    let message = assert_stops(child).stderr();
+    assert!(message.contains("1000 of 1000 trials saved"), "{message}");
+    assert_eq!(folder.names("whole"), ["trials.edgelag"]);
+}
+
+#[track_caller]
+#[expect(clippy::disallowed_methods, reason = "the promise is about real time")]
+fn assert_stops(child: std::process::Child) -> Ran {
+    signal(child.id(), "-TERM");
+    let signalled = Instant::now();
+    let ran = Ran::of(child).exits(143);
+    assert!(signalled.elapsed() < Duration::from_secs(1));
+    ran
+}
