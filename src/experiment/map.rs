@@ -8,10 +8,10 @@ use crate::faults::recovery::{Recovery, recoveries};
 use crate::trials::CaseTrials;
 use edgelag_core::base::geography::Coordinates;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time};
-use edgelag_core::case::{Case, Namespace, Population};
+use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Exchange, ExchangeKind};
-use edgelag_core::model::topology::{LocationKind, find};
+use edgelag_core::model::topology::{Location, LocationKind, find};
 use edgelag_core::model::workload::OpKind;
 
 /// The map of one namespace in one case.
@@ -84,10 +84,14 @@ edgelag_core::named! {
 /// The maps of all namespaces of a case.
 pub fn maps(outcome: &CaseTrials) -> Vec<Map> {
     let case = outcome.case;
-    let to_map = |(at, namespace): (usize, &Namespace)| {
-        let traffic = Traffic::new(NamespaceIx::from_position(at), case);
-        let faults = fault_intervals(outcome, NamespaceIx::from_position(at));
-        Map {
+
+    let mut maps = Vec::new();
+    for (position, namespace) in case.namespaces.iter().enumerate() {
+        let index = NamespaceIx::from_position(position);
+        let traffic = Traffic::new(index, case);
+        let faults = fault_intervals(outcome, index);
+
+        maps.push(Map {
             case: case.label.clone(),
             namespace: namespace.name.clone(),
             locations: traffic.locations(),
@@ -96,10 +100,10 @@ pub fn maps(outcome: &CaseTrials) -> Vec<Map> {
             trials: outcome.trials.len() as u32,
             has_closed_loop: case.closed_loop_clients().next().is_some(),
             faults,
-            recoveries: recoveries(outcome, at),
-        }
-    };
-    case.namespaces.iter().enumerate().map(to_map).collect()
+            recoveries: recoveries(outcome, position),
+        });
+    }
+    maps
 }
 
 /// The locations where clients read and write a namespace.
@@ -110,26 +114,42 @@ struct Traffic<'a> {
     writes: BTreeSet<LocationIx>,
 }
 
+/// A [`Link`] before its ends have names. Links are listed in the order of these fields.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct LinkKey {
+    usage: Usage,
+    from: LocationIx,
+    to: LocationIx,
+}
+
+impl LinkKey {
+    fn new(usage: Usage, from: LocationIx, to: LocationIx) -> LinkKey {
+        LinkKey { usage, from, to }
+    }
+}
+
 /// The number of simulated reads that determine which replicas are contacted, for policies that
 /// choose them at random.
 const SAMPLED_READS: u32 = 256;
 
 impl<'a> Traffic<'a> {
     fn new(index: NamespaceIx, case: &'a Case) -> Traffic<'a> {
-        let locations_of = |kinds: &[OpKind]| -> BTreeSet<LocationIx> {
-            let has_kind =
-                |clients: &&Population| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0);
-            case.clients(index)
-                .filter(has_kind)
-                .flat_map(|clients| clients.at.iter().copied())
-                .collect()
-        };
-        let mut reads = locations_of(&[OpKind::Read, OpKind::Update]);
-        reads.extend(
-            case.clients(index)
-                .flat_map(Population::read_back_locations),
-        );
-        let writes = locations_of(&[OpKind::Write, OpKind::Update, OpKind::Delete]);
+        const READING: [OpKind; 2] = [OpKind::Read, OpKind::Update];
+        const WRITING: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Delete];
+
+        let mut reads = BTreeSet::new();
+        let mut writes = BTreeSet::new();
+        for clients in case.clients(index) {
+            let occurs = |kind| clients.mix.share(kind) > 0.0;
+            if READING.into_iter().any(occurs) {
+                reads.extend(clients.at.iter().copied());
+            }
+            reads.extend(clients.read_back_locations());
+            if WRITING.into_iter().any(occurs) {
+                writes.extend(clients.at.iter().copied());
+            }
+        }
+
         Traffic {
             case,
             namespace: &case.namespaces[index],
@@ -139,152 +159,174 @@ impl<'a> Traffic<'a> {
     }
 
     fn locations(&self) -> Vec<MapLocation> {
-        let Traffic {
-            case, namespace, ..
-        } = self;
-        let has_data = |namespace: &Namespace, location| {
-            namespace.placement.at.contains(&location)
-                || namespace
-                    .upper
-                    .as_ref()
-                    .is_some_and(|upper| upper.at.contains(&location))
-        };
-        let leader = namespace.policy.leader(&namespace.placement);
-        let leader = leader.map(|replica| namespace.placement.at[replica]);
-        let describe = |(at, place): (usize, &edgelag_core::model::topology::Location)| {
-            let location = LocationIx::from_position(at);
-            let mut roles = Vec::new();
-            if namespace.placement.at.contains(&location) {
-                roles.push(if leader == Some(location) {
-                    "primary"
-                } else {
-                    "replica"
-                });
-            }
-            if namespace
-                .upper
-                .as_ref()
-                .is_some_and(|upper| upper.at.contains(&location))
-            {
-                roles.push("upper");
-            }
-            MapLocation {
-                name: place.name.clone(),
-                coordinates: place.coordinates,
-                is_region: match find(&place.name) {
-                    Some(known) => known.kind == LocationKind::Cloud,
-                    None => case
-                        .namespaces
-                        .iter()
-                        .any(|namespace| has_data(namespace, location)),
-                },
-                roles,
-                upper: self
-                    .upper_of(location)
-                    .map(|upper| case.locations[upper].name.clone()),
-            }
-        };
-        case.locations.iter().enumerate().map(describe).collect()
+        let mut locations = Vec::new();
+        for (position, location) in self.case.locations.iter().enumerate() {
+            let index = LocationIx::from_position(position);
+            locations.push(MapLocation {
+                name: location.name.clone(),
+                coordinates: location.coordinates,
+                is_region: self.is_region(index, location),
+                roles: self.roles(index),
+                upper: self.upper_of(index).map(|upper| self.name(upper)),
+            });
+        }
+        locations
+    }
+
+    fn name(&self, location: LocationIx) -> String {
+        self.case.locations[location].name.clone()
+    }
+
+    fn is_region(&self, index: LocationIx, location: &Location) -> bool {
+        if let Some(known) = find(&location.name) {
+            return known.kind == LocationKind::Cloud;
+        }
+        self.case.namespaces.iter().any(|namespace| {
+            namespace.placement.at.contains(&index) || has_upper_cache(namespace, index)
+        })
+    }
+
+    fn roles(&self, location: LocationIx) -> Vec<&'static str> {
+        let placement = &self.namespace.placement;
+        let leader = self.namespace.policy.leader(placement);
+
+        let mut roles = Vec::new();
+        if leader.is_some_and(|leader| placement.at[leader] == location) {
+            roles.push("primary");
+        } else if placement.at.contains(&location) {
+            roles.push("replica");
+        }
+        if has_upper_cache(self.namespace, location) {
+            roles.push("upper");
+        }
+        roles
     }
 
     /// The upper-tier cache that the reads of a location use, if any.
     fn upper_of(&self, location: LocationIx) -> Option<LocationIx> {
-        let upper = self
-            .namespace
-            .upper
-            .as_ref()
-            .filter(|_| self.reads.contains(&location))?;
+        if !self.reads.contains(&location) {
+            return None;
+        }
+        let upper = self.namespace.upper.as_ref()?;
         Some(upper.at[usize::from(upper.serving[location])])
     }
 
     fn links(&self) -> Vec<Link> {
-        let Traffic {
-            case,
-            namespace,
-            reads,
-            writes,
-        } = self;
-        let at = &namespace.placement.at;
-        let mut links = BTreeSet::new();
-        for &location in reads {
-            let upper = self.upper_of(location);
-            links.extend(upper.map(|upper| (Usage::Upper, location, upper)));
-            self.add_read_links(upper.unwrap_or(location), &mut links);
-        }
-        for &location in writes {
-            let coordinator =
-                namespace
-                    .policy
-                    .coordinator(ExchangeKind::Write, location, &namespace.placement);
-            links.insert((Usage::Write, location, coordinator));
-            if !at.contains(&coordinator) {
-                links.extend(
-                    at.iter()
-                        .map(|&replica| (Usage::Write, coordinator, replica)),
-                );
+        let mut keys = BTreeSet::new();
+        for &location in &self.reads {
+            let mut reader = location;
+            if let Some(upper) = self.upper_of(location) {
+                keys.insert(LinkKey::new(Usage::Upper, location, upper));
+                reader = upper;
             }
+            self.add_read_links(reader, &mut keys);
         }
-        for (replica, &to) in namespace.placement.replicas().zip(at) {
-            let earlier_replicas = (0..replica.0).map(ReplicaIx).zip(at);
-            let peers = earlier_replicas.filter(|&(a, _)| {
-                namespace
-                    .policy
-                    .are_replication_peers(a, replica, &namespace.placement)
-            });
-            links.extend(peers.map(|(_, &from)| (Usage::Replication, from.min(to), from.max(to))));
+        for &location in &self.writes {
+            self.add_write_links(location, &mut keys);
         }
-        let name = |location: LocationIx| case.locations[location].name.clone();
-        let remote = links.into_iter().filter(|(_, from, to)| from != to);
-        let link = |(usage, from, to)| {
-            let round_trip = case
-                .network
-                .median_round_trip(self.legs(usage, from, to), from, to);
-            Link {
-                from: name(from),
-                to: name(to),
-                usage,
-                round_trip: round_trip.as_secs_f64(),
-            }
-        };
-        remote.map(link).collect()
+        self.add_replication_links(&mut keys);
+
+        keys.into_iter()
+            .filter(|key| key.from != key.to)
+            .map(|key| self.link(key))
+            .collect()
     }
 
     /// Adds the links of a read: to its coordinator, and on to the replicas if the coordinator
     /// holds none.
-    fn add_read_links(
-        &self,
-        from: LocationIx,
-        links: &mut BTreeSet<(Usage, LocationIx, LocationIx)>,
-    ) {
-        let Namespace {
-            policy, placement, ..
-        } = self.namespace;
-        let coordinator = policy.coordinator(ExchangeKind::Read, from, placement);
-        links.insert((Usage::Read, from, coordinator));
+    fn add_read_links(&self, from: LocationIx, keys: &mut BTreeSet<LinkKey>) {
+        let placement = &self.namespace.placement;
+        let coordinator = self.coordinator(ExchangeKind::Read, from);
+        keys.insert(LinkKey::new(Usage::Read, from, coordinator));
         if placement.at.contains(&coordinator) {
             return;
         }
+
+        let policy = &self.namespace.policy;
         for draw in 0..SAMPLED_READS {
             let rng_stream = RngStream::of_trial(0, draw);
             let read = Exchange::new(KeyId(0), ExchangeKind::Read, coordinator, rng_stream);
             policy.for_each_read_target(&read, placement, |replica| {
-                links.insert((Usage::Read, coordinator, placement.at[replica]));
+                keys.insert(LinkKey::new(
+                    Usage::Read,
+                    coordinator,
+                    placement.at[replica],
+                ));
             });
         }
     }
 
+    /// The same for a write, which goes to all replicas.
+    fn add_write_links(&self, from: LocationIx, keys: &mut BTreeSet<LinkKey>) {
+        let replicas = &self.namespace.placement.at;
+        let coordinator = self.coordinator(ExchangeKind::Write, from);
+        keys.insert(LinkKey::new(Usage::Write, from, coordinator));
+        if replicas.contains(&coordinator) {
+            return;
+        }
+
+        for &replica in replicas {
+            keys.insert(LinkKey::new(Usage::Write, coordinator, replica));
+        }
+    }
+
+    /// Adds one link for each pair of replicas that pass writes on, whichever of them sends.
+    fn add_replication_links(&self, keys: &mut BTreeSet<LinkKey>) {
+        let placement = &self.namespace.placement;
+        let policy = &self.namespace.policy;
+
+        for later in placement.replicas() {
+            for earlier in (0..later.0).map(ReplicaIx) {
+                if policy.are_replication_peers(earlier, later, placement) {
+                    let a = placement.at[earlier];
+                    let b = placement.at[later];
+                    keys.insert(LinkKey::new(Usage::Replication, a.min(b), a.max(b)));
+                }
+            }
+        }
+    }
+
+    fn coordinator(&self, kind: ExchangeKind, from: LocationIx) -> LocationIx {
+        let namespace = self.namespace;
+        namespace
+            .policy
+            .coordinator(kind, from, &namespace.placement)
+    }
+
+    fn link(&self, key: LinkKey) -> Link {
+        let LinkKey { usage, from, to } = key;
+        let round_trip = self
+            .case
+            .network
+            .median_round_trip(self.legs(key), from, to);
+
+        Link {
+            from: self.name(from),
+            to: self.name(to),
+            usage,
+            round_trip: round_trip.as_secs_f64(),
+        }
+    }
+
     /// The message types on a link.
-    fn legs(&self, usage: Usage, from: LocationIx, to: LocationIx) -> [Leg; 2] {
-        let Namespace {
-            policy, placement, ..
-        } = self.namespace;
-        let is_coordinator = |kind| policy.coordinator(kind, from, placement) == to;
-        match usage {
+    fn legs(&self, key: LinkKey) -> [Leg; 2] {
+        let leads_to_coordinator = |kind| self.coordinator(kind, key.from) == key.to;
+
+        match key.usage {
             Usage::Upper => [Leg::Request, Leg::Response],
-            Usage::Read if is_coordinator(ExchangeKind::Read) => [Leg::Request, Leg::Response],
-            Usage::Write if is_coordinator(ExchangeKind::Write) => [Leg::Request, Leg::Response],
+            Usage::Read if leads_to_coordinator(ExchangeKind::Read) => {
+                [Leg::Request, Leg::Response]
+            }
+            Usage::Write if leads_to_coordinator(ExchangeKind::Write) => {
+                [Leg::Request, Leg::Response]
+            }
             Usage::Read => [Leg::ReadRequest, Leg::ReadResponse],
             Usage::Write | Usage::Replication => [Leg::WriteRequest, Leg::WriteAck],
         }
     }
+}
+
+fn has_upper_cache(namespace: &Namespace, location: LocationIx) -> bool {
+    let upper = namespace.upper.as_ref();
+    upper.is_some_and(|upper| upper.at.contains(&location))
 }

@@ -3,12 +3,12 @@
 use serde::Serialize;
 
 use crate::summary::{CaseSummary, FailureMetrics};
-use crate::trials::CaseTrials;
+use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::math::hypot;
 use edgelag_core::case::{Metric, MetricName, MetricUnit};
 use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::{Estimate, Histogram, pooled_quantiles};
+use edgelag_core::stats::Estimate;
 use edgelag_measurements::Observation;
 
 edgelag_core::named! {
@@ -37,6 +37,13 @@ impl Conformity {
     }
 }
 
+/// The tolerated difference of anything but a share, relative to the prediction.
+const RELATIVE_TOLERANCE: f64 = 0.05;
+const SHARE_TOLERANCE: f64 = 0.005;
+const LATENCY_TOLERANCE_SECONDS: f64 = 0.001;
+/// Larger than that of latencies, because time passes between two reads.
+const VISIBILITY_TOLERANCE_SECONDS: f64 = 0.05;
+
 /// A measured value with its prediction.
 #[derive(Clone, Debug, Serialize)]
 pub struct Validated {
@@ -57,53 +64,20 @@ impl Validated {
     /// dozens of values at once. They agree if the difference is tolerated, or if their 95 %
     /// intervals overlap.
     pub fn new(measured: Observation, predicted: Estimate) -> Validated {
-        /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
-        const WIDER: f64 = 2.1;
-        let unit =
-            Metric::from_name(measured.metric).map_or(MetricUnit::Seconds, |metric| metric.unit);
-        let tolerance = match (unit, measured.metric) {
-            (MetricUnit::Number, _) => 0.005,
-            (MetricUnit::Seconds, "latency") => (0.05 * predicted.value).max(0.001),
-            // Time passes between two reads.
-            (MetricUnit::Seconds, _) => (0.05 * predicted.value).max(0.05),
-            _ => 0.05 * predicted.value,
-        };
-        let (own, difference) = (
-            &measured.estimate,
-            measured.estimate.value - predicted.value,
-        );
-        // The side of the interval that is towards the other value.
-        let side = |estimate: &Estimate, is_greater: bool| {
-            let (low, high) = estimate
-                .interval
-                .unwrap_or((estimate.value, estimate.value));
-            if is_greater {
-                estimate.value - low
-            } else {
-                high - estimate.value
+        let metric = Metric::from_name(measured.metric);
+        let unit = metric.map_or(MetricUnit::Seconds, |metric| metric.unit);
+
+        let relative_tolerance = RELATIVE_TOLERANCE * predicted.value;
+        let tolerance = match unit {
+            MetricUnit::Number => SHARE_TOLERANCE,
+            MetricUnit::Seconds if measured.metric == MetricName::Latency.name() => {
+                relative_tolerance.max(LATENCY_TOLERANCE_SECONDS)
             }
+            MetricUnit::Seconds => relative_tolerance.max(VISIBILITY_TOLERANCE_SECONDS),
+            _ => relative_tolerance,
         };
-        let (half, other) = (
-            side(own, difference > 0.0),
-            side(&predicted, difference < 0.0),
-        );
-        // Percentiles hide how rare and long the longest times are. If the simulation is right, it
-        // knows how much a mean of as many samples varies.
-        let by_size = if own.n > 0 {
-            other * (predicted.n as f64 / own.n as f64).sqrt()
-        } else {
-            0.0
-        };
-        let joint = WIDER * hypot(half.max(by_size), other);
-        let has_end =
-            |estimate: &Estimate| estimate.interval.is_none_or(|(_, high)| high.is_finite());
-        let is_clear =
-            joint <= (5.0 * tolerance).max(predicted.value) && has_end(own) && has_end(&predicted);
-        let verdict = match difference.abs() {
-            difference if difference > tolerance + joint => Conformity::Fail,
-            difference if is_clear && difference <= tolerance.max(half + other) => Conformity::Pass,
-            _ => Conformity::Inconclusive,
-        };
+
+        let verdict = judge(&measured.estimate, &predicted, tolerance);
         Validated {
             measured,
             predicted,
@@ -113,63 +87,132 @@ impl Validated {
     }
 }
 
-/// Predicts a measured value; `None` if the simulation does not have it.
-pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
-    let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
-    move |measured| {
-        let location = Some(measured.location.as_str()).filter(|name| !name.is_empty());
-        let names = [measured.operation, measured.metric, &measured.stat];
-        let metric = Metric::from_name(measured.metric)?.id;
-        let row = summary
-            .of_metric(metric)
-            .find(|row| row.location() == location && row.measure().names() == names)
-            .filter(|row| row.estimate.interval.is_some() || metric != MetricName::Latency);
-        row.map_or_else(|| latency(outcome, measured), |row| Some(row.estimate))
+/// Whether two estimates agree, if they may differ by `tolerance`.
+fn judge(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformity {
+    /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
+    const WIDENING: f64 = 2.1;
+    /// Agreement means little if the margin exceeds both this many tolerances and the value.
+    const MAX_MARGIN_IN_TOLERANCES: f64 = 5.0;
+
+    let measured_margin = margin_towards(measured, predicted.value);
+    let predicted_margin = margin_towards(predicted, measured.value);
+
+    // Percentiles hide how rare and long the longest times are. If the simulation is right, it
+    // knows how much a mean of as many samples varies.
+    let expected_margin = if measured.n > 0 {
+        predicted_margin * (predicted.n as f64 / measured.n as f64).sqrt()
+    } else {
+        0.0
+    };
+    let joint_margin = WIDENING * hypot(measured_margin.max(expected_margin), predicted_margin);
+
+    let difference = (measured.value - predicted.value).abs();
+    if difference > tolerance + joint_margin {
+        return Conformity::Fail;
+    }
+
+    let max_margin = (MAX_MARGIN_IN_TOLERANCES * tolerance).max(predicted.value);
+    let is_precise = joint_margin <= max_margin && is_bounded(measured) && is_bounded(predicted);
+    if is_precise && difference <= tolerance.max(measured_margin + predicted_margin) {
+        Conformity::Pass
+    } else {
+        Conformity::Inconclusive
     }
 }
 
-/// A percentile of the latency, which may not be in the summary.
-fn latency(outcome: &CaseTrials, measured: &Observation) -> Option<Estimate> {
-    let Some(PercentileKey::At(share)) = PercentileKey::parse(&measured.stat) else {
-        return None;
+/// How far the interval of an estimate reaches in the direction of `other`; 0 if it has none.
+fn margin_towards(estimate: &Estimate, other: f64) -> f64 {
+    let Some((low, high)) = estimate.interval else {
+        return 0.0;
     };
-    let operation = OpKind::ALL
+    if other < estimate.value {
+        estimate.value - low
+    } else {
+        high - estimate.value
+    }
+}
+
+fn is_bounded(estimate: &Estimate) -> bool {
+    estimate.interval.is_none_or(|(_, high)| high.is_finite())
+}
+
+/// Predicts a measured value; `None` if the simulation does not have it.
+pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
+    let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
+
+    move |measured| match PercentileKey::parse(&measured.stat) {
+        Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
+            latency_percentile(outcome, measured, share)
+        }
+        _ => from_summary(&summary, measured),
+    }
+}
+
+fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimate> {
+    let metric = Metric::from_name(measured.metric)?.id;
+    let names = [measured.operation, measured.metric, &measured.stat];
+
+    let row = summary.of_metric(metric).find(|row| {
+        row.location().unwrap_or_default() == measured.location && row.measure().names() == names
+    })?;
+
+    // A mean of a single trial, or a maximum, says too little about the latency.
+    if metric == MetricName::Latency && row.estimate.interval.is_none() {
+        return None;
+    }
+    Some(row.estimate)
+}
+
+/// A percentile of the latency, also one that the summary does not have, such as p75.
+fn latency_percentile(
+    outcome: &CaseTrials,
+    measured: &Observation,
+    share: f64,
+) -> Option<Estimate> {
+    let op = OpKind::ALL
         .into_iter()
         .find(|op| op.name() == measured.operation)?;
-    let at = outcome
-        .case
+
+    let case = outcome.case;
+    let location = case
         .locations
         .iter()
         .position(|location| location.name == measured.location);
-    let trials = outcome.trials.iter().map(|trial| match at {
-        Some(at) => trial.namespaces[0].locations[at].as_deref(),
-        None => Some(&trial.namespaces[0].all),
-    });
-    let trials: Vec<&Histogram> = trials
-        .map(|tally| Some(&tally?.op(operation).latency))
-        .collect::<Option<_>>()?;
-    Some(pooled_quantiles(&trials, &[share]).pop()?.in_unit(1e9))
+    let tallies = match location {
+        Some(location) => outcome.location_tallies(0, location)?,
+        None => per_trial(&outcome.trials, |trial| &trial.namespaces[0].all),
+    };
+
+    let latencies = per_trial(&tallies, |tally| &tally.op(op).latency);
+    let nanos = case.pooling().quantiles(&latencies, &[share]).pop()?;
+
+    // If too few operations were simulated, the percentile neither agrees nor differs. Only a
+    // single trial is taken as it is, as for all other metrics.
+    let mut estimate = nanos.estimate.in_unit(1e9);
+    if estimate.interval.is_none() && estimate.trials > 1 {
+        estimate.interval = Some((0.0, f64::INFINITY));
+    }
+    Some(estimate)
 }
 
 /// The verdict on all values. A simulation fits if nothing differs, and if at least half of the
 /// values of each metric, operation and location have enough samples.
 pub fn overall(values: &[Validated]) -> Conformity {
-    let is_clear = |group: &[Validated]| {
-        2 * group
-            .iter()
-            .filter(|value| value.verdict == Conformity::Pass)
-            .count()
-            >= group.len()
-    };
-    match values {
-        _ if values.iter().any(|value| value.verdict == Conformity::Fail) => Conformity::Fail,
-        [] => Conformity::Inconclusive,
-        _ if values
-            .chunk_by(|a, b| a.measured.is_alike(&b.measured))
-            .all(is_clear) =>
-        {
-            Conformity::Pass
-        }
-        _ => Conformity::Inconclusive,
+    if values.iter().any(|value| value.verdict == Conformity::Fail) {
+        return Conformity::Fail;
     }
+
+    let mut groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
+    if !values.is_empty() && groups.all(mostly_agree) {
+        Conformity::Pass
+    } else {
+        Conformity::Inconclusive
+    }
+}
+
+fn mostly_agree(values: &[Validated]) -> bool {
+    let agreeing = values
+        .iter()
+        .filter(|value| value.verdict == Conformity::Pass);
+    2 * agreeing.count() >= values.len()
 }

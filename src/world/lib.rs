@@ -17,7 +17,6 @@ mod finish;
 mod id_slab;
 #[doc(hidden)]
 pub mod inspect;
-mod latency_control;
 mod live;
 mod namespace;
 mod network;
@@ -57,7 +56,6 @@ use tier::ttl_overrides::TtlOverrides;
 use trial::Trial;
 
 pub use execution::{Execution, Obstacle};
-pub use latency_control::LatencyControl;
 pub use live::{Holder, Live, OutsideOperation, live};
 pub use observer::{HypotheticalRead, Question, ask};
 pub use runs::{TracedKey, record_trial, replay, run_trial, trace_key, trace_key_until};

@@ -189,24 +189,23 @@ fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
         free_at[server] = free_at[server].max(now) + service;
         latencies.push(free_at[server] - now);
     }
-
-    latencies.sort_unstable_by(f64::total_cmp);
     latencies
 }
 
 /// Near the limit of a store, waits depend on the whole distribution. Expected are those of a plain
-/// simulation of the queue, averaged over trials of the same length.
+/// simulation of the queue, over as many trials of the same length.
 ///
-/// The few longest samples decide the p99 of a trial. So the samples are not left to chance, and
-/// each side averages 60 trials.
+/// The few longest samples decide the p99. So the samples are not left to chance, and each side
+/// pools 60 trials.
 #[test]
 #[ignore = "slow: 8 s"]
 fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     const TRIALS: u32 = 60;
     let samples = stratified_samples(100_000);
-    let trials: Vec<Vec<f64>> = (0..TRIALS)
-        .map(|trial| latencies_at_two_servers(&samples, trial))
+    let mut latencies: Vec<f64> = (0..TRIALS)
+        .flat_map(|trial| latencies_at_two_servers(&samples, trial))
         .collect();
+    latencies.sort_unstable_by(f64::total_cmp);
 
     let busy = STORE
         .replace("250/s", "58/s")
@@ -215,10 +214,7 @@ fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     let simulated = simulated("pgbench.log", &log(&samples), &busy);
 
     for (stat, percent, tolerance) in [("p50", 50, 0.05), ("p99", 99, 0.2)] {
-        let percentiles = trials
-            .iter()
-            .map(|trial| trial[trial.len() * percent / 100]);
-        let expected = 1e3 * percentiles.sum::<f64>() / f64::from(TRIALS);
+        let expected = 1e3 * latencies[latencies.len() * percent / 100];
         let simulated = simulated(stat);
         assert!(
             (simulated / expected - 1.0).abs() < tolerance,

@@ -6,15 +6,11 @@
 mod seldom;
 
 use edgelag_api::pipeline::{Detail, MemoryStore, Pipeline};
-use edgelag_core::base::LocationIx;
-use edgelag_core::case::Measure;
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Observations;
-use edgelag_core::stats::{Estimate, Histogram, quantiles};
+use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, Summary};
 use edgelag_world::Execution;
 
-use crate::lab::{FindByName, all_rows, load_with, measure};
+use crate::lab::{FindByName, load_with, measure};
 use crate::scenario_text::{ScenarioText, scenario};
 
 const SEEDS: u32 = 400;
@@ -197,126 +193,6 @@ fn intervals_of_percentiles_contain_the_true_value() {
     promised("mean", mean);
     promised("median", median);
     promised("99th percentile", p99);
-}
-
-/// Reads from Sydney at a replica in Frankfurt take the typical round trip times a detour, which
-/// each trial draws. Its logarithm has a Laplace distribution with scale 0.1, cut off where packets
-/// would be faster than light in glass (guide, page Network). With a = ln(least factor) the mean
-/// factor is ((1 − e^(11 a)) / 2.2 + 1 / 1.8) / (1 − e^(10 a) / 2). Two trials alone would be
-/// several percent off.
-#[test]
-fn percentiles_do_not_depend_on_the_luck_of_a_trials_network() {
-    let text = scenario()
-        .trials(2)
-        .times("0s", "60s")
-        .network("rtt.geo.profile = 'backbone', jitter.constant = '0ms'")
-        .namespace("kv")
-        .replicas("FRA", "quorum = { r = 1, w = 1 }")
-        .visibility("")
-        .readers("SYD", "50/s");
-    let scenario = load_with(&text.text(), &[]);
-    let case = &scenario.cases[0];
-    let [from, to] = ["SYD", "FRA"].map(|name| {
-        LocationIx::from_position(
-            case.locations
-                .iter()
-                .position(|place| place.name == name)
-                .unwrap(),
-        )
-    });
-    let typical = case.network.base_round_trip(from, to).as_secs_f64();
-    // The first 1,000 km take 20.5 ms, each further 100 km 1.33 ms, and light 0.979 ms for 100 km.
-    let km = 1_000.0 + (typical * 1e3 - 0.75 - 20.5) / 1.33 * 100.0;
-    let least = 0.979e-3 * km / 100.0 / typical;
-    let factor = ((1.0 - least.powi(11)) / 2.2 + 1.0 / 1.8) / (1.0 - least.powi(10) / 2.0);
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-        .expect("two threads start");
-    let p99 = experiment::summarise(&outcomes)
-        .find("kv", "read", "latency", "p99")
-        .unwrap();
-    let ((lo, hi), truth) = (p99.interval.unwrap(), typical * factor);
-    assert!(
-        (p99.value / truth - 1.0).abs() < 0.001,
-        "{} for {truth}",
-        p99.value
-    );
-    assert!(
-        lo <= truth && truth <= hi && hi - lo < 0.005 * truth,
-        "{lo} to {hi} for {truth}"
-    );
-}
-
-/// The 99th percentiles of reads behind caches and of a quorum, with five trials for each seed. The
-/// truth is unknown, so the mean over all seeds stands for it; it must agree with the mean of the
-/// trials' own percentiles. Without the control variate, the squared width of intervals is at least
-/// 100 times as large.
-#[test]
-#[ignore = "slow: 140 s"]
-fn before_release_intervals_of_percentiles_hold_over_many_networks() {
-    let quickstart = include_str!("../../scenarios/quickstart.toml").to_owned();
-    let quorum = scenario()
-        .times("0s", "30s")
-        .network("rtt.geo.profile = 'backbone', jitter.constant = '0ms'")
-        .namespace("kv")
-        .replicas(
-            "FRA IAD SIN",
-            "quorum = { r = 2, w = 2, coordinator = 'local' }",
-        )
-        .visibility("")
-        .readers("SYD GRU LHR", "50/s");
-    for text in [quickstart, quorum.text()] {
-        let (mut found, mut plain) = (Vec::new(), Vec::new());
-        for seed in 1..=MANY_SEEDS {
-            let settings = [
-                format!("seed={seed}"),
-                "trials=5".to_owned(),
-                "horizon=60s".to_owned(),
-            ];
-            let scenario = load_with(&text, &settings);
-            let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-                .expect("two threads start");
-            let rows = all_rows(&outcomes);
-            let is_p99 =
-                |row: &&experiment::Row| row.is_overall() && row.measure() == Measure::READ_P99;
-            found.push(
-                rows.iter()
-                    .find(is_p99)
-                    .expect("reads have latencies")
-                    .estimate,
-            );
-            let latency =
-                |trial: &'_ Observations| trial.namespaces[0].all.op(OpKind::Read).latency.clone();
-            let latencies: Vec<Histogram> = outcomes[0].trials.iter().map(latency).collect();
-            plain.push(quantiles(&latencies.iter().collect::<Vec<_>>(), &[0.99])[0]);
-        }
-        let mean = |estimates: &[Estimate]| {
-            estimates.iter().map(|it| it.value).sum::<f64>() / f64::from(MANY_SEEDS)
-        };
-        let (truth, of_trials) = (mean(&found), mean(&plain) / 1e9);
-        let width = |estimate: &Estimate| estimate.interval.map_or(f64::NAN, |(lo, hi)| hi - lo);
-        let squares =
-            |estimates: &[Estimate]| estimates.iter().map(|it| width(it).powi(2)).sum::<f64>();
-        let ratio = squares(&plain) / 1e18 / squares(&found);
-        let deviation = |it: &Estimate| (it.value / 1e9 - of_trials).powi(2);
-        let error = (plain.iter().map(deviation).sum::<f64>()).sqrt() / f64::from(MANY_SEEDS);
-        let held = found.iter().filter(|it| {
-            it.interval
-                .is_some_and(|(lo, hi)| lo <= truth && truth <= hi)
-        });
-        let held = held.count() as u32;
-        println!(
-            "{truth} s, trials {of_trials} ± {error} s, {held} held, squared widths 1:{ratio:.0}"
-        );
-        assert!(
-            (0.93..=0.97).contains(&(f64::from(held) / f64::from(MANY_SEEDS))),
-            "{held}"
-        );
-        assert!(
-            (truth - of_trials).abs() < 4.0 * error,
-            "{truth} for {of_trials} ± {error}"
-        );
-        assert!(ratio > 100.0, "{ratio}");
-    }
 }
 
 /// The stale rate of [`intervals_of_rates_contain_the_true_value`], with trials added from four on

@@ -8,7 +8,7 @@ use edgelag_world::{Execution, run_trial};
 use crate::lab::{Finding, TRIALS, load, run, standard_error};
 
 /// Writers at three locations, two of them with replicas. All messages arrive long before the next
-/// write. The network has no detours, which both methods would share.
+/// write.
 fn store(replication: &str, isolated_writes: u64) -> String {
     format!(
         r#"
@@ -16,7 +16,7 @@ fn store(replication: &str, isolated_writes: u64) -> String {
         trials = {TRIALS}
         horizon = "50000s"
         [network]
-        rtt.geo = {{ profile = "backbone", detour = false }}
+        rtt.geo = {{ profile = "backbone" }}
         jitter.exponential.mean = "30ms"
         [[network.link]]
         to = "FRA"

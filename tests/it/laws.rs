@@ -331,10 +331,6 @@ fn assert_same_rows(first: &Sample, second: &Sample, is_compared: fn(&Row) -> bo
         let mut rows = sample.rows();
         rows.retain(is_compared);
         rows.sort_by(|a, b| a.location().cmp(&b.location()));
-        for row in &mut rows {
-            // A control variate without any deviation is as good as none.
-            row.variation.control.retain(|&deviation| deviation != 0.0);
-        }
         rows
     };
     let first = sorted_rows(first);

@@ -101,6 +101,8 @@ mod own_policy;
 mod page;
 /// The published fits of the PBS paper.
 mod pbs;
+/// Percentiles over all trials, and the network that these share.
+mod percentiles;
 /// Results before, during and after faults and peaks.
 mod phases;
 /// Texts in the published pictures.

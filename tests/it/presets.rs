@@ -336,13 +336,7 @@ fn read_latencies_match_published_limits() {
         ("fastly-kv", "p99.9", 300.0),
     ];
     for (name, stat, limit) in limits {
-        // The longest detour in the network of a trial determines the tail.
-        let trials = if stat == "p99.9" {
-            "trials=10"
-        } else {
-            "trials=1"
-        };
-        let latency = 1e3 * show(name, &[trials]).read("latency", stat).value;
+        let latency = 1e3 * show(name, &["trials=1"]).read("latency", stat).value;
         assert!(
             latency <= limit && latency > 0.1 * limit,
             "{name} {stat}: {latency} ms, of at most {limit} ms"

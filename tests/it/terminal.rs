@@ -266,28 +266,3 @@ fn the_best_system_depends_on_the_figure() {
         "{text}"
     );
 }
-
-/// Half of the reads come from a location 10 ms away, half from one 200 ms away. Chance alone
-/// decides where between 10 and 200 ms the median of a trial falls, so the answer and the table
-/// give both.
-#[test]
-fn a_median_between_near_and_far_locations_is_explained() {
-    let text = "trials = 4\nhorizon = '20s'\nlocations.own = { home = {}, near = {}, far = {} }\n\
-                network.rtt.matrix = 'rtt.csv'\n[namespace.kv]\nkeys.count = 5\n\
-                replicas = ['home']\nreplication.single = {}\n[client.users]\n\
-                at = ['near', 'far']\nnamespace = 'kv'\narrivals.every = '100ms'\n";
-    let matrix = "from,to,rtt_ms\nnear,home,10\nfar,home,200\nnear,far,200\n";
-    let folder = Folder::empty().file("s.toml", text).file("rtt.csv", matrix);
-    let answer = folder
-        .edgelag("run s.toml -o out")
-        .run()
-        .exits(0)
-        .stdout()
-        .replace("\n  ", " ");
-    let sentence = "Half of the reads are answered near the user, within about 10 ms; the others \
-                    take about 200 ms or more";
-    assert!(
-        answer.contains(sentence) && answer.contains("10 ms or 200 ms"),
-        "{answer}"
-    );
-}

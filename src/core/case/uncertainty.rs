@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::Case;
+use crate::stats::Pooling;
 
 /// The uncertain numbers of a case and their realisations; empty if all its numbers are certain.
 #[derive(Clone, Debug, Default)]
@@ -42,5 +43,15 @@ impl Case {
     pub fn in_trial(&self, trial: u32) -> &Case {
         let realisations = &self.uncertainty.realisations;
         realisations.get(trial as usize).unwrap_or(self)
+    }
+
+    /// How percentiles weigh the trials. All realisations are equally likely, so one with more
+    /// traffic must not count more.
+    pub fn pooling(&self) -> Pooling {
+        if self.uncertainty.inputs.is_empty() {
+            Pooling::ByValue
+        } else {
+            Pooling::ByTrial
+        }
     }
 }

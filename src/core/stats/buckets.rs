@@ -86,14 +86,6 @@ pub(super) struct BucketCount {
     pub(super) count: u64,
 }
 
-/// Where a search by rank has arrived, so that the search for a higher rank can resume there.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct RankCursor {
-    bucket: usize,
-    /// The number of values in all earlier buckets.
-    pub(super) values_before: u64,
-}
-
 impl Buckets {
     pub(super) fn new(resolution: Resolution) -> Buckets {
         Buckets {
@@ -138,6 +130,14 @@ impl Buckets {
         }
     }
 
+    pub(super) fn resolution(&self) -> Resolution {
+        self.resolution
+    }
+
+    pub(super) fn counts(&self) -> &[u64] {
+        &self.counts
+    }
+
     pub(super) fn count(&self) -> u64 {
         self.counts.iter().sum()
     }
@@ -168,32 +168,30 @@ impl Buckets {
         (self.resolution.bucket(threshold) + 1).min(self.counts.len())
     }
 
-    /// Moves the cursor forward to the bucket that contains the value of this rank, counted from 1;
-    /// `None` if there are fewer values.
-    pub(super) fn advance_to_rank(
-        &self,
-        rank: u64,
-        cursor: &mut RankCursor,
-    ) -> Option<BucketCount> {
+    /// The bucket that contains the value of this rank, counted from 1; `None` if there are fewer
+    /// values.
+    pub(super) fn at_rank(&self, rank: u64) -> Option<BucketCount> {
         /// Sums of this many buckets use vector instructions.
         const LONG_STRIDE: usize = 32;
 
         let rank = rank.max(1);
+        let mut bucket = 0;
+        let mut values_before = 0;
         for stride in [LONG_STRIDE, 1] {
-            for counts in self.counts[cursor.bucket..].chunks_exact(stride) {
+            for counts in self.counts[bucket..].chunks_exact(stride) {
                 let values: u64 = counts.iter().sum();
-                if cursor.values_before + values >= rank {
+                if values_before + values >= rank {
                     break;
                 }
-                cursor.bucket += stride;
-                cursor.values_before += values;
+                bucket += stride;
+                values_before += values;
             }
         }
 
-        if cursor.bucket >= self.counts.len() {
+        if bucket >= self.counts.len() {
             return None;
         }
-        Some(self.bucket(cursor.bucket))
+        Some(self.bucket(bucket))
     }
 
     /// The non-empty buckets in ascending order.

@@ -73,44 +73,6 @@ impl SampledEstimate {
         }
     }
 
-    /// Narrows the interval by subtracting a control variate with coefficient 1.
-    ///
-    /// `predictions` has a predicted value for each trial, which shares that trial's luck.
-    /// `expectations` has independent estimates of the long-run mean of such predictions. The
-    /// difference between the means of the two lists is due to chance, and is subtracted from the
-    /// estimate.
-    ///
-    /// Returns the estimate unchanged if the mean prediction is NaN, or differs from the estimate
-    /// by more than a tenth. Such a prediction leaves out something that matters.
-    ///
-    /// `predictions` predicts the value of each trial, and `expectations` has independent estimates
-    /// of the prediction's expectation. Does nothing if the prediction is not a number, or off by
-    /// more than a tenth, because it then lacks something that matters.
-    #[must_use]
-    pub fn with_control(mut self, predictions: &[f64], expectations: &[f64]) -> SampledEstimate {
-        const MAX_RELATIVE_ERROR: f64 = 0.1;
-
-        let predicted = mean(predictions);
-        let expected = mean(expectations);
-
-        let is_close = (self.estimate.value - predicted).abs() <= MAX_RELATIVE_ERROR * predicted;
-        let trials_match = self.variation.deviations.len() == predictions.len();
-        let is_pooled = self.variation.deviations.is_empty();
-        if !is_close || !(trials_match || is_pooled) {
-            return self;
-        }
-
-        self.estimate.value -= predicted - expected;
-        if trials_match {
-            for (deviation, prediction) in self.variation.deviations.iter_mut().zip(predictions) {
-                *deviation -= prediction - predicted;
-            }
-            self.variation.control = expectations.iter().map(|value| value - expected).collect();
-            self.update_interval();
-        }
-        self
-    }
-
     /// Replaces the value by the mean of `values`, one for each trial. Returns the estimate
     /// unchanged if `values` is empty.
     #[must_use]
@@ -122,7 +84,7 @@ impl SampledEstimate {
         self.estimate.value = mean.estimate.value;
         self.estimate.trials = mean.estimate.trials;
         self.variation.deviations = mean.variation.deviations;
-        self.variation.control.clear();
+        self.variation.quantile = None;
         self.update_interval();
         self
     }
@@ -155,8 +117,8 @@ impl SampledEstimate {
         for deviation in &mut self.variation.deviations {
             *deviation /= size;
         }
-        for deviation in &mut self.variation.control {
-            *deviation /= size;
+        if let Some(interval) = &mut self.variation.quantile {
+            interval.convert_to_unit(size);
         }
         self
     }
@@ -165,10 +127,6 @@ impl SampledEstimate {
     fn update_interval(&mut self) {
         self.estimate.interval = self.variation.interval(self.estimate.value, CONFIDENCE);
     }
-}
-
-fn mean(values: &[f64]) -> f64 {
-    values.iter().sum::<f64>() / values.len() as f64
 }
 
 /// Estimates the ratio of two sums, r = Σ y / Σ n, from a pair (y, n) for each trial; `None` if

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::buckets::{BucketCount, Buckets, RankCursor, Resolution};
+use super::buckets::{BucketCount, Buckets, Resolution};
 
 /// Greater values are recorded as this value: 2^62 ns, the longest span of simulated time.
 const HIGHEST: u64 = 1 << 62;
@@ -16,13 +16,6 @@ pub struct Histogram {
     /// Greater than `max` while the histogram is empty, so that recording needs no special case.
     min: u64,
     max: u64,
-}
-
-/// A bucket whose values count as evenly spread from `low` to `high`.
-struct SmoothBucket {
-    low: f64,
-    high: f64,
-    count: f64,
 }
 
 impl Default for Histogram {
@@ -124,66 +117,9 @@ impl Histogram {
     /// values 0, 500, 500 and 500 every quantile is 0, although the maximum is 500.
     pub fn quantile(&self, share: f64) -> Option<u64> {
         let rank = (share * self.count() as f64).ceil() as u64;
-        let bucket = self
-            .buckets
-            .advance_to_rank(rank, &mut RankCursor::default())?;
+        let bucket = self.buckets.at_rank(rank)?;
 
         Some(self.middle_value(bucket))
-    }
-
-    /// Quantiles at ascending shares, interpolated within buckets. They change with every value,
-    /// while [`Histogram::quantile`] changes in steps of a bucket. The result is empty if the
-    /// histogram is.
-    pub fn smooth_quantiles(&self, shares: &[f64]) -> Vec<f64> {
-        debug_assert!(shares.is_sorted());
-        let total = self.count();
-        if total == 0 {
-            return Vec::new();
-        }
-
-        let mut quantiles = Vec::with_capacity(shares.len());
-        let mut cursor = RankCursor::default();
-        for share in shares {
-            let rank = share * total as f64;
-            let Some(bucket) = self
-                .buckets
-                .advance_to_rank(rank.ceil() as u64, &mut cursor)
-            else {
-                quantiles.push(self.max as f64);
-                continue;
-            };
-
-            let SmoothBucket { low, high, count } = self.to_smooth_bucket(bucket);
-            let rank_in_bucket = rank - cursor.values_before as f64;
-            quantiles.push(low + (high - low) * rank_in_bucket / count);
-        }
-        quantiles
-    }
-
-    /// For each of the ascending `thresholds`, the number of values at or below it, interpolated
-    /// within buckets. This is the inverse of [`Histogram::smooth_quantiles`].
-    pub fn smooth_counts(&self, thresholds: &[f64]) -> Vec<f64> {
-        debug_assert!(thresholds.is_sorted());
-
-        let mut counts = Vec::with_capacity(thresholds.len());
-        let mut remaining = thresholds.iter().copied().peekable();
-        let mut in_earlier_buckets = 0.0;
-        for bucket in self.buckets.non_empty() {
-            let SmoothBucket { low, high, count } = self.to_smooth_bucket(bucket);
-            while let Some(threshold) = remaining.next_if(|&threshold| threshold < high) {
-                let fraction = if threshold < low {
-                    0.0
-                } else {
-                    (threshold - low) / (high - low)
-                };
-                counts.push(in_earlier_buckets + fraction * count);
-            }
-            in_earlier_buckets += count;
-        }
-
-        // The remaining thresholds lie beyond the last bucket.
-        counts.resize(thresholds.len(), in_earlier_buckets);
-        counts
     }
 
     /// The number of values at or below `threshold`.
@@ -215,20 +151,13 @@ impl Histogram {
         u64::midpoint(bucket.first, bucket.last).clamp(self.min, self.max)
     }
 
-    /// Narrows a bucket to the exact extremes. As in [`Histogram::middle_value`], the first bucket
-    /// counts as the minimum.
-    fn to_smooth_bucket(&self, bucket: BucketCount) -> SmoothBucket {
-        let high = if bucket.first == 0 {
-            self.min
-        } else {
-            bucket.last.min(self.max)
-        };
+    pub(super) fn resolution(&self) -> Resolution {
+        self.buckets.resolution()
+    }
 
-        SmoothBucket {
-            low: bucket.first.max(self.min) as f64,
-            high: high as f64,
-            count: bucket.count as f64,
-        }
+    /// The number of values in each bucket, by [`Resolution::bucket`]. Later buckets are empty.
+    pub(super) fn counts(&self) -> &[u64] {
+        self.buckets.counts()
     }
 }
 
@@ -258,25 +187,6 @@ mod tests {
                     "{share}: {actual} for {expected}"
                 );
             }
-        }
-    }
-
-    /// By hand: values from 0 to 999 ms in steps of 1 ms; half of them are below 500 ms.
-    #[test]
-    fn smooth_counts_invert_smooth_quantiles() {
-        let histogram = histogram_of(Resolution::Fine, (0..1000).map(|millis| millis * 1_000_000));
-
-        let quantiles = histogram.smooth_quantiles(&[0.25, 0.5, 0.99]);
-        for (actual, expected) in quantiles.iter().zip([250e6, 500e6, 990e6]) {
-            assert!(
-                (actual / expected - 1.0).abs() < 0.005,
-                "{actual} for {expected}"
-            );
-        }
-
-        let counts = histogram.smooth_counts(&quantiles);
-        for (actual, expected) in counts.iter().zip([250.0, 500.0, 990.0f64]) {
-            assert!((actual - expected).abs() < 1e-6, "{actual} for {expected}");
         }
     }
 

@@ -1,6 +1,6 @@
 //! Estimates and confidence intervals from independent trials.
 //!
-//! The trial is the independent unit: operations within a trial share caches, faults and detours,
+//! The trial is the independent unit: operations within a trial share caches, queues and faults,
 //! so every interval comes from the variation between trials. Intervals are pairs of their lower
 //! and upper end.
 
@@ -12,6 +12,8 @@ mod hedge_delay;
 mod histogram;
 mod interim;
 mod paired;
+mod pooled;
+mod quantile_interval;
 mod quantiles;
 mod redistribution;
 mod regression;
@@ -27,7 +29,8 @@ pub use hedge_delay::{HedgeAfter, LatencyQuantiles};
 pub use histogram::Histogram;
 pub use interim::InterimAnalyses;
 pub use paired::{Difference, Outcomes, difference, interim_difference};
-pub use quantiles::{pooled_quantiles, quantiles, sampled_quantiles};
+pub use pooled::Pooling;
+pub use quantile_interval::QuantileInterval;
 pub use redistribution::{CensoredSample, Redistribution};
 pub use regression::{ExplainedShare, explained_shares};
 pub use sample_size::additional_trials_needed;

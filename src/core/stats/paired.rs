@@ -31,7 +31,7 @@ pub enum Outcomes {
 /// To first order, the error of each estimate is the mean of its trials' deviations. The error of
 /// the difference is therefore the mean of the paired differences of deviations, with Student's
 /// interval (Law, Simulation Modeling and Analysis, 5th ed., §10.2.1, the paired-t interval). This
-/// holds for ratios of sums and for means over trials; variation common to both cancels.
+/// holds for ratios of sums, means and quantiles; variation common to both cancels.
 ///
 /// If an observed share is 0 or 1, the true share may be as far away as the bound for events that
 /// never occurred. That distance and the half-width are combined as the root of the sum of squares
@@ -98,13 +98,9 @@ fn difference_interval(
 /// The variation of `b` − `a`; `None` if their trials cannot be paired.
 fn paired_variation(a: &TrialVariation, b: &TrialVariation) -> Option<TrialVariation> {
     let deviations = paired_deviations(&a.deviations, &b.deviations)?;
-    // If only one estimate has a control variate, its error does not cancel.
-    let control = paired_deviations(&a.control, &b.control)
-        .unwrap_or_else(|| [a.control.as_slice(), b.control.as_slice()].concat());
 
     Some(TrialVariation {
         deviations,
-        control,
         analyses: a.analyses,
         ..TrialVariation::default()
     })

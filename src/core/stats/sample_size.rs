@@ -23,6 +23,12 @@ pub fn additional_trials_needed(
         });
     }
 
+    if let Some(interval) = &variation.quantile
+        && interval.never_excludes(bound)
+    {
+        return None;
+    }
+
     let is_never_or_always = estimate.value == 0.0 || estimate.value == 1.0;
     let zero_event_chances = if is_never_or_always {
         variation.independent_chances.as_slice()

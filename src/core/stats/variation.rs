@@ -1,8 +1,8 @@
 //! The variation between trials, and the confidence intervals that follow from it.
 
 use super::sampling_distributions::{beta_cdf, normal_quantile, student_t};
-use super::{CensoredQuantile, InterimAnalyses};
-use crate::base::math::{hypot, pow};
+use super::{CensoredQuantile, InterimAnalyses, QuantileInterval};
+use crate::base::math::pow;
 
 /// The variation of trials around an estimate. It determines the interval at any confidence.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -12,13 +12,12 @@ pub struct TrialVariation {
     /// standard error is the standard error of the estimate. Empty if the estimate does not consist
     /// of one value per trial.
     pub deviations: Vec<f64>,
-    /// Deviations of independent estimates of a control variate's expectation; see
-    /// [`SampledEstimate::with_control`](super::SampledEstimate::with_control).
-    pub control: Vec<f64>,
     /// How often the trials were analysed before the run ended.
     pub analyses: InterimAnalyses,
     /// For shares between 0 and 1: the number of independent chances.
     pub independent_chances: Option<u64>,
+    /// For quantiles of histograms: their interval, which is not symmetric.
+    pub quantile: Option<Box<QuantileInterval>>,
     /// For quantiles of censored durations: the durations.
     pub censored: Option<CensoredQuantile>,
 }
@@ -48,6 +47,9 @@ impl TrialVariation {
         if let Some(quantile) = &self.censored {
             return Some(quantile.interval(adjusted_confidence));
         }
+        if let Some(interval) = &self.quantile {
+            return interval.ends_at(adjusted_confidence);
+        }
 
         let half_width = self.half_width(confidence);
         if let Some(chances) = self.independent_chances {
@@ -58,14 +60,9 @@ impl TrialVariation {
         Some(((value - half_width).max(0.0), value + half_width))
     }
 
-    /// Half-width of Student's interval, including the error of the control variate and the
-    /// adjustment for interim analyses; `None` below two trials.
+    /// Half-width of Student's interval, adjusted for interim analyses; `None` below two trials.
     pub(super) fn half_width(&self, confidence: f64) -> Option<f64> {
-        let adjusted_confidence = self.analyses.adjust(confidence);
-        let of_trials = half_width_of_mean(&self.deviations, adjusted_confidence)?;
-        let of_control = half_width_of_mean(&self.control, adjusted_confidence).unwrap_or(0.0);
-
-        Some(hypot(of_trials, of_control))
+        half_width_of_mean(&self.deviations, self.analyses.adjust(confidence))
     }
 
     /// How far the true share may lie from `value` if all trials show 0 or all show 1. Other

@@ -1,19 +1,20 @@
 //! Curves of a run: distributions, visibility, propagation, causes and timelines, over all
 //! locations and, with fewer points, for each location.
 
+mod causes;
+mod grid;
+mod latency;
 mod propagation;
+mod staleness;
 mod timeline;
 mod visibility;
 
-use std::collections::BTreeSet;
-
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
-use edgelag_core::base::math::{log10, pow};
-use edgelag_core::case::{MetricName, MetricUnit, Namespace};
+use edgelag_core::case::MetricUnit;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, LogHistogram, NamespaceTally};
-use edgelag_core::stats::{Estimate, Histogram, Resolution, pooled_quantiles};
+use edgelag_core::observe::NamespaceTally;
+use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
 use propagation::Propagation;
 
@@ -184,273 +185,78 @@ pub struct SpreadPoint {
 
 /// The curves of all namespaces of an outcome.
 pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
-    let namespaces = outcome.case.namespaces.iter().enumerate();
-    namespaces
-        .map(|(index, namespace)| {
-            let tallies = outcome.namespace_tallies(index);
-            let all = per_trial(&tallies, |tally| &tally.all);
-            let sample = EffectiveSample::of(outcome, index);
-            let propagation = Propagation::new(outcome, index);
-            let locations =
-                outcome
-                    .case
-                    .locations
-                    .iter()
-                    .enumerate()
-                    .filter_map(|(at, location)| {
-                        let location_tallies = outcome.location_tallies(index, at)?;
-                        let place = (&*outcome.case.label, namespace, &*location.name);
-                        let sample = sample.at(&location_tallies);
-                        let spread = propagation.of_location(at, &sample);
-                        Some(of_location(
-                            place,
-                            &location_tallies,
-                            sample,
-                            &tallies,
-                            spread,
-                        ))
-                    });
-            Curves {
-                case: outcome.case.label.clone(),
-                namespace: namespace.name.clone(),
-                location: None,
-                latency: latency(&all, PER_NINE),
-                overdue: overdue(&tallies, &sample),
-                behind: behind(&all, &sample, 1..=max_behind(&all)),
-                visibility: visibility::everywhere(namespace, &tallies, &sample),
-                propagation: propagation.of_pairs(&sample),
-                causes: causes(&all, &sample),
-                timeline: timeline::everywhere(&tallies, &sample),
-                spread: propagation::typical_and_slowest(outcome, index),
-                locations: locations.collect(),
-            }
-        })
+    (0..outcome.case.namespaces.len())
+        .map(|index| CurveSource::new(outcome, index).everywhere())
         .collect()
 }
 
-/// Points of the latency curves per nine (90 %, 99 %, ...): over all locations, and for a single
-/// location.
-const PER_NINE: f64 = 25.0;
-const PER_NINE_OF_A_LOCATION: f64 = 4.0;
-
-/// The curves of one location.
-fn of_location(
-    (case, namespace, location): (&str, &Namespace, &str),
-    location_tallies: &[&LocationTally],
+/// What all curves of a namespace are made from.
+struct CurveSource<'a> {
+    outcome: &'a CaseTrials<'a>,
+    /// The position of the namespace in its case.
+    index: usize,
+    tallies: Vec<&'a NamespaceTally>,
     sample: EffectiveSample,
-    tallies: &[&NamespaceTally],
-    propagation: Vec<CurvePoint>,
-) -> Curves {
-    let mut causes = causes(location_tallies, &sample);
-    causes.retain(|point| point.count > 0);
-    let max_behind = max_behind(location_tallies);
-    let versions = [1, 2, 5, 10, 20, 50, 100]
-        .into_iter()
-        .filter(|&versions| versions < max_behind);
-    Curves {
-        case: case.to_owned(),
-        namespace: namespace.name.clone(),
-        location: Some(location.to_owned()),
-        latency: latency(location_tallies, PER_NINE_OF_A_LOCATION),
-        overdue: overdue_of_location(location_tallies, &sample),
-        behind: behind(
-            location_tallies,
-            &sample,
-            versions.chain((max_behind > 0).then_some(max_behind)),
-        ),
-        visibility: visibility::of_location(namespace, location_tallies, &sample),
-        propagation,
-        causes,
-        timeline: timeline::of_location(location_tallies, &tallies[0].timeline, &sample),
-        spread: Vec::new(),
-        locations: Vec::new(),
-    }
+    propagation: Propagation,
 }
 
-fn latency(tallies: &[&LocationTally], per_nine: f64) -> Vec<(OpKind, Vec<CurvePoint>)> {
-    let mut all = Vec::new();
-    for op in OpKind::ALL {
-        let trials: Vec<&Histogram> = tallies.iter().map(|tally| &tally.op(op).latency).collect();
-        let n: u64 = trials.iter().map(|trial| trial.count()).sum();
-        if n == 0 {
-            continue;
+impl<'a> CurveSource<'a> {
+    fn new(outcome: &'a CaseTrials<'a>, index: usize) -> CurveSource<'a> {
+        CurveSource {
+            outcome,
+            index,
+            tallies: outcome.namespace_tallies(index),
+            sample: EffectiveSample::of(outcome, index),
+            propagation: Propagation::new(outcome, index),
         }
-        let quantiles = tail_quantiles(n, per_nine);
-        let points = quantiles
-            .iter()
-            .zip(pooled_quantiles(&trials, &quantiles))
-            .map(|(&at, nanos)| CurvePoint {
-                at,
-                estimate: nanos.in_unit(1e9),
-            });
-        all.push((op, points.collect()));
     }
-    all
-}
 
-/// Quantiles evenly spaced in nines, −log10(1 − p), as far as `n` values allow: ten values lie
-/// beyond the last one.
-fn tail_quantiles(n: u64, per_nine: f64) -> Vec<f64> {
-    let nines = (log10(n as f64) - 1.0).max(0.3);
-    (0..=(nines * per_nine) as u32)
-        .map(|step| 1.0 - pow(10.0, -f64::from(step) / per_nine))
-        .collect()
-}
+    /// The curves over all locations, which contain those of each.
+    fn everywhere(&self) -> Curves {
+        let case = self.outcome.case;
+        let namespace = &case.namespaces[self.index];
+        let tallies = &self.tallies;
+        let totals = per_trial(tallies, |tally| &tally.all);
+        let sample = &self.sample;
 
-/// Logarithmically spaced points from the smallest positive value to the largest, over at most six
-/// decades. They lie at the ends of histogram buckets, so cumulative counts are exact there.
-fn grid(trials: &[&Histogram]) -> Vec<u64> {
-    const PER_DECADE: f64 = 30.0;
-    const DECADES: f64 = 6.0;
-    let Some(max) = trials.iter().filter_map(|trial| trial.max()).max() else {
-        return Vec::new();
-    };
-    let smallest = trials
-        .iter()
-        .filter_map(|trial| trial.buckets().find(|&(value, _)| value >= 1_000));
-    let smallest = smallest.map(|(value, _)| value).min().unwrap_or(1_000);
-    let steps_up_to = |nanos: u64| log10(nanos.max(1_000) as f64) * PER_DECADE;
-    let high = steps_up_to(max).ceil();
-    let low = steps_up_to(smallest)
-        .floor()
-        .max(high - DECADES * PER_DECADE);
-    let at = |step: i64| Resolution::Fine.bucket_max(pow(10.0, step as f64 / PER_DECADE) as u64);
-    let mut points: Vec<u64> = (low as i64..=high as i64).map(at).collect();
-    points.dedup();
-    points
-}
+        let locations = (0..case.locations.len()).filter_map(|location| self.of_location(location));
 
-/// A point of a cumulative distribution.
-fn point(at: f64, estimate: Option<Estimate>) -> Option<CurvePoint> {
-    estimate.map(|estimate| CurvePoint { at, estimate })
-}
+        Curves {
+            case: case.label.clone(),
+            namespace: namespace.name.clone(),
+            location: None,
+            latency: latency::everywhere(&totals, case.pooling()),
+            overdue: staleness::overdue_everywhere(tallies, sample),
+            behind: staleness::behind_everywhere(&totals, sample),
+            visibility: visibility::everywhere(namespace, tallies, sample),
+            propagation: self.propagation.of_pairs(sample),
+            causes: causes::everywhere(&totals, sample),
+            timeline: timeline::everywhere(tallies, sample, case.pooling()),
+            spread: propagation::typical_and_slowest(self.outcome, self.index),
+            locations: locations.collect(),
+        }
+    }
 
-fn overdue(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
-    let trials: Vec<&Histogram> = tallies.iter().map(|tally| &tally.overdue).collect();
-    let reads: Vec<u64> = tallies
-        .iter()
-        .map(|tally| tally.all.op(OpKind::Read).judged.reads)
-        .collect();
-    let share = |nanos: u64, counts: &[(u64, u64)]| {
-        let fresh_enough =
-            |(&reads, &(up_to, all)): (&u64, &(u64, u64))| (reads - (all - up_to), reads);
-        let counts: Vec<(u64, u64)> = reads.iter().zip(counts).map(fresh_enough).collect();
-        point(
-            nanos as f64 / 1e9,
-            sample.share(MetricName::StaleRate, &counts),
-        )
-    };
-    let none: Vec<(u64, u64)> = trials.iter().map(|trial| (0, trial.count())).collect();
-    let later = counts_on_grid(&trials);
-    std::iter::once((0, none))
-        .chain(later)
-        .filter_map(|(nanos, counts)| share(nanos, &counts))
-        .collect()
-}
+    /// The curves of the location at this position; `None` if nothing was counted there.
+    fn of_location(&self, location: usize) -> Option<Curves> {
+        let case = self.outcome.case;
+        let namespace = &case.namespaces[self.index];
+        let tallies = self.outcome.location_tallies(self.index, location)?;
+        let sample = self.sample.at(&tallies);
 
-/// For each point of the grid, the number of values up to it and of all values, for each trial.
-fn counts_on_grid(trials: &[&Histogram]) -> Vec<(u64, Vec<(u64, u64)>)> {
-    let grid = grid(trials);
-    let by_trial = per_trial(trials, |trial| {
-        (trial.count_up_to_each(&grid), trial.count())
-    });
-    let at = |(index, &nanos)| {
-        (
-            nanos,
-            by_trial
-                .iter()
-                .map(|(up_to, all)| (up_to[index], *all))
-                .collect(),
-        )
-    };
-    grid.iter().enumerate().map(at).collect()
-}
-
-fn overdue_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
-    let share_at = |step: Option<usize>| {
-        let counts = per_trial(tallies, |tally| {
-            let up_to = step.map_or(0, |step| tally.overdue.count_up_to(step));
-            let reads = tally.op(OpKind::Read).judged.reads;
-            (reads - (tally.overdue.count() - up_to), reads)
-        });
-        let at = step.map_or(0.0, |step| LogHistogram::upper_bound(step).as_secs_f64());
-        point(at, sample.share(MetricName::StaleRate, &counts))
-    };
-    // Only fresh reads are counted at 0.
-    let steps: BTreeSet<usize> = steps(tallies).iter().map(|&step| step.max(1)).collect();
-    std::iter::once(None)
-        .chain(steps.into_iter().map(Some))
-        .filter_map(share_at)
-        .collect()
-}
-
-/// The histogram steps with values and the steps before them, which is where the curve changes.
-fn steps(tallies: &[&LocationTally]) -> BTreeSet<usize> {
-    let steps = tallies.iter().flat_map(|tally| tally.overdue.steps());
-    steps
-        .flat_map(|step| step.saturating_sub(1)..=step)
-        .collect()
-}
-
-/// The maximum number of versions that any read was behind.
-fn max_behind(tallies: &[&LocationTally]) -> usize {
-    tallies
-        .iter()
-        .map(|tally| tally.max_versions_behind())
-        .max()
-        .unwrap_or(0)
-}
-
-/// The shares of reads that are 0 versions behind, and at most as many versions as each of
-/// `limits`.
-fn behind(
-    tallies: &[&LocationTally],
-    sample: &EffectiveSample,
-    limits: impl Iterator<Item = usize>,
-) -> Vec<CurvePoint> {
-    let share_at = |versions: usize| {
-        let counts = per_trial(tallies, |it| {
-            (it.behind_up_to(versions), it.op(OpKind::Read).judged.reads)
-        });
-        point(
-            versions as f64,
-            sample.share(MetricName::StaleRate, &counts),
-        )
-    };
-    std::iter::once(0)
-        .chain(limits)
-        .filter_map(share_at)
-        .collect()
-}
-
-fn causes(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoint> {
-    Cause::ALL
-        .into_iter()
-        .filter_map(|cause| {
-            // These causes need failures or local caches, which few scenarios have.
-            let is_rare = matches!(
-                cause,
-                Cause::StaleIfError | Cause::LocalCache | Cause::LostWrite | Cause::ChangeStream
-            );
-            if is_rare
-                && tallies
-                    .iter()
-                    .all(|tally| tally.causes[cause as usize] == 0)
-            {
-                return None;
-            }
-            let reads = per_trial(tallies, |it| {
-                (it.causes[cause as usize], it.op(OpKind::Read).judged.reads)
-            });
-            let stale = per_trial(tallies, |it| {
-                (it.causes[cause as usize], it.op(OpKind::Read).judged.stale)
-            });
-            Some(CausePoint {
-                cause,
-                of_reads: sample.share(MetricName::StaleRate, &reads)?,
-                of_stale: sample.share(MetricName::StaleRate, &stale),
-                count: reads.iter().map(|&(count, _)| count).sum(),
-            })
+        Some(Curves {
+            case: case.label.clone(),
+            namespace: namespace.name.clone(),
+            location: Some(case.locations[location].name.clone()),
+            latency: latency::of_location(&tallies, case.pooling()),
+            overdue: staleness::overdue_of_location(&tallies, &sample),
+            behind: staleness::behind_of_location(&tallies, &sample),
+            visibility: visibility::of_location(namespace, &tallies, &sample),
+            propagation: self.propagation.of_location(location, &sample),
+            causes: causes::of_location(&tallies, &sample),
+            timeline: timeline::of_location(&tallies, &self.tallies[0].timeline, &sample),
+            spread: Vec::new(),
+            locations: Vec::new(),
         })
-        .collect()
+    }
 }

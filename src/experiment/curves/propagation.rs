@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{CurvePoint, SpreadPoint, grid};
+use super::grid::grid;
+use super::{CurvePoint, SpreadPoint};
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::MetricName;

@@ -6,7 +6,7 @@ use edgelag_core::case::MetricName;
 use edgelag_core::observe::{
     LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
 };
-use edgelag_core::stats::{Estimate, quantiles, ratio};
+use edgelag_core::stats::{Estimate, Pooling, ratio};
 
 /// Single locations have longer intervals: each covers this many slices.
 const SLICES_PER_INTERVAL: usize = 5;
@@ -17,6 +17,7 @@ const NANOS_PER_SECOND: f64 = 1e9;
 pub(super) fn everywhere(
     tallies: &[&NamespaceTally],
     sample: &EffectiveSample,
+    pooling: Pooling,
 ) -> Vec<TimelinePoint> {
     let timelines: Vec<Vec<_>> = per_trial(tallies, |tally| tally.timeline.iter().collect());
     let Some(first) = timelines.first() else {
@@ -40,7 +41,7 @@ pub(super) fn everywhere(
         };
 
         interval.add_reads(&reads);
-        interval.add_traffic(&reads, &slices);
+        interval.add_traffic(&reads, &slices, pooling);
         if has_failures {
             interval.add_failures(&reads, &slices);
         }
@@ -109,12 +110,17 @@ impl IntervalPoints<'_> {
         self.add(TimelineMetric::ReadLatencyMean, ratio(&waited));
     }
 
-    fn add_traffic(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
+    fn add_traffic(
+        &mut self,
+        reads: &[LocationSlice],
+        slices: &[&NamespaceSlice],
+        pooling: Pooling,
+    ) {
         let latencies = per_trial(slices, |slice| &slice.latency);
-        let p99 = quantiles(&latencies, &[0.99]).pop();
+        let p99 = pooling.quantiles(&latencies, &[0.99]).pop();
         self.add(
             TimelineMetric::ReadLatencyP99,
-            p99.map(|nanos| nanos.in_unit(NANOS_PER_SECOND)),
+            p99.map(|nanos| nanos.estimate.in_unit(NANOS_PER_SECOND)),
         );
 
         let answered_reads = per_trial(reads, |slice| slice.stale.of);

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{VisibilityPoint, counts_on_grid};
+use super::VisibilityPoint;
+use super::grid::counts_on_grid;
 use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::case::{MetricName, Namespace};
 use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, Thresholds};

@@ -1,7 +1,6 @@
 //! Which rows a case has, in the order of `summary.csv`. A subject adds no row where nothing was
 //! counted.
 
-use super::durations::LatencyCorrection;
 use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::Row;
 use super::scope_table::ScopeTable;
@@ -15,7 +14,6 @@ use edgelag_core::case::Namespace;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
 use edgelag_core::stats::Resolution;
-use edgelag_world::LatencyControl;
 
 /// The scopes that get rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -68,7 +66,6 @@ struct NamespaceTrials<'a> {
     tallies: Vec<&'a NamespaceTally>,
     failures: NamespaceFailures,
     sample: EffectiveSample,
-    control: Option<LatencyControl>,
 }
 
 impl<'a> NamespaceTrials<'a> {
@@ -85,7 +82,6 @@ impl<'a> NamespaceTrials<'a> {
             tallies: outcome.namespace_tallies(index),
             failures: failure_metrics.of_namespace(&namespace.name),
             sample: EffectiveSample::of(outcome, index),
-            control: LatencyControl::new(outcome.case, index, &outcome.numbers, &outcome.trials),
         }
     }
 
@@ -139,11 +135,6 @@ impl<'a> NamespaceTrials<'a> {
         tallies: &[&LocationTally],
         location: Option<usize>,
     ) {
-        let correction = LatencyCorrection {
-            control: self.control.as_ref(),
-            location,
-        };
-
         failures::add_useful(table, tallies);
         for op in OpKind::ALL {
             failures::add_failures(table, op, tallies, self.failures);
@@ -156,7 +147,7 @@ impl<'a> NamespaceTrials<'a> {
             if matches!(op, OpKind::Read | OpKind::Update | OpKind::List) {
                 staleness::add_staleness(table, op, tallies);
             }
-            durations::add_latency(table, op, tallies, correction);
+            durations::add_latency(table, op, tallies);
         }
 
         durations::add_latency_of_all_writes(table, tallies);

@@ -46,7 +46,9 @@ impl CaseSummary {
     /// of them report the same metrics.
     pub(crate) fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let rows = all_rows(outcome, failure_metrics);
-        let sensitivities = sensitivities(outcome, whole_run(&rows));
+        let sensitivities = sensitivities(outcome, whole_run(&rows), |trials| {
+            case_rows(trials, failure_metrics, Detail::Overall)
+        });
 
         CaseSummary {
             server_timelines: server_timelines(outcome),

@@ -3,58 +3,25 @@
 //! The functions take one histogram of nanoseconds for each trial. The table of metrics says which
 //! percentiles a metric has.
 
+use std::iter::zip;
+
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
-use edgelag_core::stats::{Estimate, Histogram, SampledEstimate, sampled_quantiles};
-use edgelag_world::LatencyControl;
-
-/// What removes the luck of the trials' networks from percentiles of the latency.
-#[derive(Clone, Copy)]
-pub(super) struct LatencyCorrection<'a> {
-    /// `None` if there is nothing to remove.
-    pub(super) control: Option<&'a LatencyControl>,
-    /// The position of the location; `None` for all together.
-    pub(super) location: Option<usize>,
-}
+use edgelag_core::stats::{Estimate, Histogram, SampledEstimate};
 
 /// An estimated percentile.
 pub(super) struct Percentile {
     pub(super) stat: Stat,
-    quantile: f64,
     pub(super) nanos: SampledEstimate,
 }
 
 /// Adds all statistics of the latency of an operation.
-pub(super) fn add_latency(
-    table: &mut ScopeTable,
-    op: OpKind,
-    tallies: &[&LocationTally],
-    correction: LatencyCorrection,
-) {
-    let label = OpLabel::Op(op);
+pub(super) fn add_latency(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
     let latencies = per_trial(tallies, |tally| &tally.op(op).latency);
-
-    add_mean(table, label, MetricName::Latency, &latencies);
-
-    for Percentile {
-        stat,
-        quantile,
-        mut nanos,
-    } in percentiles(table, MetricName::Latency, &latencies)
-    {
-        if let Some(control) = correction.control {
-            nanos = control.apply(op, correction.location, quantile, nanos);
-        }
-        table.add(
-            Measure::latency(op, stat),
-            Some(nanos.in_unit(NANOS_PER_SECOND)),
-        );
-    }
-
-    add_maximum(table, label, MetricName::Latency, &latencies);
+    add_distribution(table, OpLabel::Op(op), MetricName::Latency, &latencies);
 }
 
 /// Adds the latency of writes, updates and deletes together, if more than one kind was answered.
@@ -117,7 +84,7 @@ pub(super) fn add_percentiles(
     metric: MetricName,
     trials: &[&Histogram],
 ) {
-    for Percentile { stat, nanos, .. } in percentiles(table, metric, trials) {
+    for Percentile { stat, nanos } in percentiles(table, metric, trials) {
         table.add(
             Measure { op, metric, stat },
             Some(nanos.in_unit(NANOS_PER_SECOND)),
@@ -167,14 +134,8 @@ pub(super) fn percentiles(
         }
     }
 
-    let estimates = sampled_quantiles(trials, &quantiles)
-        .into_iter()
-        .enumerate();
-    estimates
-        .map(|(index, nanos)| Percentile {
-            stat: stats[index],
-            quantile: quantiles[index],
-            nanos,
-        })
+    let estimates = table.case().pooling().quantiles(trials, &quantiles);
+    zip(stats, estimates)
+        .map(|(stat, nanos)| Percentile { stat, nanos })
         .collect()
 }

@@ -117,8 +117,7 @@ pub(super) fn add_visibility(table: &mut ScopeTable, tallies: &[&NamespaceTally]
     let with_zeros = per_trial(&thresholds, |trial| trial.all());
     let times: Vec<&Histogram> = with_zeros.iter().collect();
 
-    for Percentile { stat, nanos, .. } in
-        durations::percentiles(table, MetricName::TVisibility, &times)
+    for Percentile { stat, nanos } in durations::percentiles(table, MetricName::TVisibility, &times)
     {
         let measure = Measure::new(OpKind::Read, MetricName::TVisibility, stat);
 

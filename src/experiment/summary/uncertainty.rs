@@ -15,34 +15,27 @@ const MIN_TRIALS_FOR_SENSITIVITY: usize = 10;
 pub struct Sensitivity {
     /// The estimate.
     pub row: Row,
-    /// The range of its values without the lowest and the highest tenth.
+    /// The range of its values in single realisations, without the lowest and the highest tenth.
     pub range: (f64, f64),
     /// The uncertain inputs with their shares of the variance between trials, the largest first.
     /// The rest is chance, or the joint effect of several inputs.
     pub inputs: Vec<(String, f64)>,
 }
 
-/// The estimates of a case. With uncertain inputs, each is the mean of its values in the
-/// realisations, so a realisation with more traffic does not count more. Maxima, lower bounds and times until
-/// recovery, which may be infinite, are those of all trials together.
+/// The estimates of a case. With uncertain inputs, a realisation with more traffic does not count
+/// more: each rate and mean is the mean of its values in the realisations, and percentiles are
+/// pooled with equal weights. Maxima, lower bounds and times until recovery, which may be infinite, are those of
+/// all trials together.
 pub(super) fn mean_over_realisations(
     outcome: &CaseTrials,
     estimate: impl Fn(&CaseTrials) -> Vec<Row>,
 ) -> Vec<Row> {
-    let mut values_by_key: FxHashMap<RowKey, Vec<f64>> = FxHashMap::default();
-    for realisation in outcome.realisations() {
-        for row in estimate(&realisation) {
-            values_by_key
-                .entry(row.key)
-                .or_default()
-                .push(row.estimate.value);
-        }
-    }
+    let values_by_key = values_in_realisations(outcome, &estimate);
 
     let mut rows = estimate(outcome);
     for row in &mut rows {
         if row.stat() == Stat::Max
-            || row.variation.censored.is_some()
+            || row.stat().quantile().is_some()
             || row.estimate.is_lower_bound()
         {
             continue;
@@ -56,9 +49,30 @@ pub(super) fn mean_over_realisations(
     rows
 }
 
-/// The estimates over all locations that have a value for each trial; none without uncertain
-/// inputs, or with fewer than ten trials.
-pub(super) fn sensitivities(outcome: &CaseTrials, rows: &[Row]) -> Vec<Sensitivity> {
+/// The value of each estimate in each realisation that has one, in the order of the trials.
+fn values_in_realisations(
+    outcome: &CaseTrials,
+    estimate: impl Fn(&CaseTrials) -> Vec<Row>,
+) -> FxHashMap<RowKey, Vec<f64>> {
+    let mut values_by_key: FxHashMap<RowKey, Vec<f64>> = FxHashMap::default();
+    for realisation in outcome.realisations() {
+        for row in estimate(&realisation) {
+            values_by_key
+                .entry(row.key)
+                .or_default()
+                .push(row.estimate.value);
+        }
+    }
+    values_by_key
+}
+
+/// The sensitivities of those `rows` that `estimate` gives a finite value in each realisation,
+/// except maxima; none without uncertain inputs, or with fewer than ten trials.
+pub(super) fn sensitivities(
+    outcome: &CaseTrials,
+    rows: &[Row],
+    estimate: impl Fn(&CaseTrials) -> Vec<Row>,
+) -> Vec<Sensitivity> {
     let inputs = &outcome.case.uncertainty.inputs;
     if inputs.is_empty() || outcome.trials.len() < MIN_TRIALS_FOR_SENSITIVITY {
         return Vec::new();
@@ -71,28 +85,46 @@ pub(super) fn sensitivities(outcome: &CaseTrials, rows: &[Row]) -> Vec<Sensitivi
         }));
     }
 
-    rows.iter()
-        .filter(|row| row.is_overall() && row.variation.deviations.len() == outcome.trials.len())
-        .map(|row| sensitivity(row, inputs, &drawn))
-        .collect()
+    let values_by_key = values_in_realisations(outcome, estimate);
+    let mut sensitivities = Vec::new();
+    for row in rows {
+        if let Some(values) = values_by_key.get(&row.key)
+            && values.len() == outcome.trials.len()
+            && values.iter().all(|value| value.is_finite())
+            && row.stat() != Stat::Max
+            && !row.estimate.is_lower_bound()
+        {
+            sensitivities.push(sensitivity(row, values, inputs, &drawn));
+        }
+    }
+    sensitivities
 }
 
-/// `drawn` has, for each input, its number in each trial.
-fn sensitivity(row: &Row, inputs: &[UncertainInput], drawn: &[Vec<f64>]) -> Sensitivity {
-    let mut shares = Vec::new();
-    for ExplainedShare { input, share } in explained_shares(&row.variation.deviations, drawn) {
-        shares.push((inputs[input].path.clone(), share));
-    }
+/// `values` has the value of the row in each trial, and `drawn` the same for each input.
+fn sensitivity(
+    row: &Row,
+    values: &[f64],
+    inputs: &[UncertainInput],
+    drawn: &[Vec<f64>],
+) -> Sensitivity {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    let tenth = sorted.len() / 10;
+    let range = (sorted[tenth], sorted[sorted.len() - 1 - tenth]);
 
-    let mut deviations = row.variation.deviations.clone();
-    deviations.sort_by(f64::total_cmp);
-    let tenth = deviations.len() / 10;
-    let low = row.estimate.value + deviations[tenth];
-    let high = row.estimate.value + deviations[deviations.len() - 1 - tenth];
+    // Equal values differ from their mean by rounding, which no input explains.
+    let mut shares = Vec::new();
+    if sorted.first() != sorted.last() {
+        let mean = values.iter().sum::<f64>() / values.len() as f64;
+        let deviations = per_trial(values, |value| value - mean);
+        for ExplainedShare { input, share } in explained_shares(&deviations, drawn) {
+            shares.push((inputs[input].path.clone(), share));
+        }
+    }
 
     Sensitivity {
         row: row.clone(),
-        range: (low, high),
+        range,
         inputs: shares,
     }
 }

@@ -13,7 +13,6 @@ pub(crate) mod parts;
 mod read_backs;
 mod recovery;
 mod server_load;
-mod split_median;
 mod uncertainty;
 pub(crate) mod verdict;
 mod visibility_note;

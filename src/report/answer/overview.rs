@@ -3,7 +3,6 @@
 use itertools::Itertools;
 
 use super::comparison::short_verdict;
-use super::split_median::split_median;
 use crate::Report;
 use crate::text::format::{format_estimate, join_names, percent};
 use crate::text::grid::{Cell, Grid};
@@ -114,13 +113,9 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
             };
             let formatter = format_metric(key_metric);
 
-            let text = match (
-                layout,
-                split_median(&report.summary, curves, key_metric.measure),
-            ) {
-                (_, Some([near, far])) => format!("{} or {}", formatter(near), formatter(far)),
-                (Layout::ColumnsWithIntervals, None) => format_estimate(&row.estimate, formatter),
-                (Layout::Rows | Layout::Columns, None) => formatter(row.estimate.value),
+            let text = match layout {
+                Layout::ColumnsWithIntervals => format_estimate(&row.estimate, formatter),
+                Layout::Rows | Layout::Columns => formatter(row.estimate.value),
             };
             Cell {
                 text,

@@ -6,7 +6,6 @@ use itertools::Itertools;
 use super::beyond_limits;
 use super::cost::has_traffic;
 use super::overview::{find_row, namespaces};
-use super::split_median::split_median;
 use crate::Report;
 use crate::text::format::{dollars, format_estimate, percent, row_formatter, seconds};
 use crate::text::key_metrics::latency;
@@ -98,15 +97,7 @@ pub(crate) fn read_latency(report: &Report, curves: &Curves) -> Option<String> {
     };
     let median = match p50 {
         0.0 => "The median read is answered at the user's location".to_owned(),
-        median => match split_median(&report.summary, curves, Measure::READ_P50) {
-            Some([near, far]) => format!(
-                "Half of the reads are answered near the user, within about {}; the others take \
-                 about {} or more",
-                seconds(near),
-                seconds(far)
-            ),
-            None => format!("The median read takes {}", seconds(median)),
-        },
+        median => format!("The median read takes {}", seconds(median)),
     };
     Some(format!("{median}{slowest}."))
 }

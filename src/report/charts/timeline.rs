@@ -82,9 +82,8 @@ pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {
         })
     });
     let note = format!(
-        "By start time of the operations, including warm-up · band: 95 % interval over trials · \
-         p99 without a band: all trials pooled, which is often above their mean in the \
-         table{faults_note}"
+        "By start time of the operations, including warm-up · band: 95 % interval over trials\
+         {faults_note}"
     );
     figure(
         report,

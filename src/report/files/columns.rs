@@ -99,8 +99,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "trials.csv",
-        about: "One row per metric and trial, as measured: without a control variate. Only with \
-                `--each-trial`.",
+        about: "One row per metric and trial. Only with `--each-trial`.",
         groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N, PHASE],
     },
     TableFile {

@@ -24,7 +24,6 @@ const RTT_WITHIN_A_LOCATION: Span = Span::from_nanos(100_000);
 /// The network of a scenario that sets neither `rtt` nor `legs`.
 const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
     profile: Profile::Backbone,
-    detour: true,
 };
 
 /// Maximum number of ordered pairs of locations whose round-trip time is a distribution. A to B and
@@ -205,12 +204,10 @@ impl NetworkBuilder<'_> {
 
     fn build_constant(self, rtt: Span) -> Network {
         let between = |a, b| if a == b { Span::ZERO } else { rtt };
-        let detours = None;
         Network::new(
-            self.location_names(),
+            self.locations.len(),
             between,
             self.spec.jitter.clone(),
-            detours,
             self.routes,
         )
     }
@@ -239,14 +236,8 @@ impl NetworkBuilder<'_> {
         };
 
         let jitter = self.spec.jitter.clone().unwrap_or_else(default_jitter);
-        let detours = geography.detour.then_some(geography.profile);
-        Ok(Network::new(
-            self.location_names(),
-            between,
-            Some(jitter),
-            detours,
-            self.routes,
-        ))
+        let network = Network::new(self.locations.len(), between, Some(jitter), self.routes);
+        Ok(network.with_profile(geography.profile))
     }
 
     /// Builds a network from a table of round-trip times. `source` is the name of the table in
@@ -256,7 +247,6 @@ impl NetworkBuilder<'_> {
 
         // The scenario's own routes come last, so they override the table.
         let mut routes = self.build_varying_routes(table, source)?;
-        let names = self.location_names();
         routes.extend(self.routes);
 
         let between = |a: LocationIx, b: LocationIx| {
@@ -266,12 +256,10 @@ impl NetworkBuilder<'_> {
             };
             rtt.as_constant().unwrap_or_else(|| rtt.median())
         };
-        let detours = None;
         Ok(Network::new(
-            names,
+            self.locations.len(),
             between,
             self.spec.jitter.clone(),
-            detours,
             routes,
         ))
     }
@@ -328,13 +316,6 @@ impl NetworkBuilder<'_> {
             }
         }
         Ok(routes)
-    }
-
-    fn location_names(&self) -> Vec<String> {
-        self.locations
-            .iter()
-            .map(|location| location.name.clone())
-            .collect()
     }
 }
 

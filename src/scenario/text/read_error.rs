@@ -154,7 +154,9 @@ impl ReadError {
 
         match self.kind() {
             ReadErrorKind::UnknownKey { name, known } => {
-                let help = if known.is_empty() {
+                let help = if let Some(help) = help_for_removed_key(name, known) {
+                    help.to_owned()
+                } else if known.is_empty() {
                     "no keys are allowed here".to_owned()
                 } else {
                     suggestion(name, known, "keys")
@@ -192,6 +194,14 @@ impl ReadError {
                 Diagnostic::from_problem(problem.clone(), place).with_label(subject)
             }
         }
+    }
+}
+
+/// What to do about a key that earlier versions accepted. The `known` keys identify its table.
+fn help_for_removed_key(name: &str, known: &[&str]) -> Option<&'static str> {
+    match (name, known) {
+        ("detour", ["profile"]) => Some("delete this key; all trials have the same network"),
+        _ => None,
     }
 }
 

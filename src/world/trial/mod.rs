@@ -13,7 +13,7 @@ use crate::trial::streams::{Purpose, Streams};
 use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{Fault, Occurrence};
-use edgelag_core::model::network::{Leg, TrialNetwork};
+use edgelag_core::model::network::{Leg, Network};
 use edgelag_core::model::replication::{Message, Participant};
 use edgelag_core::observe::PhaseTimes;
 
@@ -24,8 +24,8 @@ pub(crate) struct Trial<'a> {
     /// The root of all random streams of the trial.
     pub(crate) rng_stream: RngStream,
     pub(crate) streams: Streams,
-    /// The network with the delays drawn for this trial.
-    pub(crate) links: TrialNetwork<'a>,
+    /// The network of the case, which each message looks up.
+    pub(crate) links: &'a Network,
     /// How each population chooses keys.
     pub(crate) keys: Vec<ClientKeys<'a>>,
     pub(crate) read_rates: ReadRates,
@@ -58,7 +58,6 @@ impl<'a> Trial<'a> {
     pub(crate) fn new(case: &'a Case, number: u32, on_progress: &'a OnProgress<'a>) -> Trial<'a> {
         let case = case.in_trial(number);
         let rng_stream = RngStream::of_trial(case.seed, number);
-        let links = TrialNetwork::of_trial(&case.network, rng_stream.named("detours"));
         let faults = draw_faults(case, rng_stream);
 
         Trial {
@@ -66,7 +65,7 @@ impl<'a> Trial<'a> {
             number,
             rng_stream,
             streams: Streams::new(case, rng_stream),
-            links,
+            links: &case.network,
             keys: ClientKeys::of_case(case, rng_stream),
             read_rates: ReadRates::new(case),
             phase_times: case.phase_times(&faults).map(Arc::new),

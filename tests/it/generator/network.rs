@@ -1,7 +1,7 @@
 //! Random networks.
 
 use super::context::{CITIES, uniform_up_to};
-use super::part::{Part, all, array, fields, flag, instead, maybe, nothing, one_of, set};
+use super::part::{Part, all, array, fields, instead, maybe, nothing, one_of, set};
 use super::{Clock, Context, Feature};
 
 pub(super) const RTT_FILE: &str = "rtt.csv";
@@ -38,10 +38,7 @@ fn round_trip(context: &Context) -> Part {
 
     let has_rarities = context.allows(Feature::Rarities);
     if context.has_random_delays && (context.fits_geography() || has_rarities) {
-        kinds.push(all([
-            set("geo.profile", one_of(["backbone", "public-internet"])),
-            maybe(50, set("geo.detour", flag())),
-        ]));
+        kinds.push(set("geo.profile", one_of(["backbone", "public-internet"])));
     }
     if has_rarities {
         kinds.push(set("between", all_pairs(context)));

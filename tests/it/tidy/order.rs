@@ -57,7 +57,6 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "direct",
             "finish",
             "runs",
-            "latency_control",
             "live",
             "inspect",
         ],

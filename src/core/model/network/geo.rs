@@ -134,7 +134,7 @@ impl HubGraph {
         shortest
     }
 
-    /// The typical round-trip time between two ends in milliseconds, without jitter or detour.
+    /// The typical round-trip time between two ends in milliseconds, without jitter.
     pub fn round_trip_ms(&self, profile: Profile, from: &HubDistances, to: &HubDistances) -> f64 {
         profile.round_trip_ms(self.path_km(from, to))
     }

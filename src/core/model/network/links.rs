@@ -1,12 +1,9 @@
-//! Network delays between the locations of a case, and in one trial.
+//! Network delays between the locations of a case.
 //!
 //! An *exchange* is a request and its response; each of these messages is a *leg*. The *initiator*
 //! sends the request, and the *responder* answers it. These roles do not change with the leg: for a
 //! response, the sender is the responder. Parameters named `from` and `to` mean the sender and the
 //! receiver of one message, except in a [`Route`].
-
-use rand::RngExt;
-use rand::distr::Open01;
 
 use super::profile::Profile;
 use super::spec::Leg;
@@ -24,19 +21,18 @@ pub struct Route {
     pub legs: [Option<Dist<Span>>; Leg::ALL.len()],
 }
 
-/// The network of a case: what all its trials have in common.
+/// The network of a case. It is the same in all trials, and for all seeds.
 ///
 /// A message takes the base delay of its pair of locations plus jitter, unless a [`Route`] sets the
 /// delay of its leg.
 #[derive(Clone, Debug)]
 pub struct Network {
-    /// The names of the locations. They select the random streams of detours.
-    names: Vec<String>,
+    location_count: usize,
     /// The delay in one direction, by [`Network::pair_index`].
     base_delays: Vec<Span>,
     jitter: Option<Dist<Span>>,
-    /// The profile from which each trial draws its detours; `None` if there are no detours.
-    detours: Option<Profile>,
+    /// The formula that gave the base delays; `None` if the scenario states them.
+    profile: Option<Profile>,
     /// The delays that routes set.
     route_delays: Vec<Dist<Span>>,
     /// Indices into `route_delays`, by [`Network::leg_index`]. Empty if there are no routes.
@@ -47,30 +43,29 @@ pub struct Network {
 }
 
 impl Network {
-    /// Creates a network of named locations.
+    /// Creates a network of `location_count` locations.
     ///
     /// `round_trip` returns the base round-trip time of a pair; each direction takes half of it.
-    /// `jitter` is added to each message. `detours` selects the profile for random detours. The
-    /// last of the `routes` that matches a pair and leg overrides all other delays.
+    /// `jitter` is added to each message. The last of the `routes` that matches a pair and leg
+    /// overrides all other delays.
     pub fn new(
-        names: Vec<String>,
+        location_count: usize,
         round_trip: impl Fn(LocationIx, LocationIx) -> Span,
         jitter: Option<Dist<Span>>,
-        detours: Option<Profile>,
         routes: Vec<Route>,
     ) -> Network {
-        let mut base_delays = Vec::with_capacity(names.len() * names.len());
-        for from in locations(names.len()) {
-            for to in locations(names.len()) {
+        let mut base_delays = Vec::with_capacity(location_count * location_count);
+        for from in locations(location_count) {
+            for to in locations(location_count) {
                 base_delays.push(round_trip(from, to).half());
             }
         }
 
         let mut network = Network {
-            names,
+            location_count,
             base_delays,
             jitter,
-            detours,
+            profile: None,
             route_delays: Vec::new(),
             route_delay_indices: Vec::new(),
             has_halved_delays: false,
@@ -81,8 +76,32 @@ impl Network {
         network
     }
 
+    /// Records that the base delays come from the geographic formula of this profile.
+    #[must_use]
+    pub fn with_profile(mut self, profile: Profile) -> Network {
+        self.profile = Some(profile);
+        self
+    }
+
+    /// The profile of the geographic formula, if the delay of any leg between two different
+    /// locations comes from it; see [`Profile::accuracy`]. `None` if the scenario states all these
+    /// delays, or has a single location.
+    pub fn profile_in_use(&self) -> Option<Profile> {
+        let profile = self.profile?;
+
+        for initiator in locations(self.location_count) {
+            for responder in locations(self.location_count) {
+                let has_route = |&leg: &Leg| self.route_delay(leg, initiator, responder).is_some();
+                if initiator != responder && !Leg::ALL.iter().all(has_route) {
+                    return Some(profile);
+                }
+            }
+        }
+        None
+    }
+
     fn add_route(&mut self, route: Route) {
-        let count = self.names.len();
+        let count = self.location_count;
         self.route_delay_indices
             .resize(Leg::ALL.len() * count * count, None);
 
@@ -107,7 +126,8 @@ impl Network {
         }
     }
 
-    /// The base delay in one direction, without jitter and detour.
+    /// The base delay in one direction, without jitter.
+    #[inline]
     pub fn base(&self, from: LocationIx, to: LocationIx) -> Span {
         self.base_delays[self.pair_index(from, to)]
     }
@@ -139,6 +159,38 @@ impl Network {
         sorted
     }
 
+    /// Draws the travel time of one message from its sender to its receiver.
+    #[inline]
+    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
+        let link = self.link_delay(leg, from, to);
+        match link.random {
+            Some(random) => link.base + random.first_of(rng_stream),
+            None => link.base,
+        }
+    }
+
+    /// The delay distribution of one leg from its sender to its receiver. Keep it to draw the
+    /// travel times of many messages without further lookups.
+    #[inline]
+    pub fn link_delay(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'_> {
+        let route_delay = if leg.is_back() {
+            self.route_delay(leg, to, from)
+        } else {
+            self.route_delay(leg, from, to)
+        };
+
+        match route_delay {
+            Some(delay) => LinkDelay {
+                base: Span::ZERO,
+                random: Some(delay),
+            },
+            None => LinkDelay {
+                base: self.base(from, to),
+                random: self.jitter.as_ref(),
+            },
+        }
+    }
+
     /// The delay that a route sets for a leg between the initiator and the responder, if any.
     #[inline]
     pub fn route_delay(
@@ -168,7 +220,7 @@ impl Network {
                 .is_some_and(Dist::is_half)
     }
 
-    /// The travel time of a leg, if it is the same for all messages in all trials.
+    /// The travel time of a leg, if it is the same for all messages.
     pub fn constant_delay(
         &self,
         leg: Leg,
@@ -178,9 +230,6 @@ impl Network {
         if let Some(delay) = self.route_delay(leg, initiator, responder) {
             return delay.as_constant();
         }
-        if self.detours.is_some() {
-            return None;
-        }
 
         let jitter = match &self.jitter {
             Some(jitter) => jitter.as_constant()?,
@@ -189,7 +238,7 @@ impl Network {
         Some(self.base_delay_of_leg(leg, initiator, responder) + jitter)
     }
 
-    /// The typical travel time of a request and its response over all trials, without jitter. A leg
+    /// The typical travel time of a request and its response, without jitter. A leg
     /// whose delay a route sets contributes its median.
     pub fn median_round_trip(
         &self,
@@ -234,7 +283,7 @@ impl Network {
     /// The position in a list with one entry for each ordered pair of locations.
     #[inline]
     fn pair_index(&self, from: LocationIx, to: LocationIx) -> usize {
-        from.index() * self.names.len() + to.index()
+        from.index() * self.location_count + to.index()
     }
 
     /// The position in a list with one entry for each leg and ordered pair of locations.
@@ -250,97 +299,7 @@ fn locations(count: usize) -> impl Iterator<Item = LocationIx> {
     (0..count).map(LocationIx::from_position)
 }
 
-/// The network in one trial, with the detours drawn for it.
-pub struct TrialNetwork<'a> {
-    network: &'a Network,
-    /// The base delays of the [`Network`], each multiplied by the detour factor of its pair.
-    base_delays: Vec<Span>,
-}
-
-impl<'a> TrialNetwork<'a> {
-    /// Draws the detour of each pair from a random stream named after both locations, so that it
-    /// does not depend on the order or the number of locations.
-    pub fn of_trial(network: &'a Network, rng_stream: RngStream) -> TrialNetwork<'a> {
-        TrialNetwork::with_detours(network, |a, b| {
-            let mut names = [&network.names[a], &network.names[b]];
-            names.sort();
-
-            let pair_stream = rng_stream.named(names[0]).named(names[1]);
-            Some(pair_stream.rng().sample(Open01))
-        })
-    }
-
-    /// Computes the detour of each pair from a random number that the caller supplies.
-    ///
-    /// `uniform` receives the indices of both locations. It returns a number between 0 and 1,
-    /// exclusive, or `None` to leave the pair without a detour.
-    pub fn with_detours(
-        network: &'a Network,
-        uniform: impl Fn(usize, usize) -> Option<f64>,
-    ) -> TrialNetwork<'a> {
-        let mut base_delays = network.base_delays.clone();
-        let Some(profile) = network.detours else {
-            return TrialNetwork {
-                network,
-                base_delays,
-            };
-        };
-
-        for a in locations(network.names.len()) {
-            for b in locations(a.index()) {
-                let Some(uniform) = uniform(a.index(), b.index()) else {
-                    continue;
-                };
-                let typical_ms = network.base_round_trip(a, b).as_secs_f64() * 1e3;
-                let factor = profile.detour_factor(typical_ms, uniform);
-
-                for direction in [network.pair_index(a, b), network.pair_index(b, a)] {
-                    let delay = &mut base_delays[direction];
-                    *delay = Span::from_nanos_f64(delay.as_nanos() as f64 * factor);
-                }
-            }
-        }
-        TrialNetwork {
-            network,
-            base_delays,
-        }
-    }
-
-    /// Draws the travel time of one message from its sender to its receiver.
-    #[inline]
-    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
-        let link = self.link_delay(leg, from, to);
-        match link.random {
-            Some(random) => link.base + random.first_of(rng_stream),
-            None => link.base,
-        }
-    }
-
-    /// The delay distribution of one leg from its sender to its receiver. Keep it to draw the
-    /// travel times of many messages without further lookups.
-    #[inline]
-    pub fn link_delay(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'a> {
-        let network = self.network;
-        let route_delay = if leg.is_back() {
-            network.route_delay(leg, to, from)
-        } else {
-            network.route_delay(leg, from, to)
-        };
-
-        match route_delay {
-            Some(delay) => LinkDelay {
-                base: Span::ZERO,
-                random: Some(delay),
-            },
-            None => LinkDelay {
-                base: self.base_delays[network.pair_index(from, to)],
-                random: network.jitter.as_ref(),
-            },
-        }
-    }
-}
-
-/// The delay of messages of one leg between two locations in one trial.
+/// The delay of messages of one leg between two locations.
 #[derive(Clone, Copy, Debug)]
 pub struct LinkDelay<'a> {
     base: Span,

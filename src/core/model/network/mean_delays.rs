@@ -15,7 +15,7 @@ pub struct MeanDelays<'a> {
 }
 
 impl<'a> MeanDelays<'a> {
-    /// Computes the means without detours. Random delays are clamped to `max`, because heavy tails
+    /// Computes the means. Random delays are clamped to `max`, because heavy tails
     /// may have no mean.
     pub fn new(network: &'a Network, max: Span) -> MeanDelays<'a> {
         let mean_seconds = |delay: &Dist<Span>| delay.clamped_mean(max) / 1e9;
@@ -77,8 +77,7 @@ mod tests {
             legs: legs.into_legs(),
         };
         let jitter = Dist::new(DistSpec::Exponential { mean: millis(10) }).unwrap();
-        let names = vec!["a".to_owned(), "b".to_owned()];
-        let network = Network::new(names, |_, _| millis(80), Some(jitter), None, vec![route]);
+        let network = Network::new(2, |_, _| millis(80), Some(jitter), vec![route]);
 
         let means = MeanDelays::new(&network, millis(60_000));
         assert_close(means.round_trip([Leg::Request, Leg::Response], A, B), 0.1);

@@ -1,7 +1,7 @@
 //! Network delays between locations.
 //!
 //! Base delays come from geography ([`HubGraph`]) or from a table ([`RoundTrips`]). A [`Network`]
-//! adds jitter and special routes, and a [`TrialNetwork`] the detours of one trial.
+//! adds jitter and special routes.
 
 mod geo;
 mod links;
@@ -11,8 +11,8 @@ mod round_trips;
 mod spec;
 
 pub use geo::{HubDistances, HubGraph, PathEnd};
-pub use links::{LinkDelay, Network, Route, TrialNetwork};
+pub use links::{LinkDelay, Network, Route};
 pub use mean_delays::MeanDelays;
-pub use profile::Profile;
+pub use profile::{Accuracy, Profile};
 pub use round_trips::{MatrixError, MeasuredPair, RoundTrips, parse_measured_pairs};
 pub use spec::{GeoSpec, Leg, LegsSpec};

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::profile::Profile;
-use crate::base::{Span, defaults};
+use crate::base::Span;
 use crate::dist::Dist;
 
 /// The role of a message. Each role can have its own delay distribution.
@@ -47,10 +47,6 @@ impl Leg {
 pub struct GeoSpec {
     /// Type of network path.
     pub profile: Profile,
-    /// Whether each pair of locations draws a random detour in each trial; default true. The
-    /// detours vary as much as the residual error of the model.
-    #[serde(default = "defaults::yes")]
-    pub detour: bool,
 }
 
 /// Delay distributions for individual steps of an exchange, drawn for each message. Steps without a

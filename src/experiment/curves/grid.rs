@@ -1,0 +1,61 @@
+//! The times at which cumulative distributions of durations have their points.
+
+use crate::trials::per_trial;
+use edgelag_core::base::math::{log10, pow};
+use edgelag_core::stats::{Histogram, Resolution};
+
+const POINTS_PER_DECADE: f64 = 30.0;
+const MAX_DECADES: f64 = 6.0;
+/// Shorter times count as zero.
+const MIN_NANOS: u64 = 1_000;
+
+/// Logarithmically spaced nanoseconds from the smallest positive value to the largest, over at most
+/// six decades. They lie at the ends of histogram buckets, so cumulative counts are exact there.
+pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {
+    let Some(largest) = trials.iter().filter_map(|trial| trial.max()).max() else {
+        return Vec::new();
+    };
+    let smallest = trials
+        .iter()
+        .filter_map(|trial| smallest_positive(trial))
+        .min()
+        .unwrap_or(MIN_NANOS);
+
+    let last_step = step_of(largest).ceil();
+    let first_step = step_of(smallest)
+        .floor()
+        .max(last_step - MAX_DECADES * POINTS_PER_DECADE);
+
+    let mut times = Vec::new();
+    for step in first_step as i64..=last_step as i64 {
+        let nanos = pow(10.0, step as f64 / POINTS_PER_DECADE);
+        times.push(Resolution::Fine.bucket_max(nanos as u64));
+    }
+    times.dedup();
+    times
+}
+
+fn smallest_positive(histogram: &Histogram) -> Option<u64> {
+    let mut values = histogram.buckets().map(|(value, _)| value);
+    values.find(|&value| value >= MIN_NANOS)
+}
+
+/// The position of a time on the grid, on which 1 ns is step 0.
+fn step_of(nanos: u64) -> f64 {
+    log10(nanos.max(MIN_NANOS) as f64) * POINTS_PER_DECADE
+}
+
+/// Each time of the [`grid`], with each trial's number of values up to it and of all values.
+pub(super) fn counts_on_grid(trials: &[&Histogram]) -> Vec<(u64, Vec<(u64, u64)>)> {
+    let times = grid(trials);
+    let by_trial = per_trial(trials, |trial| {
+        (trial.count_up_to_each(&times), trial.count())
+    });
+
+    let mut points = Vec::with_capacity(times.len());
+    for (index, nanos) in times.into_iter().enumerate() {
+        let counts = per_trial(&by_trial, |(up_to, all)| (up_to[index], *all));
+        points.push((nanos, counts));
+    }
+    points
+}

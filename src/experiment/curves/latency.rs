@@ -1,0 +1,83 @@
+//! The distribution of latency, as percentiles.
+
+use std::iter::zip;
+
+use super::CurvePoint;
+use crate::trials::per_trial;
+use edgelag_core::base::math::{log10, pow};
+use edgelag_core::case::Stat;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::LocationTally;
+use edgelag_core::stats::Pooling;
+
+/// The curve of each operation that was answered, over all locations.
+pub(super) fn everywhere(
+    tallies: &[&LocationTally],
+    pooling: Pooling,
+) -> Vec<(OpKind, Vec<CurvePoint>)> {
+    const POINTS_PER_NINE: f64 = 25.0;
+
+    by_operation(tallies, pooling, POINTS_PER_NINE)
+}
+
+/// The same for one location, with fewer points.
+pub(super) fn of_location(
+    tallies: &[&LocationTally],
+    pooling: Pooling,
+) -> Vec<(OpKind, Vec<CurvePoint>)> {
+    const POINTS_PER_NINE: f64 = 4.0;
+
+    by_operation(tallies, pooling, POINTS_PER_NINE)
+}
+
+fn by_operation(
+    tallies: &[&LocationTally],
+    pooling: Pooling,
+    points_per_nine: f64,
+) -> Vec<(OpKind, Vec<CurvePoint>)> {
+    let mut curves = Vec::new();
+    for op in OpKind::ALL {
+        let latencies = per_trial(tallies, |tally| &tally.op(op).latency);
+        let count: u64 = latencies.iter().map(|trial| trial.count()).sum();
+        if count == 0 {
+            continue;
+        }
+
+        let shares = shares_of_points(count, points_per_nine);
+        let points = zip(&shares, pooling.quantiles(&latencies, &shares))
+            .map(|(&share, nanos)| CurvePoint {
+                at: share,
+                estimate: nanos.estimate.in_unit(1e9),
+            })
+            .collect();
+        curves.push((op, points));
+    }
+    curves
+}
+
+/// Ascending shares that are evenly spaced in nines (90 %, 99 %, …), and those of the summary's
+/// percentiles. They end where ten of `count` values remain, but not before the median.
+fn shares_of_points(count: u64, points_per_nine: f64) -> Vec<f64> {
+    const TAIL_VALUES: f64 = 10.0;
+    /// A share that is this near to a percentile of the summary is that percentile.
+    const ROUNDING: f64 = 1e-12;
+
+    let last = (1.0 - TAIL_VALUES / count as f64).max(0.5) + ROUNDING;
+    let mut shares: Vec<f64> = Stat::ALL.into_iter().filter_map(Stat::quantile).collect();
+    shares.retain(|&share| share <= last);
+    let percentiles = shares.clone();
+
+    let nines = log10(count as f64 / TAIL_VALUES).max(log10(2.0));
+    for step in 0..=(nines * points_per_nine) as u32 {
+        let share = 1.0 - pow(10.0, -f64::from(step) / points_per_nine);
+        if percentiles
+            .iter()
+            .all(|other| (other - share).abs() > ROUNDING)
+        {
+            shares.push(share);
+        }
+    }
+
+    shares.sort_by(f64::total_cmp);
+    shares
+}

@@ -1,0 +1,118 @@
+//! How stale reads are: the share of all reads up to some age, or some number of missed versions.
+//! Each curve begins at 0 with the share of the fresh reads.
+
+use std::collections::BTreeSet;
+use std::iter::zip;
+
+use super::CurvePoint;
+use super::grid::counts_on_grid;
+use crate::trials::{EffectiveSample, per_trial};
+use edgelag_core::case::MetricName;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{LocationTally, LogHistogram, NamespaceTally};
+
+/// The share of the reads at all locations that are overdue by at most some seconds.
+pub(super) fn overdue_everywhere(
+    tallies: &[&NamespaceTally],
+    sample: &EffectiveSample,
+) -> Vec<CurvePoint> {
+    let ages = per_trial(tallies, |tally| &tally.overdue);
+    let mut by_age = counts_on_grid(&ages);
+    by_age.insert(0, (0, per_trial(&ages, |trial| (0, trial.count()))));
+
+    let mut points = Vec::new();
+    for (nanos, stale_counts) in by_age {
+        let mut counts = Vec::with_capacity(tallies.len());
+        for (tally, (up_to, stale)) in zip(tallies, stale_counts) {
+            let reads = judged_reads(&tally.all);
+            let older = stale - up_to;
+            counts.push((reads - older, reads));
+        }
+        points.extend(point(nanos as f64 / 1e9, &counts, sample));
+    }
+    points
+}
+
+/// The same for one location, whose histogram has wider steps.
+pub(super) fn overdue_of_location(
+    tallies: &[&LocationTally],
+    sample: &EffectiveSample,
+) -> Vec<CurvePoint> {
+    let fresh = per_trial(tallies, |tally| {
+        let reads = judged_reads(tally);
+        (reads - tally.overdue.count(), reads)
+    });
+    let mut points = Vec::from_iter(point(0.0, &fresh, sample));
+
+    // The curve changes between a step with values and the one before it. Step 0 ends at 0 s,
+    // where only fresh reads count.
+    let mut steps = BTreeSet::new();
+    for step in tallies.iter().flat_map(|tally| tally.overdue.steps()) {
+        steps.insert(step.saturating_sub(1).max(1));
+        steps.insert(step.max(1));
+    }
+
+    for step in steps {
+        let counts = per_trial(tallies, |tally| {
+            let reads = judged_reads(tally);
+            let older = tally.overdue.count() - tally.overdue.count_up_to(step);
+            (reads - older, reads)
+        });
+        let seconds = LogHistogram::upper_bound(step).as_secs_f64();
+        points.extend(point(seconds, &counts, sample));
+    }
+    points
+}
+
+/// The share of the reads at all locations that are at most some versions behind.
+pub(super) fn behind_everywhere(
+    tallies: &[&LocationTally],
+    sample: &EffectiveSample,
+) -> Vec<CurvePoint> {
+    (0..=max_behind(tallies))
+        .filter_map(|versions| at_most_behind(versions, tallies, sample))
+        .collect()
+}
+
+/// The same for one location, at round numbers of versions and at the maximum.
+pub(super) fn behind_of_location(
+    tallies: &[&LocationTally],
+    sample: &EffectiveSample,
+) -> Vec<CurvePoint> {
+    let max = max_behind(tallies);
+    let mut limits = vec![0, 1, 2, 5, 10, 20, 50, 100];
+    limits.retain(|&versions| versions < max);
+    limits.push(max);
+
+    limits
+        .into_iter()
+        .filter_map(|versions| at_most_behind(versions, tallies, sample))
+        .collect()
+}
+
+/// The greatest number of versions that any read was behind.
+fn max_behind(tallies: &[&LocationTally]) -> usize {
+    let of_trials = tallies.iter().map(|tally| tally.max_versions_behind());
+    of_trials.max().unwrap_or(0)
+}
+
+fn at_most_behind(
+    versions: usize,
+    tallies: &[&LocationTally],
+    sample: &EffectiveSample,
+) -> Option<CurvePoint> {
+    let counts = per_trial(tallies, |tally| {
+        (tally.behind_up_to(versions), judged_reads(tally))
+    });
+    point(versions as f64, &counts, sample)
+}
+
+fn judged_reads(tally: &LocationTally) -> u64 {
+    tally.op(OpKind::Read).judged.reads
+}
+
+/// A point from each trial's number of reads up to `at` and of all reads; `None` without reads.
+fn point(at: f64, counts: &[(u64, u64)], sample: &EffectiveSample) -> Option<CurvePoint> {
+    let estimate = sample.share(MetricName::StaleRate, counts)?;
+    Some(CurvePoint { at, estimate })
+}
