@@ -77,7 +77,7 @@ impl GoalCheck {
             label: figure.label(),
             namespace: value.and_then(|value| value.namespace.clone()),
             location: value.and_then(|value| value.location.clone()),
-            phase: None,
+            phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
             value: value.map(|value| value.estimate.value),
             is_at_least: value.is_some_and(|value| value.is_at_least),
             unit: figure.unit().in_files().name(),

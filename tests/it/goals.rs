@@ -3,6 +3,7 @@
 mod assessed;
 mod checks;
 mod files;
+mod incidents;
 mod looks;
 mod names;
 mod search;

@@ -193,13 +193,15 @@ impl Figure {
                 Measure::rate(OpKind::Write, MetricName::LostWrites),
                 Measure::rate(OpKind::Write, MetricName::OutrankedWrites),
             ],
-            Figure::FailedAfter => vec![Measure::of_all_ops(MetricName::Hedges, Stat::Rate)],
+            Figure::FailedAfter => vec![Measure::FAILED_AFTER],
             Figure::FailedReads => of_reads(MetricName::Availability),
             Figure::FailedWrites => for_kinds(&WRITE_KINDS, MetricName::Availability, Stat::Rate),
-            Figure::UnansweredFor => {
-                vec![Measure::of_all_ops(MetricName::Latency, Stat::Max)]
-            }
-            Figure::Busy => vec![Measure::UTILISATION],
+            Figure::UnansweredFor => for_kinds(
+                &[OpKind::Read, OpKind::Write],
+                MetricName::UnansweredFor,
+                Stat::Max,
+            ),
+            Figure::Busy => vec![Measure::PEAK_UTILISATION],
             Figure::OwnMissed => of_reads(MetricName::StaleReadBacks),
             Figure::Stale => vec![Measure::STALE_READS],
             Figure::StaleFor(stat) => vec![Measure::new(OpKind::Read, MetricName::StaleFor, stat)],

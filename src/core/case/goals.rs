@@ -30,14 +30,14 @@ pub enum Cities {
 /// traffic.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Period {
-    /// [`Period::During`] if the case has incidents and [`Figure::is_taken_during_incidents`];
-    /// otherwise [`Period::WholeRun`].
+    /// During the worst incident, if the case has incidents and
+    /// [`Figure::is_taken_during_incidents`]; otherwise the whole run.
     Usual,
     /// From the end of the warm-up to the horizon.
     WholeRun,
     /// Before the first incident.
     Before,
-    /// During the incidents.
+    /// During all incidents together.
     During,
     /// After the last incident.
     After,

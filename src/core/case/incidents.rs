@@ -138,6 +138,15 @@ impl Case {
         incidents
     }
 
+    /// The names of the incidents that happen at the same times in every trial.
+    pub fn fixed_incidents(&self) -> Vec<String> {
+        let mut incidents = self.incidents();
+        incidents.retain(
+            |incident| matches!(&incident.timing, Timing::Fixed(periods) if !periods.is_empty()),
+        );
+        distinct_names(&incidents).into_iter().collect()
+    }
+
     fn fault_incident(&self, parts: &[Fault]) -> Incident {
         let fault = &parts[0];
         let timing = match fault.schedule {

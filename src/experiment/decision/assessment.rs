@@ -94,7 +94,8 @@ impl Assessment {
         }
     }
 
-    /// Why one of its checks is undecided, or misses whatever its value is, as `goals.csv` names it.
+    /// Why one of its checks is undecided, or misses whatever its value is, as `goals.csv` names
+    /// it.
     pub fn reason_of(&self, check: &Check) -> Option<&'static str> {
         if self.is_forbidden() {
             return Some("not_allowed");

@@ -5,7 +5,8 @@ use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{
-    Better, Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat,
+    Better, Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Phase, Selection, Stage,
+    Stat,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
@@ -24,6 +25,8 @@ pub struct FigureValue {
     pub namespace: Option<String>,
     /// The code of the city or site that has this value; `None` for all together.
     pub location: Option<String>,
+    /// The time that the value covers; `None` for the whole run.
+    pub phase: Option<Phase>,
 }
 
 edgelag_core::named! {
@@ -43,7 +46,7 @@ edgelag_core::named! {
     }
 }
 
-/// The value of a figure in one namespace and city, or why there is none.
+/// The value of a figure in one namespace, city and phase, or why there is none.
 pub(super) type FigurePart = Result<FigureValue, Missing>;
 
 impl FigureValue {
@@ -55,6 +58,7 @@ impl FigureValue {
             is_at_least: estimate.is_lower_bound(),
             namespace: scope.namespace().map(str::to_owned),
             location: scope.location().map(str::to_owned),
+            phase: scope.phase().cloned(),
         }
     }
 
@@ -103,7 +107,7 @@ impl<'a> Figures<'a> {
         Figures {
             case,
             summary,
-            has_incidents: false,
+            has_incidents: !case.fixed_incidents().is_empty(),
         }
     }
 
@@ -118,7 +122,7 @@ impl<'a> Figures<'a> {
         self.has_incidents
     }
 
-    /// One figure. Of several namespaces or cities, it is the worst value.
+    /// One figure. Of several namespaces, cities or incidents, it is the worst value.
     ///
     /// # Errors
     /// No selected namespace or city has a value, or the worst one may lack it.
@@ -154,12 +158,14 @@ impl<'a> Figures<'a> {
         values
     }
 
-    /// The figure in each selected namespace and city; at least one part. Those to which the figure
-    /// does not apply are left out, unless it applies to none.
+    /// The figure in each selected namespace, city and phase; at least one part. Those to which the
+    /// figure does not apply are left out, unless it applies to none.
     pub(super) fn parts(&self, selection: &Selection) -> Vec<FigurePart> {
         let mut parts = Vec::new();
-        for location in self.locations_of(selection) {
-            parts.extend(self.parts_at(selection, location));
+        for phase in self.phases_of(selection) {
+            for location in self.locations_of(selection) {
+                parts.extend(self.parts_at(selection, location, phase.as_ref()));
+            }
         }
 
         let applies =
@@ -187,26 +193,83 @@ impl<'a> Figures<'a> {
         }
     }
 
-    fn parts_at(&self, selection: &Selection, location: Option<&str>) -> Vec<FigurePart> {
+    /// The selected phases; `None` stands for the whole run.
+    fn phases_of(&self, selection: &Selection) -> Vec<Option<Phase>> {
+        let phase = match &selection.period {
+            Period::Usual => return self.usual_phases(selection),
+            Period::WholeRun => None,
+            Period::Before => Some(Phase::of_all(Stage::Before)),
+            Period::During => Some(Phase::of_all(Stage::During)),
+            Period::After => Some(Phase::of_all(Stage::After)),
+            Period::Incident(name) => match self.case.phase(Stage::During, name) {
+                Ok(phase) => Some(phase),
+                Err(_) => return Vec::new(),
+            },
+        };
+        vec![phase]
+    }
+
+    /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
+    fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
+        let mut phases = Vec::new();
+        if self.has_incidents
+            && selection.figure.is_taken_during_incidents()
+            && selection.cities == Cities::Together
+        {
+            for name in self.case.fixed_incidents() {
+                // Of very many incidents, only all together have rows.
+                let Ok(phase) = self.case.phase(Stage::During, &name) else {
+                    phases.push(Phase::of_all(Stage::During));
+                    break;
+                };
+                phases.push(phase);
+            }
+        }
+
+        // An incident that ends in the warm-up has no rows.
+        phases.retain(|phase| self.has_operations_in(phase));
+        if phases.is_empty() {
+            return vec![None];
+        }
+        phases.into_iter().map(Some).collect()
+    }
+
+    fn has_operations_in(&self, phase: &Phase) -> bool {
+        self.case.namespaces.iter().any(|namespace| {
+            let scope = Scope::of_namespace(&namespace.name).in_phase(phase.clone());
+            OpKind::ALL.into_iter().any(|kind| {
+                let answered = self.row(&scope, Measure::rate(kind, MetricName::Operations));
+                answered.is_some() || self.has_no_answers(&scope, kind)
+            })
+        })
+    }
+
+    fn parts_at(
+        &self,
+        selection: &Selection,
+        location: Option<&str>,
+        phase: Option<&Phase>,
+    ) -> Vec<FigurePart> {
         let figure = selection.figure;
         if figure.is_of_sites() {
-            return match Self::scope(Scope::ALL, location, selection) {
-                Some(scope) => self.values_of_rows(figure, &scope),
-                None => Vec::new(),
-            };
+            return self.values_of_rows(figure, &narrowed(Scope::ALL, location, phase));
         }
 
         let mut parts = Vec::new();
         for (position, namespace) in self.case.namespaces.iter().enumerate() {
-            let is_selected = selection
+            if selection
                 .namespace
                 .as_ref()
-                .is_none_or(|name| *name == namespace.name);
-            let whole = Scope::of_namespace(&namespace.name);
-            if is_selected && let Some(scope) = Self::scope(whole, location, selection) {
-                let index = NamespaceIx::from_position(position);
-                parts.extend(self.parts_of_namespace(figure, index, &scope));
+                .is_some_and(|name| *name != namespace.name)
+            {
+                continue;
             }
+            let scope = narrowed(Scope::of_namespace(&namespace.name), location, phase);
+            parts.extend(self.parts_of_namespace(
+                figure,
+                NamespaceIx::from_position(position),
+                &scope,
+            ));
         }
 
         let is_additive =
@@ -215,16 +278,6 @@ impl<'a> Figures<'a> {
             return vec![total(parts)];
         }
         parts
-    }
-
-    /// Narrows `whole` to a location and to the selected period; `None` if there is no such period.
-    fn scope(whole: Scope, location: Option<&str>, selection: &Selection) -> Option<Scope> {
-        let scope = match location {
-            Some(code) => whole.at(code),
-            None => whole,
-        };
-
-        matches!(selection.period, Period::WholeRun | Period::Usual).then_some(scope)
     }
 
     fn parts_of_namespace(
@@ -261,7 +314,11 @@ impl<'a> Figures<'a> {
     /// One part for each measure of the figure.
     fn values_of_rows(&self, figure: Figure, scope: &Scope) -> Vec<FigurePart> {
         let mut parts = Vec::new();
-        for measure in figure.measures() {
+        for mut measure in figure.measures() {
+            // A phase has only its mean load.
+            if figure == Figure::Busy && scope.phase().is_some() {
+                measure.stat = Stat::Rate;
+            }
             parts.push(match self.row(scope, measure) {
                 Some(row) => Ok(FigureValue::new(row.sampled(), scope)),
                 None => Err(self.why_no_row(scope, measure)),
@@ -325,6 +382,16 @@ impl<'a> Figures<'a> {
     fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {
         self.summary.get(scope, measure)
     }
+}
+
+fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> Scope {
+    if let Some(code) = location {
+        scope = scope.at(code);
+    }
+    if let Some(phase) = phase {
+        scope = scope.in_phase(phase.clone());
+    }
+    scope
 }
 
 /// Whether the metric counts violations of a guarantee, which only some workloads or faults test.

@@ -123,7 +123,7 @@ impl<'r> GoalRow<'r> {
 
 /// The namespace, the location and the phase of a value.
 fn scope_cells(value: &FigureValue) -> [String; 3] {
-    let phase = None::<String>;
+    let phase = value.phase.as_ref().map(ToString::to_string);
     let names = [
         value.namespace.as_deref(),
         value.location.as_deref(),

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::resolve::goals::subject::Subject;
+use crate::resolve::goals::subject::GoalSubject;
 use crate::resolve::goals::syntax::{GoalError, Lexeme, Scanner};
 use crate::text::parse_quantity;
 use edgelag_core::base::{Bytes, Problem, Rate, Span};
@@ -11,7 +11,7 @@ use edgelag_core::case::{Operator, Unit};
 /// Parses the rest of a goal about `subject`, such as `< 50ms`, into the operator and the limit.
 pub(super) fn parse_comparison(
     scanner: &mut Scanner,
-    subject: &Subject,
+    subject: &GoalSubject,
 ) -> Result<(Operator, f64), GoalError> {
     let symbol = scanner.take_operator();
     let operator = parse_operator(&symbol, scanner)?;
@@ -50,13 +50,13 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, GoalEr
 }
 
 /// Whether the figure is a share and the limit is 100 %, so that no result can exceed the limit.
-fn is_maximum(limit: f64, subject: &Subject) -> bool {
+fn is_maximum(limit: f64, subject: &GoalSubject) -> bool {
     limit == 1.0 && subject.unit() == Unit::Share
 }
 
 /// Rejects `==` with any limit other than 0 or 100 %. Results are random estimates, so no number of
 /// trials can show that they equal another value exactly.
-fn check_equality(limit: f64, subject: &Subject, range: Range<usize>) -> Result<(), GoalError> {
+fn check_equality(limit: f64, subject: &GoalSubject, range: Range<usize>) -> Result<(), GoalError> {
     if limit == 0.0 || is_maximum(limit, subject) {
         return Ok(());
     }
@@ -71,7 +71,7 @@ fn check_equality(limit: f64, subject: &Subject, range: Range<usize>) -> Result<
 fn check_inequality(
     operator: Operator,
     limit: f64,
-    subject: &Subject,
+    subject: &GoalSubject,
     range: Range<usize>,
 ) -> Result<(), GoalError> {
     let (side, outcome) = match operator {

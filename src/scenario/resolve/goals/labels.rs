@@ -2,7 +2,9 @@
 
 use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
 use crate::text::nearest;
-use edgelag_core::case::{Case, Cities, EACH_LOCATION, Figure, Period, Selection};
+use edgelag_core::case::{
+    Case, Cities, EACH_LOCATION, Figure, Period, Selection, Stage, UnknownPhase,
+};
 use edgelag_core::model::topology::locations_named;
 
 /// Maximum number of names that a line of help lists.
@@ -104,10 +106,60 @@ impl<'t> GoalLabels<'t> {
         }
 
         if let Some(label) = &self.during {
-            selection.period = find_period(label);
+            selection.period = find_period(label, context)?;
+            if selection.period != Period::WholeRun {
+                check_has_phases(label, figure, name)?;
+            }
+        }
+
+        if let Some(label) = &self.location {
+            check_city_has_period(label, &selection, context)?;
         }
         Ok(selection)
     }
+}
+
+/// Checks that the summary has the figure for the time of an incident.
+fn check_has_phases(during: &LabelMatcher, figure: Figure, name: &str) -> Result<(), GoalError> {
+    let measure = figure.main_measure();
+    let stats = measure.definition().in_phases;
+    if stats.contains(&measure.stat) || figure == Figure::Busy {
+        return Ok(());
+    }
+
+    let error = needless_label_error(during, name, "the whole run");
+    if stats.is_empty() {
+        return Err(error);
+    }
+    let names: Vec<&str> = stats.iter().map(|stat| stat.name()).collect();
+    Err(error.help(format!("or use the statistic {}", names.join(" or "))))
+}
+
+/// Rejects a city together with the time of an incident, for which the summary has no rows. Taking
+/// the whole run instead, without being asked, would dilute the incident.
+fn check_city_has_period(
+    location: &LabelMatcher,
+    selection: &Selection,
+    context: &GoalContext,
+) -> Result<(), GoalError> {
+    let is_during_incident = match selection.period {
+        Period::WholeRun => false,
+        Period::Usual => {
+            selection.figure.is_taken_during_incidents()
+                && context
+                    .case
+                    .is_some_and(|case| !case.fixed_incidents().is_empty())
+        }
+        _ => true,
+    };
+    if !is_during_incident || selection.figure.is_of_sites() {
+        return Ok(());
+    }
+
+    let message =
+        "single locations have figures only for the whole run, not during a fault or peak";
+    let help = "remove `location`, or write during=\"*\" for the whole run";
+    Err(GoalError::new(location.value_range.clone(), message).help(help))
 }
 
 fn unknown_label_error(key: &Lexeme) -> GoalError {
@@ -161,11 +213,24 @@ fn location_code<'n>(name: &'n str, codes: &[&str]) -> Option<&'n str> {
         .find(|code| codes.contains(code))
 }
 
-fn find_period(label: &LabelMatcher) -> Period {
+fn find_period(label: &LabelMatcher, context: &GoalContext) -> Result<Period, GoalError> {
     if label.value == STAR {
-        return Period::WholeRun;
+        return Ok(Period::WholeRun);
     }
-    Period::Incident(label.value.clone())
+
+    match context
+        .case
+        .map(|case| case.phase(Stage::During, &label.value))
+    {
+        None | Some(Ok(_)) => Ok(Period::Incident(label.value.clone())),
+        Some(Err(UnknownPhase::NoSuchIncident { known, .. })) => {
+            let mut names: Vec<&str> = known.iter().map(String::as_str).collect();
+            names.push(STAR);
+            let error = unknown_name_error(label, "fault or peak", &names);
+            Err(error.help("during=\"*\" means the whole run"))
+        }
+        Some(Err(error)) => Err(GoalError::new(label.value_range.clone(), error.to_string())),
+    }
 }
 
 /// The error for a label whose value is none of the `known` names of this `kind` of thing.

@@ -209,7 +209,7 @@ fn parse_precision(text: &str, case: &Case) -> Result<Precision, GoalError> {
     // as `stale`, it means percentage points.
     let absolute_unit = subject
         .as_ref()
-        .map(subject::Subject::unit)
+        .map(subject::GoalSubject::unit)
         .filter(|&unit| percent.is_none() || unit == Unit::Share);
     let half_width = match absolute_unit {
         Some(unit) => parse_limit(width, 0..width.len(), unit)?,

@@ -15,14 +15,14 @@ use edgelag_core::case::{
 use edgelag_core::model::workload::OpKind;
 
 /// What a goal limits.
-pub(super) struct Subject {
+pub(super) struct GoalSubject {
     /// The name of the figure or metric as written.
     pub(super) name: String,
     /// At least one. All have the same unit.
     pub(super) selections: Vec<Selection>,
 }
 
-impl Subject {
+impl GoalSubject {
     pub(super) fn unit(&self) -> Unit {
         self.selections[0].figure.unit()
     }
@@ -42,7 +42,10 @@ struct SubjectText<'t> {
 }
 
 /// Parses a text that has a subject and no comparison.
-pub(super) fn parse_whole_subject(text: &str, context: &GoalContext) -> Result<Subject, GoalError> {
+pub(super) fn parse_whole_subject(
+    text: &str,
+    context: &GoalContext,
+) -> Result<GoalSubject, GoalError> {
     let mut scanner = Scanner::new(text);
     let subject =
         parse_subject(&mut scanner, context).map_err(|error| label_error(text).unwrap_or(error))?;
@@ -59,7 +62,7 @@ pub(super) fn parse_whole_subject(text: &str, context: &GoalContext) -> Result<S
 pub(super) fn parse_subject(
     scanner: &mut Scanner,
     context: &GoalContext,
-) -> Result<Subject, GoalError> {
+) -> Result<GoalSubject, GoalError> {
     let name = scanner.take_name()?;
     let mut matchers = scanner.take_labels()?;
     let stat = scanner.take_stat();
@@ -78,7 +81,7 @@ pub(super) fn parse_subject(
     for figure in figures {
         selections.push(text.labels.select(figure, name, context)?);
     }
-    Ok(Subject {
+    Ok(GoalSubject {
         name: name.to_owned(),
         selections,
     })

@@ -1,0 +1,160 @@
+//! Goals in scenarios with faults and peaks, which a long run must not dilute.
+
+use edgelag_core::case::{Figure, Phase, Stage};
+use edgelag_experiment::Status;
+
+use super::assessed::{assess, check, requiring, value_of};
+use crate::lab;
+
+/// The only replica is down for one minute of two hours.
+const OUTAGE: &str = r#"trials = 3
+horizon = "2h"
+[namespace.kv]
+keys.count = 100
+replicas = ["IAD"]
+replication.single = {}
+[client.users]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "2/s"
+[fault.outage]
+what.site-down.at = "IAD"
+at = "1h"
+for = "60s"
+"#;
+
+/// By hand: reads wait for the replica up to their timeout of 5 s, so those of 55 s fail. That is
+/// 92 % of the fault, and 0.76 % of the run.
+#[test]
+fn failures_are_those_during_the_fault() {
+    let goals = [
+        "availability{op=read} > 99%",
+        "failed{during=outage} < 1%",
+        "failed{during=*} < 2%",
+        "unanswered_for < 30s",
+        "failed_after < 1%",
+    ];
+    let checks = assess(&goals, OUTAGE).checks;
+
+    for check in &checks[..2] {
+        assert_eq!(check.status, Status::Misses);
+        assert!(
+            (value_of(check).value() - 55.0 / 60.0).abs() < 0.03,
+            "{check:?}"
+        );
+        assert_eq!(value_of(check).phase, Some(Phase::of_all(Stage::During)));
+    }
+    assert_eq!(checks[2].status, Status::Meets);
+    assert!((value_of(&checks[2]).value() - 55.0 / 7200.0).abs() < 0.0015);
+
+    assert_eq!(checks[3].status, Status::Misses);
+    assert!(
+        (55.0..70.0).contains(&value_of(&checks[3]).value()),
+        "{:?}",
+        checks[3]
+    );
+    assert_eq!(checks[4].status, Status::Meets);
+}
+
+/// A slow link fails no read. Over both faults, only 55 / 660 = 8 % of the reads fail.
+#[test]
+fn the_worst_fault_counts_unless_a_goal_names_one() {
+    let slow = "[fault.slow]\nwhat.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }\n\
+                at = '10min'\nfor = '10min'\n";
+    let text = format!("{OUTAGE}{slow}");
+
+    assert_eq!(
+        check("failed{during=slow} < 1%", &text).status,
+        Status::Meets
+    );
+
+    let of_worst = check("failed < 20%", &text);
+    assert_eq!(of_worst.status, Status::Misses);
+    assert_eq!(
+        value_of(&of_worst).phase.as_ref().unwrap().to_string(),
+        "during:outage"
+    );
+}
+
+/// The summary has no rows for a city during a fault. The goal must not be met for that reason.
+#[test]
+fn a_goal_for_a_city_must_say_that_it_covers_the_whole_run() {
+    let said = lab::try_load(&requiring(&["failed{location=FRA} < 2%"], OUTAGE), "").unwrap_err();
+    assert!(said.contains("during=\"*\""), "{said}");
+
+    let check = check("failed{location=FRA, during=*} < 2%", OUTAGE);
+    assert_eq!(check.status, Status::Meets);
+}
+
+#[test]
+fn invalid_periods_are_refused() {
+    for (goal, expected) in [
+        ("failed{during=outrage} < 1%", "did you mean `outage`?"),
+        (
+            "cost{during=outage} < 1 USD",
+            "`cost` is reported only for the whole run",
+        ),
+        (
+            "read{during=outage}.p95 < 1s",
+            "or use the statistic p50 or p99",
+        ),
+        (
+            "failed{during=outage, location=FRA} < 1%",
+            "only for the whole run",
+        ),
+    ] {
+        let said = lab::try_load(&requiring(&[goal], OUTAGE), "").unwrap_err();
+        assert!(said.contains(expected), "{said}");
+    }
+}
+
+/// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so it is
+/// always busy and half of them are rejected. Over the run, its load is (180 · 0.25 + 60) / 240 =
+/// 44 %.
+#[test]
+fn the_load_of_servers_is_that_of_the_peak() {
+    let text = r#"trials = 3
+horizon = "240s"
+[namespace.kv]
+keys.count = 100
+replicas = ["IAD"]
+replication.single = {}
+[site.origin]
+at = "IAD"
+servers = 1
+service.replica_read = "5ms"
+queue = 100
+[client.base]
+at = "IAD"
+namespace = "kv"
+arrivals.poisson = "50/s"
+[client.sale]
+at = "IAD"
+namespace = "kv"
+arrivals.bursts = { at = ["60s"], for = "60s", rate = "350/s" }
+"#;
+    let goals = [
+        "utilisation < 80%",
+        "busy{during=sale} < 80%",
+        "failed < 40%",
+        "utilisation.rate < 80%",
+    ];
+    let checks = assess(&goals, text).checks;
+
+    assert_eq!(
+        checks.len(),
+        goals.len(),
+        "a goal for `busy` replaces the default one"
+    );
+    for (check, expected) in checks.iter().zip([1.0, 1.0, 0.5, 0.44]) {
+        assert!(
+            (value_of(check).value() - expected).abs() < 0.02,
+            "{check:?}"
+        );
+    }
+    assert_eq!(checks[0].goal.selection.figure, Figure::Busy);
+    assert_eq!(checks[0].status, Status::Misses);
+
+    let by_default = assess(&["stale == 0"], text);
+    assert_eq!(by_default.status(), Status::Misses);
+}
