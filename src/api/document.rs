@@ -4,12 +4,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Estimate, GoalCheck};
-use edgelag_experiment::Compared;
-use edgelag_report::{Bundle, sentences, verdict_cell};
+use edgelag_core::case::Selection;
+use edgelag_experiment::{Compared, Decision, Missing, Profile, Status};
+use edgelag_report::{Bundle, Extent, Statement};
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
 /// does.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 /// Results of `edgelag run`, `compare`, `sweep`, `solve` or `merge`.
 ///
@@ -18,17 +19,26 @@ const VERSION: u32 = 1;
 /// are beyond the horizon.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
-    /// Version of this format: 1. New fields may appear in the same version.
+    /// Version of this format: 2. New fields may appear in the same version.
     version: u32,
     /// Name of the scenario, from its file name.
     scenario: &'a str,
     /// Title of the scenario; may be empty.
     title: &'a str,
+    /// The lines of the verdict, as in the terminal and on the report page.
+    verdict: Vec<String>,
+    /// The warnings below the verdict.
+    warnings: Vec<String>,
+    /// Whether some case meets the goals (exit code 0), none does (1), or the trials cannot decide
+    /// (3); null without goals.
+    outcome: Option<Status>,
+    /// Labels of the cases that the verdict recommends: none, one, or several that tie.
+    chosen: Vec<String>,
+    /// The figures of each case, the best case first or in the order of the number that varies.
+    figures: Vec<FigureEntry>,
     /// Warnings about the scenario, to read before trusting the results.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
-    warnings: &'a [String],
-    /// The answer in sentences, as in the terminal and on the report page.
-    answer: Vec<String>,
+    notes: &'a [String],
     /// Whether trials are missing: the run was interrupted, or `merge` did not get all shards.
     partial: bool,
     /// Seed of the random numbers; only in comparisons.
@@ -53,18 +63,28 @@ pub struct ResultsDocument<'a> {
 impl<'a> ResultsDocument<'a> {
     /// The document of results.
     pub fn new(bundle: &Bundle<'a>) -> Self {
-        let (report, case_runs) = (&bundle.report(), &bundle.results.case_runs);
+        let decision = bundle.decision();
+        let answer = bundle.answer(&decision, Extent::Usual);
+        let label = |&case: &usize| decision.profiles[case].assessment.case.clone();
+
+        let report = bundle.report();
+        let case_runs = &bundle.results.case_runs;
         let first = case_runs.first().filter(|_| report.comparison.is_some());
         let variants = first.map(|_| case_runs.iter().map(|run| run.label.as_str()).collect());
         let differences = report
             .comparison
             .map(|comparison| comparison.rows.iter().map(DifferenceEntry::from));
+
         ResultsDocument {
             version: VERSION,
             scenario: report.scenario,
             title: report.title,
-            warnings: report.warnings,
-            answer: sentences(report),
+            verdict: answer.verdict.iter().map(Statement::to_sentence).collect(),
+            warnings: answer.warnings,
+            outcome: decision.outcome,
+            chosen: decision.verdict.chosen().iter().map(label).collect(),
+            figures: FigureEntry::all(&decision),
+            notes: bundle.warnings,
             partial: bundle.partial,
             seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
             trials: first.map(|run| run.trials),
@@ -76,6 +96,72 @@ impl<'a> ResultsDocument<'a> {
                 .collect(),
             comparison: differences.map(Iterator::collect),
             goals: GoalCheck::all(bundle.results).collect(),
+        }
+    }
+}
+
+/// One figure of one case, as in the table of the answer.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Figure")]
+struct FigureEntry {
+    /// Label of the case; empty if there is only one.
+    case: String,
+    /// Name of the figure, as in goals.
+    figure: String,
+    /// The namespace that has this value, which is the worst one; null for servers and for sums.
+    namespace: Option<String>,
+    /// The location that has this value; null for all together.
+    location: Option<String>,
+    /// The time that the value covers, such as `during`; null for the whole run.
+    phase: Option<String>,
+    /// Unit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
+    unit: &'static str,
+    /// The value; null if it is missing.
+    value: Option<f64>,
+    /// Lower end of its confidence interval.
+    ci_lo: Option<f64>,
+    /// Upper end of its confidence interval.
+    ci_hi: Option<f64>,
+    /// Whether the run ended before the measured time did.
+    at_least: bool,
+    /// Why there is no value: `not_simulated`, `no_price`, `untested`, `no_answers` or `not_known`.
+    missing: Option<&'static str>,
+}
+
+impl FigureEntry {
+    fn all(decision: &Decision) -> Vec<FigureEntry> {
+        let shown = &decision.shown;
+        let selections = [&shown.required[..], &shown.optional, &shown.further].concat();
+
+        let mut entries = Vec::new();
+        for &case in &shown.all_cases {
+            let profile = &decision.profiles[case];
+            entries.extend(
+                selections
+                    .iter()
+                    .map(|selection| FigureEntry::of(profile, selection)),
+            );
+        }
+        entries
+    }
+
+    fn of(profile: &Profile, selection: &Selection) -> FigureEntry {
+        let reading = profile.reading(selection);
+        let value = reading.ok();
+        let interval = value.and_then(|value| value.estimate.interval);
+
+        FigureEntry {
+            case: profile.assessment.case.clone(),
+            figure: selection.figure.name(),
+            namespace: value.and_then(|value| value.namespace.clone()),
+            location: value.and_then(|value| value.location.clone()),
+            phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
+            unit: selection.figure.unit().in_files().name(),
+            value: value.map(|value| value.estimate.value),
+            ci_lo: interval.map(|(low, _)| low),
+            ci_hi: interval.map(|(_, high)| high),
+            at_least: value.is_some_and(|value| value.is_at_least),
+            missing: reading.err().map(Missing::name),
         }
     }
 }
@@ -113,10 +199,9 @@ struct DifferenceEntry<'a> {
     ci_lo: Option<f64>,
     /// Upper end of the 95 % confidence interval of the difference.
     ci_hi: Option<f64>,
-    /// The verdict, as in `comparison.csv`: `a better`, `b better`, `differ`,
-    /// `no significant difference` or `identical`, with a remark if a variant leaves operations
-    /// unanswered.
-    verdict: String,
+    /// The verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference` or
+    /// `identical`.
+    verdict: &'static str,
     /// About how many more trials a significant difference needs, if known.
     trials_needed: Option<u64>,
 }
@@ -140,7 +225,7 @@ impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
             difference: difference.value,
             ci_lo: difference.interval.map(|(lo, _)| lo),
             ci_hi: difference.interval.map(|(_, hi)| hi),
-            verdict: verdict_cell(row),
+            verdict: row.verdict.name(),
             trials_needed: difference.additional_trials,
         }
     }

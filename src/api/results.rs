@@ -7,7 +7,7 @@ use serde::ser::{Serialize, Serializer};
 
 use super::{Estimate, GoalCheck, Metric, Options, Query, ResultsDocument, Status};
 use crate::pipeline::Findings;
-use edgelag_experiment::{Summary, TheoryRow, overall_status};
+use edgelag_experiment::{Summary, TheoryRow};
 use edgelag_report::{Bundle, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
 
@@ -72,9 +72,10 @@ impl Results {
         GoalCheck::all(&self.findings.results)
     }
 
-    /// The worst status of any goal in any case; `None` without goals.
+    /// Whether some case meets the goals, may meet them, or none does, as the exit code of
+    /// `edgelag run` says; `None` without goals.
     pub fn status(&self) -> Option<Status> {
-        overall_status(&self.findings.results.assessments)
+        self.findings.results.decide(&self.scenario).outcome
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.
@@ -122,7 +123,7 @@ impl Results {
     fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
         apply(&Bundle {
             name: &self.name,
-            warnings: &self.scenario.warnings(),
+            warnings: &self.scenario.warnings_besides_answer(),
             command: &self.command,
             inputs: &self.inputs,
             ..self.findings.bundle(&self.scenario)

@@ -8,7 +8,9 @@ use indicatif::HumanDuration;
 use super::args::CheckArgs;
 use super::execution;
 use super::failure::CliError;
-use super::output::{count_locations, format_range, pluralize, print, print_scenario};
+use super::output::{
+    count_locations, format_range, pluralize, print, print_message, print_scenario,
+};
 use super::pilot::{Forecast, estimate};
 use super::source::{Loaded, Request};
 use edgelag_core::base::format_memory;
@@ -20,7 +22,19 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         return print_scenario(&request.resolved()?);
     }
 
-    let Loaded { name, scenario, .. } = request.load()?;
+    let Loaded {
+        name,
+        scenario,
+        warnings,
+        ..
+    } = request.load()?;
+    // Loading has printed only the warnings that the answer of a run would not repeat.
+    for warning in scenario.warnings() {
+        if !warnings.contains(&warning) {
+            print_message(&format!("warning: {warning}"));
+        }
+    }
+
     let mut text = format!("{name}: valid\n");
     if !scenario.title.is_empty() {
         let _ = writeln!(text, "{}", scenario.title);

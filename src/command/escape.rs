@@ -3,21 +3,11 @@
 
 use std::borrow::Cow;
 
-use itertools::Itertools;
-
-use edgelag_report::HIGHLIGHT;
 use edgelag_scenario::text::is_hidden;
 
 /// Escapes hidden characters in text for a terminal.
 pub(super) fn escape_hidden(text: &str) -> Cow<'_, str> {
     escaped(text, |c| c.escape_unicode().to_string())
-}
-
-/// Escapes hidden characters in text for a terminal, except the codes that highlight values.
-pub(super) fn escape_all_but_highlights(text: &str) -> String {
-    let [on, off] = HIGHLIGHT;
-    let without_on = |text: &str| text.split(on).map(escape_hidden).join(on);
-    text.split(off).map(without_on).join(off)
 }
 
 /// Escapes hidden characters in JSON, which has escapes of 16 bits.
@@ -61,12 +51,6 @@ mod tests {
         assert_eq!(
             escape_json("\"\u{202e}\u{e0041}\""),
             "\"\\u202e\\udb40\\udc41\""
-        );
-        let [on, off] = HIGHLIGHT;
-        let highlighted = format!("{on}5 %{off} \u{7}");
-        assert_eq!(
-            escape_all_but_highlights(&highlighted),
-            format!("{on}5 %{off} \\u{{7}}")
         );
     }
 }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 
-use super::escape::{escape_all_but_highlights, escape_hidden, escape_json};
+use super::escape::{escape_hidden, escape_json};
 use super::failure::CliError;
 use super::terminal;
 pub use edgelag_core::base::words::pluralize;
@@ -25,9 +25,9 @@ pub fn print(text: &str) -> Result<(), CliError> {
     }
 }
 
-/// Prints results or an explanation. The text may contain highlighted values.
+/// Prints results or an explanation.
 pub(crate) fn print_results(text: &str) -> Result<(), CliError> {
-    let text = escape_all_but_highlights(text);
+    let text = escape_hidden(text);
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
 }
 

@@ -1,86 +1,83 @@
-//! Formats the results of a run for standard output.
+//! What a run prints on standard output, and its exit code.
 
 use std::path::Path;
+use std::process::ExitCode;
 
-use super::args::OutputArgs;
-use super::output::{count_locations, display_path, format_range, pluralize};
-use super::terminal::results_width;
-use edgelag_core::base::Time;
-use edgelag_core::case::Case;
-use edgelag_experiment::CaseRun;
-use edgelag_report::{
-    Bundle, PAGE, details, every_difference, every_estimate, overview, reasons, sentences,
-};
+use edgelag_api::ResultsDocument;
+use edgelag_experiment::Status;
+use edgelag_report::{Answer, Bundle, Extent, Fact, PAGE, shell_quote};
 
-/// The results as text: the answer, a table, its reasons, and on request the details.
-pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usize) -> String {
-    let (report, width) = (&bundle.report(), results_width());
-    let table = if report.summary.is_empty() {
-        String::new()
-    } else {
-        overview(report, width)
-    };
-    let mut further = reasons(report);
-    let mut parts = vec![sentences(report).join("\n"), table];
-    further.extend(args.verbose.then(|| details(report)).into_iter().flatten());
-    parts.extend(further.iter().map(|part| part.to_text(width)));
-    if args.verbose {
-        parts.push(every_estimate(report, width));
-        parts.extend(
-            report
-                .comparison
-                .map(|comparison| every_difference(comparison, width)),
-        );
-    }
-    parts.extend(
-        bundle
-            .results
-            .case_runs
-            .first()
-            .map(|first| run_description(bundle, first)),
-    );
-    parts.retain(|part| !part.is_empty());
-    let (folder, page) = (display_path(out), display_path(&out.join(PAGE)));
-    format!(
-        "{}\n{files} files written to {folder}\nReport: {page}\n",
-        parts.join("\n\n")
-    )
+use crate::args::{OutputArgs, ResultFormat};
+use crate::failure::CliError;
+use crate::output::{display_path, print_document, print_json, print_message, print_results};
+
+/// The answer of a run in the requested format.
+pub(crate) struct Printout {
+    format: ResultFormat,
+    text: String,
+    /// Whether the goals can be met; `None` without goals.
+    outcome: Option<Status>,
+    is_partial: bool,
 }
 
-/// The title of the scenario, and what has been run.
-fn run_description(bundle: &Bundle, first: &CaseRun) -> String {
-    let (scenario, case_runs) = (bundle.scenario, &bundle.results.case_runs);
-    let title = if scenario.title.is_empty() {
-        String::new()
-    } else {
-        format!("{}\n", scenario.title)
-    };
-    let cases = || case_runs.iter().map(|run| run.case(&scenario.cases));
-    let seconds = |time: fn(&Case) -> Time| {
-        format_range(cases().map(|case| time(case).as_nanos() as f64 / 1e9))
-    };
-    let count = |trials: u32| pluralize(trials as usize, "trial");
-    let trials = match bundle.comparison {
-        None => count(case_runs.iter().map(|run| run.trials).sum()),
-        Some(_) => format!(
-            "{} × {}",
-            pluralize(case_runs.len(), "variant"),
-            count(first.trials)
-        ),
-    };
-    let is_replay = cases()
-        .flat_map(|case| &case.populations)
-        .all(|clients| clients.trace.is_some());
-    let replay = if is_replay && first.trials > 1 {
-        "\nAll trials replay the same trace, so ± does not cover variation of the traffic."
-    } else {
-        ""
-    };
-    format!(
-        "{title}seed {} · {trials} of {} s, including {} s warm-up · {}{replay}",
-        format_range(cases().map(|case| case.seed)),
-        seconds(|case| case.horizon),
-        seconds(|case| case.warmup),
-        count_locations(cases()),
-    )
+impl Printout {
+    /// `folder` is where the results are written.
+    pub(crate) fn new(args: &OutputArgs, bundle: &Bundle, folder: &Path) -> Printout {
+        let decision = bundle.decision();
+        let extent = if args.verbose {
+            Extent::Everything
+        } else {
+            Extent::Usual
+        };
+
+        let text = match args.format {
+            ResultFormat::Human if args.quiet => String::new(),
+            ResultFormat::Human => for_people(&bundle.answer(&decision, extent), folder),
+            ResultFormat::Json => {
+                let json = serde_json::to_string_pretty(&ResultsDocument::new(bundle));
+                json.expect("results are valid JSON") + "\n"
+            }
+            ResultFormat::Junit => bundle.junit(&decision),
+            ResultFormat::Markdown => bundle.markdown(&decision, extent),
+        };
+        Printout {
+            format: args.format,
+            text,
+            outcome: decision.outcome,
+            is_partial: bundle.partial,
+        }
+    }
+
+    /// Prints the answer, and returns the exit code that goes with it.
+    pub(crate) fn print(&self) -> Result<ExitCode, CliError> {
+        if self.format == ResultFormat::Junit && self.outcome.is_none() && !self.is_partial {
+            print_message(
+                "note: the scenario has no goals, so the report has no tests that can fail",
+            );
+        }
+        match self.format {
+            ResultFormat::Human => print_results(&self.text)?,
+            ResultFormat::Json => print_json(&self.text)?,
+            ResultFormat::Junit | ResultFormat::Markdown => print_document(&self.text)?,
+        }
+
+        Ok(match self.outcome {
+            None | Some(Status::Meets) => ExitCode::SUCCESS,
+            Some(Status::Misses) => ExitCode::from(1),
+            Some(Status::Undecided) => ExitCode::from(3),
+        })
+    }
+}
+
+/// The answer, and where to find more.
+fn for_people(answer: &Answer, folder: &Path) -> String {
+    let mut further = vec![Fact::new("Report", display_path(&folder.join(PAGE)))];
+    if answer.suggests_why {
+        let folder = shell_quote(&display_path(folder));
+        further.push(Fact::new(
+            "Next",
+            format!("`edgelag why {folder}` finds remedies"),
+        ));
+    }
+    answer.to_text(&further)
 }

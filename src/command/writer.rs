@@ -3,18 +3,16 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use edgelag_api::ResultsDocument;
 use edgelag_api::pipeline::{Allotment, Detail, Pipeline, TrialStore};
-use edgelag_experiment::{Assessment, Conformity, Results, Status, overall_status};
-use edgelag_report::{Bundle, ResultFile, junit, markdown};
+use edgelag_experiment::Conformity;
+use edgelag_report::{Bundle, ResultFile};
 
-use crate::args::{OutputArgs, ResultFormat};
+use crate::args::OutputArgs;
 use crate::failure::CliError;
 use crate::folder::ResultsFolder;
-use crate::output::{print_document, print_json, print_message, print_results};
 use crate::signals::Signals;
 use crate::source::Loaded;
-use crate::stdout;
+use crate::stdout::Printout;
 
 /// The locked folder for the results of a scenario.
 pub(crate) struct ResultsWriter<'a> {
@@ -29,9 +27,7 @@ pub(crate) struct ResultsWriter<'a> {
 struct Rendered {
     files: Vec<ResultFile>,
     manifest: Vec<u8>,
-    /// The text for standard output, in the requested format.
-    text: String,
-    exit_code: ExitCode,
+    printout: Printout,
 }
 
 impl<'a> ResultsWriter<'a> {
@@ -69,13 +65,7 @@ impl<'a> ResultsWriter<'a> {
         let rendered = signals.exit_on_signal_during(render, before_exit)??;
 
         self.folder.replace(&rendered.files, &rendered.manifest)?;
-        match self.args.format {
-            ResultFormat::Human if self.args.quiet => {}
-            ResultFormat::Human => print_results(&rendered.text)?,
-            ResultFormat::Json => print_json(&rendered.text)?,
-            ResultFormat::Junit | ResultFormat::Markdown => print_document(&rendered.text)?,
-        }
-        Ok(rendered.exit_code)
+        Ok(rendered.printout.print()?)
     }
 
     /// Computes everything in memory.
@@ -103,53 +93,10 @@ impl<'a> ResultsWriter<'a> {
         let (files, manifest) = pipeline.on_threads(|| bundle.files(self.args.png));
 
         Ok(Rendered {
-            text: self.text(&bundle, files.len() + 1),
-            exit_code: exit_code_of_goals(bundle.results),
+            printout: Printout::new(self.args, &bundle, self.folder.directory().path()),
             files,
             manifest,
         })
-    }
-
-    /// The text for standard output. `file_count` includes the manifest.
-    fn text(&self, bundle: &Bundle, file_count: usize) -> String {
-        let report = bundle.report();
-        match self.args.format {
-            ResultFormat::Human if self.args.quiet => String::new(),
-            ResultFormat::Human => stdout::to_text(
-                self.args,
-                bundle,
-                self.folder.directory().path(),
-                file_count,
-            ),
-            ResultFormat::Json => {
-                let json = serde_json::to_string_pretty(&ResultsDocument::new(bundle));
-                json.expect("results are valid JSON") + "\n"
-            }
-            ResultFormat::Junit => {
-                if report.checks().next().is_none() && !bundle.partial {
-                    print_message(
-                        "note: the scenario has no goals, so the report has no tests that can fail",
-                    );
-                }
-                junit(&report)
-            }
-            ResultFormat::Markdown => markdown(&report),
-        }
-    }
-}
-
-/// With an objective, one case that meets its goals is enough; otherwise all must meet them.
-fn exit_code_of_goals(results: &Results) -> ExitCode {
-    let cases = &results.assessments;
-    let status = if cases.iter().any(|case| case.objective.is_some()) {
-        cases.iter().map(Assessment::status).min()
-    } else {
-        overall_status(cases)
-    };
-    match status {
-        None | Some(Status::Meets) => ExitCode::SUCCESS,
-        Some(Status::Misses) => ExitCode::from(1),
-        Some(Status::Undecided) => ExitCode::from(3),
     }
 }
 

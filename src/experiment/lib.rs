@@ -10,7 +10,6 @@ pub mod recording;
 mod results;
 mod run;
 mod scope;
-mod standings;
 mod summary;
 mod theory;
 mod trials;
@@ -21,18 +20,22 @@ pub use curves::{
     CausePoint, CurvePoint, Curves, SpreadPoint, TimelineMetric, TimelinePoint, VisibilityPoint,
     curves,
 };
-pub use decision::assessment::{Assessment, overall_status};
+pub use decision::assessment::Assessment;
+pub use decision::caveats::Caveat;
 pub use decision::checks::{Check, Doubt, Status};
-pub use decision::compare::{
-    Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, compare,
-};
+pub use decision::choice::{Choice, Miss, Pick};
+pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
+pub use decision::conclusion::Decision;
+pub use decision::differences::Extremes;
 pub use decision::figures::{FigureValue, Figures, Missing};
-pub use decision::leaders::{
-    Leaders, are_same_latency, beats, highest, leaders, low_availabilities,
-};
+pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
 pub use decision::precision::is_precise;
+pub use decision::profile::{Incidents, MainCause, Profile};
 pub use decision::regret::{Regret, regrets};
+pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
 pub use decision::search::{Search, SearchResult};
+pub use decision::shown::{MAX_NAMED, Shown};
+pub use decision::verdict::Verdict;
 pub use edgelag_measurements::Observation;
 pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};
 pub use faults::recovery::{Recovery, RecoveryMetric};
@@ -40,7 +43,6 @@ pub use map::{Link, Map, MapLocation, Usage, maps};
 pub use results::{CaseRun, Results};
 pub use run::run;
 pub use scope::Scope;
-pub use standings::StalePeak;
 pub use summary::{
     BeyondLimits, CaseSummary, FailureMetrics, Row, RowKey, Sensitivity, ServerTimeline, Summary,
     TrialRows, summarise, summarise_overall,

@@ -5,6 +5,8 @@ use crate::curves::{Curves, curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::checks::Check;
 use crate::decision::compare::{Comparison, Side, compare_sides};
+use crate::decision::conclusion::Decision;
+use crate::decision::profile::CaseResults;
 use crate::map::{Map, maps};
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::theory::{TheoryRow, beside_theory};
@@ -14,6 +16,7 @@ use edgelag_core::base::parallel;
 use edgelag_core::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
+use rustc_hash::FxHashMap;
 
 /// The results of a run.
 #[derive(Debug, Default)]
@@ -154,6 +157,35 @@ impl Results {
             });
         }
         compare_sides(&sides, &self.summary)
+    }
+
+    /// Decides what the results answer. They must be those of `scenario`.
+    ///
+    /// # Panics
+    /// If a case of the results is not one of the scenario.
+    pub fn decide(&self, scenario: &Scenario) -> Decision {
+        let labels = scenario.cases.iter().map(|case| case.label.as_str());
+        let position_by_label: FxHashMap<&str, usize> = labels.zip(0..).collect();
+        let mut curves = self.curves.chunk_by(|a, b| a.case == b.case);
+
+        let mut cases = Vec::new();
+        for (summary, assessment) in self.summary.cases().iter().zip(&self.assessments) {
+            let position = position_by_label[summary.label.as_str()];
+            cases.push(CaseResults {
+                position,
+                case: &scenario.cases[position],
+                summary,
+                assessment,
+                curves: curves.next().unwrap_or_default(),
+            });
+        }
+
+        let mut varied = scenario.axes.iter().filter(|axis| axis.values.len() > 1);
+        let is_one_number = match (varied.next(), varied.next()) {
+            (Some(axis), None) => !axis.numbers.is_empty() && scenario.variants.is_empty(),
+            _ => false,
+        };
+        Decision::of(&cases, is_one_number)
     }
 
     /// Explains a typical stale read; `None` if there is none, or if this would take too long.

@@ -22,7 +22,7 @@ pub use load::{
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::goals::precision;
 pub use schema::schema;
-pub use start::TURNOVERS;
+pub use start::{TURNOVERS, horizon_to_fill_caches};
 pub use text::{Files, quoted};
 
 /// The JSON Schema (draft 7) of scenario files, for editor support.

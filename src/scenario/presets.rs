@@ -7,18 +7,22 @@ use crate::text::nearest;
 pub struct Preset {
     /// Its name, as in `extends = "preset:NAME"`.
     pub name: &'static str,
+    /// What answers call it, such as `Workers KV`; short enough for a row of a table.
+    pub title: &'static str,
     /// What it models, in one line.
     pub about: &'static str,
     /// The scenario text, with sources and dates of its figures, and marked assumptions.
     pub text: &'static str,
 }
 
-/// Defines `PRESETS` from names and descriptions. Each text is the file `presets/NAME.toml`.
+/// Defines `PRESETS` from names, titles and descriptions. Each text is the file
+/// `presets/NAME.toml`.
 macro_rules! presets {
-    ($($name:literal: $about:literal,)*) => {
+    ($($name:literal as $title:literal: $about:literal,)*) => {
         const PRESETS: &[Preset] = &[
             $(Preset {
                 name: $name,
+                title: $title,
                 about: $about,
                 text: include_str!(concat!("presets/", $name, ".toml")),
             },)*
@@ -28,157 +32,157 @@ macro_rules! presets {
 
 presets! {
     // Cloudflare Workers KV and Durable Objects.
-    "workers-kv":
+    "workers-kv" as "Workers KV":
         "Cloudflare Workers KV, 2025-26: edge caches, a regional tier, reads race two stores",
-    "kv-outage-2025-06-12":
+    "kv-outage-2025-06-12" as "Workers KV outage":
         "Workers KV in the outage of 2025-06-12: its only store is down for 148 min",
-    "durable-objects":
+    "durable-objects" as "Durable Objects":
         "Cloudflare Durable Objects: each object lives in one data centre, which answers all \
          requests",
 
     // Edge stores and caches.
-    "fastly-kv":
+    "fastly-kv" as "Fastly KV":
         "Fastly KV Store: central writes, asynchronous sync, POP caches that refresh",
-    "akamai-edgekv":
+    "akamai-edgekv" as "Akamai EdgeKV":
         "Akamai EdgeKV: copies at edge servers, invalidated by hashed signals within 10 s",
-    "cloudfront-kvs":
+    "cloudfront-kvs" as "CloudFront KVS":
         "AWS CloudFront KeyValueStore: a full copy of up to 5 MB at each edge",
-    "vercel-edge-config":
+    "vercel-edge-config" as "Vercel Edge Config":
         "Vercel Edge Config: pushed in full to all regions within 10 s",
-    "gcore-fastedge":
+    "gcore-fastedge" as "Gcore FastEdge":
         "Gcore FastEdge KV: an instance at every edge, 1 to 2 s behind",
-    "quicksilver":
+    "quicksilver" as "Quicksilver":
         "Cloudflare Quicksilver: all data pushed to every city, consistent within seconds",
-    "quicksilver-v2":
+    "quicksilver-v2" as "Quicksilver v2":
         "Cloudflare Quicksilver v2, 2025: as Quicksilver, with published read latencies",
-    "netlify-blobs":
+    "netlify-blobs" as "Netlify Blobs":
         "Netlify Blobs, eventual: one region, edge copies up to 60 s old",
-    "netlify-blobs-strong":
+    "netlify-blobs-strong" as "Netlify Blobs strong":
         "Netlify Blobs, strong: every read goes to the single region",
-    "vercel-blob":
+    "vercel-blob" as "Vercel Blob":
         "Vercel Blob: one store behind a CDN, overwrites visible within 60 s",
-    "alibaba-esa":
+    "alibaba-esa" as "Alibaba ESA":
         "Alibaba ESA Edge KV: one store that invalidates POP copies, which expire after 300 s",
-    "fb-memcache":
+    "fb-memcache" as "Facebook memcache":
         "Facebook memcache, 2013: look-aside caches with leases, invalidated by writes",
-    "memcached-leases":
+    "memcached-leases" as "memcached with leases":
         "memcached in several zones: writes mark values as stale, one client renews them",
-    "cdn-purge":
+    "cdn-purge" as "CDN with purges":
         "A CDN purged by tag, p50 below 150 ms worldwide, as published by Cloudflare",
-    "cdn-purge-fastly":
+    "cdn-purge-fastly" as "Fastly CDN":
         "A CDN purged by key in 150 ms on average, as published by Fastly",
-    "cdn-shield-fastly":
+    "cdn-shield-fastly" as "Fastly CDN with shield":
         "A CDN with a shield near the origin and soft purges, as Fastly offers",
-    "dns":
+    "dns" as "DNS":
         "DNS: a zone, resolvers and stub caches, with zone TTLs and negative caching",
 
     // Primary with asynchronous replicas.
-    "primary-backup":
+    "primary-backup" as "Primary-backup":
         "One primary with asynchronous backups, lag as published for TAO, reads at the nearest \
          replica",
-    "tao":
+    "tao" as "TAO":
         "Facebook TAO, 2013: a master region, replicas less than 1 s behind for 85 % of the time",
-    "bunny-database":
+    "bunny-database" as "Bunny Database":
         "Bunny Database: a primary that commits to its log, replicas that answer nearby reads",
-    "litefs":
+    "litefs" as "LiteFS":
         "LiteFS: a primary elected by lease, replicas that follow within milliseconds",
-    "turso-embedded":
+    "turso-embedded" as "Turso embedded":
         "Turso (libSQL) embedded replicas: local files that pull from the primary every 60 s",
-    "postgres-async":
+    "postgres-async" as "PostgreSQL async":
         "PostgreSQL with asynchronous read replicas in two other regions",
-    "postgres-sync":
+    "postgres-sync" as "PostgreSQL sync":
         "PostgreSQL with a synchronous standby, which has each write before it is acknowledged",
-    "postgres-failover":
+    "postgres-failover" as "PostgreSQL failover":
         "PostgreSQL, asynchronous: the primary fails, and a replica takes over",
-    "aurora-global":
+    "aurora-global" as "Aurora Global":
         "Amazon Aurora Global Database: one region writes, the others read and are less than 1 s \
          behind",
-    "mongodb-majority":
+    "mongodb-majority" as "MongoDB majority":
         "MongoDB: writes wait for a majority, reads at the primary",
-    "mongodb-nearest":
+    "mongodb-nearest" as "MongoDB nearest":
         "MongoDB: reads at the nearest member, whatever it has",
-    "redis-replicas":
+    "redis-replicas" as "Redis replicas":
         "Redis or Valkey with asynchronous replicas, reads at the nearest",
-    "elasticache-global":
+    "elasticache-global" as "ElastiCache Global":
         "Amazon ElastiCache Global Datastore: Valkey or Redis with clusters in two more regions",
-    "s3-replication":
+    "s3-replication" as "S3 replication":
         "Amazon S3 with Replication Time Control: copies in other regions, nearly all within 15 \
          min",
-    "d1-replicas":
+    "d1-replicas" as "D1 replicas":
         "Cloudflare D1 read replication: a primary, replicas with unbounded lag",
-    "cosmos-strong":
+    "cosmos-strong" as "Cosmos DB strong":
         "Azure Cosmos DB, strong: every region has a write before it is acknowledged",
-    "cosmos-bounded":
+    "cosmos-bounded" as "Cosmos DB bounded":
         "Azure Cosmos DB, bounded staleness: writes throttled at 300 s or 100,000 operations",
-    "cosmos-session":
+    "cosmos-session" as "Cosmos DB session":
         "Azure Cosmos DB, session: a token guarantees own writes, other writes arrive in order",
-    "cosmos-prefix":
+    "cosmos-prefix" as "Cosmos DB prefix":
         "Azure Cosmos DB, consistent prefix: regions apply writes in order",
-    "cosmos-eventual":
+    "cosmos-eventual" as "Cosmos DB eventual":
         "Azure Cosmos DB, eventual: regions apply writes in any order",
 
     // Every replica accepts writes.
-    "dynamo-quorum":
+    "dynamo-quorum" as "Dynamo quorum":
         "A Dynamo-style leaderless quorum over three continents, N=3 R=2 W=2 (the defaults of \
          Riak)",
-    "cassandra-local-quorum":
+    "cassandra-local-quorum" as "Cassandra":
         "Apache Cassandra, LOCAL_QUORUM: a majority of the local data centre answers",
-    "cassandra-each-quorum":
+    "cassandra-each-quorum" as "Cassandra EACH_QUORUM":
         "Apache Cassandra, EACH_QUORUM: writes wait for a majority in each data centre",
-    "cassandra-one":
+    "cassandra-one" as "Cassandra ONE":
         "Apache Cassandra, ONE: the first of six replicas answers",
-    "scylladb":
+    "scylladb" as "ScyllaDB":
         "ScyllaDB, LOCAL_QUORUM: as Cassandra, but a read asks only two replicas",
-    "riak":
+    "riak" as "Riak":
         "Riak KV: N = 3, R = W = 2, sloppy, with hints and anti-entropy",
-    "dynamodb-mrec":
+    "dynamodb-mrec" as "DynamoDB eventual":
         "DynamoDB global tables, eventual (MREC): all regions accept writes and lag by about 1 s",
-    "dynamodb-dax":
+    "dynamodb-dax" as "DynamoDB with DAX":
         "DynamoDB behind a DAX cluster, whose nodes cache items for 5 min",
-    "redis-active-active":
+    "redis-active-active" as "Redis Active-Active":
         "Redis Enterprise Active-Active: every region accepts writes, local latency below 1 ms",
-    "corrosion":
+    "corrosion" as "Corrosion":
         "Corrosion (Fly.io): every server accepts writes and gossips them within seconds",
 
     // Consensus.
-    "dynamodb-mrsc":
+    "dynamodb-mrsc" as "DynamoDB strong":
         "DynamoDB global tables, strong (MRSC): three regions, two of which must store each write",
-    "dynamodb-mrsc-witness":
+    "dynamodb-mrsc-witness" as "DynamoDB with witness":
         "DynamoDB global tables, strong (MRSC), with two replicas and a witness",
-    "deno-kv":
+    "deno-kv" as "Deno KV":
         "Deno KV, eventual reads: a quorum in the primary region, replicas within 5 s",
-    "deno-kv-strong":
+    "deno-kv-strong" as "Deno KV strong":
         "Deno KV, strong reads: answered in the primary region",
-    "spanner":
+    "spanner" as "Spanner":
         "Google Spanner, strong reads: Paxos, the commit wait overlaps with the majority",
-    "spanner-stale":
+    "spanner-stale" as "Spanner stale reads":
         "Google Spanner, stale reads: data as of 15 s ago, from the nearest replica",
-    "firestore":
+    "firestore" as "Firestore":
         "Google Firestore, multi-region: two read-write regions and a witness",
-    "cockroachdb":
+    "cockroachdb" as "CockroachDB":
         "CockroachDB: Raft, reads by the leaseholder",
-    "cockroachdb-follower":
+    "cockroachdb-follower" as "CockroachDB follower":
         "CockroachDB, follower reads: the nearest replica, data as of 4.2 s ago",
-    "cockroachdb-global":
+    "cockroachdb-global" as "CockroachDB global":
         "CockroachDB, GLOBAL table: consistent local reads, writes wait for 800 ms",
-    "yugabytedb-follower":
+    "yugabytedb-follower" as "YugabyteDB follower":
         "YugabyteDB, follower reads: the nearest replica, data as of 30 s ago",
-    "foundationdb":
+    "foundationdb" as "FoundationDB":
         "FoundationDB, two regions: logs in a satellite, an asynchronous remote region",
-    "etcd":
+    "etcd" as "etcd":
         "etcd, linearizable reads: Raft over three regions, the leader confirms each read with a \
          majority",
-    "etcd-serializable":
+    "etcd-serializable" as "etcd serializable":
         "etcd, serializable reads: any member answers from its applied state",
-    "consul":
+    "consul" as "Consul":
         "Consul, default reads: Raft, the leader answers while it holds its lease",
-    "consul-consistent":
+    "consul-consistent" as "Consul consistent":
         "Consul, consistent reads: the leader confirms each read with a majority",
-    "consul-stale":
+    "consul-stale" as "Consul stale reads":
         "Consul, stale reads: any server answers from its own state",
-    "zookeeper":
+    "zookeeper" as "ZooKeeper":
         "Apache ZooKeeper: ZAB, reads at the member that the client is connected to",
-    "zookeeper-sync":
+    "zookeeper-sync" as "ZooKeeper with sync":
         "Apache ZooKeeper with sync() before each read",
 }
 
@@ -187,11 +191,13 @@ presets! {
 const COMPOSITIONS: &[Preset] = &[
     Preset {
         name: "object-feeds-kv",
+        title: "Durable Object with KV",
         about: "A Durable Object that passes each change on to Workers KV",
         text: include_str!("../../scenarios/object-feeds-kv.toml"),
     },
     Preset {
         name: "postgres-invalidates-memcached",
+        title: "PostgreSQL with memcached",
         about: "PostgreSQL whose stream of changes invalidates memcached in two regions",
         text: include_str!("../../scenarios/postgres-invalidates-memcached.toml"),
     },

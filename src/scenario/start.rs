@@ -242,6 +242,23 @@ pub(crate) struct UnsettledWarning {
     pub(crate) warning: Warning,
     /// The time that the caches or replicas need to reach their long-run state.
     pub(crate) settling_time: Span,
+    /// The horizon that lets the caches fill; `None` if it is about replicas, or if no horizon
+    /// helps because the caches start empty.
+    pub(crate) horizon_to_fill: Option<Span>,
+}
+
+/// The horizon that the caches of a case need to reach their long-run state before the measurement;
+/// `None` if they reach it, or if no horizon helps because they start empty.
+pub fn horizon_to_fill_caches(case: &Case) -> Option<Span> {
+    let warnings = steady_state_warnings(case).into_iter();
+    warnings.filter_map(|warning| warning.horizon_to_fill).max()
+}
+
+/// The shortest horizon, in whole seconds, that allows a lead of `settling_time`.
+fn sufficient_horizon(settling_time: Span) -> Span {
+    let needed = settling_time.as_secs_f64().ceil();
+    let seconds = (needed / MAX_LEAD_FACTOR as f64).ceil();
+    Span::from_millis_f64(1e3 * seconds)
 }
 
 /// Warns of each namespace whose measurement starts too early.
@@ -258,9 +275,12 @@ pub(crate) fn steady_state_warnings(case: &Case) -> Vec<UnsettledWarning> {
             subject: format!("caches of {}", namespace.name),
             text: unsettled_text(case, namespace, settling_time),
         };
+        let is_filling = namespace.tiers().next().is_some() && !starts_cold(namespace);
+        let horizon = sufficient_horizon(settling_time);
         warnings.push(UnsettledWarning {
             warning,
             settling_time,
+            horizon_to_fill: is_filling.then_some(horizon),
         });
     }
     warnings
@@ -310,7 +330,7 @@ fn unsettled_text(case: &Case, namespace: &Namespace, settling_time: Span) -> St
         let has_caches = namespace.tiers().next().is_some();
         let parts = if has_caches { "caches" } else { "replicas" };
         let simulated = case.warmup.since(namespace.begins).as_secs_f64().floor();
-        let horizon = (needed / MAX_LEAD_FACTOR as f64).ceil();
+        let horizon = sufficient_horizon(settling_time).as_secs_f64();
         return format!(
             "{parts} of `{name}` need {needed} s to reach their long-run state, but only \
              {simulated} s are simulated before the measurement; rarely read keys miss too often, \

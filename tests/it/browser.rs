@@ -234,7 +234,7 @@ fn hostile_names_do_no_harm() {
         page.text("document.querySelector('h1').textContent"),
         HOSTILE[0]
     );
-    let headings = page.texts("#answer thead th");
+    let headings = page.texts("#answer tbody th");
     assert!(
         [HOSTILE[2], HOSTILE[4]]
             .iter()

@@ -2,7 +2,6 @@
 //! comparisons.
 
 mod equal_workloads;
-mod failures;
 mod mistakes;
 mod one_answer;
 
@@ -82,8 +81,7 @@ fn identical_variants_have_no_difference() {
             );
         }
         assert!(
-            ran.stdout()
-                .contains("  useful operations, stale reads, versions behind, read p50, read p99,"),
+            ran.stdout().contains(" show no clear difference.\n"),
             "{}",
             ran.stdout()
         );
@@ -169,17 +167,10 @@ fn verdicts_appear_in_text_tables_and_json() {
         .exits(0)
         .says_nothing();
     let output = ran.stdout();
-    assert!(
-        output.contains("\nseed 7 · 2 variants × 4 trials of 22 s")
-            || output.starts_with("seed 7 · 2 variants"),
-        "{output}"
-    );
     for line in [
-        "strict compared with weak\n",
-        "  stale reads: strict better by ",
-        "  read p50: weak better by ",
-        "over 4 paired trials",
-        "files written to results/q\n",
+        "strict (0 %); worst weak (",
+        "Run:    4 trials of 22 s\n",
+        "Report: results/q/report.html\n",
     ] {
         assert!(output.contains(line), "`{line}` is not in:\n{output}");
     }
@@ -204,22 +195,14 @@ fn verdicts_appear_in_text_tables_and_json() {
     };
     let number = |row: &Value, key: &str| row[key].as_f64().unwrap();
     let stale = of("stale_rate", "rate");
-    assert_eq!(stale["verdict"], "b better");
+    assert_eq!(stale["verdict"], "b lower");
     assert_eq!(
         number(stale, "difference"),
         number(stale, "value_b") - number(stale, "value_a")
     );
     assert!(number(stale, "ci_lo") < number(stale, "difference") && number(stale, "ci_hi") < 0.0);
-    assert_eq!(
-        of("latency", "p50")["verdict"],
-        "a better",
-        "less is better"
-    );
-    assert_eq!(
-        of("fresh_at_commit", "rate")["verdict"],
-        "b better",
-        "more is better"
-    );
+    assert_eq!(of("latency", "p50")["verdict"], "b higher");
+    assert_eq!(of("fresh_at_commit", "rate")["verdict"], "b higher");
     assert_eq!(
         of("operations", "rate")["verdict"],
         "identical",
@@ -240,20 +223,15 @@ fn verdicts_appear_in_text_tables_and_json() {
     assert_eq!(row[8..10], [value("weak"), value("strict")]);
 }
 
-/// Quantities without a better direction have no verdict. Differences that are not significant show
-/// the number of additional trials needed.
+/// Differences that are not significant show the number of additional trials needed.
 #[test]
-fn some_metrics_have_no_better_direction() {
+fn differences_have_a_direction_or_need_more_trials() {
     let text = with(
         "[variant.usual]\n[variant.busy]\n\"client.users.arrivals\" = { poisson = \"60/s\" }\n\
          [variant.alike]\nnamespace.kv.cache.edge.ttl = \"2001ms\"\n",
     );
     let folder = Folder::empty().file("s.toml", text);
-    let ran = folder
-        .edgelag("run s.toml -v")
-        .run()
-        .exits(0)
-        .says_nothing();
+    folder.edgelag("run s.toml").run().exits(0).says_nothing();
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
     let of = |b: &str, metric: &str| {
         let found = rows
@@ -261,24 +239,12 @@ fn some_metrics_have_no_better_direction() {
             .find(|row| row[7] == b && row[1] == "*" && row[2] == "read" && row[3] == metric);
         found.unwrap_or_else(|| panic!("no {metric} of {b}"))
     };
-    assert_eq!(of("busy", "operations")[13], "differ");
-    assert_eq!(of("busy", "origin_requests")[13], "a better");
-    assert_eq!(of("busy", "hit_ratio")[13], "b better");
+    assert_eq!(of("busy", "operations")[13], "b higher");
+    assert_eq!(of("busy", "origin_requests")[13], "b higher");
+    assert_eq!(of("busy", "hit_ratio")[13], "b higher");
     let alike = of("alike", "stale_rate");
     assert_eq!(alike[13], "no significant difference");
     assert!(alike[14].parse::<u64>().unwrap() >= 1);
-    assert!(
-        ran.stdout().contains("  stale reads: inconclusive; about "),
-        "{}",
-        ran.stdout()
-    );
-    let few = "write p99: inconclusive; too few values above this \
-               percentile in each trial\n";
-    assert!(
-        ran.stdout().replace("\n    ", " ").contains(few),
-        "{}",
-        ran.stdout()
-    );
 }
 
 /// Results do not depend on threads (design, section 3).
@@ -387,7 +353,8 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
         .exits(0);
     assert_eq!(ran.stderr(), "");
     assert!(
-        ran.stdout().contains("seed 3 · 2 variants × 2 trials"),
+        ran.stdout().contains("Run:    2 trials of ")
+            && folder.text("out/run.json").contains("\"seed\": 3"),
         "{}",
         ran.stdout()
     );
@@ -417,27 +384,20 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
     assert_eq!(places, ["*", "FRA", "SIN"]);
 }
 
-/// Every read takes one round trip. 100 and 100.04 ms differ significantly, but look equal with
-/// three digits. 100.7 ms is within 1 % of 100 ms, and 101.2 ms is not.
+/// Every read takes exactly one round trip, so each difference is significant. Only one of more than
+/// 20 % is worth a line.
 #[test]
-fn differences_too_small_to_show_are_not_relevant() {
+fn small_differences_are_left_to_the_table() {
     let text = "trials = 2\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 5\n\
                 replicas = [\"IAD\"]\nreplication.single = {}\n[client.users]\nat = \"FRA\"\n\
                 namespace = \"kv\"\narrivals.poisson = \"50/s\"\n[variant.near]\n\
                 \"network.rtt\" = { constant = \"100ms\" }\n[variant.far]\n\
                 \"network.rtt\" = { constant = \"FAR\" }\n";
     for (far, answer) in [
+        ("119ms", "The 2 variants show no clear difference."),
         (
-            "100.04ms",
-            "Fastest by median: no relevant difference (near: read p50 100 ms)",
-        ),
-        (
-            "100.7ms",
-            "Fastest by median: no relevant difference (near: read p50 100 ms)",
-        ),
-        (
-            "101.2ms",
-            "Fastest by median: near, read p50 100 ms; significantly better than far",
+            "121ms",
+            "Lowest read p99:  near (100 ms); worst far (121 ms)",
         ),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));

@@ -319,7 +319,7 @@ fn with_sizes_and_prices(sample: &Sample) -> Sample {
     sample.with(&tables.join(", "))
 }
 
-/// Comparisons include costs, the terminal shows the breakdown, and names are escaped.
+/// Comparisons include costs, and names are escaped.
 #[test]
 fn costs_are_reported_and_compared() {
     let priced = LISTED.replace(
@@ -340,15 +340,7 @@ fn costs_are_reported_and_compared() {
         .run()
         .exits(0)
         .sentences();
-    assert!(told.contains("monthly cost: longer better by "), "{told}");
-    assert!(
-        told.contains("monthly cost of =as it is · <script>alert(1)</script>: "),
-        "{told}"
-    );
-    assert!(
-        told.contains("; origin requests ") && told.contains(", base "),
-        "{told}"
-    );
+    assert!(told.contains(" USD/month); worst =as it is ("), "{told}");
     let names = folder.names("out");
     assert!(names.contains(&"cost.svg".to_owned()), "{names:?}");
     let rows = folder.text("out/comparison.csv");
@@ -356,7 +348,7 @@ fn costs_are_reported_and_compared() {
         .lines()
         .find(|row| row.contains(",*,*,cost,per_month,USD,"))
         .expect("it is compared");
-    assert!(row.contains(",b better,"), "{row}");
+    assert!(row.contains(",b lower,"), "{row}");
     assert!(!folder.text("out/cost.svg").contains("<script"));
     assert!(!folder.text("out/report.html").contains("<script>alert"));
 }

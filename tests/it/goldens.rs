@@ -12,6 +12,7 @@ use std::path::Path;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
+use crate::answers::{assert_one_answer, stored_answer, verdict};
 use crate::edgelag::{Folder, Ran};
 use crate::pictures;
 use crate::repository::{assert_generated, root};
@@ -74,59 +75,24 @@ fn fingerprint(text: &str) -> String {
     hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// The sentences of the answer in `run.json`.
-fn answer(folder: &Folder) -> Vec<String> {
-    let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
-    serde_json::from_value(manifest["parts"][0]["lines"].take())
-        .expect("the answer is the first part")
-}
-
-/// The terminal and the page have the sentences of `run.json`, in the same order.
-#[track_caller]
-fn assert_one_answer(folder: &Folder, ran: &Ran) {
-    let answer = answer(folder);
-
-    let terminal = ran.sentences();
-    assert_eq!(
-        terminal.lines().take(answer.len()).collect::<Vec<_>>(),
-        answer
-    );
-
-    let page = folder
-        .text("out/report.html")
-        .replace("<code>", "`")
-        .replace("</code>", "`");
-    let mut positions = Vec::new();
-    for sentence in &answer {
-        let escaped = sentence.replace('<', "&lt;").replace('>', "&gt;");
-        let Some(position) = page.find(&escaped) else {
-            panic!("the page lacks: {sentence}");
-        };
-        positions.push(position);
-    }
-    assert!(positions.is_sorted(), "the page reorders {answer:#?}");
-}
-
 /// JSON and Markdown have the published answer. A run prints one format, so each needs a run.
 #[track_caller]
 fn assert_formats_have_the_answer(scenario: &str) {
     let published = root().join(format!("results/published/{scenario}/answer.txt"));
-    let published = fs::read_to_string(published).unwrap().replace("\n  ", " ");
+    let published = fs::read_to_string(published).unwrap();
 
     let folder = Folder::empty();
     let json = run(scenario, "--format json", &folder).stdout();
-    let answer = answer(&folder);
-    assert_eq!(
-        published.lines().take(answer.len()).collect::<Vec<_>>(),
-        answer
-    );
+    let answer = stored_answer(&folder);
+    assert!(published.starts_with(&answer.to_text(&[])), "{published}");
+    let answer = verdict(&answer);
 
     let json: Value = serde_json::from_str(&json).unwrap();
-    assert_eq!(json["answer"], Value::from(answer.clone()));
+    assert_eq!(json["verdict"], Value::from(answer.clone()));
 
     let folder = Folder::empty();
     let markdown = run(scenario, "--format markdown", &folder).stdout();
-    // The goals are a second list.
+    // What was simulated is a second list.
     let first_list: Vec<String> = markdown
         .lines()
         .skip_while(|line| !line.starts_with("- "))

@@ -51,7 +51,10 @@ impl Lab {
     }
 
     fn verdict(&self) -> Option<Status> {
-        experiment::overall_status(&self.results.assessments)
+        self.results
+            .checks()
+            .map(|(case, check)| case.status_of(check))
+            .max()
     }
 }
 

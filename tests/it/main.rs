@@ -34,6 +34,7 @@ mod snapshot;
 /// Agreement of independent measurements.
 mod agreement;
 /// Arrival times of operations.
+mod answers;
 mod arrivals;
 /// The report page in a browser.
 mod browser;

@@ -312,7 +312,7 @@ fn replays_say_what_their_intervals_cover() {
             .exits(0)
             .stdout();
         assert_eq!(
-            text.contains("so ± does not cover variation of the traffic"),
+            text.contains("same trace in each trial"),
             is_replay,
             "{text}"
         );

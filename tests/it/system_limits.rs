@@ -82,20 +82,18 @@ fn a_system_beyond_its_limits_is_not_ranked() {
         .stdout();
     let answer = text.split("\n\n").next().unwrap().replace("\n  ", " ");
     assert!(
-        answer.contains(
-            "Beyond published limits, not ranked: cloudfront-kvs (50 MB of values; the limit is \
-             5 MB)"
-        ),
+        answer
+            .contains("CloudFront KVS is not allowed: it has 50 MB of values; the limit is 5 MB."),
         "{text}"
     );
     let is_ranking = |line: &&str| {
-        ["Freshest", "Fastest", "Cheapest"]
+        ["Fewest", "Lowest"]
             .iter()
             .any(|word| line.starts_with(word))
     };
     let ranked: Vec<&str> = answer.lines().filter(is_ranking).collect();
     assert!(
-        !ranked.is_empty() && !ranked.concat().contains("cloudfront"),
+        !ranked.is_empty() && !ranked.concat().contains("CloudFront"),
         "{text}"
     );
 }

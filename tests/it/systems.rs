@@ -231,7 +231,7 @@ fn check_accepts_systems() {
         check.stdout()
     );
     assert!(
-        compare.stdout().contains(" · 3 to 5 locations\n"),
+        compare.stdout().contains("\nReport: "),
         "{}",
         compare.stdout()
     );

@@ -46,11 +46,6 @@ fn shares_match_the_history() {
     let (_, History { records, .. }) =
         record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
     let started: Vec<&Record> = records.iter().filter(|record| record.measured).collect();
-    let useful = share(&started, |record| {
-        record.status() == Status::Done && !is_stale(record)
-    });
-    assert_eq!(found.figure("*", "useful", "rate").value, useful);
-    assert!((0.5..0.95).contains(&useful), "{useful}");
 
     let is_answered_read = |record: &&Record| !record.writes() && record.status() == Status::Done;
     let reads: Vec<&Record> = started.into_iter().filter(is_answered_read).collect();

@@ -173,10 +173,10 @@ fn results_contain_the_warnings() {
     assert!(
         ran("--format markdown")
             .stdout()
-            .contains(&format!("- **Warning:** {words}"))
+            .contains(&format!("- **Note:** {words}"))
     );
     let document: serde_json::Value = serde_json::from_str(&ran("--format json").stdout()).unwrap();
-    assert!(document["warnings"][0].as_str().unwrap().contains(words));
+    assert!(document["notes"][0].as_str().unwrap().contains(words));
     for file in ["run.json", "report.html"] {
         assert!(
             folder.text(&format!("results/s/{file}")).contains(words),
@@ -184,7 +184,9 @@ fn results_contain_the_warnings() {
         );
     }
     folder.edgelag("run s.toml").run().exits(0);
-    assert!(!folder.text("results/s/run.json").contains("warnings"));
+    let manifest: serde_json::Value =
+        serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    assert!(manifest.get("warnings").is_none());
 }
 
 /// 100 values of 1 kB a second are 0.8 Mbit/s.

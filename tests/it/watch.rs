@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use edgelag_experiment::{self as experiment, CaseTrials, Row, TrialId};
-use edgelag_report::live_metrics;
+use edgelag_report::live_figures;
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
 
@@ -63,15 +63,15 @@ fn estimates_are_updated_after_each_trial() {
 fn the_table_during_a_run_has_intervals_and_fits() {
     let scenario = lab::load(SMALL);
     let (tables, _) = seen(&scenario, 1, |outcomes: &[CaseTrials]| {
-        live_metrics(outcomes, 3)
+        live_figures(outcomes, 3)
     });
     assert!(
         tables.iter().all(|table| table.lines().count() == 3),
         "{tables:?}"
     );
-    assert!(tables[0].starts_with("kv · 1 of 4 trials"), "{}", tables[0]);
+    assert!(tables[0].starts_with("1 of 4 trials"), "{}", tables[0]);
     assert!(
-        !tables[0].contains('±') && tables[1..].iter().all(|table| table.contains('±')),
+        !tables[0].contains(" to ") && tables[1..].iter().all(|table| table.contains(" to ")),
         "{tables:?}"
     );
 }

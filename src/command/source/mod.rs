@@ -34,9 +34,9 @@ pub struct Loaded {
 }
 
 impl Loaded {
-    /// Prints the warnings and notes of the scenario.
+    /// Prints the notes of the scenario, and the warnings that an answer would not repeat.
     fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> Loaded {
-        let warnings = scenario.warnings();
+        let warnings = scenario.warnings_besides_answer();
         for warning in &warnings {
             print_message(&format!("warning: {warning}"));
         }

@@ -115,6 +115,17 @@ impl Figure {
         Figure::Origin,
     ];
 
+    /// The figures that describe a steady state, and are one row of the summary each.
+    pub const USUAL: [Figure; 7] = [
+        Figure::Stale,
+        Figure::READ_P50,
+        Figure::READ_P99,
+        Figure::WRITE_P50,
+        Figure::WRITE_P99,
+        Figure::Cost,
+        Figure::Hits,
+    ];
+
     /// [`Figure::LISTED`] and the load: each figure that has a name of its own.
     pub fn all_named() -> impl Iterator<Item = Figure> {
         Figure::LISTED.into_iter().chain([Figure::Load])

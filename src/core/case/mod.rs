@@ -38,8 +38,8 @@ pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection}
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
-    Better, EACH_LOCATION, IgnoredFailures, Independent, KEY_METRICS, KeyMetric, METRICS, Measure,
-    Metric, MetricName, MetricUnit, OpLabel, QuantityKind, RowSelection, Stat,
+    Better, EACH_LOCATION, Independent, METRICS, Measure, Metric, MetricName, MetricUnit, OpLabel,
+    RowSelection, Stat,
 };
 pub use namespace::{CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};

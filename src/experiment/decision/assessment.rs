@@ -155,12 +155,3 @@ fn all_exceeded_limits(case: &Case) -> Vec<ExceededLimit> {
         .flat_map(|position| exceeded_limits(case, NamespaceIx::from_position(position)))
         .collect()
 }
-
-/// The worst status of all cases that have goals; `None` if none has any.
-pub fn overall_status(assessments: &[Assessment]) -> Option<Status> {
-    assessments
-        .iter()
-        .filter(|assessment| !assessment.checks.is_empty())
-        .map(Assessment::status)
-        .max()
-}

@@ -1,13 +1,23 @@
-//! What follows from the estimates: figures, checks of goals, differences between cases, and which
-//! cases need more trials.
+//! What follows from the estimates: figures, checks of goals, which cases need more trials, and the
+//! verdict of a run. All of it is data; `report` puts it into words.
 
 pub(crate) mod assessment;
+pub(crate) mod caveats;
 pub(crate) mod checks;
+pub(crate) mod choice;
 pub(crate) mod compare;
+pub(crate) mod conclusion;
+pub(crate) mod differences;
 mod failover;
 pub(crate) mod figures;
-pub(crate) mod leaders;
-mod paired;
+pub(crate) mod findings;
 pub(crate) mod precision;
+pub(crate) mod profile;
+mod ranking;
 pub(crate) mod regret;
+pub(crate) mod rounding;
 pub(crate) mod search;
+pub(crate) mod shown;
+#[cfg(test)]
+mod tests;
+pub(crate) mod verdict;

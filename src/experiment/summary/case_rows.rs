@@ -135,7 +135,6 @@ impl<'a> NamespaceTrials<'a> {
         tallies: &[&LocationTally],
         location: Option<usize>,
     ) {
-        failures::add_useful(table, tallies);
         for op in OpKind::ALL {
             failures::add_failures(table, op, tallies, self.failures);
 

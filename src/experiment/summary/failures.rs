@@ -90,22 +90,6 @@ impl NamespaceFailures {
     }
 }
 
-/// Adds the share of all operations that were answered and, if they are reads, fresh.
-pub(super) fn add_useful(table: &mut ScopeTable, tallies: &[&LocationTally]) {
-    let counts = per_trial(tallies, |tally| {
-        let mut started = 0;
-        let mut answered: u64 = 0;
-        for op in OpKind::ALL {
-            started += tally.op(op).started();
-            answered += tally.op(op).latency.count();
-        }
-
-        let stale = tally.op(OpKind::Read).judged.stale;
-        (answered.saturating_sub(stale), started)
-    });
-    table.add_share(Measure::USEFUL, &counts);
-}
-
 /// Adds the answered operations per second.
 pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
     let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
@@ -149,7 +133,8 @@ pub(super) fn add_failures(
     }
 }
 
-pub(super) fn metric_of(failure: Failure) -> MetricName {
+/// The metric with the share of operations that fail in this way.
+pub(crate) fn metric_of(failure: Failure) -> MetricName {
     match failure {
         Failure::TimedOut => MetricName::TimedOut,
         Failure::Throttled => MetricName::Throttled,

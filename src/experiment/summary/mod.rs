@@ -29,6 +29,7 @@ use edgelag_core::case::{Measure, MetricName};
 
 pub use case_summary::{CaseSummary, TrialRows};
 pub use failures::FailureMetrics;
+pub(crate) use failures::metric_of;
 pub use row::{Row, RowKey};
 pub use servers::ServerTimeline;
 pub use system_limits::BeyondLimits;

@@ -152,10 +152,6 @@ impl EffectiveSample {
             // Replicas may lack what a fault has blocked until the trial ends.
             Independent::Writes if self.faults.is_some() && self.commits.is_finite() => self.trials,
             Independent::Writes => self.commits,
-            Independent::WritesOrOperations => {
-                let writes = self.count(Independent::Writes, operations);
-                writes.min(self.count(Independent::Operations, operations))
-            }
         };
         count.max(self.trials)
     }

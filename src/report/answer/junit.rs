@@ -1,108 +1,106 @@
-//! Goals as JUnit XML, which CI services show as tests. Differences between variants are in the
-//! output of tests that always pass: only goals decide about success, as for the exit code. The
-//! measured value is part of each test.
+//! The goals as JUnit XML, which CI services show as tests.
 
-use itertools::Itertools;
+use edgelag_experiment::{Check, Profile, Status};
+use edgelag_scenario::text::escape;
 use maud::{Markup, PreEscaped, html};
 
-use super::comparison::variant_differences;
-use super::goals::explain;
-use super::parts::partial_notice;
-use crate::Report;
-use edgelag_experiment::{Assessment, Check, Status};
-use edgelag_scenario::text::escape;
+use super::wording::{Wording, advice_and_reason, exceeded_limit, goal_in_brackets, label};
+use super::{Answer, DecidedRun, Extent};
 
-/// The JUnit XML document: one test for each verdict of a goal, and one for each compared variant.
-/// Missing trials are an error.
-pub fn junit(report: &Report) -> String {
-    let count = |verdict| {
-        report
-            .checks()
-            .filter(|(assessment, check)| assessment.status_of(check) == verdict)
-            .count()
-    };
-    let partial = partial_notice(report).map(|notice| {
-        html! {
-            testcase classname=(class_name(report, "")) name="all trials" {
-                error type="partial" message=(notice) {}
-            }
-            "\n"
+/// One test of the document.
+struct Test {
+    class: String,
+    name: String,
+    status: Status,
+    message: String,
+}
+
+/// The document, with the whole answer as its output. `name` is that of the scenario.
+///
+/// It has a test for each goal of the cases that decide the outcome, so it fails exactly if the
+/// exit code does: a case that misses a goal is no failure if another one can be chosen. An
+/// undecided goal is an error, and so are missing trials.
+pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
+    let wording = run.wording();
+    let mut tests = Vec::new();
+    for profile in &run.decision.profiles {
+        if Some(profile.assessment.status()) == run.decision.outcome {
+            let checks = profile.assessment.checks.iter();
+            tests.extend(checks.map(|check| Test::of(&wording, name, profile, check)));
         }
-    });
-    let (failures, errors) = (
-        count(Status::Misses),
-        count(Status::Undecided) + partial.iter().len(),
-    );
-    let suite = |name: &str, failures: usize, errors: usize, tests: &[Markup]| {
-        html! {
-            testsuite name=(name) tests=(tests.len()) failures=(failures) errors=(errors) {
-                "\n"
-                @for test in tests { (test) }
-            }
-            "\n"
-        }
-    };
-    let goals: Vec<Markup> = partial
-        .into_iter()
-        .chain(
-            report
-                .checks()
-                .map(|(assessment, check)| goal(report, assessment, check)),
-        )
-        .collect();
-    let differences = variant_differences(report);
-    let variants: Vec<Markup> = differences
-        .iter()
-        .map(|(title, lines)| variant(report, title, lines))
-        .collect();
+    }
+
+    let partial = run.partial_notice();
+    let with_status = |status| tests.iter().filter(|test| test.status == status).count();
+    let count = tests.len() + usize::from(partial.is_some());
+    let failures = with_status(Status::Misses);
+    let errors = with_status(Status::Undecided) + usize::from(partial.is_some());
+
     let document = html! {
         (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
-        testsuites name=(class_name(report, "")) tests=(goals.len() + variants.len())
-            failures=(failures)
-            errors=(errors) {
+        testsuites name=(escape(name)) tests=(count) failures=(failures) errors=(errors) {
             "\n"
-            (suite("goals", failures, errors, &goals))
-            @if !variants.is_empty() { (suite("comparison", 0, 0, &variants)) }
+            testsuite name="goals" tests=(count) failures=(failures) errors=(errors) {
+                "\n"
+                @if let Some(notice) = &partial {
+                    testcase classname=(escape(name)) name="all trials" {
+                        error type="partial" message=(notice) {}
+                    }
+                    "\n"
+                }
+                @for test in &tests { (test.to_markup()) "\n" }
+                system-out { "\n" (Answer::new(run, Extent::Usual).to_text(&[])) }
+                "\n"
+            }
+            "\n"
         }
         "\n"
     };
     document.into_string()
 }
 
-/// A goal. An undecided one is an error of the test.
-fn goal(report: &Report, assessment: &Assessment, check: &Check) -> Markup {
-    let name = format!(
-        "{} ({})",
-        check.goal.text,
-        check.goal.selection.figure.label()
-    );
-    let message = explain(assessment, check);
-    html! {
-        testcase classname=(class_name(report, &assessment.case)) name=(escape(&name)) {
-            @match assessment.status_of(check) {
-                Status::Meets => { system-out { (message) } }
-                Status::Misses => { failure type="misses" message=(message) {} }
-                Status::Undecided => { error type="undecided" message=(message) {} }
+impl Test {
+    fn of(wording: &Wording, scenario: &str, profile: &Profile, check: &Check) -> Test {
+        let assessment = &profile.assessment;
+        let class = match assessment.case.as_str() {
+            "" => scenario.to_owned(),
+            case => format!("{scenario}.{case}"),
+        };
+
+        let goal = &check.goal;
+        let value = match &check.value {
+            Ok(_) => wording.labelled(&[profile], &goal.selection),
+            Err(_) => label(&goal.selection),
+        };
+        let mut message = format!("{value} {}.", goal_in_brackets(goal));
+        if assessment.is_forbidden() {
+            message += &format!(" The system does not allow {}.", exceeded_limit(profile));
+        } else if check.status == Status::Undecided {
+            let (advice, reason) = advice_and_reason(check);
+            message += &format!(" {advice} {reason}");
+        }
+
+        Test {
+            class: escape(&class),
+            name: escape(&format!(
+                "{} ({})",
+                goal.text,
+                goal.selection.figure.label()
+            )),
+            status: assessment.status_of(check),
+            message,
+        }
+    }
+
+    fn to_markup(&self) -> Markup {
+        html! {
+            testcase classname=(self.class) name=(self.name) {
+                @match self.status {
+                    Status::Meets => { system-out { (self.message) } }
+                    Status::Misses => { failure type="misses" message=(self.message) {} }
+                    Status::Undecided => { error type="undecided" message=(self.message) {} }
+                }
             }
         }
-        "\n"
     }
-}
-
-fn variant(report: &Report, title: &str, differences: &str) -> Markup {
-    html! {
-        testcase classname=(class_name(report, "")) name=(escape(title)) {
-            system-out { "\n" (differences) }
-        }
-        "\n"
-    }
-}
-
-/// The scenario, and the case if there are several.
-fn class_name(report: &Report, case: &str) -> String {
-    let name = [report.scenario, case]
-        .into_iter()
-        .filter(|part| !part.is_empty())
-        .join(".");
-    escape(&name)
 }

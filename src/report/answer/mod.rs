@@ -1,18 +1,177 @@
-//! Sentences and tables for people, in the terminal, in Markdown, in JUnit XML and on the page.
+//! The answer of a run in words: verdict, warnings, one table, and what was simulated.
+//!
+//! Nothing is decided here. [`Answer::new`] words a [`Decision`]; terminal, Markdown, JUnit and the
+//! page only lay the answer out, so they cannot differ.
 
-mod beyond_limits;
-pub(crate) mod comparison;
-pub(crate) mod cost;
-pub(crate) mod details;
-pub(crate) mod goals;
+mod choice;
 pub(crate) mod junit;
-pub(crate) mod live_metrics;
-pub(crate) mod markdown;
-pub(crate) mod overview;
-pub(crate) mod parts;
-mod read_backs;
-mod recovery;
-mod server_load;
+pub(crate) mod live_figures;
+mod markdown;
+mod names;
+mod numbers;
+mod one_case;
+mod several_cases;
+mod simulated;
+mod statement;
+mod table;
+mod tables;
+mod terminal;
+mod text;
 mod uncertainty;
-pub(crate) mod verdict;
-mod visibility_note;
+mod warnings;
+mod wording;
+
+use edgelag_core::case::{Case, Figure};
+use edgelag_experiment::{Decision, Results, Verdict};
+use edgelag_scenario::Scenario;
+use serde::{Deserialize, Serialize};
+
+use names::Names;
+use numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
+pub use simulated::Fact;
+pub use statement::Statement;
+pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
+pub use tables::Extent;
+use wording::Wording;
+
+/// What a run says to its reader. `run.json` stores it for the page.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Answer {
+    /// The conclusion, in a few lines. If trials are missing, the first line says so.
+    pub verdict: Vec<Statement>,
+    /// What else could change the reader's decision; each text follows the word "Warning:".
+    pub warnings: Vec<String>,
+    /// The table, in several blocks if one is too wide or if its figures cover different times.
+    pub tables: Vec<Table>,
+    /// Sentences about what the table leaves out.
+    pub remarks: Vec<String>,
+    /// Each symbol that occurs in the table, with its meaning.
+    pub symbols: Vec<String>,
+    /// Users, store, faults and trials.
+    pub simulated: Vec<Fact>,
+    /// How far the round trips of the model are from real ones, for the page; `None` if the
+    /// scenario states them.
+    pub accuracy: Option<String>,
+    /// Whether the run is a single case with stale reads, which `edgelag why` can explain.
+    pub suggests_why: bool,
+}
+
+/// What an answer is about.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DecidedRun<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) results: &'a Results,
+    pub(crate) decision: &'a Decision,
+    /// Whether trials are missing.
+    pub(crate) is_partial: bool,
+}
+
+impl DecidedRun<'_> {
+    fn wording(&self) -> Wording<'_> {
+        Wording {
+            decision: self.decision,
+            names: Names::of(self.scenario, self.decision),
+        }
+    }
+
+    fn partial_notice(&self) -> Option<String> {
+        if !self.is_partial {
+            return None;
+        }
+        let finished: u64 = self
+            .results
+            .case_runs
+            .iter()
+            .map(|run| u64::from(run.trials))
+            .sum();
+        let asked: u64 = self
+            .scenario
+            .cases
+            .iter()
+            .map(|case| u64::from(case.trials))
+            .sum();
+
+        // `--until` asks for more trials than the scenario.
+        Some(if finished < asked {
+            format!("Partial results: only {finished} of {asked} trials have finished.")
+        } else {
+            format!("Partial results: the run was interrupted after {finished} trials.")
+        })
+    }
+}
+
+impl Answer {
+    pub(crate) fn new(run: DecidedRun, extent: Extent) -> Answer {
+        let decision = run.decision;
+        let wording = run.wording();
+        let positions = decision.profiles.iter().map(|profile| profile.position);
+        let cases: Vec<&Case> = positions
+            .map(|position| &run.scenario.cases[position])
+            .collect();
+
+        let mut verdict = Vec::from_iter(run.partial_notice().map(Statement::Sentence));
+        verdict.extend(verdict_in_words(&wording));
+        let caveats = decision.caveats.iter();
+        let warnings = caveats.map(|caveat| warnings::warning(&wording, caveat));
+
+        let mut tables = tables::tables(&wording, extent);
+        tables
+            .blocks
+            .extend(uncertainty::tables(&wording, run.results));
+
+        Answer {
+            verdict,
+            warnings: warnings.collect(),
+            symbols: symbols(&tables.blocks, &tables.remarks),
+            tables: tables.blocks,
+            remarks: tables.remarks,
+            simulated: simulated::facts(&wording, &cases, extent),
+            accuracy: simulated::accuracy(&cases),
+            suggests_why: matches!(&decision.profiles[..], [only] if only.number(Figure::Stale) > 0.0),
+        }
+    }
+}
+
+fn verdict_in_words(wording: &Wording) -> Vec<Statement> {
+    match &wording.decision.verdict {
+        Verdict::NoResults => {
+            let text = "No results: no operation started between warm-up and horizon.";
+            vec![Statement::Sentence(text.to_owned())]
+        }
+        Verdict::OneCase(findings) => one_case::verdict(wording, findings),
+        Verdict::Trends(figures) => several_cases::trends(wording, figures),
+        Verdict::Differences(all) => several_cases::differences(wording, all),
+        Verdict::Choice(choice) => choice::verdict(wording, choice),
+    }
+}
+
+/// The legend, with only the symbols that occur.
+fn symbols(tables: &[Table], remarks: &[String]) -> Vec<String> {
+    let rows = || tables.iter().flat_map(|table| &table.rows);
+    let cells = || rows().flat_map(|row| &row.cells);
+    let is_in_remarks = |symbol: &str| {
+        let after_space = format!(" {symbol}");
+        remarks.iter().any(|remark| remark.contains(&after_space))
+    };
+
+    let mut symbols = Vec::new();
+    for mark in Mark::ALL {
+        let is_in_table =
+            rows().any(|row| row.mark == Some(mark)) || cells().any(|cell| cell.mark == Some(mark));
+        if is_in_table || is_in_remarks(&mark.symbol().to_string()) {
+            symbols.push(format!("{} {}", mark.symbol(), mark.meaning()));
+        }
+    }
+
+    let prefixes = [
+        (UNCERTAIN, "uncertain"),
+        (AT_LEAST, "at least (the run was too short)"),
+        (NOT_SIMULATED, "not simulated"),
+    ];
+    for (prefix, meaning) in prefixes {
+        if cells().any(|cell| cell.text.starts_with(prefix)) || is_in_remarks(prefix) {
+            symbols.push(format!("{prefix} {meaning}"));
+        }
+    }
+    symbols
+}

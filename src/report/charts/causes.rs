@@ -4,9 +4,9 @@ use itertools::Itertools;
 
 use super::colours::Colours;
 use super::engine::{Dot, DotGroup, Figure, Heat, HeatCell, HeatRow, Order, Panel, Scale, Unit};
+use super::names::curve_name;
 use super::{axis, dots, figure, name_or_default};
-use crate::Report;
-use crate::answer::overview::curve_name;
+use crate::contents::Report;
 use crate::text::format::percent;
 use edgelag_core::truth::Cause;
 use edgelag_experiment::Curves;

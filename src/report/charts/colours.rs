@@ -1,11 +1,7 @@
 //! One colour for each system, the same in all charts of a report.
 
-use itertools::Itertools;
-
 use super::engine::Tint;
-use super::reads_scatter::{reads, unbeaten};
-use crate::Report;
-use crate::answer::verdict::winners;
+use crate::contents::Report;
 use edgelag_experiment::Row;
 
 /// The systems with a colour of their own, each with its case and its namespace. The position
@@ -13,27 +9,14 @@ use edgelag_experiment::Row;
 pub(super) struct Colours<'r>(Vec<(&'r str, &'r str)>);
 
 impl<'r> Colours<'r> {
-    /// If the systems are more than the colours, those that the answer names come first, then those
-    /// that no other one beats.
+    /// If the systems are more than the colours, the first ones get them.
     pub(super) fn new(report: &'r Report) -> Colours<'r> {
-        let all = || {
-            report
-                .curves
-                .iter()
+        let first = report.curves.iter().take(Tint::SYSTEMS);
+        Colours(
+            first
                 .map(|curves| (&*curves.case, &*curves.namespace))
-        };
-        let mut named = Vec::new();
-        if report.curves.len() > Tint::SYSTEMS {
-            named.extend(winners(report));
-            named.extend(unbeaten(&reads(report)).map(|case| case.system));
-        }
-        let mut chosen: Vec<_> = named
-            .into_iter()
-            .chain(all().take(Tint::SYSTEMS))
-            .unique()
-            .collect();
-        chosen.truncate(Tint::SYSTEMS);
-        Colours(all().filter(|system| chosen.contains(system)).collect())
+                .collect(),
+        )
     }
 
     /// The colour of a system.

@@ -4,23 +4,22 @@ use itertools::Itertools;
 
 use super::colours::Colours;
 use super::engine::{DotGroup, Figure, Order, Scale, Unit};
-use super::{axis, case_dot, dots, figure};
-use crate::Report;
-use crate::answer::cost::totals;
+use super::{axis, dot, dots, figure};
+use crate::contents::Report;
 use crate::text::names::namespace_label;
+use edgelag_core::case::Measure;
 use edgelag_experiment::Row;
 
 /// The total cost of each case. `None` for a single case or without prices.
 pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
-    let totals: Vec<&Row> = totals(report).collect();
+    let totals: Vec<&Row> = report.summary.overall(Measure::MONTHLY_COST).collect();
     let first = totals.first()?;
     if totals.iter().all(|total| total.case == first.case) {
         return None;
     }
-    let ranked = report.comparable(first.measure());
     let group = |namespace: Option<&str>| {
         let own = totals.iter().filter(|total| total.namespace() == namespace);
-        let rows = own.map(|total| case_dot(colours, &ranked, total)).collect();
+        let rows = own.map(|total| dot(colours, &total.case, total)).collect();
         DotGroup {
             name: namespace_label(namespace).to_owned(),
             rows,

@@ -1,8 +1,8 @@
 //! Charts as files.
 
 use super::engine;
-use crate::answer::parts::Part;
-use crate::{Report, ResultFile};
+use crate::contents::{Report, ResultFile};
+use crate::text::part::Part;
 use edgelag_core::base::parallel;
 
 /// Whether this build can draw PNG charts.
@@ -19,15 +19,8 @@ pub(crate) fn charts(report: &Report, with_png: bool) -> (Vec<ResultFile>, Vec<P
         if with_png && HAS_PNG {
             files.push((format!("{name}.png"), engine::png(&figure)));
         }
-        // Two charts can show the same finding.
-        let is_repeated = parts.iter().any(|part: &Part| part.title == figure.title);
-        let kind = figure.subtitle.split(" · ").next().filter(|_| is_repeated);
-        let title = kind.map_or_else(
-            || figure.title.clone(),
-            |kind| format!("{} · {kind}", figure.title),
-        );
         parts.push(Part {
-            title,
+            title: figure.title,
             picture: Some(picture),
             ..Part::default()
         });

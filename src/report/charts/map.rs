@@ -3,7 +3,7 @@
 use super::colours::Colours;
 use super::engine::{Figure, Panel, Place, WorldMap};
 use super::figure;
-use crate::Report;
+use crate::contents::Report;
 use crate::text::format::{percent, seconds};
 use crate::text::names::city;
 use edgelag_core::case::Measure;

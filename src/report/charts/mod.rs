@@ -3,20 +3,17 @@
 mod causes;
 mod colours;
 mod comparison_chart;
-mod comparison_heat;
 mod cost;
 pub(crate) mod drawn;
 pub mod engine;
-mod findings;
 mod map;
+mod names;
 mod random_faults;
-mod reads_scatter;
 mod sweep;
 mod timeline;
 mod tradeoff;
 
-use crate::Report;
-use crate::answer::overview::{curve_name, namespaces};
+use crate::contents::Report;
 use crate::text::format::join_names;
 use colours::Colours;
 use edgelag_core::case::{Measure, MetricName};
@@ -25,48 +22,36 @@ use edgelag_experiment::{CurvePoint, Curves, Row};
 use engine::{
     Axis, Dot, DotGroup, Dots, Figure, Lines, Order, Panel, Scale, Series, Shape, Tint, Unit,
 };
+use names::{curve_name, namespaces};
 
-/// A chart: its file name without the extension, the function that draws it, and its finding.
-type Chart = (
-    &'static str,
-    fn(&Report, &Colours) -> Option<Figure>,
-    fn(&Report) -> Option<String>,
-);
+/// A chart: its file name without the extension, and the function that draws it.
+type Chart = (&'static str, fn(&Report, &Colours) -> Option<Figure>);
 
 /// All charts.
 const CHARTS: [Chart; 13] = [
-    ("map", map::map, findings::stale_places),
-    ("tradeoff", tradeoff::tradeoff, findings::tradeoff),
-    ("comparison", comparison, findings::comparison),
-    ("latency_cdf", latency_cdf, findings::latency),
-    ("staleness_cdf", staleness_cdf, findings::staleness),
-    ("visibility", visibility, findings::visibility),
-    ("propagation", propagation, findings::propagation),
-    ("causes", causes::causes, findings::main_cause),
-    ("locations", locations, findings::slow_places),
-    ("cases", cases, findings::cases),
-    ("cost", cost::cost, findings::cheapest),
-    ("sweep", sweep::sweep, findings::sweep),
-    ("timeline", timeline::timeline, findings::over_time),
+    ("map", map::map),
+    ("tradeoff", tradeoff::tradeoff),
+    ("comparison", comparison_chart::comparison),
+    ("latency_cdf", latency_cdf),
+    ("staleness_cdf", staleness_cdf),
+    ("visibility", visibility),
+    ("propagation", propagation),
+    ("causes", causes::causes),
+    ("locations", locations),
+    ("cases", cases),
+    ("cost", cost::cost),
+    ("sweep", sweep::sweep),
+    ("timeline", timeline::timeline),
 ];
 
-/// The charts for which the report has data. Their titles state what they show.
+/// The charts for which the report has data. Their titles draw no conclusion: that is left to the
+/// answer, which they could contradict.
 pub(super) fn figures(report: &Report) -> Vec<(&'static str, Figure)> {
     let colours = Colours::new(report);
-    let drawn = CHARTS.iter().filter_map(|(name, draw, finding)| {
-        Some((*name, stating(finding(report), draw(report, &colours)?)))
-    });
-    drawn.collect()
-}
-
-/// The figure with its finding as title. Its own title, which describes it, goes into the subtitle.
-fn stating(finding: Option<String>, figure: Figure) -> Figure {
-    let Some(title) = finding else { return figure };
-    Figure {
-        title,
-        subtitle: format!("{} · {}", figure.title, figure.subtitle),
-        ..figure
-    }
+    let drawn = CHARTS.iter();
+    drawn
+        .filter_map(|(name, draw)| Some((*name, draw(report, &colours)?)))
+        .collect()
 }
 
 /// Whether this is the file name of a chart in a results folder.
@@ -75,11 +60,6 @@ pub(super) fn is_chart(name: &str) -> bool {
         .strip_suffix(".svg")
         .or_else(|| name.strip_suffix(".png"));
     chart.is_some_and(|chart| CHARTS.iter().any(|(known, ..)| *known == chart))
-}
-
-fn comparison(report: &Report, colours: &Colours) -> Option<Figure> {
-    let (title, note, panels) = comparison_chart::content(report, colours);
-    figure(report, title, &note, panels)
 }
 
 fn figure(report: &Report, title: &str, note: &str, panels: Vec<Panel>) -> Option<Figure> {
@@ -412,21 +392,6 @@ fn dot(colours: &Colours, label: &str, row: &Row) -> Dot {
     }
 }
 
-/// The dot of a case. Its label says if the answer does not rank it by this metric, so that nobody
-/// takes it for the best.
-fn case_dot(colours: &Colours, ranked: &[&Row], row: &Row) -> Dot {
-    let is_ranked = ranked.iter().any(|other| std::ptr::eq(*other, row));
-    dot(
-        colours,
-        &format!(
-            "{}{}",
-            row.case,
-            if is_ranked { "" } else { " (not ranked)" }
-        ),
-        row,
-    )
-}
-
 /// A dot for each row of the summary with that measure, and a group for each
 /// namespace.
 fn dot_panels(
@@ -529,12 +494,11 @@ fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
         .windows(2)
         .all(|runs| runs[0].trials == runs[1].trials);
     let plots = [STALE, FRESH_AT_COMMIT, READ_P99, WRITE_P99, HITS];
-    let ranked = plots.map(|(key, ..)| report.comparable(key)).concat();
     let panels = dot_panels(
         report,
         &plots,
         true,
-        |row| case_dot(colours, &ranked, row),
+        |row| dot(colours, &row.case, row),
         |row| row.is_overall() && (row.estimate.interval.is_some() || have_same_trials),
     );
     let row_kind = if report.comparison.is_some() {
@@ -544,7 +508,7 @@ fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
     };
     figure(
         report,
-        &format!("Key figures by {row_kind}"),
+        &format!("Key figures by {row_kind}, over the whole run"),
         "Line: 95 % interval over trials",
         panels,
     )

@@ -5,27 +5,27 @@ use indexmap::IndexMap;
 use super::colours::Colours;
 use super::engine::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use super::{axis, curve, figure, lines};
-use crate::Report;
+use crate::contents::Report;
 use crate::files::sweep::{cases, positions};
-use crate::text::key_metrics::{KeyMetric, QuantityKind, capitalised};
-use edgelag_core::case::{Measure, SweepAxis, Unit as FigureUnit};
+use crate::text::format::capitalised;
+use edgelag_core::case::{self, SweepAxis};
 use edgelag_core::stats::Estimate;
 
 /// The most panels that fit a page. The figures of goals come first.
 const MAX_PANELS: usize = 4;
-/// The metrics that fill the remaining panels.
-const DEFAULTS: [Measure; 5] = [
-    Measure::STALE_READS,
-    Measure::MONTHLY_COST,
-    Measure::READ_P99,
-    Measure::WRITE_P99,
-    Measure::EDGE_HITS,
+/// The figures that fill the remaining panels.
+const DEFAULTS: [case::Figure; 5] = [
+    case::Figure::Stale,
+    case::Figure::Cost,
+    case::Figure::READ_P99,
+    case::Figure::WRITE_P99,
+    case::Figure::Hits,
 ];
 
 /// The content of a panel.
 struct PanelSpec<'r> {
     title: String,
-    quantity: QuantityKind,
+    unit: case::Unit,
     values: Vec<CaseValue<'r>>,
     reference_lines: Vec<ReferenceLine>,
 }
@@ -72,7 +72,7 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
             .entry((&goal.text, figure))
             .or_insert_with(|| PanelSpec {
                 title: capitalised(&figure.label()),
-                quantity: quantity(figure.unit()),
+                unit: figure.unit(),
                 values: Vec::new(),
                 reference_lines: vec![ReferenceLine {
                     at: goal.limit,
@@ -88,29 +88,24 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
         }
     }
 
-    let has_goal = |measure: Measure| {
-        by_goal
-            .keys()
-            .any(|(_, figure)| figure.main_measure() == measure)
-    };
+    let has_goal = |subject| by_goal.keys().any(|(_, figure)| *figure == subject);
     let defaults: Vec<PanelSpec> = DEFAULTS
         .into_iter()
-        .filter(|&measure| !has_goal(measure))
-        .filter_map(KeyMetric::of)
-        .map(|key_metric| default_panel_spec(report, key_metric))
+        .filter(|&subject| !has_goal(subject))
+        .map(|subject| default_panel_spec(report, subject))
         .collect();
     by_goal.into_values().chain(defaults).collect()
 }
 
-fn default_panel_spec<'r>(report: &'r Report, key_metric: &KeyMetric) -> PanelSpec<'r> {
-    let mut title = capitalised(key_metric.name);
-    if key_metric.quantity == QuantityKind::Dollars {
+fn default_panel_spec<'r>(report: &'r Report, subject: case::Figure) -> PanelSpec<'r> {
+    let mut title = capitalised(&subject.label());
+    if subject.unit() == case::Unit::Dollars {
         title.push_str(", USD");
     }
 
     let values = report
         .summary
-        .overall(key_metric.measure)
+        .overall(subject.main_measure())
         .map(|row| CaseValue {
             case: &row.case,
             namespace: row.scope().namespace_or_star(),
@@ -118,25 +113,17 @@ fn default_panel_spec<'r>(report: &'r Report, key_metric: &KeyMetric) -> PanelSp
         });
     PanelSpec {
         title,
-        quantity: key_metric.quantity,
+        unit: subject.unit(),
         values: values.collect(),
         reference_lines: Vec::new(),
     }
 }
 
-fn quantity(unit: FigureUnit) -> QuantityKind {
+fn scale_of(unit: case::Unit) -> (Scale, Unit) {
     match unit {
-        FigureUnit::Seconds => QuantityKind::Seconds,
-        FigureUnit::Share => QuantityKind::Share,
-        _ => QuantityKind::Count,
-    }
-}
-
-fn scale_of(quantity: QuantityKind) -> (Scale, Unit) {
-    match quantity {
-        QuantityKind::Share => (Scale::Linear, Unit::Share),
-        QuantityKind::Seconds => (Scale::Log, Unit::Seconds),
-        QuantityKind::Count | QuantityKind::Dollars => (Scale::Linear, Unit::Number),
+        case::Unit::Share => (Scale::Linear, Unit::Share),
+        case::Unit::Seconds => (Scale::Log, Unit::Seconds),
+        _ => (Scale::Linear, Unit::Number),
     }
 }
 
@@ -192,7 +179,7 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
         series.points.sort_by(|a, b| a.0.total_cmp(&b.0));
         series.band.sort_by(|a, b| a.0.total_cmp(&b.0));
     }
-    let (scale, unit) = scale_of(spec.quantity);
+    let (scale, unit) = scale_of(spec.unit);
     let lines = lines(axis_of(swept_axis), axis(&spec.title, scale, unit), series)?;
     Some(Panel::Lines(Lines {
         reference_lines: spec.reference_lines,

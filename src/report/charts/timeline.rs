@@ -2,9 +2,9 @@
 
 use super::colours::Colours;
 use super::engine::{Figure, Lines, Panel, Scale, Shade, ShadedPeriod, Shape, Unit};
+use super::names::curve_name;
 use super::{axis, curve, figure, lines, name_or_default, random_faults};
-use crate::Report;
-use crate::answer::overview::curve_name;
+use crate::contents::Report;
 use edgelag_experiment::{CurvePoint, Map, TimelineMetric};
 
 pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {

@@ -352,8 +352,8 @@ pub static TABLES: &[TableFile] = &[
             CI_HI,
             &column(
                 "verdict",
-                "Which variant is better, or whether the difference is significant; after `; `, \
-                 which variant leaves too many operations unanswered for a verdict",
+                "`b lower` or `b higher` if the difference is significant, else \
+                 `no significant difference` or `identical`",
             ),
             TRIALS_NEEDED,
         ],

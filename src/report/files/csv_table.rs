@@ -1,7 +1,7 @@
 //! Writes tables as CSV.
 
 use super::columns::header;
-use crate::ResultFile;
+use crate::contents::ResultFile;
 use edgelag_core::case::SweepAxis;
 
 /// Writes a table of [`TABLES`](crate::TABLES).

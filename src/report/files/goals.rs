@@ -1,8 +1,8 @@
 //! `goals.csv`: how each case does against each goal, and its objective.
 
 use super::csv_table::csv;
+use crate::contents::{Report, ResultFile};
 use crate::text::format::{csv_interval, csv_number, csv_text};
-use crate::{Report, ResultFile};
 use edgelag_core::case::{Objective, Selection};
 use edgelag_experiment::{Assessment, Check, FigureValue, Regret, regrets};
 

@@ -1,8 +1,8 @@
 //! The tables of locations, links, faults and recoveries.
 
 use super::csv_table::csv;
+use crate::contents::{Report, ResultFile};
 use crate::text::format::{csv_estimate, csv_number, csv_text};
-use crate::{Report, ResultFile};
 use edgelag_core::base::geography::Coordinates;
 use edgelag_experiment::{Map, MapLocation};
 

@@ -4,7 +4,6 @@ pub(crate) mod columns;
 pub(crate) mod csv_table;
 mod goals;
 pub(crate) mod history;
-pub(crate) mod manifest;
 mod map;
 pub(crate) mod scenario_input;
 pub(crate) mod sweep;

@@ -1,9 +1,10 @@
-//! `sweep.csv`: the key metrics and the rows behind the goals, by the values of the sweep.
+//! `sweep.csv`: the estimates over all locations and those behind the goals, by the values of the
+//! sweep.
 
 use super::csv_table::csv_by_axes;
+use crate::contents::{Report, ResultFile};
 use crate::text::format::{csv_estimate, csv_number, csv_text};
-use crate::{Report, ResultFile};
-use edgelag_core::case::{KeyMetric, SweepAxis};
+use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Check, Row};
 
 /// One row for each estimate, with a column for each axis; numbers are in s, 1/s, B or 1.
@@ -66,7 +67,6 @@ pub(crate) fn positions(axes: &[SweepAxis], case: usize) -> Vec<usize> {
 }
 
 fn is_included(row: &Row, checks: &[Check]) -> bool {
-    let is_key_metric = row.is_overall() && KeyMetric::of(row.measure()).is_some();
     let is_behind_goal = |check: &Check| {
         check
             .goal
@@ -79,5 +79,5 @@ fn is_included(row: &Row, checks: &[Check]) -> bool {
                 .as_ref()
                 .is_ok_and(|value| value.location.as_deref() == row.location())
     };
-    is_key_metric || checks.iter().any(is_behind_goal)
+    row.is_overall() || checks.iter().any(is_behind_goal)
 }

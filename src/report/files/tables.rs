@@ -4,11 +4,10 @@ use super::csv_table::csv;
 use super::goals;
 use super::map;
 use super::sweep;
-use crate::answer::comparison::verdict_cell;
+use crate::contents::{Report, ResultFile};
 use crate::text::format::{
     csv_estimate, csv_interval, csv_number, csv_number_short, csv_text, instant,
 };
-use crate::{Report, ResultFile};
 use edgelag_core::base::parallel;
 use edgelag_core::case::MetricUnit;
 use edgelag_core::stats::Estimate;
@@ -57,7 +56,7 @@ fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
         let needed = difference
             .additional_trials
             .map_or_else(String::new, |more| more.to_string());
-        line.extend([lo, hi, verdict_cell(row), needed]);
+        line.extend([lo, hi, row.verdict.name().to_owned(), needed]);
         line
     });
     csv("comparison.csv", rows)

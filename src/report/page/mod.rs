@@ -1,5 +1,6 @@
 //! `report.html`: the parts of a report as one page that needs no other file.
 
+mod answer;
 mod assets;
 mod embedded;
 mod head;
@@ -12,9 +13,10 @@ use serde::Deserialize;
 use thiserror::Error;
 
 use crate::TABLES;
-use crate::answer::parts::Part;
+use crate::answer::Answer;
 use crate::text::format::seconds;
-use crate::text::grid::{Cell, Grid};
+use crate::text::grid::Grid;
+use crate::text::part::Part;
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
 pub(crate) use embedded::svg_element;
 pub use embedded::{csp_hash, embedded};
@@ -50,6 +52,8 @@ pub struct PageContent {
     command: String,
     seed: Option<u64>,
     cases: Vec<CaseInfo>,
+    /// `None` in a folder that only `why` has written, whose first part takes its place.
+    answer: Option<Answer>,
     parts: Vec<Part>,
     files: Vec<String>,
     /// SVG by file name.
@@ -91,10 +95,10 @@ impl PageContent {
             "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri \
              'none'; form-action 'none'"
         );
-        let (answer, others) = self
-            .parts
-            .split_first()
-            .map_or((None, &[][..]), |(a, b)| (Some(a), b));
+        let (first, others) = match self.parts.split_first() {
+            Some((first, others)) if self.answer.is_none() => (Some(first), others),
+            _ => (None, &self.parts[..]),
+        };
         let document = html! {
             (DOCTYPE)
             html lang="en" {
@@ -103,9 +107,10 @@ impl PageContent {
                     main {
                         h1 dir="auto" { (heading) }
                         @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
-                        @if let Some(answer) = answer { section #answer {
-                            @if !answer.title.is_empty() { h2 dir="auto" { (answer.title) } }
-                            (content(answer, &self.pictures))
+                        @if let Some(stored) = &self.answer { (answer::answer(stored)) }
+                        @if let Some(first) = first { section #answer {
+                            @if !first.title.is_empty() { h2 dir="auto" { (first.title) } }
+                            (content(first, &self.pictures))
                         } }
                         @if !self.warnings.is_empty() {
                             div .notice {
@@ -203,11 +208,6 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
 }
 
 fn table(Grid { rows, .. }: &Grid) -> Markup {
-    let cell = |Cell { text, is_best }: &Cell| {
-        html! {
-            td class=[is_best.then_some("best")] dir="auto" { (text) }
-        }
-    };
     let (headings, rows) = rows
         .split_first()
         .map_or((&[][..], &[][..]), |(first, rows)| (&first[..], rows));
@@ -221,7 +221,7 @@ fn table(Grid { rows, .. }: &Grid) -> Markup {
                             @if let Some(name) = row.first() {
                                 th scope="row" dir="auto" { (name.text) }
                             }
-                            @for value in row.iter().skip(1) { (cell(value)) }
+                            @for value in row.iter().skip(1) { td dir="auto" { (value.text) } }
                         }
                     }
                 }

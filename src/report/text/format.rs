@@ -4,7 +4,6 @@ use edgelag_core::base::math::{log10, power_of_ten};
 use edgelag_core::base::words::format_trimmed;
 use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::Row;
 
 /// For CSV: nine significant digits, `.` as decimal point, no exponent, independent of the locale.
 pub(crate) fn csv_number(value: f64) -> String {
@@ -164,11 +163,6 @@ pub(crate) fn formatter(unit: MetricUnit, stat: Stat) -> fn(f64) -> String {
     }
 }
 
-/// The text format of the values of a row.
-pub(crate) fn row_formatter(row: &Row) -> fn(f64) -> String {
-    formatter(row.unit(), row.stat())
-}
-
 /// A value with its confidence interval: the half-width if it is symmetric, otherwise both ends, or
 /// the single bound of a share of 0 or 1.
 pub(crate) fn format_estimate(estimate: &Estimate, format_value: fn(f64) -> String) -> String {
@@ -263,6 +257,15 @@ pub(crate) fn join_names(name: &str, detail: &str) -> String {
         " · "
     };
     format!("{name}{separator}{detail}")
+}
+
+/// The text with a capital first letter.
+pub(crate) fn capitalised(text: &str) -> String {
+    let mut characters = text.chars();
+    match characters.next() {
+        Some(first) => first.to_uppercase().chain(characters).collect(),
+        None => String::new(),
+    }
 }
 
 #[cfg(test)]

@@ -6,63 +6,20 @@ use unicode_width::UnicodeWidthStr;
 
 use edgelag_scenario::text::escape;
 
-/// Lengths to which names in the first column are shortened; the first length with which all
-/// columns fit is used.
-const NAME_LENGTHS: [usize; 4] = [40, 32, 28, 24];
 const GAP: &str = "  ";
-
-/// The codes before and after a highlighted text: bold green. Where there is no terminal, the
-/// command removes them.
-pub const HIGHLIGHT: [&str; 2] = ["\u{1b}[1;32m", "\u{1b}[0m"];
 
 /// A cell of a table. Names may come from untrusted files, so hidden characters are escaped before
 /// widths are measured.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[serde(from = "StoredCell", into = "StoredCell")]
+#[serde(transparent)]
 pub(crate) struct Cell {
     pub(crate) text: String,
-    /// Whether it holds the best value of its metric.
-    pub(crate) is_best: bool,
-}
-
-/// A cell in `run.json`.
-#[derive(Serialize, Deserialize)]
-#[serde(untagged)]
-enum StoredCell {
-    Plain(String),
-    Best { best: String },
-}
-
-impl From<Cell> for StoredCell {
-    fn from(Cell { text, is_best }: Cell) -> StoredCell {
-        if is_best {
-            StoredCell::Best { best: text }
-        } else {
-            StoredCell::Plain(text)
-        }
-    }
-}
-
-impl From<StoredCell> for Cell {
-    fn from(cell: StoredCell) -> Cell {
-        match cell {
-            StoredCell::Plain(text) => Cell {
-                text,
-                is_best: false,
-            },
-            StoredCell::Best { best: text } => Cell {
-                text,
-                is_best: true,
-            },
-        }
-    }
 }
 
 impl From<String> for Cell {
     fn from(text: String) -> Cell {
         Cell {
             text: escape(&text),
-            is_best: false,
         }
     }
 }
@@ -92,55 +49,9 @@ impl Grid {
         }
     }
 
-    /// A table of texts below a header; `None` without rows.
-    pub(crate) fn of<const N: usize>(
-        header: [&str; N],
-        rows: impl Iterator<Item = [String; N]>,
-    ) -> Option<Grid> {
-        let rows = std::iter::once(header.map(str::to_owned)).chain(rows);
-        Some(Grid::new(
-            rows.map(|row| row.map(Cell::from).to_vec()).collect(),
-        ))
-        .filter(|grid| grid.rows.len() > 1)
-    }
-
-    /// The table with rows as columns.
-    pub(crate) fn transposed(&self) -> Grid {
-        let columns = 0..self.rows.first().map_or(0, Vec::len);
-        let column = |at: usize| self.rows.iter().map(|row| row[at].clone()).collect();
-        Grid::new(columns.map(column).collect())
-    }
-
-    /// Adds a column on the right, with its header first.
-    pub(crate) fn with_column(mut self, cells: impl IntoIterator<Item = Cell>) -> Grid {
-        self.rows
-            .iter_mut()
-            .zip(cells)
-            .for_each(|(row, cell)| row.push(cell));
-        self
-    }
-
     /// Whether the table fits a terminal of this width.
     pub(crate) fn fits(&self, width: usize) -> bool {
         total_width(&self.widths()) <= width
-    }
-
-    /// The table with shortened names, and without as many of the last columns as necessary to fit
-    /// a terminal.
-    pub(crate) fn fitted(mut self, width: usize) -> Grid {
-        for length in NAME_LENGTHS {
-            let names = self.rows.iter_mut().filter_map(|row| row.first_mut());
-            names.for_each(|name| name.text = shorten(&name.text, length));
-            if self.fits(width) {
-                return self;
-            }
-        }
-        while !self.fits(width) && self.widths().len() > 2 {
-            self.rows
-                .iter_mut()
-                .for_each(|row| row.truncate(row.len() - 1));
-        }
-        self
     }
 
     /// All columns as text. Those that do not fit side by side follow below, again with the names
@@ -217,24 +128,21 @@ impl Grid {
             .collect()
     }
 
-    /// Aligned columns, with a line below the header. The best values are highlighted.
-    pub(crate) fn to_text(&self) -> String {
+    /// Aligned columns, with a line below the header.
+    fn to_text(&self) -> String {
         let widths = self.widths();
-        let format_row =
-            |row: &Vec<Cell>| {
-                let mut cells = row.iter().zip(&widths).enumerate().map(
-                    |(at, (Cell { text, is_best }, width))| {
-                        let padding = " ".repeat(width - text.width());
-                        let [on, off] = if *is_best { HIGHLIGHT } else { ["", ""] };
-                        if at == 0 {
-                            format!("{on}{text}{off}{padding}")
-                        } else {
-                            format!("{padding}{on}{text}{off}")
-                        }
-                    },
-                );
-                cells.join(GAP).trim_end().to_owned()
-            };
+        let format_row = |row: &Vec<Cell>| {
+            let mut cells = Vec::new();
+            for (Cell { text }, width) in row.iter().zip(&widths) {
+                let padding = " ".repeat(width - text.width());
+                if cells.is_empty() {
+                    cells.push(format!("{text}{padding}"));
+                } else {
+                    cells.push(format!("{padding}{text}"));
+                }
+            }
+            cells.join(GAP).trim_end().to_owned()
+        };
         let mut lines: Vec<String> = self.rows.iter().map(format_row).collect();
         lines.insert(
             self.heading_rows.min(lines.len()),
@@ -243,18 +151,11 @@ impl Grid {
         lines.join("\n")
     }
 
-    /// A Markdown table. The best values are bold.
+    /// A Markdown table.
     pub(crate) fn to_markdown(&self) -> String {
         let format_row = |row: &Vec<Cell>| {
-            let cells = row.iter().map(|Cell { text, is_best }| {
-                let text = escape_markdown(text);
-                if *is_best {
-                    format!(" **{text}** |")
-                } else {
-                    format!(" {text} |")
-                }
-            });
-            format!("|{}", cells.collect::<String>())
+            let mut cells = row.iter().map(|cell| escape_markdown(&cell.text));
+            format!("| {} |", cells.join(" | "))
         };
         let mut lines: Vec<String> = self.rows.iter().map(format_row).collect();
         let columns = self.rows.first().map_or(0, Vec::len);
@@ -298,34 +199,26 @@ mod tests {
     use super::*;
 
     fn grid() -> Grid {
-        let best = Cell {
-            text: "0 %".to_owned(),
-            is_best: true,
-        };
         Grid::new(vec![
             vec!["".into(), "stale reads".into(), "read p50".into()],
-            vec!["東京".into(), best, "4.5 ms".into()],
+            vec!["東京".into(), "0 %".into(), "4.5 ms".into()],
             vec!["a|b".into(), "12.5 %".into(), "217 ms".into()],
         ])
     }
 
     #[test]
     fn columns_are_aligned_by_their_width_on_the_screen() {
-        let [on, off] = HIGHLIGHT;
-        let expected = format!(
-            "      stale reads  read p50\n───────────────────────────\n東京          {on}0 %{off}    \
+        let expected = "      stale reads  read p50\n───────────────────────────\n東京          0 %    \
              4.5 ms\n\
-             a|b        12.5 %    217 ms"
-        );
+             a|b        12.5 %    217 ms";
         assert_eq!(grid().to_text(), expected);
-        assert_eq!(grid().transposed().transposed(), grid());
     }
 
     #[test]
-    fn markdown_escapes_names_and_marks_the_best_value() {
+    fn markdown_escapes_names() {
         assert_eq!(
             grid().to_markdown(),
-            "|  | stale reads | read p50 |\n|---|---:|---:|\n| 東京 | **0 %** | 4.5 ms |\n| a\\|b | \
+            "|  | stale reads | read p50 |\n|---|---:|---:|\n| 東京 | 0 % | 4.5 ms |\n| a\\|b | \
              12.5 % | 217 ms |"
         );
     }
@@ -350,7 +243,7 @@ mod tests {
 
     /// Names of 64 characters, and more columns than fit.
     #[test]
-    fn wide_tables_are_cut_to_the_terminal() {
+    fn wide_tables_continue_in_further_blocks() {
         let row = |name: &str| {
             std::iter::once(name.into())
                 .chain((0..9).map(|_| "1234567890".into()))
@@ -361,20 +254,8 @@ mod tests {
             row(&format!("{}{}", "a".repeat(32), "b".repeat(32))),
         ]);
         assert!(!grid.fits(80));
-        let blocks = grid.clone().into_blocks(80);
+        let blocks = grid.into_blocks(80);
         assert!(blocks.lines().all(|line| line.width() <= 80), "{blocks}");
         assert_eq!(blocks.matches("1234567890").count(), 18, "{blocks}");
-        let text = grid.fitted(80).to_text();
-        assert!(text.lines().all(|line| line.width() <= 80), "{text}");
-        assert!(
-            text.contains(&format!("{}…{}", "a".repeat(12), "b".repeat(11))),
-            "{text}"
-        );
-        assert_eq!(
-            text.lines()
-                .last()
-                .map(|line| line.matches("1234567890").count()),
-            Some(4)
-        );
     }
 }

@@ -2,6 +2,6 @@
 
 pub(crate) mod format;
 pub(crate) mod grid;
-pub(crate) mod key_metrics;
 pub(crate) mod names;
+pub(crate) mod part;
 pub(crate) mod shell;

@@ -5,11 +5,11 @@ mod causes;
 
 use serde_json::json;
 
-use crate::answer::parts::Part;
 use crate::charts::engine::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
 use crate::charts::{axis, lines};
 use crate::text::format::{format_estimate, formatter, percentage_points};
 use crate::text::grid::Grid;
+use crate::text::part::Part;
 use causes::differences;
 use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::dist::PercentileKey;

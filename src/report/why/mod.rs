@@ -14,9 +14,9 @@ mod sentences;
 mod table;
 mod verdict;
 
-use crate::ResultFile;
-use crate::answer::parts::Part;
 use crate::charts::engine;
+use crate::contents::ResultFile;
+use crate::text::part::Part;
 use edgelag_experiment::why::{Explanation, TrialContext, TypicalRead};
 use edgelag_scenario::Scenario;
 

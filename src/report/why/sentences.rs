@@ -8,7 +8,7 @@ use super::local::local_entry_sentence;
 use super::read_context::{
     ReadContext, format_duration, format_time, format_version_count, join_with_and,
 };
-use crate::text::key_metrics::capitalised;
+use crate::text::format::capitalised;
 use edgelag_core::base::{Failure, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::model::workload::OpKind;

@@ -1,7 +1,7 @@
 //! `why.csv`: the sentences as a table.
 
 use super::{CounterfactualOutcome, Why};
-use crate::ResultFile;
+use crate::contents::ResultFile;
 use crate::files::csv_table::csv;
 use crate::text::format::csv_text;
 use edgelag_experiment::why::{Explanation, Reason};

@@ -16,6 +16,13 @@ use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
 use crate::start::{fault_warnings, steady_state_warnings};
 
+/// Whether an answer will follow the warnings.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    Check,
+    Run,
+}
+
 impl Scenario {
     /// The warnings about the scenario. A warning that applies to several cases appears only once,
     /// with the number of those cases.
@@ -23,13 +30,30 @@ impl Scenario {
     /// If cases need different times to reach their long-run state, the warning of the slowest case
     /// is shown, so that its advice suffices for all cases.
     pub fn warnings(&self) -> Vec<String> {
+        self.warnings_for(Occasion::Check)
+    }
+
+    /// The same without what the answer of a run says better: overloaded servers, exceeded limits
+    /// of systems, and caches that a longer horizon would fill.
+    pub fn warnings_besides_answer(&self) -> Vec<String> {
+        self.warnings_for(Occasion::Run)
+    }
+
+    fn warnings_for(&self, occasion: Occasion) -> Vec<String> {
         let mut groups = WarningGroups::default();
         for case in &self.cases {
-            for warning in overload_warnings(case) {
-                groups.add(warning, case, Span::ZERO);
+            if occasion == Occasion::Check {
+                for warning in overload_warnings(case)
+                    .into_iter()
+                    .chain(beyond_limits(case))
+                {
+                    groups.add(warning, case, Span::ZERO);
+                }
             }
             for unsettled in steady_state_warnings(case) {
-                groups.add(unsettled.warning, case, unsettled.settling_time);
+                if occasion == Occasion::Check || unsettled.horizon_to_fill.is_none() {
+                    groups.add(unsettled.warning, case, unsettled.settling_time);
+                }
             }
             for warning in other_warnings(case) {
                 groups.add(warning, case, Span::ZERO);
@@ -130,7 +154,6 @@ fn overload_warnings(case: &Case) -> Vec<Warning> {
 fn other_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = fault_warnings(case);
     warnings.extend(hot_writes(case));
-    warnings.extend(beyond_limits(case));
     warnings.extend(harmless_faults(case));
     warnings.extend(impatient_clients(case));
     warnings.extend(costs_of_partial_days(case));

@@ -1,6 +1,6 @@
 //! Lists of keys in random scenarios.
 
-use edgelag_core::case::{MetricName, OpLabel};
+use edgelag_core::case::OpLabel;
 use edgelag_core::model::workload::OpKind;
 
 use super::{assert_same_rows, cached};
@@ -92,9 +92,6 @@ fn lists_do_not_affect_other_operations() {
         .replace("client.listers", listers)
         .check(60, |with_lists| {
             let without_lists = with_lists.without("client.listers");
-            // Lists count as useful operations.
-            assert_same_rows(&without_lists, with_lists, |row| {
-                row.op() != OpLabel::LIST && row.metric() != MetricName::Useful
-            });
+            assert_same_rows(&without_lists, with_lists, |row| row.op() != OpLabel::LIST);
         });
 }

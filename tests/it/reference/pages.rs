@@ -116,7 +116,6 @@ pub(super) fn metrics() -> String {
             Independent::Operations => "operations",
             Independent::Writes => "writes",
             Independent::Fetches => "fetches",
-            Independent::WritesOrOperations => "writes or operations",
         };
         let Metric {
             name,

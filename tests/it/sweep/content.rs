@@ -156,16 +156,16 @@ error: shard/trials.edgelag contains 2 trials of another scenario, seed or setti
 "#]]);
 }
 
-/// With 99 comparisons and 3 trials, a difference needs 44 standard errors (Student's t), although
-/// a longer TTL clearly gives more stale reads.
+/// A longer TTL gives more stale reads.
 #[test]
-fn too_few_trials_for_a_ranking_give_the_range() {
+fn a_long_sweep_gives_the_trend_and_a_short_table() {
     let (scenario, _) = super::FOUR.split_once("[sweep]").unwrap();
     let axis = r#""namespace.kv.cache.edge.ttl" = { from = "50ms", to = "5s", steps = 100 }"#;
     let folder = Folder::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
     assert!(
-        text.starts_with("Freshest: 3 trials are too few to rank 100 cases; they range from ttl="),
+        text.starts_with("From TTL 50 ms to 5 s, stale reads rise from ")
+            && text.contains("\nNot shown: 92 settings"),
         "{text}"
     );
 }

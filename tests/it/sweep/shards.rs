@@ -287,7 +287,7 @@ warning: the results are partial: 6 of 12 trials
     assert!(merged("human").starts_with(notice));
     assert!(merged("markdown").contains(&format!("\n\n- {notice}")));
     let json: serde_json::Value = serde_json::from_str(&merged("json")).unwrap();
-    assert!(json["partial"] == true && json["answer"][0] == format!("{notice}."));
+    assert!(json["partial"] == true && json["verdict"][0] == format!("{notice}."));
     let junit = merged("junit");
     assert!(
         junit.contains("errors=\"1\"") && junit.contains(&format!("message=\"{notice}")),

@@ -41,14 +41,19 @@ fn junit_has_a_test_for_each_goal() {
         "{xml}"
     );
 
-    // Differences never fail a build, as they do not change the exit code.
+    // A case that misses a goal fails no build if another one meets it, as with the exit code.
+    let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['1ms', '10s']\n";
+    let folder = folder.file(
+        "ttls.toml",
+        format!("require = ['stale < 30%']\n{SMALL}{sweep}"),
+    );
     let xml = folder
-        .edgelag("run small.toml small.toml --format junit")
+        .edgelag("run ttls.toml --format junit")
         .run()
         .exits(0)
         .stdout();
     assert!(
-        xml.contains("<testsuite name=\"comparison\" tests=\"1\" failures=\"0\" errors=\"0\">"),
+        xml.contains("<testsuite name=\"goals\" tests=\"1\" failures=\"0\" errors=\"0\">"),
         "{xml}"
     );
     assert_text(xml, stored("terminal/junit_of_a_comparison"));
@@ -61,9 +66,7 @@ fn markdown_has_the_answer_and_tables() {
         .run()
         .exits(1)
         .stdout();
-    for verdict in ["meets", "misses", "undecided"] {
-        assert!(text.contains(&format!("\n- {verdict} ")), "{text}");
-    }
+    assert!(text.contains("\n- Goal missed: read p50 "), "{text}");
     assert_text(text, stored("terminal/markdown"));
 }
 
@@ -157,7 +160,7 @@ fn json_results_match_the_published_schema() {
             .run()
             .exits(code);
         let results: Value = serde_json::from_str(&ran.stdout()).unwrap();
-        assert_eq!(results["version"], 1);
+        assert_eq!(results["version"], 2);
         assert!(
             results.get(field).is_some() && results["estimates"].as_array().unwrap().len() > 50,
             "{args}"

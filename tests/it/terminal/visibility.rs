@@ -32,11 +32,7 @@ arrivals.every = "50s"
 mix.write = 1
 "#;
     let folder = Folder::empty().file("s.toml", text);
-    let output = folder.edgelag("run s.toml -v").run().exits(0).stdout();
-    assert!(
-        output.contains("A write can become invisible again"),
-        "{output}"
-    );
+    folder.edgelag("run s.toml").run().exits(0);
     let table = folder.text("results/s/visibility.csv");
     let visible = |delay: &str| -> f64 {
         let start = format!("s,,kv,*,probe,own,{delay},");

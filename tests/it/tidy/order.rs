@@ -76,7 +76,6 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "recording",
             "map",
             "results",
-            "standings",
             "validation",
         ],
     ),
@@ -84,6 +83,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
         "report",
         &[
             "text",
+            "contents",
             "answer",
             "files",
             "charts",

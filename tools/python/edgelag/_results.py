@@ -50,7 +50,7 @@ class Results:
     @property
     def answer(self) -> str:
         """The main findings in sentences, one per line."""
-        return "\n".join(self._overview().get("lines", []))
+        return "\n".join(_sentence(line) for line in self._stored_answer().get("verdict", []))
 
     @property
     def best(self) -> dict[str, Any] | None:
@@ -96,13 +96,14 @@ class Results:
         after_case = list(table).index("case") + 1
         return Table(columns[:after_case] + keys + columns[after_case:])
 
-    def _overview(self) -> dict[str, Any]:
-        return next(iter(self.manifest["parts"]), {})
+    def _stored_answer(self) -> dict[str, Any]:
+        return self.manifest.get("answer", {})
 
     def _overview_rows(self) -> list[list[str]]:
-        # A highlighted cell is an object with one field.
-        rows = self._overview().get("table", [])
-        return [[cell if isinstance(cell, str) else next(iter(cell.values())) for cell in row] for row in rows]
+        for table in self._stored_answer().get("tables", []):
+            headings = ["", *(", ".join(filter(None, [c["heading"], c.get("period")])) for c in table["columns"])]
+            return [headings, *([row["name"], *(cell["text"] for cell in row["cells"])] for row in table["rows"])]
+        return []
 
     def __repr__(self) -> str:
         parts = [self.answer, as_text(self._overview_rows()), f"Tables: {', '.join(self.tables)}"]
@@ -120,6 +121,14 @@ class Results:
         for title, names in [("Tables", self.tables), ("Pictures", list(self.pictures))]:
             parts.append(f"<p><small>{title}: {html.escape(', '.join(names))}</small></p>")
         return "".join(parts)
+
+
+def _sentence(line: str | dict[str, str]) -> str:
+    """A line of the verdict: a sentence, or the best and the worst case in a figure."""
+    if isinstance(line, str):
+        return line
+    period = f" ({line['period'].lower()})" if line["period"] else ""
+    return f"{line['label']}{period}: {line['best']}; worst {line['worst']}"
 
 
 def load(folder: str | os.PathLike[str]) -> Results:

@@ -16,8 +16,6 @@ pub struct Measure {
 }
 
 impl Measure {
-    /// The share of all operations that were answered and, if they are reads, fresh.
-    pub const USEFUL: Measure = Measure::of_all_ops(MetricName::Useful, Stat::Rate);
     /// The share of answered reads that are stale.
     pub const STALE_READS: Measure = Measure::rate(OpKind::Read, MetricName::StaleRate);
     /// The share of reads that were answered.

@@ -3,13 +3,11 @@
 //! with published results and the README.
 
 mod columns;
-mod key_metrics;
 mod measure;
 mod row_selection;
 mod table;
 
 pub use columns::{MetricUnit, OpLabel, Stat};
-pub use key_metrics::{KEY_METRICS, KeyMetric, QuantityKind};
 pub use measure::Measure;
 pub use row_selection::{EACH_LOCATION, RowSelection};
 pub use table::{METRICS, MetricName};
@@ -40,26 +38,6 @@ pub enum Independent {
     Writes,
     /// Fetches: a single fetch can cause many hits.
     Fetches,
-    /// Writes or operations, whichever are fewer: both stale reads and failures matter.
-    WritesOrOperations,
-}
-
-/// Which failed operations a metric ignores.
-///
-/// A system that fails can look better in such a metric than a system that works. So comparisons
-/// give no verdict when such failures occur.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum IgnoredFailures {
-    /// None: the metric counts failures.
-    None,
-    /// Failures of the operation that it measures. For example, latency covers only answered
-    /// operations.
-    SameOperation,
-    /// Failures of any operation. For example, reads are fresher if writes fail. Failures of other
-    /// operations matter only if the variant that fails has the better value.
-    AnyOperation,
-    /// Failures of a rare operation, which hardly change a share of all operations.
-    RareOperation,
 }
 
 /// A metric of `summary.csv`.
@@ -87,8 +65,6 @@ pub struct Metric {
     pub better: Better,
     /// For a share: the independent events behind it.
     pub independent: Independent,
-    /// The failures that it ignores.
-    pub ignored_failures: IgnoredFailures,
 }
 
 impl Metric {

@@ -6,9 +6,9 @@
 
 use std::fmt;
 
-use super::Independent::{Fetches, Operations, Trials, Writes, WritesOrOperations};
+use super::Independent::{Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
-use super::{Better, IgnoredFailures, Independent, Metric, MetricUnit, OpLabel, Stat};
+use super::{Better, Independent, Metric, MetricUnit, OpLabel, Stat};
 use crate::base::Failure;
 use crate::model::price::CostItem;
 
@@ -86,7 +86,6 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
         ops: &[],
         better: Better::Neither,
         independent: Trials,
-        ignored_failures: IgnoredFailures::AnyOperation,
     }
 }
 
@@ -148,7 +147,7 @@ const fn of_anomalies(
         .less_is_better()
 }
 
-/// A metric that counts failed attempts, so that it ignores no failure.
+/// A metric that counts failed attempts.
 const fn of_failures(
     id: MetricName,
     name: &'static str,
@@ -158,7 +157,6 @@ const fn of_failures(
 ) -> Metric {
     all_and_each_location(id, name, unit, stats, ops)
         .independent_events(Operations)
-        .ignores(IgnoredFailures::None)
         .less_is_better()
 }
 
@@ -194,13 +192,6 @@ impl Metric {
     const fn independent_events(self, independent: Independent) -> Metric {
         Metric {
             independent,
-            ..self
-        }
-    }
-
-    const fn ignores(self, ignored_failures: IgnoredFailures) -> Metric {
-        Metric {
-            ignored_failures,
             ..self
         }
     }
@@ -260,17 +251,10 @@ impl fmt::Display for MetricName {
 }
 
 metrics! {
-    Useful = all_and_each_location("useful", Number, RATE, SITE)
-        .means("Share of all operations that were answered in time and, if they are reads, fresh")
-        .independent_events(WritesOrOperations)
-        .ignores(IgnoredFailures::RareOperation)
-        .more_is_better(),
-
     Availability = all_and_each_location("availability", Number, RATE, ANY)
         .means("Share of operations that were answered")
         .in_phases(RATE)
         .independent_events(Operations)
-        .ignores(IgnoredFailures::None)
         .more_is_better(),
 
     Retries = of_failures("retries", Number, MEAN, ANY)
@@ -347,7 +331,6 @@ metrics! {
         .means("Time from the intended start of an operation at the client to its answer")
         .in_phases(&[P50, P99])
         .at_locations(LATENCIES_OF_A_LOCATION)
-        .ignores(IgnoredFailures::SameOperation)
         .less_is_better(),
 
     NewerThanRead = of_anomalies("newer_than_read", Number, RATE, LIST)
@@ -534,7 +517,6 @@ metrics! {
             "Share of assessed faults after which failures and stale reads returned to their \
              level before the fault"
         )
-        .ignores(IgnoredFailures::None)
         .more_is_better(),
 
     Recovery = all_locations_only("recovery", Seconds, RECOVERIES, SITE)
@@ -542,7 +524,6 @@ metrics! {
             "Time from the end of a fault until failures and stale reads return to their level \
              before it; `inf` if they did not"
         )
-        .ignores(IgnoredFailures::None)
         .less_is_better(),
 
     OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
@@ -550,7 +531,6 @@ metrics! {
             "Peak requests to the replicas after a fault, divided by the peak before it; 1 \
              without an effect"
         )
-        .ignores(IgnoredFailures::None)
         .less_is_better(),
 
     FailedAfter = all_locations_only("failed_after", Number, RATE, SITE)
@@ -559,7 +539,6 @@ metrics! {
              or peak"
         )
         .independent_events(Operations)
-        .ignores(IgnoredFailures::None)
         .less_is_better(),
 
     UnansweredFor = all_locations_only("unanswered_for", Seconds, &[Max, P50], READ_OR_WRITE)
@@ -567,7 +546,6 @@ metrics! {
             "Longest time in which the clients of a location asked and got no answer; only with \
              faults or peaks"
         )
-        .ignores(IgnoredFailures::None)
         .less_is_better(),
 
     Utilisation = of_sites("utilisation", Number, &[Rate, Max])

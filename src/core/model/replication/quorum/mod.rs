@@ -129,19 +129,9 @@ impl Quorum {
         })
     }
 
-    /// N, R and W of a quorum in its textbook form, for which formulas are known: each operation is
-    /// coordinated where it enters, goes to all replicas, and has no other effects. `None` for all
-    /// other quorums.
-    pub fn classical_sizes(&self) -> Option<QuorumSizes> {
-        let is_classical = self.coordinator == ResolvedCoordinator::Local
-            && self.reads_to == ReadsTo::All
-            && self.writes_to == WritesTo::All
-            && self.regions.is_none()
-            && self.read_repair == ReadRepair::None
-            && !self.sloppy
-            && self.anti_entropy.is_none()
-            && self.hedge.is_none();
-        if !is_classical {
+    /// N, R and W; `None` if responses count by region, so that no single number describes them.
+    pub fn sizes(&self) -> Option<QuorumSizes> {
+        if self.regions.is_some() {
             return None;
         }
 
@@ -150,6 +140,24 @@ impl Quorum {
             r: self.r,
             w: self.w,
         })
+    }
+
+    /// N, R and W of a quorum in its textbook form, for which formulas are known: each operation is
+    /// coordinated where it enters, goes to all replicas, and has no other effects. `None` for all
+    /// other quorums.
+    pub fn classical_sizes(&self) -> Option<QuorumSizes> {
+        let is_classical = self.coordinator == ResolvedCoordinator::Local
+            && self.reads_to == ReadsTo::All
+            && self.writes_to == WritesTo::All
+            && self.read_repair == ReadRepair::None
+            && !self.sloppy
+            && self.anti_entropy.is_none()
+            && self.hedge.is_none();
+        if !is_classical {
+            return None;
+        }
+
+        self.sizes()
     }
 
     /// The number of acknowledgements that a write waits for.

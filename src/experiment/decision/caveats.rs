@@ -1,0 +1,209 @@
+//! What a reader has to know besides the verdict.
+
+use edgelag_core::base::Span;
+use edgelag_core::case::{Figure, Objective};
+
+use super::checks::Status;
+use super::choice::{figures_with_goals, with_status};
+use super::figures::Missing;
+use super::profile::Profile;
+use super::ranking::Ranking;
+use super::verdict::Verdict;
+
+/// The figures that are worth a warning, in groups that share a sentence.
+const TROUBLES: [&[Figure]; 4] = [
+    &[Figure::LostWrites],
+    &[Figure::FailedAfter],
+    &Profile::FAILED,
+    &[Figure::Busy],
+];
+
+/// A fact that could change the reader's decision, and that the verdict does not state. Cases are
+/// positions in the list of profiles.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Caveat {
+    /// The chosen cases have no servers, so they cannot be overloaded.
+    LoadNotSimulated {
+        /// The chosen cases; empty if no case has servers.
+        cases: Vec<usize>,
+        /// The best of the cases that have servers and meet the goals.
+        best_checked: Vec<usize>,
+    },
+    /// These cases meet the goals, but have no value of the objective.
+    ObjectiveUnknown(Vec<usize>),
+    /// Caches had not reached their long-run state.
+    StillFilling {
+        /// The horizon with which they would.
+        horizon: Span,
+    },
+    /// The worst cases in losses, failures or saturation.
+    Trouble {
+        /// Cases that are close to one another.
+        cases: Vec<usize>,
+        /// One figure, or failed reads and failed writes together.
+        figures: Vec<Figure>,
+    },
+    /// The model cannot say whether these cases lose writes.
+    LossNotKnown(Vec<usize>),
+    /// Users have sessions, but none reads a write back.
+    OwnWritesUntested,
+    /// In these cases, old values were still readable when the trials ended.
+    OutlastsRun(Vec<usize>),
+    /// These cases exceed a limit of their system.
+    NotAllowed(Vec<usize>),
+}
+
+/// The caveats of a verdict: first those about the choice, then those about the worst cases.
+pub(super) fn caveats(
+    profiles: &[Profile],
+    verdict: &Verdict,
+    objective: Option<&Objective>,
+) -> Vec<Caveat> {
+    let with_goals = figures_with_goals(profiles);
+    let is_comparison = profiles.len() > 1;
+
+    let mut caveats = Vec::new();
+    caveats.extend(unchecked_load(profiles, verdict.chosen(), objective));
+    if let Some(objective) = objective {
+        let mut unknown = with_status(profiles, Status::Meets);
+        unknown.retain(|&case| profiles[case].value(&objective.selection).is_none());
+        if !unknown.is_empty() {
+            caveats.push(Caveat::ObjectiveUnknown(unknown));
+        }
+    }
+    caveats.extend(still_filling(profiles, verdict.chosen()));
+    caveats.extend(troubles(profiles, verdict, &with_goals));
+
+    let not_known = cases_where(profiles, |profile| {
+        profile.reading(Figure::LostWrites).err() == Some(Missing::NotKnown)
+    });
+    if let Some(&first) = not_known.first()
+        && !verdict.states(profiles, first, Figure::LostWrites)
+        && !with_goals.contains(&Figure::LostWrites)
+    {
+        caveats.push(Caveat::LossNotKnown(not_known));
+    }
+
+    if profiles.iter().any(|profile| profile.has_untested_sessions)
+        && !with_goals.contains(&Figure::OwnMissed)
+    {
+        caveats.push(Caveat::OwnWritesUntested);
+    }
+
+    let outlasting = cases_where(profiles, |profile| {
+        let longest = profile.value(Figure::MAX_STALENESS);
+        longest.is_some_and(|longest| longest.is_at_least)
+    });
+    if is_comparison && with_goals.is_empty() && !outlasting.is_empty() {
+        caveats.push(Caveat::OutlastsRun(outlasting));
+    }
+
+    let forbidden = cases_where(profiles, |profile| profile.assessment.is_forbidden());
+    if is_comparison && !forbidden.is_empty() {
+        caveats.push(Caveat::NotAllowed(forbidden));
+    }
+    caveats
+}
+
+fn cases_where(profiles: &[Profile], condition: impl Fn(&Profile) -> bool) -> Vec<usize> {
+    let cases = 0..profiles.len();
+    cases.filter(|&case| condition(&profiles[case])).collect()
+}
+
+fn unchecked_load(
+    profiles: &[Profile],
+    chosen: &[usize],
+    objective: Option<&Objective>,
+) -> Option<Caveat> {
+    let has_servers = |profile: &Profile| profile.value(Figure::Busy).is_some();
+    let mut cases = chosen.to_vec();
+    cases.retain(|&case| !has_servers(&profiles[case]));
+    if cases.is_empty() {
+        return None;
+    }
+
+    let mut checked = cases_where(profiles, has_servers);
+    if checked.is_empty() {
+        cases.clear();
+    }
+    checked.retain(|&case| profiles[case].assessment.status() == Status::Meets);
+
+    let best_checked = match objective {
+        Some(objective) => Ranking::by_objective(objective).best(profiles, &checked),
+        None => checked,
+    };
+    Some(Caveat::LoadNotSimulated {
+        cases,
+        best_checked,
+    })
+}
+
+/// Only cases that the reader might choose matter.
+fn still_filling(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
+    let mut relevant = chosen.to_vec();
+    if relevant.is_empty() {
+        relevant = cases_where(profiles, |profile| {
+            profile.assessment.status() != Status::Misses
+        });
+    }
+    if relevant.is_empty() {
+        relevant = (0..profiles.len()).collect();
+    }
+
+    let horizons = relevant.iter().map(|&case| profiles[case].horizon_to_fill);
+    let horizon = horizons.max().flatten()?;
+    Some(Caveat::StillFilling { horizon })
+}
+
+/// The worst case in each kind of trouble that has no goal. A case gets at most one caveat.
+fn troubles(profiles: &[Profile], verdict: &Verdict, with_goals: &[Figure]) -> Vec<Caveat> {
+    let mut caveats = Vec::new();
+    let mut is_warned = vec![false; profiles.len()];
+    for group in TROUBLES {
+        let mut figures = group.to_vec();
+        figures.retain(|figure| !with_goals.contains(figure));
+        let Some((case, gravest)) = worst_trouble(profiles, &figures) else {
+            continue;
+        };
+        if is_warned[case] || verdict.states(profiles, case, gravest) {
+            continue;
+        }
+
+        let affected = cases_where(profiles, |profile| is_trouble(profile, gravest, profiles));
+        let cases = Ranking::by(gravest).worst(profiles, &affected);
+        for &case in &cases {
+            is_warned[case] = true;
+        }
+        figures.retain(|&figure| {
+            figure == gravest
+                || cases
+                    .iter()
+                    .all(|&case| profiles[case].is_above_floor(figure))
+        });
+        caveats.push(Caveat::Trouble { cases, figures });
+    }
+    caveats
+}
+
+/// The case and the figure with the highest value that is trouble.
+fn worst_trouble(profiles: &[Profile], figures: &[Figure]) -> Option<(usize, Figure)> {
+    let mut highest = 0.0;
+    let mut worst = None;
+    for (case, profile) in profiles.iter().enumerate() {
+        for &figure in figures {
+            if is_trouble(profile, figure, profiles) && profile.number(figure) > highest {
+                highest = profile.number(figure);
+                worst = Some((case, figure));
+            }
+        }
+    }
+    worst
+}
+
+/// A few failures are trouble only in a case that the reader might choose, or in the only one.
+fn is_trouble(profile: &Profile, figure: Figure, all: &[Profile]) -> bool {
+    let is_relevant = all.len() == 1 || profile.assessment.status() != Status::Misses;
+    let has_few_failures = Profile::FAILED.contains(&figure) && profile.number(figure) > 0.0;
+
+    profile.is_above_floor(figure) || (has_few_failures && is_relevant)
+}

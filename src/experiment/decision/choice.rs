@@ -1,0 +1,222 @@
+//! Which of several cases to choose, if the user has stated goals or an objective.
+
+use edgelag_core::case::{Figure, Goal, Objective};
+
+use super::checks::Status;
+use super::differences::drawback;
+use super::profile::Profile;
+use super::ranking::Ranking;
+
+/// The verdict on several cases with goals. The first variant that applies is taken. Cases are
+/// positions in the list of profiles, in ascending order.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Choice {
+    /// No case is known to meet the goals but some may, or one that may would be the best.
+    Undecided {
+        /// These cases.
+        candidates: Vec<usize>,
+        /// The most promising one, whose doubt has to be removed first.
+        favourite: usize,
+    },
+    /// All cases miss a goal, or are not allowed.
+    NoneMeets {
+        /// The allowed cases that exceed their limits least.
+        closest: Option<Miss>,
+    },
+    /// The objective is the highest load.
+    HighestLoad {
+        /// The cases with the highest load that meet the goals.
+        chosen: Vec<usize>,
+        /// The next higher load; `None` if none was tested.
+        first_miss: Option<Miss>,
+    },
+    /// One case meets the goals, and all others miss them.
+    Only(Pick),
+    /// There is no objective, or it does not distinguish the cases that meet the goals.
+    Several {
+        /// The cases that meet the goals.
+        meeting: Vec<usize>,
+        /// Whether they all have a value of the objective, and tie in it.
+        are_tied: bool,
+        /// The cases that may meet the goals, too.
+        undecided: Vec<usize>,
+        /// The closest of the better cases that miss a goal.
+        rejected: Option<Miss>,
+    },
+    /// The best in the objective among those that meet the goals.
+    Best(Pick),
+}
+
+/// The cases to choose, and what speaks against them.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Pick {
+    /// One case, or several that tie.
+    pub chosen: Vec<usize>,
+    /// The gravest figure without a goal in which they do badly.
+    pub drawback: Option<Figure>,
+    /// The closest of the better cases that miss a goal.
+    pub rejected: Option<Miss>,
+}
+
+/// Cases that miss the same goal by the same amount.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Miss {
+    /// At least one.
+    pub cases: Vec<usize>,
+    /// The goal that they miss by most.
+    pub goal: Goal,
+}
+
+impl Choice {
+    pub(super) fn among(profiles: &[Profile], objective: Option<&Objective>) -> Choice {
+        let ranking = objective.map(Ranking::by_objective);
+        let meeting = with_status(profiles, Status::Meets);
+        let undecided = with_status(profiles, Status::Undecided);
+        let best = match &ranking {
+            Some(ranking) => ranking.best(profiles, &meeting),
+            None => Vec::new(),
+        };
+
+        // Anything is better than no case at all.
+        let would_be_better = |&case: &usize| match (&ranking, best.first()) {
+            (Some(ranking), Some(&best)) => ranking.is_ahead(&profiles[case], &profiles[best]),
+            _ => meeting.is_empty(),
+        };
+        let candidates: Vec<usize> = undecided.iter().copied().filter(would_be_better).collect();
+        if let Some(favourite) = favourite(profiles, &candidates, ranking.as_ref()) {
+            return Choice::Undecided {
+                candidates,
+                favourite,
+            };
+        }
+
+        let mut better_misses = with_status(profiles, Status::Misses);
+        better_misses.retain(|&case| !profiles[case].assessment.is_forbidden());
+        better_misses.retain(would_be_better);
+        let rejected = closest(profiles, &better_misses);
+        if meeting.is_empty() {
+            return Choice::NoneMeets { closest: rejected };
+        }
+
+        if let Some(ranking) = &ranking
+            && objective.is_some_and(maximises_load)
+            && !best.is_empty()
+        {
+            let next_load = ranking.worst(profiles, &better_misses);
+            return Choice::HighestLoad {
+                chosen: best,
+                first_miss: closest(profiles, &next_load),
+            };
+        }
+
+        let has_goals = profiles.iter().any(Profile::has_stated_goals);
+        let mut settled = figures_with_goals(profiles);
+        if has_goals && meeting.len() == 1 && undecided.is_empty() {
+            return Choice::Only(Pick {
+                drawback: drawback(profiles, &meeting, &settled),
+                chosen: meeting,
+                rejected,
+            });
+        }
+
+        let are_tied = best == meeting && meeting.len() > 1;
+        if best.is_empty() || are_tied {
+            return Choice::Several {
+                meeting,
+                are_tied,
+                undecided,
+                rejected,
+            };
+        }
+
+        settled.extend(objective.map(|objective| objective.selection.figure));
+        Choice::Best(Pick {
+            drawback: drawback(profiles, &best, &settled),
+            chosen: best,
+            rejected,
+        })
+    }
+
+    /// The cases that the user should choose; empty if the verdict recommends none.
+    pub fn chosen(&self) -> &[usize] {
+        match self {
+            Choice::HighestLoad { chosen, .. } => chosen,
+            Choice::Only(pick) | Choice::Best(pick) => &pick.chosen,
+            Choice::Undecided { .. } | Choice::NoneMeets { .. } | Choice::Several { .. } => &[],
+        }
+    }
+
+    /// The miss that the verdict names.
+    pub(super) fn miss(&self) -> Option<&Miss> {
+        match self {
+            Choice::Undecided { .. } => None,
+            Choice::NoneMeets { closest } => closest.as_ref(),
+            Choice::HighestLoad { first_miss, .. } => first_miss.as_ref(),
+            Choice::Only(pick) | Choice::Best(pick) => pick.rejected.as_ref(),
+            Choice::Several { rejected, .. } => rejected.as_ref(),
+        }
+    }
+
+    /// The drawback of the chosen cases.
+    pub(super) fn drawback(&self) -> Option<Figure> {
+        match self {
+            Choice::Only(pick) | Choice::Best(pick) => pick.drawback,
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn with_status(profiles: &[Profile], status: Status) -> Vec<usize> {
+    let cases = 0..profiles.len();
+    cases
+        .filter(|&case| profiles[case].assessment.status() == status)
+        .collect()
+}
+
+/// The figures for which the user has stated a goal.
+pub(super) fn figures_with_goals(profiles: &[Profile]) -> Vec<Figure> {
+    let mut figures = Vec::new();
+    for check in profiles
+        .iter()
+        .flat_map(|profile| &profile.assessment.checks)
+    {
+        let figure = check.goal.selection.figure;
+        if !check.goal.is_default && !figures.contains(&figure) {
+            figures.push(figure);
+        }
+    }
+    figures
+}
+
+fn maximises_load(objective: &Objective) -> bool {
+    objective.selection.figure == Figure::Load && !objective.minimise
+}
+
+/// The best of the candidates in the objective, or else the one furthest within its limits.
+fn favourite(
+    profiles: &[Profile],
+    candidates: &[usize],
+    ranking: Option<&Ranking>,
+) -> Option<usize> {
+    candidates.iter().copied().min_by(|&a, &b| match ranking {
+        Some(ranking) => ranking.compare(&profiles[a], &profiles[b]),
+        None => profiles[a].used().total_cmp(&profiles[b].used()),
+    })
+}
+
+/// Of cases that miss a goal, the one that exceeds its limit least, and those that tie with it.
+fn closest(profiles: &[Profile], misses: &[usize]) -> Option<Miss> {
+    let missed_goal = |case: usize| Some(&profiles[case].assessment.tightest()?.goal);
+    let by_excess = |&a: &usize, &b: &usize| profiles[a].used().total_cmp(&profiles[b].used());
+    let nearest = misses.iter().copied().min_by(by_excess)?;
+    let goal = missed_goal(nearest)?;
+
+    let ranking = Ranking::by(goal.selection.clone());
+    let is_equally_close = |&case: &usize| {
+        missed_goal(case) == Some(goal) && ranking.are_close(&profiles[case], &profiles[nearest])
+    };
+    Some(Miss {
+        cases: misses.iter().copied().filter(is_equally_close).collect(),
+        goal: goal.clone(),
+    })
+}

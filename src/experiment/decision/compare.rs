@@ -1,0 +1,114 @@
+//! Compares variants: the difference of each estimate from that of the first variant, paired by
+//! trial.
+
+use crate::summary::{CaseSummary, Row, Summary};
+use crate::trials::CaseTrials;
+use edgelag_core::case::Case;
+use edgelag_core::stats::{Difference, Outcomes, difference};
+
+/// The differences between the variants of a run.
+#[derive(Clone, Debug)]
+pub struct Comparison {
+    /// Each other variant compared with the first, in the order of the variants and of the first
+    /// one's estimates.
+    pub rows: Vec<Compared>,
+}
+
+/// One metric of two variants.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Compared {
+    /// The estimate of the first variant.
+    pub a: Row,
+    /// The estimate of the other variant.
+    pub b: Row,
+    /// `b` minus `a`.
+    pub difference: Difference,
+    /// The verdict on the difference.
+    pub verdict: DifferenceVerdict,
+}
+
+edgelag_core::named! {
+    /// The direction of a difference. It calls neither variant better: one that fails operations
+    /// can have the lower latency and fewer stale reads.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum DifferenceVerdict {
+        /// The other variant has the lower value: the interval of the difference is below 0.
+        Lower = "b lower",
+        /// The other variant has the higher value.
+        Higher = "b higher",
+        /// No significant difference: the interval contains 0, or there is no interval.
+        NotSignificant = "no significant difference",
+        /// Equal in every trial.
+        Identical = "identical",
+    }
+}
+
+impl DifferenceVerdict {
+    fn of(difference: &Difference) -> DifferenceVerdict {
+        match difference.interval {
+            Some((0.0, 0.0)) => DifferenceVerdict::Identical,
+            Some((_, high)) if high < 0.0 => DifferenceVerdict::Lower,
+            Some((low, _)) if low > 0.0 => DifferenceVerdict::Higher,
+            _ => DifferenceVerdict::NotSignificant,
+        }
+    }
+}
+
+/// One side of a comparison.
+pub(crate) struct Side<'c> {
+    pub(crate) case: &'c Case,
+    /// The combined fingerprint of its trials.
+    pub(crate) fingerprint: u64,
+}
+
+/// Compares each variant with the first one, in the namespaces, locations and metrics that both
+/// have. All variants must have the same trials; `summary` must be their summary.
+pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
+    let mut sides = Vec::new();
+    for outcome in outcomes {
+        sides.push(Side {
+            case: outcome.case,
+            fingerprint: outcome.fingerprint(),
+        });
+    }
+    compare_sides(&sides, summary)
+}
+
+/// As [`compare`], without the trials themselves.
+pub(crate) fn compare_sides(sides: &[Side], summary: &Summary) -> Comparison {
+    let mut rows = Vec::new();
+    let Some((first, others)) = sides.split_first() else {
+        return Comparison { rows };
+    };
+    let first_rows = summary
+        .case(&first.case.label)
+        .map_or(&[][..], CaseSummary::rows);
+    for other in others {
+        let are_same_runs = first.fingerprint == other.fingerprint;
+        let outcomes = if are_same_runs {
+            Outcomes::Identical
+        } else {
+            Outcomes::MayDiffer
+        };
+        for a in first_rows {
+            let Some(b) = summary.get(&other.case.label, a.scope(), a.measure()) else {
+                continue;
+            };
+            let difference = difference(&a.sampled(), &b.sampled(), outcomes);
+            let is_identical =
+                are_same_runs && a.estimate == b.estimate && a.variation == b.variation;
+            let verdict = if is_identical {
+                DifferenceVerdict::Identical
+            } else {
+                DifferenceVerdict::of(&difference)
+            };
+            rows.push(Compared {
+                a: a.clone(),
+                b: b.clone(),
+                difference,
+                verdict,
+            });
+        }
+    }
+    Comparison { rows }
+}

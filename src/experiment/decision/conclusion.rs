@@ -1,0 +1,139 @@
+//! All that is decided about a run, as data without words.
+
+use edgelag_core::case::{Cities, Figure, Goal, Objective, Selection};
+
+use super::caveats::{Caveat, caveats};
+use super::checks::Status;
+use super::figures::FigureValue;
+use super::profile::{CaseResults, Incidents, Profile};
+use super::ranking::Ranking;
+use super::rounding::digits_to_distinguish;
+use super::shown::{Basis, Shown};
+use super::verdict::Verdict;
+
+/// What a run answers. Everywhere in it, a case is a position in `profiles`.
+#[derive(Clone, Debug)]
+pub struct Decision {
+    /// The cases that have results, in the order of the scenario.
+    pub profiles: Vec<Profile>,
+    /// The goals that the user has stated, and the default one if a case misses it.
+    pub goals: Vec<Goal>,
+    /// What to optimise; `None` without an objective, or with a single case.
+    pub objective: Option<Objective>,
+    /// What the figures "during" refer to.
+    pub incidents: Incidents,
+    /// Whether each of these figures is that of the worst of several incidents. Otherwise it covers
+    /// all of them together.
+    pub takes_worst_incident: bool,
+    /// What the run says first.
+    pub verdict: Verdict,
+    /// What the reader has to know besides.
+    pub caveats: Vec<Caveat>,
+    /// The rows and columns of the table.
+    pub shown: Shown,
+    /// Whether some case meets the goals, may meet them, or none does; `None` if nothing was
+    /// required.
+    pub outcome: Option<Status>,
+}
+
+impl Decision {
+    /// `is_ordered` says whether the cases are the values of one number, such as a TTL.
+    pub(crate) fn of(cases: &[CaseResults], is_ordered: bool) -> Decision {
+        let objective = cases
+            .iter()
+            .find_map(|results| results.case.objective.clone());
+
+        // Variants can have goals of their own, and each goal is a column for all of them.
+        let goals = cases.iter().flat_map(|results| &results.case.goals);
+        let of_objective = objective.iter().map(|objective| &objective.selection);
+        let mut selections: Vec<Selection> = Vec::new();
+        for selection in goals.map(|goal| &goal.selection).chain(of_objective) {
+            if !selections.contains(selection) {
+                selections.push(selection.clone());
+            }
+        }
+
+        let profiles = match cases {
+            &[only] => vec![Profile::of_only_case(only, &selections)],
+            _ => cases
+                .iter()
+                .map(|&results| Profile::of_case(results, &selections))
+                .collect(),
+        };
+        Decision::about(profiles, objective, is_ordered)
+    }
+
+    pub(super) fn about(
+        profiles: Vec<Profile>,
+        objective: Option<Objective>,
+        is_ordered: bool,
+    ) -> Decision {
+        let objective = objective.filter(|_| profiles.len() > 1);
+        let goals = shown_goals(&profiles);
+        let verdict = Verdict::of(&profiles, objective.as_ref(), is_ordered);
+        let basis = Basis {
+            profiles: &profiles,
+            verdict: &verdict,
+            goals: &goals,
+            objective: objective.as_ref(),
+            is_ordered,
+        };
+
+        Decision {
+            shown: basis.shown(),
+            caveats: caveats(&profiles, &verdict, objective.as_ref()),
+            outcome: verdict.outcome(&profiles),
+            incidents: Incidents::of_all(&profiles),
+            takes_worst_incident: profiles.iter().any(takes_worst_incident),
+            profiles,
+            goals,
+            objective,
+            verdict,
+        }
+    }
+
+    /// The value of the only case in its worst city, if that is clearly worse than the total.
+    pub fn worst_city(&self, figure: Figure) -> Option<&FigureValue> {
+        let [profile] = &self.profiles[..] else {
+            return None;
+        };
+        let worst = profile.value(Selection::of(figure).in_cities(Cities::Each))?;
+        let is_worse = Ranking::by(figure).is_worse(worst, profile.value(figure)?);
+        is_worse.then_some(worst)
+    }
+
+    /// The digits that a value needs beyond the usual ones, so that it does not read the same as
+    /// the limit of a goal from which it differs.
+    pub fn extra_digits(&self, selection: &Selection, value: f64) -> u8 {
+        let goals = self
+            .goals
+            .iter()
+            .filter(|goal| goal.selection == *selection);
+        let needed = goals.map(|goal| digits_to_distinguish(selection.figure, value, goal.limit));
+        needed.max().unwrap_or(0)
+    }
+}
+
+fn takes_worst_incident(profile: &Profile) -> bool {
+    let values = Profile::FAILED
+        .into_iter()
+        .filter_map(|figure| profile.value(figure));
+    values
+        .filter_map(|value| value.phase.as_ref())
+        .any(|phase| phase.incident.is_some())
+}
+
+fn shown_goals(profiles: &[Profile]) -> Vec<Goal> {
+    let mut goals = Vec::new();
+    for check in profiles
+        .iter()
+        .flat_map(|profile| &profile.assessment.checks)
+    {
+        let is_shown = !check.goal.is_default || check.status != Status::Meets;
+        if is_shown && !goals.contains(&check.goal) {
+            goals.push(check.goal.clone());
+        }
+    }
+    goals.sort_by_key(|goal| goal.is_default);
+    goals
+}

@@ -1,0 +1,264 @@
+//! What there is to say about a single case, the gravest first.
+
+use edgelag_core::case::{Figure, Period, Selection};
+
+use super::checks::Status;
+use super::figures::Missing;
+use super::profile::{Incidents, Profile};
+use super::ranking::Ranking;
+
+/// A verdict has at most this many lines.
+const MAX_LINES: usize = 3;
+
+/// The verdict on a single case.
+#[derive(Clone, PartialEq, Debug)]
+pub struct CaseVerdict {
+    /// Whether the case meets its goals and the limits of its system; `None` if there is nothing
+    /// to say about either.
+    pub status: Option<Status>,
+    /// What happens, the gravest first.
+    pub findings: Vec<NamespaceFinding>,
+    /// Whether a line on latency follows.
+    pub has_latency: bool,
+}
+
+/// A finding, and what it is about.
+#[derive(Clone, PartialEq, Debug)]
+pub struct NamespaceFinding {
+    /// An index of [`Profile::namespaces`]; `None` for the whole case.
+    pub namespace: Option<usize>,
+    /// What happens there.
+    pub finding: Finding,
+}
+
+/// Something that happens in a case, or that the scenario provokes and that does not happen. The
+/// values are in its [`Profile`].
+#[derive(Clone, PartialEq, Debug)]
+pub enum Finding {
+    /// Writes are lost, operations fail or servers are saturated: one figure, or failed reads and
+    /// failed writes together.
+    Trouble(Vec<Figure>),
+    /// The faults lose no acknowledged write.
+    NoLostWrites,
+    /// The model cannot say whether the faults lose writes.
+    LossNotKnown,
+    /// No operation fails during the faults.
+    NoFailures,
+    /// No operation fails during the faults, so the harm is the longest time without an answer.
+    OnlyDelays,
+    /// Users read their own writes back, and miss none.
+    NoOwnMissed,
+    /// Reads are stale: the share, the longest time, or both.
+    Stale(Vec<Figure>),
+    /// No read was stale, but following the writes shows that one could have been.
+    StalePossible,
+    /// No read is stale.
+    NoStale,
+    /// The incidents change the reads that reach the origin.
+    OriginChanges,
+    /// Another figure is above its floor.
+    Above(Figure),
+}
+
+impl Finding {
+    /// The figures whose values the finding states.
+    pub(super) fn figures(&self) -> Vec<Figure> {
+        match self {
+            Finding::Trouble(figures) | Finding::Stale(figures) => figures.clone(),
+            Finding::Above(figure) => vec![*figure],
+            Finding::NoLostWrites | Finding::LossNotKnown => vec![Figure::LostWrites],
+            Finding::OnlyDelays => vec![Figure::UnansweredFor],
+            Finding::StalePossible => vec![Figure::MAX_STALENESS],
+            Finding::OriginChanges => vec![Figure::Origin],
+            Finding::NoFailures | Finding::NoOwnMissed | Finding::NoStale => Vec::new(),
+        }
+    }
+}
+
+impl CaseVerdict {
+    pub(super) fn of(profile: &Profile) -> CaseVerdict {
+        let status = profile.assessment.status();
+        let is_judged = profile.has_stated_goals() || status != Status::Meets;
+        let room = match status {
+            _ if !is_judged => MAX_LINES,
+            // The second line has the reason.
+            Status::Undecided => MAX_LINES - 2,
+            Status::Meets | Status::Misses => MAX_LINES - 1,
+        };
+
+        let mut findings = if profile.namespaces.is_empty() {
+            let findings = all_findings(profile, missed_figure(profile)).into_iter();
+            let of_case = |finding| NamespaceFinding {
+                namespace: None,
+                finding,
+            };
+            findings.map(of_case).collect()
+        } else {
+            gravest_of_each_namespace(profile)
+        };
+        findings.truncate(room);
+
+        CaseVerdict {
+            status: is_judged.then_some(status),
+            // Namespaces often differ by design, and then latency is the price of freshness.
+            has_latency: findings.len() < room || !profile.namespaces.is_empty(),
+            findings,
+        }
+    }
+
+    /// The figures whose values the verdict states.
+    pub(super) fn figures(&self, profile: &Profile) -> Vec<Figure> {
+        let findings = self.findings.iter();
+        let stated = findings.flat_map(|about| about.finding.figures());
+        stated.chain(missed_figure(profile)).collect()
+    }
+}
+
+/// The figure that the line about a missed goal states.
+fn missed_figure(profile: &Profile) -> Option<Figure> {
+    if profile.assessment.is_forbidden() {
+        return None;
+    }
+    let check = profile.assessment.tightest()?;
+    (check.status == Status::Misses).then_some(check.goal.selection.figure)
+}
+
+/// One finding for each namespace, that with the gravest figures first.
+fn gravest_of_each_namespace(profile: &Profile) -> Vec<NamespaceFinding> {
+    const ORDER: [Figure; 5] = [
+        Figure::LostWrites,
+        Figure::FailedAfter,
+        Figure::FailedReads,
+        Figure::FailedWrites,
+        Figure::Stale,
+    ];
+    let namespaces = &profile.namespaces;
+    let gravity = |index: usize| ORDER.map(|figure| namespaces[index].number(figure));
+
+    let mut order: Vec<usize> = (0..namespaces.len()).collect();
+    order.sort_by(|&a, &b| {
+        let by_gravity = gravity(b).partial_cmp(&gravity(a));
+        by_gravity.unwrap_or(std::cmp::Ordering::Equal)
+    });
+
+    let mut findings = Vec::new();
+    for index in order {
+        // With one line for a namespace, there is no room for what does not happen to it. Servers
+        // are shared, so their load is left to the warnings.
+        let all = all_findings(&namespaces[index], Some(Figure::Busy));
+        let gravest = all.into_iter().find(|finding| {
+            !matches!(
+                finding,
+                Finding::NoLostWrites
+                    | Finding::LossNotKnown
+                    | Finding::NoFailures
+                    | Finding::OnlyDelays
+                    | Finding::NoOwnMissed
+            )
+        });
+        findings.extend(gravest.map(|finding| NamespaceFinding {
+            namespace: Some(index),
+            finding,
+        }));
+    }
+    findings
+}
+
+/// All findings in the order of the figures, without those that only repeat the figure `said`.
+fn all_findings(profile: &Profile, said: Option<Figure>) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    findings.extend(losses(profile));
+    if profile.is_above_floor(Figure::FailedAfter) {
+        findings.push(Finding::Trouble(vec![Figure::FailedAfter]));
+    }
+    findings.extend(failures(profile));
+    if profile.is_above_floor(Figure::Busy) {
+        findings.push(Finding::Trouble(vec![Figure::Busy]));
+    }
+
+    if profile.is_above_floor(Figure::OwnMissed) {
+        findings.push(Finding::Above(Figure::OwnMissed));
+    } else if profile.value(Figure::OwnMissed).is_some() {
+        findings.push(Finding::NoOwnMissed);
+    }
+    findings.extend(staleness(profile, said));
+
+    if profile.is_above_floor(Figure::WentBack) {
+        findings.push(Finding::Above(Figure::WentBack));
+    }
+    if origin_changes(profile) {
+        findings.push(Finding::OriginChanges);
+    }
+    if profile.is_above_floor(Figure::LostUpdates) {
+        findings.push(Finding::Above(Figure::LostUpdates));
+    }
+
+    // A finding about staleness adds the cause.
+    findings.retain(|finding| {
+        let is_repetition = said.is_some_and(|said| finding.figures() == [said]);
+        !is_repetition || matches!(finding, Finding::Stale(_))
+    });
+    findings
+}
+
+fn losses(profile: &Profile) -> Option<Finding> {
+    if profile.is_above_floor(Figure::LostWrites) {
+        return Some(Finding::Trouble(vec![Figure::LostWrites]));
+    }
+    match profile.reading(Figure::LostWrites) {
+        Err(Missing::NotKnown) => Some(Finding::LossNotKnown),
+        Ok(_) if profile.incidents.has_faults() => Some(Finding::NoLostWrites),
+        _ => None,
+    }
+}
+
+fn failures(profile: &Profile) -> Option<Finding> {
+    // An incident is the subject of its scenario, so each failure during it counts.
+    let counts = |&figure: &Figure| match profile.incidents {
+        Incidents::None => profile.is_above_floor(figure),
+        _ => profile.number(figure) > 0.0,
+    };
+    let failed: Vec<Figure> = Profile::FAILED.into_iter().filter(counts).collect();
+    if !failed.is_empty() {
+        return Some(Finding::Trouble(failed));
+    }
+
+    let mut known = Profile::FAILED
+        .into_iter()
+        .filter_map(|figure| profile.value(figure));
+    if !profile.incidents.has_faults() || known.next().is_none() {
+        None
+    } else if profile.is_above_floor(Figure::UnansweredFor) {
+        Some(Finding::OnlyDelays)
+    } else {
+        Some(Finding::NoFailures)
+    }
+}
+
+fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
+    profile.value(Figure::Stale)?;
+    let lasts = profile.is_above_floor(Figure::MAX_STALENESS);
+    if !profile.is_above_floor(Figure::Stale) {
+        return Some(if lasts {
+            Finding::StalePossible
+        } else {
+            Finding::NoStale
+        });
+    }
+
+    let mut figures = vec![Figure::Stale];
+    if profile.number(Figure::MAX_STALENESS) > 0.0 {
+        figures.push(Figure::MAX_STALENESS);
+        figures.retain(|&figure| Some(figure) != said);
+    }
+    Some(Finding::Stale(figures))
+}
+
+fn origin_changes(profile: &Profile) -> bool {
+    let before = profile.value(Selection::of(Figure::Origin).in_period(Period::Before));
+    let (Some(before), Some(during)) = (before, profile.value(Figure::Origin)) else {
+        return false;
+    };
+    let ranking = Ranking::by(Figure::Origin);
+    ranking.is_worse(during, before) || ranking.is_worse(before, during)
+}

@@ -1,0 +1,355 @@
+//! Everything about one case that a verdict can rest on.
+
+use edgelag_core::base::{Failure, Span};
+use edgelag_core::case::{
+    Case, Cities, Figure, MetricName, OpLabel, Period, Selection, Stat, Timing,
+};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::truth::Cause;
+use edgelag_scenario::horizon_to_fill_caches;
+
+use super::assessment::Assessment;
+use super::figures::{FigureValue, Figures, Missing};
+use crate::curves::Curves;
+use crate::summary::{CaseSummary, Row, metric_of};
+
+/// A cause that explains less than this share is only the main one.
+const SOLE_CAUSE_SHARE: f64 = 0.9;
+/// The figures for which the table of a single case looks at each city.
+const BY_CITY: [Figure; 3] = [Figure::Stale, Figure::READ_P99, Figure::WRITE_P99];
+
+/// The figures of a case, or of one of its namespaces, and how the case fares against its goals.
+#[derive(Clone, Debug)]
+pub struct Profile {
+    /// The position of the case in the scenario.
+    pub position: usize,
+    /// The namespace, if the profile covers only one of several.
+    pub namespace: Option<String>,
+    /// The goals and limits of the whole case.
+    pub assessment: Assessment,
+    /// What interrupts the steady state.
+    pub incidents: Incidents,
+    /// A profile for each namespace with reads, if this is the only case and has several.
+    pub namespaces: Vec<Profile>,
+    /// Why reads are stale; `None` if none is.
+    pub stale_cause: Option<MainCause<Cause>>,
+    /// Why reads fail; `None` if none does.
+    pub read_failure: Option<MainCause<Failure>>,
+    /// Why writes, updates and deletes fail; `None` if none does.
+    pub write_failure: Option<MainCause<Failure>>,
+    /// Whether most lost writes were overwritten by older ones with a later timestamp.
+    pub loses_to_clocks: bool,
+    /// Whether users have sessions, but none reads a write back.
+    pub(super) has_untested_sessions: bool,
+    /// The horizon that its caches need to fill, if they did not.
+    pub(super) horizon_to_fill: Option<Span>,
+    pub(super) readings: Vec<Reading>,
+}
+
+/// A figure with its value, or the reason why it has none.
+#[derive(Clone, Debug)]
+pub(super) struct Reading {
+    pub(super) selection: Selection,
+    pub(super) value: Result<FigureValue, Missing>,
+}
+
+/// The most frequent cause of something.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct MainCause<C> {
+    /// The cause.
+    pub cause: C,
+    /// Whether other causes together explain more than a tenth.
+    pub has_others: bool,
+}
+
+/// The faults and peaks that figures "during" refer to.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Incidents {
+    /// All figures cover the whole run.
+    None,
+    /// One peak of traffic.
+    Peak,
+    /// Several peaks.
+    Peaks,
+    /// One fault, which may strike several places at once.
+    Fault,
+    /// Several faults.
+    Faults,
+    /// At least one of each.
+    FaultsAndPeaks,
+}
+
+/// The results of one case.
+#[derive(Clone, Copy)]
+pub(crate) struct CaseResults<'a> {
+    /// The position of the case in the scenario.
+    pub(crate) position: usize,
+    pub(crate) case: &'a Case,
+    pub(crate) summary: &'a CaseSummary,
+    pub(crate) assessment: &'a Assessment,
+    /// One for each namespace.
+    pub(crate) curves: &'a [Curves],
+}
+
+impl Incidents {
+    /// Whether any of them is a fault.
+    pub fn has_faults(self) -> bool {
+        self >= Incidents::Fault
+    }
+
+    pub(super) fn of_all(profiles: &[Profile]) -> Incidents {
+        let of_each = profiles.iter().map(|profile| profile.incidents);
+        of_each.max().unwrap_or(Incidents::None)
+    }
+
+    fn of(results: CaseResults) -> Incidents {
+        // An incident that ends in the warm-up is not measured.
+        let figures = Figures::new(results.case, results.summary);
+        let is_measured = |figure| figures.get(figure).is_ok_and(|value| value.phase.is_some());
+        if !Profile::FAILED.into_iter().any(is_measured) {
+            return Incidents::None;
+        }
+
+        // What happens at the same time is one incident to the reader.
+        let mut faults = Vec::new();
+        let mut peaks = Vec::new();
+        for incident in results.case.incidents() {
+            let Timing::Fixed(times) = incident.timing else {
+                continue;
+            };
+            if incident.kind.is_peak() {
+                peaks.extend(times);
+            } else {
+                faults.extend(times);
+            }
+        }
+        faults.dedup();
+        peaks.dedup();
+
+        match (faults.len(), peaks.len()) {
+            (0, 1) => Incidents::Peak,
+            (0, 2..) => Incidents::Peaks,
+            (1, 0) => Incidents::Fault,
+            (_, 0) => Incidents::Faults,
+            _ => Incidents::FaultsAndPeaks,
+        }
+    }
+}
+
+impl Reading {
+    /// The values that decided the checks of a case, and that of its objective.
+    pub(super) fn of_assessment(assessment: &Assessment) -> Vec<Reading> {
+        let mut readings = Vec::new();
+        for check in &assessment.checks {
+            readings.push(Reading {
+                selection: check.goal.selection.clone(),
+                value: check.value.clone(),
+            });
+        }
+        if let Some(objective) = &assessment.objective_definition
+            && let Some(value) = &assessment.objective
+        {
+            readings.push(Reading {
+                selection: objective.selection.clone(),
+                value: value.clone(),
+            });
+        }
+        readings
+    }
+}
+
+impl<C> MainCause<C> {
+    fn among(weights: Vec<(C, f64)>) -> Option<MainCause<C>> {
+        let total: f64 = weights.iter().map(|(_, weight)| weight).sum();
+        let heaviest = weights.into_iter().max_by(|(_, a), (_, b)| a.total_cmp(b));
+        let (cause, weight) = heaviest?;
+        if weight <= 0.0 {
+            return None;
+        }
+
+        let has_others = weight < SOLE_CAUSE_SHARE * total;
+        Some(MainCause { cause, has_others })
+    }
+}
+
+impl Profile {
+    /// The shares of reads and of writes that fail.
+    pub(super) const FAILED: [Figure; 2] = [Figure::FailedReads, Figure::FailedWrites];
+
+    /// The listed figures of a case, and the `further` ones, such as those of goals.
+    pub(crate) fn of_case(results: CaseResults, further: &[Selection]) -> Profile {
+        let mut selections = further.to_vec();
+        selections.extend(Figure::LISTED.map(Selection::of));
+        selections.push(Figure::Load.into());
+        Profile::new(results, None, selections)
+    }
+
+    /// The same with what is shown only of a single case: phases, cities and namespaces.
+    pub(crate) fn of_only_case(results: CaseResults, further: &[Selection]) -> Profile {
+        let mut selections = further.to_vec();
+        selections.extend(phase_selections());
+        selections.extend(BY_CITY.map(|figure| Selection::of(figure).in_cities(Cities::Each)));
+        let mut profile = Profile::of_case(results, &selections);
+
+        for namespace in &results.case.namespaces {
+            let mut selections = phase_selections();
+            selections.extend(Figure::LISTED.map(Selection::of));
+            let part = Profile::new(results, Some(&namespace.name), selections);
+            if part.reading(Figure::READ_P50).err() != Some(Missing::NotSimulated) {
+                profile.namespaces.push(part);
+            }
+        }
+        if profile.namespaces.len() == 1 {
+            profile.namespaces.clear();
+        }
+        profile
+    }
+
+    fn new(results: CaseResults, namespace: Option<&str>, selections: Vec<Selection>) -> Profile {
+        let CaseResults { case, summary, .. } = results;
+        let figures = Figures::new(case, summary);
+        // The first reading of a selection counts.
+        let mut readings = match namespace {
+            Some(_) => Vec::new(),
+            None => Reading::of_assessment(results.assessment),
+        };
+        for selection in selections {
+            let value = match namespace {
+                Some(name) => figures.get(selection.clone().in_namespace(name)),
+                None => figures.get(&selection),
+            };
+            readings.push(Reading { selection, value });
+        }
+
+        let lost = highest_share(summary, MetricName::LostWrites, namespace);
+        let outranked = highest_share(summary, MetricName::OutrankedWrites, namespace);
+        let mut profile = Profile {
+            position: results.position,
+            namespace: namespace.map(str::to_owned),
+            assessment: results.assessment.clone(),
+            incidents: Incidents::of(results),
+            namespaces: Vec::new(),
+            stale_cause: None,
+            read_failure: None,
+            write_failure: None,
+            loses_to_clocks: outranked > lost,
+            has_untested_sessions: false,
+            horizon_to_fill: horizon_to_fill_caches(case),
+            readings,
+        };
+
+        profile.has_untested_sessions = case.session_clients().next().is_some()
+            && profile.reading(Figure::OwnMissed).err() == Some(Missing::Untested);
+        profile.stale_cause = profile.find_stale_cause(results.curves);
+        profile.read_failure = profile.find_failure(summary, Figure::FailedReads);
+        profile.write_failure = profile.find_failure(summary, Figure::FailedWrites);
+        profile
+    }
+
+    /// The value of a figure. A goal's value is the one that decided its check.
+    ///
+    /// # Errors
+    /// Why the figure has no value.
+    pub fn reading(&self, selection: impl Into<Selection>) -> Result<&FigureValue, Missing> {
+        let selection = selection.into();
+        let mut readings = self.readings.iter();
+        let found = readings.find(|reading| reading.selection == selection);
+        let value = &found.ok_or(Missing::NotSimulated)?.value;
+        value.as_ref().map_err(|&missing| missing)
+    }
+
+    /// The value of a figure, if it has one.
+    pub fn value(&self, selection: impl Into<Selection>) -> Option<&FigureValue> {
+        self.reading(selection).ok()
+    }
+
+    /// The value of a figure as a number; zero if it has none.
+    pub fn number(&self, figure: Figure) -> f64 {
+        self.value(figure).map_or(0.0, FigureValue::value)
+    }
+
+    /// Whether a figure is high enough to make a difference.
+    pub(super) fn is_above_floor(&self, figure: Figure) -> bool {
+        self.number(figure) > figure.floor()
+    }
+
+    /// Whether the user has stated a goal. The goal that edgelag adds does not count.
+    pub fn has_stated_goals(&self) -> bool {
+        let mut checks = self.assessment.checks.iter();
+        checks.any(|check| !check.goal.is_default)
+    }
+
+    pub(super) fn has_operations(&self) -> bool {
+        let is_measured = |figure| self.reading(figure).err() != Some(Missing::NotSimulated);
+        is_measured(Figure::READ_P50)
+            || is_measured(Figure::WRITE_P50)
+            || self.number(Figure::Load) > 0.0
+    }
+
+    /// How much of its tightest limit the case uses: 1 at the limit, 0 without goals.
+    pub(super) fn used(&self) -> f64 {
+        self.assessment.tightest().map_or(0.0, |check| check.used)
+    }
+
+    /// The cause in the namespace that has the most stale reads.
+    fn find_stale_cause(&self, curves: &[Curves]) -> Option<MainCause<Cause>> {
+        let namespace = self.value(Figure::Stale)?.namespace.as_deref();
+        let curves = curves
+            .iter()
+            .find(|curves| namespace.is_none_or(|name| name == curves.namespace))?;
+
+        let causes = curves.causes.iter();
+        MainCause::among(
+            causes
+                .map(|point| (point.cause, point.count as f64))
+                .collect(),
+        )
+    }
+
+    /// The cause in the namespace that has the most failures of this kind.
+    fn find_failure(&self, summary: &CaseSummary, figure: Figure) -> Option<MainCause<Failure>> {
+        let namespace = self.value(figure)?.namespace.as_deref();
+        let counts = |row: &&Row| {
+            let is_read = matches!(row.measure().op, OpLabel::Op(OpKind::Read | OpKind::List));
+            is_share_in(row, namespace) && is_read == (figure == Figure::FailedReads)
+        };
+
+        let mut weights = Vec::new();
+        for failure in Failure::ALL {
+            let rows = summary.of_metric(metric_of(failure)).filter(counts);
+            let failed = rows.map(|row| row.estimate.value * row.estimate.n as f64);
+            weights.push((failure, failed.sum()));
+        }
+        MainCause::among(weights)
+    }
+}
+
+/// The figures that are taken during incidents, before and after them.
+fn phase_selections() -> Vec<Selection> {
+    let mut selections = Vec::new();
+    for figure in Figure::LISTED {
+        if figure.is_taken_during_incidents() {
+            selections.push(Selection::of(figure).in_period(Period::Before));
+            selections.push(Selection::of(figure).in_period(Period::After));
+        }
+    }
+    selections
+}
+
+/// Whether a row is a share over the whole run and all locations, in the namespace if one is given.
+fn is_share_in(row: &Row, namespace: Option<&str>) -> bool {
+    row.is_overall()
+        && row.measure().stat == Stat::Rate
+        && (namespace.is_none() || row.namespace() == namespace)
+}
+
+fn highest_share(
+    summary: &CaseSummary,
+    metric: MetricName,
+    namespace: Option<&str>,
+) -> Option<f64> {
+    let rows = summary.of_metric(metric);
+    rows.filter(|row| is_share_in(row, namespace))
+        .map(|row| row.estimate.value)
+        .max_by(f64::total_cmp)
+}

@@ -1,0 +1,243 @@
+//! When two values of a figure are different or tied, and which cases are the best.
+
+use std::cmp::Ordering;
+
+use edgelag_core::case::{Better, Figure, Objective, Selection, Unit};
+use edgelag_core::stats::{Outcomes, difference};
+
+use super::figures::FigureValue;
+use super::profile::Profile;
+use super::rounding::{RESOLUTION, Rounded};
+
+/// Values are different only if the greater is more than this many times the smaller.
+const DIFFERENT_RATIO: f64 = 1.2;
+/// Values within this ratio are tied, unless their intervals are apart.
+const TIED_RATIO: f64 = 1.05;
+/// A share from which on users notice it, whatever its interval.
+pub(super) const NOTICEABLE_SHARE: f64 = 0.01;
+
+/// An order of cases by one figure, the best first.
+#[derive(Clone, Debug)]
+pub(super) struct Ranking {
+    selection: Selection,
+    is_lower_better: bool,
+}
+
+/// A case that has a value of the figure.
+#[derive(Clone, Copy)]
+struct Entry<'a> {
+    case: usize,
+    value: &'a FigureValue,
+}
+
+impl Ranking {
+    pub(super) fn by(selection: impl Into<Selection>) -> Ranking {
+        let selection = selection.into();
+        let is_lower_better = selection.figure.better() != Better::Higher;
+        Ranking {
+            selection,
+            is_lower_better,
+        }
+    }
+
+    pub(super) fn by_objective(objective: &Objective) -> Ranking {
+        Ranking {
+            selection: objective.selection.clone(),
+            is_lower_better: objective.minimise,
+        }
+    }
+
+    /// Orders two cases. Those without a value, or with only a lower bound, come last.
+    pub(super) fn compare(&self, a: &Profile, b: &Profile) -> Ordering {
+        let place = |profile: &Profile| match profile.value(&self.selection) {
+            Some(value) if !self.is_open_ended(value) => self.turned(value.value()),
+            _ => f64::INFINITY,
+        };
+        place(a).total_cmp(&place(b))
+    }
+
+    /// Of the cases `among`, the best one and all that tie with it, in the order of `among`. A case
+    /// whose value is unknown, or may be any worse, is never the best.
+    pub(super) fn best(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
+        let mut entries = self.entries(profiles, among);
+        entries.retain(|entry| !self.is_open_ended(entry.value));
+        let (Some(leader), Some(surest)) = (self.leader(&entries), self.surest(&entries)) else {
+            return Vec::new();
+        };
+
+        // A leader with a wide interval would otherwise tie with cases that are clearly worse.
+        entries.retain(|entry| {
+            self.are_tied(entry.value, leader) && !self.is_worse(entry.value, surest)
+        });
+        entries.iter().map(|entry| entry.case).collect()
+    }
+
+    /// Of the cases `among`, the worst one and all that are close to it.
+    pub(super) fn worst(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
+        let entries = self.entries(profiles, among);
+        let last = entries
+            .iter()
+            .max_by(|a, b| self.compare_values(a.value, b.value));
+        let Some(last) = last else {
+            return Vec::new();
+        };
+
+        let cases = entries.iter().map(|entry| entry.case);
+        cases
+            .filter(|&case| self.are_close(&profiles[case], &profiles[last.case]))
+            .collect()
+    }
+
+    /// The cases `among` that are different from one of them, and worse.
+    pub(super) fn behind(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
+        let entries = self.entries(profiles, among);
+        let rivals = [self.leader(&entries), self.surest(&entries)];
+
+        let behind = entries.iter().filter(|entry| {
+            let mut rivals = rivals.iter().flatten();
+            rivals.any(|rival| self.is_worse(entry.value, rival))
+        });
+        behind.map(|entry| entry.case).collect()
+    }
+
+    /// Whether case `a` has a better value than `b`, and does not tie with it.
+    pub(super) fn is_ahead(&self, a: &Profile, b: &Profile) -> bool {
+        let selection = &self.selection;
+        match (a.value(selection), b.value(selection)) {
+            (Some(a), Some(b)) => self.compare_values(a, b).is_lt() && !self.are_tied(a, b),
+            _ => false,
+        }
+    }
+
+    /// Whether two cases tie, and not merely because their intervals are wide.
+    pub(super) fn are_close(&self, a: &Profile, b: &Profile) -> bool {
+        let selection = &self.selection;
+        match (a.value(selection), b.value(selection)) {
+            (Some(a), Some(b)) => {
+                let are_far = self.is_far_worse(a, b) || self.is_far_worse(b, a);
+                self.read_alike(a, b) || (self.are_tied(a, b) && !are_far)
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether `a` is different from `b`, and worse: by enough to say so, and not by chance.
+    pub(super) fn is_worse(&self, a: &FigureValue, b: &FigureValue) -> bool {
+        let figure = self.selection.figure;
+        if figure == Figure::Busy {
+            return a.value() > figure.floor() && b.value() <= figure.floor();
+        }
+
+        a.value().max(b.value()) > figure.floor()
+            && !self.is_open_ended(b)
+            && self.is_far_worse(a, b)
+            && !self.read_alike(a, b)
+            && self.are_apart(a, b)
+    }
+
+    /// Whether two values read the same, are close, or cannot be separated by the trials.
+    fn are_tied(&self, a: &FigureValue, b: &FigureValue) -> bool {
+        if self.read_alike(a, b) {
+            return true;
+        }
+
+        let are_close = a.value().max(b.value()) <= TIED_RATIO * a.value().min(b.value());
+        if a.estimate.interval.is_none() || b.estimate.interval.is_none() {
+            return are_close;
+        }
+        !self.are_apart(a, b) && (are_close || !differ_in_pairs(a, b))
+    }
+
+    fn read_alike(&self, a: &FigureValue, b: &FigureValue) -> bool {
+        let figure = self.selection.figure;
+        let has_resolution = matches!(figure.unit(), Unit::Share | Unit::Seconds);
+        let are_too_small = has_resolution && a.value().max(b.value()) < RESOLUTION;
+
+        are_too_small || Rounded::of(figure, a.value(), 0) == Rounded::of(figure, b.value(), 0)
+    }
+
+    /// Whether the intervals do not overlap.
+    fn are_apart(&self, a: &FigureValue, b: &FigureValue) -> bool {
+        // What never happened in a few trials has a very wide interval, because it might happen in
+        // bursts. That must not hide what does happen in another case.
+        let is_share = self.selection.figure.unit() == Unit::Share;
+        let is_one_zero = a.value().min(b.value()) == 0.0;
+        if is_share && is_one_zero && a.value().max(b.value()) >= NOTICEABLE_SHARE {
+            return true;
+        }
+
+        let (a_low, a_high) = range(a);
+        let (b_low, b_high) = range(b);
+        a_low > b_high || b_low > a_high
+    }
+
+    fn is_far_worse(&self, a: &FigureValue, b: &FigureValue) -> bool {
+        if self.is_lower_better {
+            a.value() > DIFFERENT_RATIO * b.value()
+        } else if self.selection.figure.unit() == Unit::Share {
+            // 90 % of hits are twice as many misses as 95 %.
+            1.0 - a.value() > DIFFERENT_RATIO * (1.0 - b.value())
+        } else {
+            b.value() > DIFFERENT_RATIO * a.value()
+        }
+    }
+
+    fn is_open_ended(&self, value: &FigureValue) -> bool {
+        value.is_at_least && self.is_lower_better
+    }
+
+    /// The number with a sign that makes lower better.
+    fn turned(&self, number: f64) -> f64 {
+        if self.is_lower_better {
+            number
+        } else {
+            -number
+        }
+    }
+
+    fn compare_values(&self, a: &FigureValue, b: &FigureValue) -> Ordering {
+        self.turned(a.value()).total_cmp(&self.turned(b.value()))
+    }
+
+    fn entries<'a>(&self, profiles: &'a [Profile], among: &[usize]) -> Vec<Entry<'a>> {
+        let entry = |&case: &usize| {
+            let value = profiles[case].value(&self.selection)?;
+            Some(Entry { case, value })
+        };
+        among.iter().filter_map(entry).collect()
+    }
+
+    /// The best value.
+    fn leader<'a>(&self, entries: &[Entry<'a>]) -> Option<&'a FigureValue> {
+        let values = entries.iter().map(|entry| entry.value);
+        values.min_by(|a, b| self.compare_values(a, b))
+    }
+
+    /// The value whose interval has the best bad end.
+    fn surest<'a>(&self, entries: &[Entry<'a>]) -> Option<&'a FigureValue> {
+        let bad_end = |value: &FigureValue| {
+            let (low, high) = range(value);
+            self.turned(low).max(self.turned(high))
+        };
+        let values = entries.iter().map(|entry| entry.value);
+        values.min_by(|a, b| bad_end(a).total_cmp(&bad_end(b)))
+    }
+}
+
+/// The interval, or the value alone if it has none.
+fn range(value: &FigureValue) -> (f64, f64) {
+    let point = (value.value(), value.value());
+    value.estimate.interval.unwrap_or(point)
+}
+
+/// Whether the trials separate two values when compared one by one. The cases of a scenario share
+/// their random numbers, so this can succeed although the intervals overlap.
+fn differ_in_pairs(a: &FigureValue, b: &FigureValue) -> bool {
+    if a.estimate.trials != b.estimate.trials {
+        return false;
+    }
+    let paired = difference(&a.sampled(), &b.sampled(), Outcomes::MayDiffer);
+    paired
+        .interval
+        .is_some_and(|(low, high)| low > 0.0 || high < 0.0)
+}

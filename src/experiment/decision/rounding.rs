@@ -1,0 +1,151 @@
+//! The digits of a figure that a reader gets to see. Values with the same digits are tied, so
+//! rounding is part of the decision.
+
+use edgelag_core::base::math::{log10, pow};
+use edgelag_core::case::{Figure, Unit};
+
+/// Shares and seconds below this are too small to show: 0.01 % and 0.1 ms.
+pub(super) const RESOLUTION: f64 = 1e-4;
+/// Shares above this are rounded by their distance from 100 %.
+const NEARLY_ALL: f64 = 0.99;
+/// A value gets at most this many more digits to distinguish it from a limit.
+pub const MAX_EXTRA_DIGITS: u8 = 3;
+
+/// A value in its natural unit with two significant digits, or three from 100 on.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Rounded {
+    /// In percent for a share, in `time_unit` for a time, otherwise in the unit of the figure.
+    pub number: f64,
+    /// Whether the value is so close to 0 or to 100 % that `number` is only a bound.
+    pub bound: Option<Bound>,
+    /// The unit of a time; `None` for other figures.
+    pub time_unit: Option<TimeUnit>,
+}
+
+/// On which side of a number a value lies.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Bound {
+    /// The value is smaller.
+    Below,
+    /// The value is greater.
+    Above,
+}
+
+/// A unit in which times are shown.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct TimeUnit {
+    /// Such as `ms`.
+    pub symbol: &'static str,
+    /// Its length in seconds.
+    pub seconds: f64,
+    /// Times from this many seconds on get the next unit.
+    up_to: f64,
+}
+
+impl TimeUnit {
+    const SECONDS: TimeUnit = TimeUnit::new("s", 1.0, 600.0);
+    const DAYS: TimeUnit = TimeUnit::new("days", 86_400.0, f64::INFINITY);
+    const ALL: [TimeUnit; 5] = [
+        TimeUnit::new("ms", 1e-3, 0.9995),
+        TimeUnit::SECONDS,
+        TimeUnit::new("min", 60.0, 7_200.0),
+        TimeUnit::new("h", 3_600.0, 172_800.0),
+        TimeUnit::DAYS,
+    ];
+
+    const fn new(symbol: &'static str, seconds: f64, up_to: f64) -> TimeUnit {
+        TimeUnit {
+            symbol,
+            seconds,
+            up_to,
+        }
+    }
+
+    fn suiting(seconds: f64) -> TimeUnit {
+        if seconds == 0.0 {
+            return TimeUnit::SECONDS;
+        }
+        let found = TimeUnit::ALL.into_iter().find(|unit| seconds < unit.up_to);
+        found.unwrap_or(TimeUnit::DAYS)
+    }
+}
+
+impl Rounded {
+    /// Rounds a value of a figure. With `extra_digits`, no value is too small to show.
+    pub fn of(figure: Figure, value: f64, extra_digits: u8) -> Rounded {
+        // No answer takes no time; the model merely leaves out what happens within a location.
+        let is_latency = matches!(figure, Figure::Read(_) | Figure::Write(_));
+        if is_latency && value == 0.0 {
+            return Rounded::new(Unit::Seconds, f64::MIN_POSITIVE, 0);
+        }
+        Rounded::new(figure.unit(), value, extra_digits)
+    }
+
+    /// Rounds a value in seconds, a share from 0 to 1, or any other number.
+    pub fn new(unit: Unit, value: f64, extra_digits: u8) -> Rounded {
+        let is_too_small = |value: f64| extra_digits == 0 && value > 0.0 && value < RESOLUTION;
+        let has_resolution = matches!(unit, Unit::Share | Unit::Seconds);
+        if has_resolution && is_too_small(value) {
+            return Rounded {
+                bound: Some(Bound::Below),
+                ..Rounded::new(unit, RESOLUTION, 1)
+            };
+        }
+        if unit == Unit::Share && is_too_small(1.0 - value) {
+            return Rounded {
+                bound: Some(Bound::Above),
+                ..Rounded::new(unit, 1.0 - RESOLUTION, 1)
+            };
+        }
+
+        let mut time_unit = None;
+        let number = match unit {
+            Unit::Share if value > NEARLY_ALL && value < 1.0 => {
+                let decimals = decimals_of(100.0 - 100.0 * value, extra_digits) - 1;
+                round_to(100.0 * value, decimals)
+            }
+            Unit::Share => round(100.0 * value, extra_digits),
+            Unit::Seconds => {
+                let suiting = time_unit.insert(TimeUnit::suiting(value));
+                round(value / suiting.seconds, extra_digits)
+            }
+            _ => round(value, extra_digits),
+        };
+        Rounded {
+            number,
+            bound: None,
+            time_unit,
+        }
+    }
+}
+
+/// The extra digits that a value needs, so that it does not read the same as its limit.
+pub(super) fn digits_to_distinguish(figure: Figure, value: f64, limit: f64) -> u8 {
+    let differ_with =
+        |&digits: &u8| Rounded::of(figure, value, digits) != Rounded::of(figure, limit, digits);
+    (0..=MAX_EXTRA_DIGITS).find(differ_with).unwrap_or(0)
+}
+
+fn round(number: f64, extra_digits: u8) -> f64 {
+    if number == 0.0 || !number.is_finite() {
+        return number;
+    }
+    round_to(number, decimals_of(number, extra_digits))
+}
+
+/// The decimals of the last significant digit; negative for tens, hundreds and so on.
+fn decimals_of(number: f64, extra_digits: u8) -> i32 {
+    let digits = if number.abs() >= 100.0 { 3 } else { 2 };
+    let first_place = log10(number.abs()).floor() as i32;
+    digits + i32::from(extra_digits) - 1 - first_place
+}
+
+fn round_to(number: f64, decimals: i32) -> f64 {
+    // Powers of ten are exact only with a positive exponent.
+    let scale = pow(10.0, f64::from(decimals.abs()));
+    if decimals >= 0 {
+        (number * scale).round() / scale
+    } else {
+        (number / scale).round() * scale
+    }
+}

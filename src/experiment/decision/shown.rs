@@ -1,0 +1,235 @@
+//! Which cases and figures the table shows, and in which order.
+
+use std::cmp::Ordering;
+
+use edgelag_core::case::{Figure, Goal, Objective, Selection};
+
+use super::checks::Status;
+use super::figures::FigureValue;
+use super::profile::{Incidents, Profile};
+use super::ranking::Ranking;
+use super::rounding::RESOLUTION;
+use super::verdict::Verdict;
+
+/// A verdict names at most this many cases of a tie, and counts more.
+pub const MAX_NAMED: usize = 2;
+/// With goals, only the cases near the top matter, so a long table is cut early.
+const MAX_ROWS_WITH_GOALS: usize = 10;
+const MAX_ROWS: usize = 20;
+/// The rows of a table that is cut, besides those that the verdict names.
+const ROWS_IF_CUT: usize = 8;
+/// Servers with less load are not worth a column.
+const NOTABLE_LOAD: f64 = 0.1;
+
+/// Always shown if any case is above their floor.
+const GRAVE: [Figure; 5] = [
+    Figure::LostWrites,
+    Figure::FailedAfter,
+    Figure::FailedReads,
+    Figure::FailedWrites,
+    Figure::Busy,
+];
+
+/// Shown while they fit, the most important first.
+const USUAL: [Figure; 9] = [
+    Figure::OwnMissed,
+    Figure::Stale,
+    Figure::MAX_STALENESS,
+    Figure::READ_P99,
+    Figure::READ_P50,
+    Figure::WRITE_P99,
+    Figure::WRITE_P50,
+    Figure::Cost,
+    Figure::Hits,
+];
+
+/// Shown after the usual ones, unless they are about zero.
+const RARE: [Figure; 6] = [
+    Figure::FailedReads,
+    Figure::FailedWrites,
+    Figure::WentBack,
+    Figure::LostUpdates,
+    Figure::Busy,
+    Figure::Origin,
+];
+
+/// The rows and columns of the table of a run.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct Shown {
+    /// All cases: the best first, or in the order of the number that varies.
+    pub all_cases: Vec<usize>,
+    /// Those of them that a short table has, in the same order.
+    pub cases: Vec<usize>,
+    /// The figures of the goals and the objective or, without any, those of the verdict.
+    pub subjects: Vec<Selection>,
+    /// The figures that the table must have: the subjects, grave ones, and prices to compare.
+    pub required: Vec<Selection>,
+    /// The figures that it has if there is room, the most important first.
+    pub optional: Vec<Selection>,
+    /// All other figures that any case has.
+    pub further: Vec<Selection>,
+}
+
+/// What the rows and columns follow from.
+pub(super) struct Basis<'a> {
+    pub(super) profiles: &'a [Profile],
+    pub(super) verdict: &'a Verdict,
+    pub(super) goals: &'a [Goal],
+    pub(super) objective: Option<&'a Objective>,
+    pub(super) is_ordered: bool,
+}
+
+impl Basis<'_> {
+    pub(super) fn shown(&self) -> Shown {
+        let subjects = self.subjects();
+        let all_cases = self.order(&subjects);
+
+        let mut figures = subjects.clone();
+        add_new(&mut figures, self.grave_figures());
+        let required = figures.len();
+        add_new(&mut figures, self.optional_figures());
+        let optional = figures.len();
+        let known = |&figure: &Figure| self.highest(figure).is_some();
+        add_new(&mut figures, Figure::LISTED.into_iter().filter(known));
+
+        Shown {
+            cases: self.short_list(&all_cases),
+            all_cases,
+            subjects,
+            required: figures[..required].to_vec(),
+            optional: figures[required..optional].to_vec(),
+            further: figures[optional..].to_vec(),
+        }
+    }
+
+    fn subjects(&self) -> Vec<Selection> {
+        let mut subjects: Vec<Selection> = match self.verdict {
+            Verdict::Trends(figures) => figures.iter().copied().map(Selection::of).collect(),
+            Verdict::Differences(all) => all.iter().map(|line| line.figure.into()).collect(),
+            _ => Vec::new(),
+        };
+
+        // The load is in the names of the cases.
+        let objective = self.objective.map(|objective| &objective.selection);
+        let objective = objective.filter(|selection| selection.figure != Figure::Load);
+        let of_goals = self.goals.iter().map(|goal| &goal.selection);
+        for selection in of_goals.chain(objective) {
+            if !subjects.contains(selection) {
+                subjects.push(selection.clone());
+            }
+        }
+        subjects
+    }
+
+    fn highest(&self, figure: Figure) -> Option<f64> {
+        let values = self.profiles.iter().filter_map(|case| case.value(figure));
+        values.map(FigureValue::value).max_by(f64::total_cmp)
+    }
+
+    fn grave_figures(&self) -> Vec<Figure> {
+        let mut figures = GRAVE.to_vec();
+        figures.retain(|&figure| self.highest(figure) > Some(figure.floor()));
+
+        let priced = self
+            .profiles
+            .iter()
+            .filter_map(|case| case.value(Figure::Cost));
+        if priced.count() > 1 {
+            figures.push(Figure::Cost);
+        }
+        figures
+    }
+
+    fn optional_figures(&self) -> Vec<Figure> {
+        let mut figures = Vec::new();
+        let has_faults = Incidents::of_all(self.profiles).has_faults();
+        for figure in USUAL {
+            // Cache hits of the whole run say nothing about a fault.
+            if self.highest(figure).is_some() && !(figure == Figure::Hits && has_faults) {
+                figures.push(figure);
+            }
+        }
+
+        // Without a fault, this is only the longest latency.
+        if has_faults && self.highest(Figure::UnansweredFor).is_some() {
+            figures.push(Figure::UnansweredFor);
+        }
+
+        for figure in RARE {
+            let least = match figure {
+                Figure::Busy => NOTABLE_LOAD,
+                // Without caches, these are simply all reads.
+                Figure::Origin if self.highest(Figure::Hits).is_none() => continue,
+                _ => RESOLUTION,
+            };
+            if self.highest(figure) > Some(least) {
+                figures.push(figure);
+            }
+        }
+        figures
+    }
+
+    fn order(&self, subjects: &[Selection]) -> Vec<usize> {
+        let mut cases: Vec<usize> = (0..self.profiles.len()).collect();
+        if self.is_ordered {
+            return cases;
+        }
+
+        let none_meets = self.verdict.outcome(self.profiles) == Some(Status::Misses);
+        let rankings: Vec<Ranking> = match self.objective {
+            _ if none_meets => Vec::new(),
+            Some(objective) => vec![Ranking::by_objective(objective)],
+            None if self.goals.is_empty() => subjects.iter().cloned().map(Ranking::by).collect(),
+            None => Vec::new(),
+        };
+
+        let standing = |case: &Profile| (case.assessment.status(), case.assessment.is_forbidden());
+        cases.sort_by(|&a, &b| {
+            let a = &self.profiles[a];
+            let b = &self.profiles[b];
+            let by_figures = rankings.iter().map(|ranking| ranking.compare(a, b));
+            standing(a)
+                .cmp(&standing(b))
+                .then(by_figures.fold(Ordering::Equal, Ordering::then))
+                .then(a.used().total_cmp(&b.used()))
+        });
+        cases
+    }
+
+    /// The first cases or, of the values of a number, some at even distances; and the named ones.
+    fn short_list(&self, order: &[usize]) -> Vec<usize> {
+        let is_cut_early = !self.goals.is_empty() && !self.is_ordered;
+        let most = if is_cut_early {
+            MAX_ROWS_WITH_GOALS
+        } else {
+            MAX_ROWS
+        };
+        if order.len() <= most {
+            return order.to_vec();
+        }
+
+        let mut kept = Vec::new();
+        for row in 0..ROWS_IF_CUT {
+            if self.is_ordered {
+                kept.push(order[row * (order.len() - 1) / (ROWS_IF_CUT - 1)]);
+            } else {
+                kept.push(order[row]);
+            }
+        }
+        for group in self.verdict.groups() {
+            kept.extend(group.iter().take(MAX_NAMED));
+        }
+
+        let cases = order.iter().copied();
+        cases.filter(|case| kept.contains(case)).collect()
+    }
+}
+
+/// Appends the figures that are not yet there in any form, such as for the worst city.
+fn add_new(selections: &mut Vec<Selection>, figures: impl IntoIterator<Item = Figure>) {
+    for figure in figures {
+        if selections.iter().all(|known| known.figure != figure) {
+            selections.push(figure.into());
+        }
+    }
+}

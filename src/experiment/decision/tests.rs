@@ -1,0 +1,332 @@
+//! Verdicts on cases whose figures are made up, so that each expected result follows by hand.
+
+use edgelag_core::case::{Figure, Goal, Objective, Operator};
+use edgelag_core::stats::{Estimate, TrialVariation};
+use edgelag_scenario::ExceededLimit;
+
+use super::assessment::Assessment;
+use super::caveats::Caveat;
+use super::checks::{Check, Status};
+use super::choice::{Choice, Miss, Pick};
+use super::conclusion::Decision;
+use super::figures::FigureValue;
+use super::profile::{Incidents, Profile, Reading};
+use super::verdict::Verdict;
+
+/// The goal of all cases that have one: `read.p99 < 100ms`.
+fn goal() -> Goal {
+    Goal {
+        text: "read.p99 < 100ms".to_owned(),
+        selection: Figure::READ_P99.into(),
+        operator: Operator::Less,
+        limit: 0.1,
+        is_default: false,
+    }
+}
+
+fn value(value: f64, interval: Option<(f64, f64)>) -> FigureValue {
+    FigureValue {
+        estimate: Estimate {
+            interval,
+            ..Estimate::without_interval(value, 5, 1_000)
+        },
+        variation: TrialVariation::default(),
+        is_at_least: interval == Some((value, f64::INFINITY)),
+        namespace: None,
+        location: None,
+        phase: None,
+    }
+}
+
+/// A case with operations, and nothing else.
+fn case() -> Profile {
+    let empty = Profile {
+        position: 0,
+        namespace: None,
+        assessment: Assessment {
+            case: String::new(),
+            trials: 5,
+            checks: Vec::new(),
+            objective: None,
+            objective_definition: None,
+            exceeded_limits: Vec::new(),
+            objective_parts: Vec::new(),
+            realised_costs: Vec::new(),
+        },
+        incidents: Incidents::None,
+        namespaces: Vec::new(),
+        stale_cause: None,
+        read_failure: None,
+        write_failure: None,
+        loses_to_clocks: false,
+        has_untested_sessions: false,
+        horizon_to_fill: None,
+        readings: Vec::new(),
+    };
+    empty.with(Figure::READ_P50, 0.001)
+}
+
+impl Profile {
+    /// Adds a figure that is known within 1 %.
+    fn with(self, figure: Figure, number: f64) -> Profile {
+        self.with_interval(figure, number, Some((0.99 * number, 1.01 * number)))
+    }
+
+    fn with_interval(
+        mut self,
+        figure: Figure,
+        number: f64,
+        interval: Option<(f64, f64)>,
+    ) -> Profile {
+        self.readings.push(Reading {
+            selection: figure.into(),
+            value: Ok(value(number, interval)),
+        });
+        self
+    }
+
+    fn forbidden(mut self) -> Profile {
+        self.assessment.exceeded_limits.push(ExceededLimit {
+            key: "min_ttl",
+            text: String::new(),
+            source: String::new(),
+        });
+        self
+    }
+}
+
+/// A case whose read p99 is this many milliseconds, give or take 5.
+fn judged(milliseconds: f64) -> Profile {
+    let seconds = milliseconds / 1e3;
+    let status = match milliseconds {
+        ..95.0 => Status::Meets,
+        ..100.0 => Status::Undecided,
+        _ => Status::Misses,
+    };
+
+    let mut profile = case();
+    profile.assessment.checks.push(Check {
+        goal: goal(),
+        value: Ok(value(seconds, Some((seconds - 0.005, seconds + 0.005)))),
+        status,
+        doubt: None,
+        used: seconds / goal().limit,
+    });
+    profile
+        .readings
+        .extend(Reading::of_assessment(&profile.assessment));
+    profile
+}
+
+fn priced(milliseconds: f64, cost: f64) -> Profile {
+    judged(milliseconds).with(Figure::Cost, cost)
+}
+
+fn optimising(profiles: Vec<Profile>, figure: Figure) -> Decision {
+    let objective = Objective {
+        text: figure.name(),
+        selection: figure.into(),
+        minimise: figure != Figure::Load,
+    };
+    Decision::about(profiles, Some(objective), false)
+}
+
+fn miss(case: usize) -> Miss {
+    Miss {
+        cases: vec![case],
+        goal: goal(),
+    }
+}
+
+/// The best and the worst cases of each line of a comparison without goals.
+fn extremes(profiles: Vec<Profile>) -> Vec<(Vec<usize>, Vec<usize>)> {
+    let Verdict::Differences(all) = Decision::about(profiles, None, false).verdict else {
+        panic!("cases without goals are compared");
+    };
+    all.into_iter()
+        .map(|line| (line.best, line.worst))
+        .collect()
+}
+
+#[test]
+fn values_differ_only_if_far_apart_above_the_floor_and_sure() {
+    let latency = |seconds| case().with(Figure::READ_P99, seconds);
+    let unsure = case().with_interval(Figure::READ_P99, 0.2, Some((0.05, 0.35)));
+
+    assert_eq!(
+        extremes(vec![latency(0.1), latency(0.13)]),
+        [(vec![0], vec![1])]
+    );
+    assert_eq!(extremes(vec![latency(0.1), latency(0.119)]), []);
+    assert_eq!(extremes(vec![latency(0.0002), latency(0.0009)]), []);
+    assert_eq!(extremes(vec![latency(0.1), unsure]), []);
+}
+
+#[test]
+fn cases_tie_if_they_read_the_same_or_cannot_be_separated() {
+    let stale = |share| case().with(Figure::Stale, share);
+    let unsure = case().with_interval(Figure::Stale, 0.003, Some((0.0, 0.01)));
+    let cases = vec![
+        stale(0.0),
+        stale(0.000_05),
+        unsure,
+        stale(0.1),
+        stale(0.501),
+        stale(0.504),
+    ];
+
+    assert_eq!(extremes(cases), [(vec![0, 1, 2], vec![4, 5])]);
+}
+
+#[test]
+fn what_is_unsure_open_ended_or_forbidden_is_never_the_best() {
+    let longest =
+        |seconds, interval| case().with_interval(Figure::MAX_STALENESS, seconds, interval);
+    let cases = vec![
+        longest(59.0, None),
+        longest(2.0, None),
+        longest(1.0, Some((1.0, f64::INFINITY))),
+        longest(0.0, None).forbidden(),
+        case(),
+    ];
+    assert_eq!(extremes(cases), [(vec![1], vec![0])]);
+}
+
+#[test]
+fn the_run_is_undecided_if_only_an_unproven_case_may_meet_the_goal_or_be_the_best() {
+    let undecided = Verdict::Choice(Choice::Undecided {
+        candidates: vec![1],
+        favourite: 1,
+    });
+    for first in [priced(150.0, 20.0), priced(50.0, 20.0)] {
+        let decision = optimising(vec![first, priced(98.0, 10.0)], Figure::Cost);
+        assert_eq!(decision.verdict, undecided);
+        assert_eq!(decision.outcome, Some(Status::Undecided));
+    }
+
+    // A more expensive case cannot change the choice, but the other is not the only one either.
+    let decision = optimising(vec![priced(50.0, 20.0), priced(98.0, 30.0)], Figure::Cost);
+    assert!(matches!(decision.verdict, Verdict::Choice(Choice::Best(_))));
+    assert_eq!(decision.verdict.chosen(), [0]);
+}
+
+#[test]
+fn the_highest_load_comes_with_the_next_one() {
+    let loaded = |milliseconds, load| judged(milliseconds).with(Figure::Load, load);
+    let cases = vec![
+        loaded(40.0, 100.0),
+        loaded(60.0, 200.0),
+        loaded(900.0, 300.0),
+        loaded(500.0, 400.0),
+    ];
+
+    let expected = Choice::HighestLoad {
+        chosen: vec![1],
+        first_miss: Some(miss(2)),
+    };
+    assert_eq!(
+        optimising(cases, Figure::Load).verdict,
+        Verdict::Choice(expected)
+    );
+}
+
+#[test]
+fn if_none_meets_the_goal_the_closest_allowed_case_is_named() {
+    let cases = vec![judged(300.0), judged(150.0), judged(50.0).forbidden()];
+    let decision = Decision::about(cases, None, false);
+
+    let closest = Some(miss(1));
+    assert_eq!(
+        decision.verdict,
+        Verdict::Choice(Choice::NoneMeets { closest })
+    );
+    assert_eq!(decision.outcome, Some(Status::Misses));
+    assert_eq!(decision.caveats, [Caveat::NotAllowed(vec![2])]);
+    assert_eq!(decision.shown.cases, [1, 0, 2]);
+}
+
+#[test]
+fn the_only_case_that_meets_the_goal_comes_with_its_drawback() {
+    let cases = vec![
+        judged(150.0).with(Figure::Stale, 0.28),
+        judged(50.0).with(Figure::Stale, 0.41),
+    ];
+
+    let expected = Pick {
+        chosen: vec![1],
+        drawback: Some(Figure::Stale),
+        rejected: Some(miss(0)),
+    };
+    assert_eq!(
+        optimising(cases, Figure::Stale).verdict,
+        Verdict::Choice(Choice::Only(expected))
+    );
+}
+
+#[test]
+fn nothing_is_recommended_without_an_objective_or_if_all_tie() {
+    let cases = || vec![priced(50.0, 63.0), priced(150.0, 63.0), priced(60.0, 63.2)];
+    let several = |are_tied| {
+        Verdict::Choice(Choice::Several {
+            meeting: vec![0, 2],
+            are_tied,
+            undecided: Vec::new(),
+            rejected: None,
+        })
+    };
+
+    assert_eq!(
+        Decision::about(cases(), None, false).verdict,
+        several(false)
+    );
+    assert_eq!(optimising(cases(), Figure::Cost).verdict, several(true));
+}
+
+#[test]
+fn the_best_case_comes_with_the_closest_better_miss_and_with_what_is_not_known() {
+    let cases = vec![
+        priced(50.0, 635.0).with(Figure::Busy, 0.5),
+        priced(50.0, 338.0),
+        priced(400.0, 10.0),
+        priced(200.0, 40.0),
+        priced(110.0, 4_000.0),
+        judged(50.0),
+    ];
+    let decision = optimising(cases, Figure::Cost);
+
+    let expected = Pick {
+        chosen: vec![1],
+        drawback: None,
+        rejected: Some(miss(3)),
+    };
+    let unchecked = Caveat::LoadNotSimulated {
+        cases: vec![1],
+        best_checked: vec![0],
+    };
+    assert_eq!(decision.verdict, Verdict::Choice(Choice::Best(expected)));
+    assert_eq!(decision.outcome, Some(Status::Meets));
+    assert_eq!(
+        decision.caveats,
+        [unchecked, Caveat::ObjectiveUnknown(vec![5])]
+    );
+    assert_eq!(decision.shown.cases, [1, 0, 5, 2, 3, 4]);
+}
+
+#[test]
+fn a_long_table_keeps_the_first_rows_and_the_miss_that_is_named() {
+    let mut cases: Vec<Profile> = (1..=20)
+        .map(|step| priced(50.0, 100.0 * f64::from(step)))
+        .collect();
+    cases.push(priced(200.0, 10.0));
+
+    let shown = optimising(cases, Figure::Cost).shown;
+    assert_eq!(shown.cases, [0, 1, 2, 3, 4, 5, 6, 7, 20]);
+}
+
+#[test]
+fn a_value_gets_more_digits_if_it_would_read_like_its_limit() {
+    let decision = Decision::about(vec![judged(50.0)], None, false);
+    let digits = |seconds| decision.extra_digits(&Figure::READ_P99.into(), seconds);
+
+    assert_eq!([0.05, 0.1, 0.1003, 0.100_04].map(digits), [0, 0, 1, 2]);
+}

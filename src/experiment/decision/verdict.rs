@@ -1,0 +1,120 @@
+//! The verdict of a run: which kind it is, and what it states.
+
+use edgelag_core::case::{Figure, Objective};
+
+use super::checks::Status;
+use super::choice::Choice;
+use super::differences::{Extremes, extremes, trends};
+use super::findings::CaseVerdict;
+use super::profile::{Incidents, Profile};
+
+/// What a run says first. Cases are positions in the list of profiles, in ascending order.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Verdict {
+    /// No trial has finished, or no operation started between warm-up and horizon.
+    NoResults,
+    /// What happens in the only case.
+    OneCase(CaseVerdict),
+    /// One number varies, and these figures differ between its first and its last value.
+    Trends(Vec<Figure>),
+    /// The best and the worst cases in each figure that differs; empty if none does.
+    Differences(Vec<Extremes>),
+    /// Which cases meet the goals, and which is the best.
+    Choice(Choice),
+}
+
+impl Verdict {
+    /// `is_ordered` says whether the cases are the values of one number.
+    pub(super) fn of(
+        profiles: &[Profile],
+        objective: Option<&Objective>,
+        is_ordered: bool,
+    ) -> Verdict {
+        let has_goals = profiles.iter().any(Profile::has_stated_goals);
+        if profiles.is_empty() || !(has_goals || profiles.iter().any(Profile::has_operations)) {
+            return Verdict::NoResults;
+        }
+        if let [only] = profiles {
+            return Verdict::OneCase(CaseVerdict::of(only));
+        }
+
+        let can_optimise = objective.is_some_and(|objective| {
+            let has_value = |profile: &Profile| profile.value(&objective.selection).is_some();
+            profiles.iter().any(has_value)
+        });
+        if has_goals || can_optimise {
+            return Verdict::Choice(Choice::among(profiles, objective));
+        }
+
+        let incidents = Incidents::of_all(profiles);
+        if is_ordered {
+            let figures = trends(profiles, incidents);
+            if !figures.is_empty() {
+                return Verdict::Trends(figures);
+            }
+        }
+        Verdict::Differences(extremes(profiles, incidents))
+    }
+
+    /// The cases that the user should choose; empty if the verdict recommends none.
+    pub fn chosen(&self) -> &[usize] {
+        match self {
+            Verdict::Choice(choice) => choice.chosen(),
+            _ => &[],
+        }
+    }
+
+    /// Whether the goals can be met, which decides the exit code; `None` if nothing was required.
+    pub(super) fn outcome(&self, profiles: &[Profile]) -> Option<Status> {
+        match self {
+            Verdict::Choice(Choice::Undecided { .. }) => Some(Status::Undecided),
+            Verdict::Choice(Choice::NoneMeets { .. }) => Some(Status::Misses),
+            Verdict::Choice(_) => Some(Status::Meets),
+            Verdict::OneCase(_) if !profiles[0].assessment.checks.is_empty() => {
+                Some(profiles[0].assessment.status())
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether the verdict states the value that a case has in a figure.
+    pub(super) fn states(&self, profiles: &[Profile], case: usize, figure: Figure) -> bool {
+        match self {
+            Verdict::NoResults => false,
+            Verdict::OneCase(findings) => findings.figures(&profiles[case]).contains(&figure),
+            Verdict::Trends(figures) => {
+                let is_at_end = case == 0 || case == profiles.len() - 1;
+                is_at_end && figures.contains(&figure)
+            }
+            Verdict::Differences(all) => all
+                .iter()
+                .any(|extremes| extremes.figure == figure && extremes.worst.contains(&case)),
+            // Once the verdict has said what too much load does, more load needs no warning.
+            Verdict::Choice(Choice::HighestLoad { .. }) => {
+                profiles[case].assessment.status() == Status::Misses
+            }
+            Verdict::Choice(choice) => {
+                let is_miss = choice.miss().is_some_and(|miss| {
+                    miss.goal.selection.figure == figure && miss.cases.contains(&case)
+                });
+                is_miss || (choice.drawback() == Some(figure) && choice.chosen().contains(&case))
+            }
+        }
+    }
+
+    /// The groups of cases that the verdict names or counts.
+    pub(super) fn groups(&self) -> Vec<&[usize]> {
+        match self {
+            Verdict::NoResults | Verdict::OneCase(_) | Verdict::Trends(_) => Vec::new(),
+            Verdict::Differences(all) => all
+                .iter()
+                .flat_map(|extremes| [&extremes.best[..], &extremes.worst[..]])
+                .collect(),
+            Verdict::Choice(Choice::Undecided { candidates, .. }) => vec![candidates],
+            Verdict::Choice(choice) => {
+                let missing = choice.miss().map(|miss| &miss.cases[..]);
+                missing.into_iter().chain([choice.chosen()]).collect()
+            }
+        }
+    }
+}

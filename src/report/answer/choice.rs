@@ -1,0 +1,209 @@
+//! The verdict on several cases with goals or an objective, in words.
+
+use edgelag_core::case::{Figure, Objective};
+use edgelag_experiment::{Choice, MAX_NAMED, Miss, Pick, Status};
+use unicode_width::UnicodeWidthStr;
+
+use super::statement::Statement;
+use super::text::{WIDTH, first_that_fits, list};
+use super::wording::{Wording, advice_and_reason, goal_in_brackets};
+use crate::text::format::capitalised;
+
+pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
+    let lines = match choice {
+        Choice::Undecided {
+            candidates,
+            favourite,
+        } => undecided(wording, candidates, *favourite),
+        Choice::NoneMeets { closest } => none_meets(wording, closest.as_ref()),
+        Choice::HighestLoad { chosen, first_miss } => {
+            vec![highest_load(wording, chosen, first_miss.as_ref())]
+        }
+        Choice::Only(pick) => {
+            let name = wording.names.group(&pick.chosen, "and");
+            let sentence = format!("Only {name} meets {}", wording.the_goals());
+            with_drawback_and_rival(wording, &sentence, pick)
+        }
+        Choice::Several {
+            meeting,
+            are_tied,
+            undecided,
+            rejected,
+        } => {
+            let objective = wording.decision.objective.as_ref();
+            let mut lines = vec![match objective {
+                Some(objective) if *are_tied => all_tied(wording, meeting, objective),
+                _ => all_meeting(wording, meeting),
+            }];
+            if !undecided.is_empty() {
+                let names = wording.names.group(undecided, "and");
+                lines.push(format!("Not proven, but possible too: {names}."));
+            }
+            lines.extend(rejected.iter().map(|miss| rejection(wording, miss)));
+            lines
+        }
+        Choice::Best(pick) => with_drawback_and_rival(wording, &best(wording, pick), pick),
+    };
+    lines.into_iter().map(Statement::Sentence).collect()
+}
+
+/// Cases with their value of the objective, such as `D1 replicas, 40 USD/month`.
+pub(super) fn with_objective(wording: &Wording, cases: &[usize]) -> String {
+    let names = wording.names.group(cases, "or");
+    let Some(Objective { selection, .. }) = &wording.decision.objective else {
+        return names;
+    };
+
+    let profiles = wording.profiles(cases);
+    match selection.figure {
+        Figure::Load => names,
+        Figure::Cost => format!("{names}, {}", wording.values(&profiles, selection)),
+        _ => format!("{names}, {}", wording.labelled(&profiles, selection)),
+    }
+}
+
+fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<String> {
+    let Some(check) = wording.decision.profiles[favourite].assessment.tightest() else {
+        return Vec::new();
+    };
+    let (advice, reason) = advice_and_reason(check);
+    let names = wording.names.group(candidates, "or");
+    let subject = if candidates.len() > MAX_NAMED {
+        capitalised(&names)
+    } else {
+        names
+    };
+    vec![
+        advice,
+        format!("{subject} may meet {}.", wording.the_goals()),
+        reason,
+    ]
+}
+
+fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
+    let all = wording.names.count(wording.decision.profiles.len());
+    let mut lines = vec![format!("None of the {all} meets {}.", wording.the_goals())];
+
+    if let Some(Miss { cases, goal }) = closest {
+        let names = wording.names.group(cases, "or");
+        let value = wording.labelled(&wording.profiles(cases), &goal.selection);
+        let default = if goal.is_default {
+            format!(" {}", goal_in_brackets(goal))
+        } else {
+            String::new()
+        };
+        lines.push(format!("Closest: {names}, with {value}{default}."));
+    }
+    lines
+}
+
+fn highest_load(wording: &Wording, chosen: &[usize], first_miss: Option<&Miss>) -> String {
+    // Without servers, nothing shows that a load is safe.
+    let profiles = wording.profiles(chosen);
+    let has_servers = profiles
+        .iter()
+        .all(|case| case.value(Figure::Busy).is_some());
+    let title = if has_servers {
+        "Highest safe load".to_owned()
+    } else {
+        format!("Highest load that meets {}", wording.the_goals())
+    };
+    let decision = format!("{title}: {}.", wording.names.group(chosen, "or"));
+
+    let Some(Miss { cases, goal }) = first_miss else {
+        return format!("{decision} No higher load was tested.");
+    };
+    let load = match cases[..] {
+        [only] => wording.names.after_another(only),
+        _ => wording.names.group(cases, "or"),
+    };
+    let clause = wording.clause(&wording.profiles(cases), &goal.selection);
+    if goal.is_default {
+        format!("{decision} At {load}, {clause}.")
+    } else {
+        format!("{decision} At {load}, {clause} {}.", goal_in_brackets(goal))
+    }
+}
+
+/// `2 of 3 variants meet the goal`.
+fn share_that_meets(wording: &Wording, meeting: usize) -> String {
+    let total = wording.decision.profiles.len();
+    let all = wording.names.count(total);
+    let goals = wording.the_goals();
+    match meeting {
+        1 => format!("1 of {all} meets {goals}"),
+        _ if meeting == total => format!("All {all} meet {goals}"),
+        _ => format!("{meeting} of {all} meet {goals}"),
+    }
+}
+
+fn all_meeting(wording: &Wording, meeting: &[usize]) -> String {
+    let share = share_that_meets(wording, meeting.len());
+    if meeting.len() == wording.decision.profiles.len() {
+        return format!("{share}.");
+    }
+
+    let names: Vec<String> = meeting
+        .iter()
+        .map(|&case| wording.names.called(case))
+        .collect();
+    let forms = [format!("{share}: {}.", list(&names)), format!("{share}.")];
+    first_that_fits(forms, WIDTH)
+}
+
+fn all_tied(wording: &Wording, meeting: &[usize], objective: &Objective) -> String {
+    let value = wording.labelled(&wording.profiles(meeting), &objective.selection);
+    if wording.decision.goals.is_empty() {
+        let cases = wording.names.count(meeting.len());
+        return format!("{cases} tie, with {value}.");
+    }
+    let share = share_that_meets(wording, meeting.len());
+    format!("{share}, and tie with {value}.")
+}
+
+fn best(wording: &Wording, pick: &Pick) -> String {
+    let objective = wording.decision.objective.as_ref();
+    let minimised = objective.filter(|objective| objective.minimise);
+    let superlative = match minimised.map(|objective| objective.selection.figure) {
+        Some(Figure::Cost) => "Cheapest",
+        Some(Figure::Stale | Figure::StaleFor(_)) => "Least stale",
+        Some(Figure::Read(_) | Figure::Write(_)) => "Fastest",
+        _ => "Best",
+    };
+
+    let chosen = with_objective(wording, &pick.chosen);
+    let mut profiles = wording.decision.profiles.iter();
+    let are_all_eligible = profiles.all(|case| case.assessment.status() == Status::Meets);
+    if wording.stated_goals() == 0 && are_all_eligible {
+        format!("{superlative}: {chosen}")
+    } else {
+        format!("{superlative} that meets {}: {chosen}", wording.the_goals())
+    }
+}
+
+/// The `decision`, which has no full stop yet, with what speaks against it.
+fn with_drawback_and_rival(wording: &Wording, decision: &str, pick: &Pick) -> Vec<String> {
+    let mut lines = vec![format!("{decision}.")];
+    if let Some(figure) = pick.drawback {
+        let clause = wording.clause(&wording.profiles(&pick.chosen), &figure.into());
+        let in_one_line = format!("{decision}, but {clause}.");
+        if in_one_line.width() <= WIDTH {
+            lines = vec![in_one_line];
+        } else {
+            lines.push(format!("But {clause}."));
+        }
+    }
+
+    lines.extend(pick.rejected.iter().map(|miss| rejection(wording, miss)));
+    lines
+}
+
+fn rejection(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
+    let clause = wording.clause(&wording.profiles(cases), &goal.selection);
+    format!(
+        "Rejected: {}. {} {}.",
+        wording.names.group(cases, "and"),
+        capitalised(&clause),
+        goal_in_brackets(goal)
+    )
+}

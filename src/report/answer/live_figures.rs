@@ -1,0 +1,75 @@
+//! The table on the terminal during a run: the figures so far, with their intervals.
+
+use comfy_table::presets::NOTHING;
+use comfy_table::{CellAlignment, Table};
+use edgelag_core::case::Figure;
+use edgelag_experiment::{CaseSummary, CaseTrials, Figures, summarise_overall};
+use edgelag_scenario::text::escape;
+
+use super::numbers::{interval, value_text};
+
+/// The table of all finished trials, in at most `lines` lines.
+pub fn live_figures(cases: &[CaseTrials], lines: usize) -> String {
+    let summary = summarise_overall(cases);
+    let started = cases.iter().filter(|case| !case.trials.is_empty());
+    let count = summary.cases().len();
+    let lines_per_case = (lines / count.max(1)).max(1);
+    let shown = if count > lines {
+        lines.saturating_sub(1)
+    } else {
+        count
+    };
+
+    let mut table = Table::new();
+    table.load_style(NOTHING);
+    for (case, summary) in started.zip(summary.cases()).take(shown) {
+        table.add_rows(rows(case, summary).into_iter().take(lines_per_case));
+    }
+    if let Some(names) = table.column_mut(0) {
+        names.set_padding((0, 1));
+    }
+    if let Some(values) = table.column_mut(2) {
+        values.set_cell_alignment(CellAlignment::Right);
+    }
+
+    match count - shown {
+        0 => table.trim_fmt(),
+        more => format!("{}\nand {more} more", table.trim_fmt()),
+    }
+}
+
+/// A row for each figure; the first one has the name of the case.
+fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
+    let figures = Figures::new(case.case, summary);
+    let mut title = title(case);
+
+    let mut rows = Vec::new();
+    for figure in Figure::USUAL {
+        if let Ok(value) = figures.get(figure) {
+            rows.push([
+                std::mem::take(&mut title),
+                figure.label(),
+                value_text(figure, &value, 0),
+                interval(figure, &value),
+            ]);
+        }
+    }
+    rows
+}
+
+/// The case and the number of finished trials.
+fn title(case: &CaseTrials) -> String {
+    let finished = case.trials.len();
+    let planned = case.case.trials as usize;
+    // `--until` adds trials.
+    let trials = if finished <= planned {
+        format!("{finished} of {planned} trials")
+    } else {
+        format!("{finished} trials")
+    };
+
+    match case.case.label.as_str() {
+        "" => trials,
+        label => format!("{} · {trials}", escape(label)),
+    }
+}

@@ -1,0 +1,318 @@
+//! The reader's names for cases and places: "Workers KV", "TTL 60 s", "Frankfurt".
+
+use edgelag_core::case::{Case, Population, Stream, SweepAxis};
+use edgelag_core::model::topology;
+use edgelag_experiment::{Decision, MAX_NAMED};
+use edgelag_scenario::text::escape;
+use edgelag_scenario::{Scenario, preset_named};
+use itertools::Itertools;
+
+use super::numbers::{number, with_separators};
+use crate::text::names::city;
+
+/// The names of the cases of a decision, by their position in it.
+pub(super) struct Names {
+    kind: CaseKind,
+    cases: Vec<CaseName>,
+}
+
+/// What distinguishes the cases of a run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum CaseKind {
+    System,
+    Variant,
+    /// Only the places of the replicas.
+    Placement,
+    Setting,
+}
+
+struct CaseName {
+    text: String,
+    /// Whether the user chose the name, so that a sentence has to quote it.
+    is_label: bool,
+    /// The values of the keys that vary; empty for systems and variants.
+    settings: Vec<SettingName>,
+}
+
+/// A value with the words around it, such as `TTL 60 s` or `1,600 operations/s`.
+#[derive(PartialEq)]
+struct SettingName {
+    before: String,
+    value: String,
+    after: &'static str,
+}
+
+/// The city of a built-in location, or else the name that the scenario gives it, in quotes.
+pub(super) fn place(location: &str) -> String {
+    match topology::find(location) {
+        Some(_) => city(location),
+        None => quoted(location),
+    }
+}
+
+pub(super) fn quoted(name: &str) -> String {
+    format!("\"{}\"", escape(name))
+}
+
+/// The clients of a case, without the copies of writers that stand for a stream of changes.
+pub(super) fn clients(case: &Case) -> impl Iterator<Item = &Population> {
+    case.populations.iter().filter(|population| {
+        let has_source = case.namespaces[population.namespace]
+            .change_stream
+            .is_some();
+        !has_source || population.writes_per_second() == 0.0
+    })
+}
+
+/// The sum of a rate over all clients, without peaks and flash crowds.
+pub(super) fn regular_rate(case: &Case, rate: fn(&Stream) -> f64) -> f64 {
+    let streams = clients(case).flat_map(|population| &population.streams);
+    streams.filter(|stream| stream.is_regular()).map(rate).sum()
+}
+
+/// The locations that have a replica of any namespace, each once.
+pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &str> {
+    let namespaces = case.namespaces.iter();
+    let replicas = namespaces.flat_map(|namespace| &namespace.placement.at);
+    replicas
+        .map(|&at| case.locations[at].name.as_str())
+        .unique()
+}
+
+impl Names {
+    pub(super) fn of(scenario: &Scenario, decision: &Decision) -> Names {
+        let kind = CaseKind::of(scenario);
+        let positions = || decision.profiles.iter().map(|profile| profile.position);
+        let mut cases: Vec<CaseName> = positions()
+            .map(|position| CaseName::of(scenario, position, kind))
+            .collect();
+
+        // Two regions can lie in one city, and two rates can round to the same digits.
+        if !cases.iter().map(|name| &name.text).all_unique() {
+            let label = |position: usize| CaseName::label(&scenario.cases[position].label);
+            cases = positions().map(label).collect();
+        }
+        Names { kind, cases }
+    }
+
+    pub(super) fn kind(&self) -> CaseKind {
+        self.kind
+    }
+
+    /// The name in a table.
+    pub(super) fn plain(&self, case: usize) -> &str {
+        &self.cases[case].text
+    }
+
+    /// The name in a sentence.
+    pub(super) fn called(&self, case: usize) -> String {
+        let name = &self.cases[case];
+        if name.is_label {
+            format!("\"{}\"", name.text)
+        } else if self.kind == CaseKind::Placement && name.text.contains(", ") {
+            format!("[{}]", name.text)
+        } else {
+            name.text.clone()
+        }
+    }
+
+    /// The name in a sentence that has already named another value of the same key: `300 s`.
+    pub(super) fn after_another(&self, case: usize) -> String {
+        match &self.cases[case].settings[..] {
+            [only] if self.kind == CaseKind::Setting => only.value.clone(),
+            _ => self.called(case),
+        }
+    }
+
+    /// A number of cases, such as `7 systems`.
+    pub(super) fn count(&self, count: usize) -> String {
+        let noun = match self.kind {
+            CaseKind::System => "system",
+            CaseKind::Variant => "variant",
+            CaseKind::Placement => "placement",
+            CaseKind::Setting => "setting",
+        };
+        let plural = if count == 1 { "" } else { "s" };
+        format!("{} {noun}{plural}", with_separators(count as f64))
+    }
+
+    /// All of a few cases with a `conjunction` such as `or`, or the number of more. It never names
+    /// only some of them.
+    pub(super) fn group(&self, cases: &[usize], conjunction: &str) -> String {
+        if cases.len() > MAX_NAMED {
+            let all = if cases.len() == self.cases.len() {
+                "all "
+            } else {
+                ""
+            };
+            return format!("{all}{}", self.count(cases.len()));
+        }
+        if let &[first, second] = cases
+            && let Some(last) = self.last_setting_if_rest_is_equal(first, second)
+        {
+            let start = self.plain(first).trim_end_matches(last.after);
+            return format!("{start} or {}{}", last.value, last.after);
+        }
+
+        let mut names = cases.iter().map(|&case| self.called(case));
+        names.join(&format!(" {conjunction} "))
+    }
+
+    /// The same as an entry of a list, without quotes.
+    pub(super) fn entry(&self, cases: &[usize]) -> String {
+        let are_words = matches!(self.kind, CaseKind::System | CaseKind::Variant);
+        let has_commas = cases.iter().any(|&case| self.plain(case).contains(", "));
+        if are_words && !has_commas && cases.len() <= MAX_NAMED {
+            cases.iter().map(|&case| self.plain(case)).join(", ")
+        } else {
+            self.group(cases, "or")
+        }
+    }
+
+    fn last_setting_if_rest_is_equal(&self, first: usize, second: usize) -> Option<&SettingName> {
+        let (_, rest_of_first) = self.cases[first].settings.split_last()?;
+        let (last, rest) = self.cases[second].settings.split_last()?;
+        if self.kind != CaseKind::Setting || rest != rest_of_first {
+            return None;
+        }
+        Some(last)
+    }
+}
+
+impl CaseKind {
+    fn of(scenario: &Scenario) -> CaseKind {
+        if !scenario.variants.is_empty() {
+            let are_whole_systems = scenario.merged_toml.is_empty();
+            return if are_whole_systems {
+                CaseKind::System
+            } else {
+                CaseKind::Variant
+            };
+        }
+
+        let mut varied = scenario.axes.iter().filter(|axis| axis.values.len() > 1);
+        match (varied.next(), varied.next()) {
+            (Some(axis), None) if last_key(axis) == "replicas" => CaseKind::Placement,
+            _ => CaseKind::Setting,
+        }
+    }
+}
+
+impl CaseName {
+    fn of(scenario: &Scenario, position: usize, kind: CaseKind) -> CaseName {
+        let case = &scenario.cases[position];
+        if kind == CaseKind::System
+            && let Some(text) = preset_with_settings(&case.label)
+        {
+            return CaseName {
+                text,
+                is_label: false,
+                settings: Vec::new(),
+            };
+        }
+        if !scenario.variants.is_empty() {
+            return CaseName::label(&case.label);
+        }
+
+        let mut settings = Vec::new();
+        let mut later_combinations = 1;
+        for axis in scenario.axes.iter().rev() {
+            if axis.values.len() > 1 {
+                let value = &axis.values[axis.position(position, later_combinations)];
+                settings.insert(0, SettingName::of(axis, value, case));
+            }
+            later_combinations *= axis.values.len();
+        }
+
+        let mut texts = settings
+            .iter()
+            .map(|setting| format!("{}{}{}", setting.before, setting.value, setting.after));
+        CaseName {
+            text: texts.join(", "),
+            is_label: false,
+            settings,
+        }
+    }
+
+    fn label(text: &str) -> CaseName {
+        CaseName {
+            text: escape(text),
+            is_label: true,
+            settings: Vec::new(),
+        }
+    }
+}
+
+impl SettingName {
+    fn of(axis: &SweepAxis, value: &str, case: &Case) -> SettingName {
+        let total = |rate: fn(&Stream) -> f64, after| SettingName {
+            before: String::new(),
+            value: number(regular_rate(case, rate)),
+            after,
+        };
+
+        // Arrivals are given for each city, but the reader thinks of all traffic.
+        let is_client_rate = axis.unit == "1/s" && axis.path.starts_with("client.");
+        let before = match last_key(axis) {
+            "reads" if is_client_rate => return total(Stream::reads_per_second, " reads/s"),
+            "writes" if is_client_rate => return total(Stream::writes_per_second, " writes/s"),
+            _ if is_client_rate && axis.path.split('.').rev().nth(1) == Some("arrivals") => {
+                return total(|stream| stream.per_second, " operations/s");
+            }
+            "replicas" => {
+                return SettingName {
+                    before: String::new(),
+                    value: replica_locations(case).map(city).unique().join(", "),
+                    after: "",
+                };
+            }
+            _ => words_before_value(&axis.name),
+        };
+
+        SettingName {
+            before,
+            value: with_space_before_unit(&escape(value)),
+            after: "",
+        }
+    }
+}
+
+/// `Workers KV, TTL 30 s` for the label `workers-kv ttl=30s`; `None` if it is that of no preset.
+fn preset_with_settings(label: &str) -> Option<String> {
+    let mut words = label.split(' ');
+    let mut text = preset_named(words.next()?)?.title.to_owned();
+    for setting in words {
+        let (key, value) = setting.split_once('=')?;
+        let value = with_space_before_unit(&escape(value));
+        text += &format!(", {}{value}", words_before_value(key));
+    }
+    Some(text)
+}
+
+fn last_key(axis: &SweepAxis) -> &str {
+    axis.path.rsplit('.').next().unwrap_or_default()
+}
+
+/// The words for the name of an axis, which is the end of its key or a name of the user.
+fn words_before_value(name: &str) -> String {
+    if ["n", "r", "w"].contains(&name) {
+        return format!("{}=", name.to_uppercase());
+    }
+
+    let mut words = name.split(['.', '_']).map(|word| match word {
+        "ttl" => "TTL",
+        "bytes" => "cache",
+        "pull" => "pull interval",
+        other => other,
+    });
+    format!("{} ", escape(&words.join(" ")))
+}
+
+/// `60 s` for `60s`. Other values stay as they are.
+fn with_space_before_unit(value: &str) -> String {
+    let digits = value.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
+    if digits.len() == value.len() || digits.parse::<f64>().is_err() {
+        return value.to_owned();
+    }
+    format!("{digits} {}", &value[digits.len()..])
+}

@@ -1,0 +1,216 @@
+//! Values as text: few digits, each in its natural unit.
+
+use edgelag_core::base::Span;
+use edgelag_core::case::{Figure, Goal, Operator, Unit};
+use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
+
+/// What follows an amount of money.
+pub(super) const PER_MONTH: &str = " USD/month";
+/// Stands before a value that the run was too short to see in full.
+pub(super) const AT_LEAST: &str = "≥";
+/// Stands before a value whose interval is very wide.
+pub(super) const UNCERTAIN: &str = "~";
+/// Stands for a figure that the case does not simulate.
+pub(super) const NOT_SIMULATED: &str = "n/a";
+
+/// A value of a figure with its unit, such as `4.8 ms`.
+pub(super) fn amount(figure: Figure, value: f64) -> String {
+    amount_with(figure, value, 0)
+}
+
+fn amount_with(figure: Figure, value: f64, extra_digits: u8) -> String {
+    with_unit(Rounded::of(figure, value, extra_digits), figure.unit())
+}
+
+/// A number without a unit.
+pub(super) fn number(value: f64) -> String {
+    with_unit(Rounded::new(Unit::Count, value, 0), Unit::Count)
+}
+
+/// A share from 0 to 1, in percent.
+pub(super) fn percent(share: f64) -> String {
+    with_unit(Rounded::new(Unit::Share, share, 0), Unit::Share)
+}
+
+/// A time that the user has set, with all the digits that it is likely to have.
+pub(super) fn exact_time(seconds: f64) -> String {
+    let rounded = Rounded::new(Unit::Seconds, seconds, 1);
+    with_unit(rounded, Unit::Seconds)
+}
+
+/// A value of a figure, marked if it is only a lower bound.
+pub(super) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
+    let text = amount_with(figure, value.value(), extra_digits);
+    if value.is_at_least && value.value().is_finite() {
+        format!("{AT_LEAST}{text}")
+    } else {
+        text
+    }
+}
+
+/// What a table shows in place of a value.
+pub(super) fn missing_text(missing: Missing) -> &'static str {
+    match missing {
+        Missing::NotSimulated => NOT_SIMULATED,
+        Missing::NoPrice | Missing::NotKnown => "unknown",
+        Missing::Untested => "untested",
+        Missing::NoAnswers => "no answers",
+    }
+}
+
+/// Whether a value that matters is so unsure that a table without intervals has to mark it.
+pub(super) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
+    let Some((low, high)) = value.estimate.interval else {
+        return false;
+    };
+    let is_shown = value.value() > 0.0 && Rounded::of(figure, value.value(), 0).bound.is_none();
+    let half_width = (high - low) / 2.0;
+
+    is_shown && !value.is_at_least && high > figure.floor() && half_width > value.value() / 2.0
+}
+
+/// The interval of a value, such as `24 to 26 %`; empty if it is unknown or within rounding.
+pub(super) fn interval(figure: Figure, value: &FigureValue) -> String {
+    let Some((low, high)) = value.estimate.interval else {
+        return String::new();
+    };
+    let low = amount(figure, low.max(0.0));
+    if high.is_infinite() || low == amount(figure, high) {
+        return String::new();
+    }
+
+    let text = range(&low, &amount(figure, high));
+    text.replace(PER_MONTH, " USD")
+}
+
+/// Two values with their unit once, such as `243 to 253 ms`; only one if they read the same.
+pub(super) fn range(low: &str, high: &str) -> String {
+    // "Below 0.01 %" includes zero.
+    if low == high || high.starts_with('<') {
+        return high.to_owned();
+    }
+
+    let unit = high.trim_start_matches(|c: char| c != ' ' && c != '/');
+    let low = low.strip_suffix(unit).unwrap_or(low);
+    format!("{low} to {high}")
+}
+
+/// The limit of a goal, such as `< 5 s`.
+pub(super) fn limit(goal: &Goal) -> String {
+    let unit = goal.selection.figure.unit();
+    let limit = with_unit(Rounded::new(unit, goal.limit, MAX_EXTRA_DIGITS), unit);
+    match goal.operator {
+        Operator::Equal => limit,
+        operator => format!("{} {limit}", operator.symbol()),
+    }
+}
+
+/// The option that sets a horizon of at least this length, such as `--horizon 150s`.
+pub(super) fn horizon_option(horizon: Span) -> String {
+    const UNITS: [(&str, f64); 3] = [("d", 86_400.0), ("h", 3_600.0), ("min", 60.0)];
+    /// A unit suits a time from this many of it on, so that rounding up adds little.
+    const LEAST_COUNT: f64 = 10.0;
+
+    let seconds = horizon.as_secs_f64();
+    let suiting = UNITS
+        .into_iter()
+        .find(|(_, length)| seconds >= LEAST_COUNT * length);
+    let (symbol, length) = suiting.unwrap_or(("s", 1.0));
+    format!("--horizon {}{symbol}", (seconds / length).ceil())
+}
+
+fn with_unit(rounded: Rounded, unit: Unit) -> String {
+    if rounded.number.is_infinite() {
+        let word = if unit == Unit::Seconds {
+            "forever"
+        } else {
+            "infinite"
+        };
+        return word.to_owned();
+    }
+
+    let bound = match rounded.bound {
+        Some(Bound::Below) => "<",
+        Some(Bound::Above) => ">",
+        None => "",
+    };
+    let digits = with_separators(rounded.number);
+    if let Some(time_unit) = rounded.time_unit {
+        return format!("{bound}{digits} {}", time_unit.symbol);
+    }
+
+    let suffix = match unit {
+        Unit::Share => " %",
+        Unit::PerSecond => "/s",
+        Unit::Dollars => PER_MONTH,
+        Unit::Bytes => " B",
+        Unit::BytesPerSecond => " B/s",
+        Unit::Seconds | Unit::Count => "",
+    };
+    format!("{bound}{digits}{suffix}")
+}
+
+/// All digits of a number, with commas between the thousands.
+pub(super) fn with_separators(number: f64) -> String {
+    let mut text = number.to_string();
+    let first_digit = usize::from(number < 0.0);
+    let mut position = text.find('.').unwrap_or(text.len());
+    while position > first_digit + 3 {
+        position -= 3;
+        text.insert(position, ',');
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The expected texts are written by hand.
+    #[test]
+    fn values_have_two_digits_and_three_from_100_on() {
+        let examples = [
+            (Figure::Stale, 0.0, "0 %"),
+            (Figure::Stale, 0.000_04, "<0.01 %"),
+            (Figure::Stale, 0.000_87, "0.087 %"),
+            (Figure::Stale, 0.2549, "25 %"),
+            (Figure::Stale, 0.9934, "99.3 %"),
+            (Figure::Stale, 0.999_72, "99.97 %"),
+            (Figure::Stale, 0.999_99, ">99.99 %"),
+            (Figure::Stale, 1.0, "100 %"),
+            (Figure::READ_P50, 0.0, "<0.1 ms"),
+            (Figure::READ_P50, 0.004_76, "4.8 ms"),
+            (Figure::READ_P50, 0.0997, "100 ms"),
+            (Figure::READ_P99, 0.1504, "150 ms"),
+            (Figure::READ_P99, 0.9996, "1 s"),
+            (Figure::MAX_STALENESS, 0.0, "0 s"),
+            (Figure::MAX_STALENESS, 76.8, "77 s"),
+            (Figure::MAX_STALENESS, 3_600.0, "60 min"),
+            (Figure::MAX_STALENESS, 86_400.0, "24 h"),
+            (Figure::MAX_STALENESS, 1e6, "12 days"),
+            (Figure::MAX_STALENESS, f64::INFINITY, "forever"),
+            (Figure::Cost, 4_268.0, "4,270 USD/month"),
+            (Figure::Cost, 1_234_567.0, "1,230,000 USD/month"),
+            (Figure::Origin, 0.264, "0.26/s"),
+        ];
+        for (figure, value, expected) in examples {
+            assert_eq!(amount(figure, value), expected);
+        }
+    }
+
+    #[test]
+    fn a_range_has_its_unit_once() {
+        assert_eq!(range("243 ms", "253 ms"), "243 to 253 ms");
+        assert_eq!(range("900 ms", "1.2 s"), "900 ms to 1.2 s");
+        assert_eq!(range("817/s", "874/s"), "817 to 874/s");
+        assert_eq!(range("0 %", "<0.01 %"), "<0.01 %");
+    }
+
+    #[test]
+    fn an_advised_horizon_is_never_too_short() {
+        let option = |seconds: u64| horizon_option(Span::from_nanos(seconds * 1_000_000_000));
+        assert_eq!(option(150), "--horizon 150s");
+        assert_eq!(option(601), "--horizon 11min");
+        assert_eq!(option(86_400), "--horizon 24h");
+    }
+}

@@ -1,0 +1,196 @@
+//! The verdict on a single case, in words.
+
+use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_experiment::{CaseVerdict, Finding, Profile, Status};
+
+use super::names::quoted;
+use super::numbers::{AT_LEAST, amount};
+use super::statement::Statement;
+use super::text::{WIDTH, first_that_fits, list};
+use super::wording::{
+    Wording, advice_and_reason, cause_of_staleness, exceeded_limit, goal_in_brackets,
+};
+
+/// The line on latency names at most this many namespaces.
+const MAX_NAMESPACES: usize = 4;
+
+pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict) -> Vec<Statement> {
+    let profile = &wording.decision.profiles[0];
+    let mut lines = match findings.status {
+        Some(status) => judgement(wording, profile, status),
+        None => Vec::new(),
+    };
+
+    for about in &findings.findings {
+        let subject = about
+            .namespace
+            .map_or(profile, |index| &profile.namespaces[index]);
+        lines.push(sentence(wording, subject, &about.finding));
+    }
+    if findings.has_latency {
+        lines.extend(latency(wording, profile));
+    }
+    if lines.is_empty() {
+        lines.push("The run has no reads and no writes to report on.".to_owned());
+    }
+    lines
+        .iter()
+        .map(|line| Statement::capitalised(line))
+        .collect()
+}
+
+fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String> {
+    if profile.assessment.is_forbidden() {
+        return vec![format!(
+            "The system does not allow {}.",
+            exceeded_limit(profile)
+        )];
+    }
+    let Some(check) = profile.assessment.tightest() else {
+        return Vec::new();
+    };
+
+    match status {
+        Status::Meets if wording.stated_goals() > 1 => {
+            vec![format!("All {} goals are met.", wording.stated_goals())]
+        }
+        Status::Meets => {
+            // The default goal may be the tightest, but the user asked about the other one.
+            let stated = profile
+                .assessment
+                .checks
+                .iter()
+                .filter(|check| !check.goal.is_default);
+            let check = stated
+                .max_by(|a, b| a.used.total_cmp(&b.used))
+                .unwrap_or(check);
+            let value = wording.labelled(&[profile], &check.goal.selection);
+            vec![format!(
+                "Goal met: {value} {}.",
+                goal_in_brackets(&check.goal)
+            )]
+        }
+        Status::Misses => {
+            let value = wording.labelled(&[profile], &check.goal.selection);
+            vec![format!(
+                "Goal missed: {value} {}.",
+                goal_in_brackets(&check.goal)
+            )]
+        }
+        Status::Undecided => {
+            let (advice, reason) = advice_and_reason(check);
+            vec![advice, reason]
+        }
+    }
+}
+
+/// A finding as a sentence, without a capital.
+fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
+    let lead = match &profile.namespace {
+        Some(name) => format!("in {}, ", quoted(name)),
+        None => String::new(),
+    };
+    let during = wording.when(&Figure::Stale.into());
+    let during_all = format!("during {}, ", wording.incidents());
+
+    let text = match finding {
+        Finding::Trouble(figures) => wording.trouble(&[profile], figures),
+        Finding::NoLostWrites => "no acknowledged write is lost.".to_owned(),
+        Finding::LossNotKnown => {
+            "writes may be lost: edgelag does not simulate this failover.".to_owned()
+        }
+        Finding::NoFailures => format!("{during_all}no operation fails."),
+        Finding::OnlyDelays => format!(
+            "{during_all}no operation fails. Longest time without an answer: {}.",
+            wording.reading(profile, &Figure::UnansweredFor.into())
+        ),
+        Finding::NoOwnMissed => "no read after a user's own write is stale.".to_owned(),
+        Finding::Stale(figures) => {
+            return staleness(wording, profile, figures, &format!("{lead}{during}"));
+        }
+        Finding::StalePossible => format!(
+            "{during}no read was stale, but one can be {} after a write.",
+            how_long(wording, profile, Figure::MAX_STALENESS)
+        ),
+        Finding::NoStale => format!("{during}no read is stale."),
+        Finding::OriginChanges => {
+            let before = profile.value(Selection::of(Figure::Origin).in_period(Period::Before));
+            let change = before.zip(profile.value(Figure::Origin));
+            let change = change.map(|(from, to)| wording.change(Figure::Origin, from, to));
+            format!("{during}{}.", change.unwrap_or_default())
+        }
+        Finding::Above(figure) => format!("{}.", wording.clause(&[profile], &(*figure).into())),
+    };
+    format!("{lead}{text}")
+}
+
+fn staleness(wording: &Wording, profile: &Profile, figures: &[Figure], lead: &str) -> String {
+    let cause = cause_of_staleness(profile);
+    let share = wording.clause_without_period(&[profile], &Figure::Stale.into());
+    if !figures.contains(&Figure::MAX_STALENESS) {
+        return format!("{lead}{share}.{cause}");
+    }
+
+    let head = if figures.contains(&Figure::Stale) {
+        format!("{lead}{share},")
+    } else {
+        "reads can be stale".to_owned()
+    };
+    let how_long = how_long(wording, profile, Figure::MAX_STALENESS);
+    let forms = [
+        format!("{head} {how_long} after a write.{cause}"),
+        format!("{head} {how_long}.{cause}"),
+    ];
+    first_that_fits(forms, WIDTH)
+}
+
+/// A longest time, such as `for up to 10 s`.
+fn how_long(wording: &Wording, profile: &Profile, figure: Figure) -> String {
+    let time = wording.reading(profile, &figure.into());
+    match time.strip_prefix(AT_LEAST) {
+        Some(seen) => format!("for at least {seen}"),
+        None => format!("for up to {time}"),
+    }
+}
+
+/// The latency of reads or, without reads, of writes.
+fn latency(wording: &Wording, profile: &Profile) -> Option<String> {
+    if !profile.namespaces.is_empty() {
+        return latency_by_namespace(wording, &profile.namespaces);
+    }
+
+    let (operations, p50, p99) = if profile.value(Figure::READ_P50).is_some() {
+        ("reads", Figure::READ_P50, Figure::READ_P99)
+    } else {
+        ("writes", Figure::WRITE_P50, Figure::WRITE_P99)
+    };
+    let median = amount(p50, profile.value(p50)?.value());
+    let slow = amount(p99, profile.value(p99)?.value());
+
+    let at_most = match median.strip_prefix('<') {
+        Some(bound) => format!("less than {bound}"),
+        None => format!("at most {median}"),
+    };
+    if median == slow {
+        return Some(format!("99 in 100 {operations} take {at_most}."));
+    }
+    Some(format!(
+        "Half of the {operations} take {at_most}; 1 in 100 takes {slow} or more."
+    ))
+}
+
+fn latency_by_namespace(wording: &Wording, namespaces: &[Profile]) -> Option<String> {
+    if namespaces.len() > MAX_NAMESPACES {
+        return None;
+    }
+
+    let mut values = Vec::new();
+    for profile in namespaces {
+        let value = wording.reading(profile, &Figure::READ_P99.into());
+        values.push(format!(
+            "{value} in {}",
+            quoted(profile.namespace.as_deref()?)
+        ));
+    }
+    Some(format!("Read p99: {}.", list(&values)))
+}

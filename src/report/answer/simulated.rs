@@ -1,0 +1,386 @@
+//! What was simulated: users, store, faults and trials. A figure means little without them.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use edgelag_core::base::{LocationIx, Time};
+use edgelag_core::case::{Case, Figure, Incident, IncidentKind, Namespace, Stream, Timing};
+use edgelag_core::model::faults::FaultEffect;
+use edgelag_core::model::replication::Policy;
+use edgelag_core::model::topology;
+use indexmap::IndexMap;
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use super::names::{CaseKind, clients, place, regular_rate, replica_locations};
+use super::numbers::{exact_time, number, percent, range, with_separators};
+use super::tables::Extent;
+use super::text::list;
+use super::wording::Wording;
+
+/// More cities of users are only counted.
+const MAX_CITIES: usize = 2;
+/// More places of replicas or faults are only counted.
+const MAX_PLACES: usize = 5;
+/// Further faults or peaks are only counted.
+const MAX_INCIDENTS: usize = 4;
+/// Lower rates are given per hour.
+const LEAST_PER_SECOND: f64 = 0.1;
+
+/// One line about the run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Fact {
+    /// One word, such as `Users`.
+    pub label: String,
+    /// The rest of the line.
+    pub text: String,
+}
+
+impl Fact {
+    /// A line that reads `label: text`.
+    pub fn new(label: &str, text: String) -> Fact {
+        Fact {
+            label: label.to_owned(),
+            text,
+        }
+    }
+}
+
+/// `cases` are those of the decision, in its order.
+pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<Fact> {
+    if cases.is_empty() {
+        return Vec::new();
+    }
+
+    let mut facts = vec![Fact::new("Users", users(wording, cases))];
+    if wording.names.kind() == CaseKind::System && regions_differ(cases) {
+        let text = "the regions differ, which affects latency; see --regions";
+        facts.push(Fact::new("Store", text.to_owned()));
+    } else {
+        facts.push(Fact::new("Store", common_to(cases, store).join("; ")));
+    }
+    if extent == Extent::Everything && cases.len() > 1 {
+        for (index, case) in cases.iter().enumerate() {
+            let name = wording.names.called(index);
+            facts.push(Fact::new(
+                "Store",
+                format!("{name}: {}", store(case).join("; ")),
+            ));
+        }
+    }
+
+    facts.push(Fact::new("Fault", in_all_cases(cases, faults)));
+    facts.push(Fact::new("Peak", in_all_cases(cases, peaks)));
+    facts.push(Fact::new("Run", trials(wording, cases)));
+    facts.retain(|fact| !fact.text.is_empty());
+    facts
+}
+
+/// The intervals cover only chance, so the reader has to learn the error of the network model.
+pub(super) fn accuracy(cases: &[&Case]) -> Option<String> {
+    let profile = cases.first()?.network.profile_in_use()?;
+    let Some(accuracy) = profile.accuracy() else {
+        return Some("Round trips are computed from distances, not measured.".to_owned());
+    };
+    Some(format!(
+        "Round trips are computed from distances, and typically differ by {} from {}. The \
+         intervals do not include this error.",
+        percent(accuracy.median_error),
+        accuracy.source
+    ))
+}
+
+/// The descriptions that hold for all cases. What varies is in their names.
+fn common_to(cases: &[&Case], describe: impl Fn(&Case) -> Vec<String>) -> Vec<String> {
+    let mut common = describe(cases[0]);
+    for case in &cases[1..] {
+        let descriptions = describe(case);
+        common.retain(|description| descriptions.contains(description));
+    }
+    common
+}
+
+fn users(wording: &Wording, cases: &[&Case]) -> String {
+    let mut parts = common_to(cases, |case| vec![cities(case)]);
+
+    // The rates of a closed loop are a result.
+    let has_closed_loop = cases
+        .iter()
+        .any(|case| case.closed_loop_clients().next().is_some());
+    if has_closed_loop {
+        let profiles: Vec<_> = wording.decision.profiles.iter().collect();
+        let load = wording.values(&profiles, &Figure::Load.into());
+        parts.push(load.replace("/s", " operations/s"));
+    } else {
+        parts.extend(common_to(cases, traffic).into_iter().take(1));
+    }
+
+    // The intervals then do not cover the variation of the traffic.
+    let mut populations = cases.iter().flat_map(|case| clients(case));
+    if populations.all(|population| population.trace.is_some()) {
+        parts.push("the same trace in each trial".to_owned());
+    }
+
+    parts.extend(common_to(cases, |case| vec![keys(case)]));
+    parts.join("; ")
+}
+
+fn cities(case: &Case) -> String {
+    let locations = clients(case).flat_map(|population| &population.at);
+    let names = places(case, locations.copied());
+    if names.len() > MAX_CITIES {
+        let are_cities = names.iter().all(|name| !name.starts_with('"'));
+        let noun = if are_cities { "cities" } else { "places" };
+        format!("in {} {noun}", names.len())
+    } else {
+        format!("in {}", list(&names))
+    }
+}
+
+/// The rates, and then the mix alone, which may be common to cases whose rates differ.
+fn traffic(case: &Case) -> Vec<String> {
+    let operations = regular_rate(case, |stream| stream.per_second);
+    let writes = regular_rate(case, Stream::writes_per_second);
+    if operations == 0.0 {
+        return Vec::new();
+    }
+
+    let mut rates = Vec::new();
+    rates.extend(rate(regular_rate(case, Stream::reads_per_second), "read"));
+    rates.extend(rate(writes, "write"));
+    let has_bursts = case
+        .incidents()
+        .iter()
+        .any(|incident| incident.kind == IncidentKind::Bursts);
+    let average = if has_bursts { " on average" } else { "" };
+
+    let mix = format!(
+        "{} of the operations are writes",
+        percent(writes / operations)
+    );
+    if rates.is_empty() {
+        return vec![mix];
+    }
+    vec![format!("{}{average}", list(&rates)), mix]
+}
+
+fn rate(per_second: f64, noun: &str) -> Option<String> {
+    let (count, unit) = match per_second {
+        ..=0.0 => return None,
+        ..LEAST_PER_SECOND => (number(per_second * 3_600.0), "h"),
+        _ => (number(per_second), "s"),
+    };
+    let plural = if count == "1" { "" } else { "s" };
+    Some(format!("{count} {noun}{plural}/{unit}"))
+}
+
+fn keys(case: &Case) -> String {
+    // A namespace with a source has the keys of that source.
+    let own = case
+        .namespaces
+        .iter()
+        .filter(|namespace| namespace.change_stream.is_none());
+    let counts = own.map(|namespace| namespace.catalogue.count());
+    let count: f64 = counts.map(|count| count as f64).sum();
+    let plural = if count == 1.0 { "" } else { "s" };
+    format!("{} key{plural}", with_separators(count))
+}
+
+/// Whether the cases have their replicas in different countries. Two providers in one country are
+/// near enough.
+fn regions_differ(cases: &[&Case]) -> bool {
+    let countries = |case: &&Case| -> BTreeSet<&str> {
+        let built_in = replica_locations(case).filter_map(topology::find);
+        built_in.map(|location| location.country).collect()
+    };
+    !cases.iter().map(countries).all_equal()
+}
+
+fn store(case: &Case) -> Vec<String> {
+    let names: Vec<String> = replica_locations(case).map(place).unique().collect();
+    let mut parts = vec![format!("in {}", list_or_count(&names))];
+
+    if let [namespace] = &case.namespaces[..] {
+        parts.extend(replication(&namespace.policy));
+        parts.extend(caches(namespace));
+    }
+    parts
+}
+
+fn replication(policy: &Policy) -> Option<String> {
+    let name = match policy {
+        Policy::Quorum(quorum) => match quorum.sizes() {
+            Some(sizes) => return Some(format!("quorum R={} W={}", sizes.r, sizes.w)),
+            None => "quorums by region",
+        },
+        Policy::PrimaryBackup(_) => "primary-backup",
+        Policy::MultiPrimary(_) => "multi-primary",
+        Policy::Consensus(_) => "consensus",
+        Policy::Gossip(_) => "gossip",
+        Policy::Single(_) => "one copy",
+        Policy::Stores(_) | Policy::Custom(_) => return None,
+    };
+    Some(name.to_owned())
+}
+
+fn caches(namespace: &Namespace) -> Vec<String> {
+    let tiers = [
+        ("local", namespace.local.map(|local| local.ttl)),
+        ("edge", namespace.edge.as_ref().map(|edge| edge.ttl.mean)),
+        (
+            "second-tier",
+            namespace.upper.as_ref().map(|upper| upper.rules.ttl.mean),
+        ),
+    ];
+
+    let mut parts = Vec::new();
+    for (tier, ttl) in tiers {
+        parts.extend(ttl.map(|ttl| format!("{tier} TTL {}", exact_time(ttl.as_secs_f64()))));
+    }
+    parts
+}
+
+/// The incidents that all cases have, and a remark if some have others.
+fn in_all_cases(cases: &[&Case], describe: fn(&Case) -> Vec<String>) -> String {
+    let mut parts = common_to(cases, describe);
+    let has_others = cases.iter().any(|case| describe(case).len() > parts.len());
+
+    let more = parts.len().saturating_sub(MAX_INCIDENTS);
+    if more > 0 {
+        parts.truncate(MAX_INCIDENTS);
+        parts.push(format!("and {more} more"));
+    }
+    if has_others {
+        let remark = if parts.is_empty() {
+            "differs"
+        } else {
+            "others differ"
+        };
+        parts.push(format!("{remark} between the cases"));
+    }
+    parts.join("; ")
+}
+
+fn faults(case: &Case) -> Vec<String> {
+    // Faults of one kind at one time are one fault in several places.
+    let mut grouped: IndexMap<(&str, String), Vec<String>> = IndexMap::new();
+    for incident in case.incidents() {
+        if let IncidentKind::Fault(kind) = incident.kind {
+            let places = grouped
+                .entry((kind, when(case, &incident.timing)))
+                .or_default();
+            places.extend(fault_places(case, &incident));
+        }
+    }
+
+    let mut texts = Vec::new();
+    for ((kind, when), places) in grouped {
+        let places: Vec<String> = places.into_iter().unique().collect();
+        texts.push(format!(
+            "{} {when}",
+            fault_words(kind, &list_or_count(&places))
+        ));
+    }
+    texts
+}
+
+fn peaks(case: &Case) -> Vec<String> {
+    let incidents = case.incidents();
+    let peaks = incidents.iter().filter(|incident| incident.kind.is_peak());
+    let texts = peaks.map(|peak| format!("extra traffic {}", when(case, &peak.timing)));
+    texts.unique().collect()
+}
+
+fn fault_words(kind: &str, places: &str) -> String {
+    match kind {
+        "outage" => format!("replica in {places} down"),
+        "site-down" => format!("{places} down"),
+        "site-slow" => format!("{places} slow"),
+        "cut-off" => format!("{places} cut off"),
+        "link-down" => format!("link {places} down"),
+        "link-slow" => format!("link {places} slow"),
+        "link-lossy" => format!("link {places} lossy"),
+        "clock" => format!("wrong clock in {places}"),
+        "store-down" => "store down".to_owned(),
+        "purge-loss" => "purges lost".to_owned(),
+        "changes-paused" => "changes paused".to_owned(),
+        _ => format!("{kind} in {places}"),
+    }
+}
+
+/// The places of a fault or, for links, one text with both ends.
+fn fault_places(case: &Case, incident: &Incident) -> Vec<String> {
+    let fault = case.faults.iter().find(|fault| fault.name == incident.name);
+    let Some(fault) = fault.filter(|fault| fault.kind != "cut-off" && fault.location.is_none())
+    else {
+        return places(case, incident.places.iter().copied());
+    };
+    let FaultEffect::Link { ends, .. } = &fault.effect else {
+        return places(case, incident.places.iter().copied());
+    };
+
+    let end = |is_included: &[bool]| {
+        if !is_included.contains(&false) {
+            return "anywhere".to_owned();
+        }
+        let positions = is_included.iter().positions(|&is_included| is_included);
+        list_or_count(&places(case, positions.map(LocationIx::from_position)))
+    };
+    let arrow = if ends.one_way { "→" } else { "–" };
+    vec![format!("{} {arrow} {}", end(&ends.from), end(&ends.to))]
+}
+
+fn when(case: &Case, timing: &Timing) -> String {
+    let Timing::Fixed(periods) = timing else {
+        return "at random times".to_owned();
+    };
+    let period = |Range { start, end }: &Range<Time>| {
+        let end = if *end >= case.horizon {
+            "the end".to_owned()
+        } else {
+            exact_time(end.as_secs_f64())
+        };
+        format!("from {} to {end}", exact_time(start.as_secs_f64()))
+    };
+
+    match &periods[..] {
+        [] => "after the end".to_owned(),
+        [only] => period(only),
+        [first, ..] => format!("{} times, first {}", periods.len(), period(first)),
+    }
+}
+
+fn places(case: &Case, locations: impl Iterator<Item = LocationIx>) -> Vec<String> {
+    let names = locations.map(|location| place(&case.locations[location].name));
+    names.unique().collect()
+}
+
+fn list_or_count(places: &[String]) -> String {
+    if places.len() > MAX_PLACES {
+        format!("{} places", places.len())
+    } else {
+        list(places)
+    }
+}
+
+fn trials(wording: &Wording, cases: &[&Case]) -> String {
+    let counts = wording
+        .decision
+        .profiles
+        .iter()
+        .map(|case| case.assessment.trials);
+    let (fewest, most) = counts.minmax().into_option().unwrap_or_default();
+    let count = match (fewest, most) {
+        (1, 1) => "1 trial".to_owned(),
+        _ if fewest == most => format!("{most} trials"),
+        _ => format!("{fewest} to {most} trials"),
+    };
+
+    let horizons = cases.iter().map(|case| case.horizon).minmax();
+    let (shortest, longest) = horizons.into_option().unwrap_or((Time::ZERO, Time::ZERO));
+    let shortest = exact_time(shortest.as_secs_f64());
+    format!(
+        "{count} of {}",
+        range(&shortest, &exact_time(longest.as_secs_f64()))
+    )
+}

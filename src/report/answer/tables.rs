@@ -1,0 +1,403 @@
+//! The table of the answer: cases as rows, or the figures of a single case.
+
+use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_experiment::{Incidents, Profile, Shown, Status, Verdict};
+use edgelag_scenario::text::escape;
+use itertools::Itertools;
+
+use super::numbers::{PER_MONTH, UNCERTAIN, interval, is_uncertain, limit};
+use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
+use super::wording::{Wording, label};
+use crate::text::names::city;
+
+/// How much of the results a table shows.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Extent {
+    /// The cases and figures that matter, in 80 columns.
+    Usual,
+    /// Every case and every figure.
+    Everything,
+}
+
+/// The table, in several blocks if need be, and the sentences that complete it.
+#[derive(Default)]
+pub(super) struct Tables {
+    pub(super) blocks: Vec<Table>,
+    pub(super) remarks: Vec<String>,
+}
+
+pub(super) fn tables(wording: &Wording, extent: Extent) -> Tables {
+    let decision = wording.decision;
+    match &decision.verdict {
+        Verdict::NoResults => Tables::default(),
+        Verdict::OneCase(_) => Tables {
+            blocks: of_one_case(wording, &decision.profiles[0], extent),
+            remarks: Vec::new(),
+        },
+        _ => of_cases(wording, extent),
+    }
+}
+
+fn of_cases(wording: &Wording, extent: Extent) -> Tables {
+    let shown = &wording.decision.shown;
+    let (cases, mut required, mut optional) = match extent {
+        Extent::Usual => (&shown.cases, shown.required.clone(), shown.optional.clone()),
+        Extent::Everything => (&shown.all_cases, figures(shown, extent), Vec::new()),
+    };
+
+    let mut constant = Vec::new();
+    for selections in [&mut required, &mut optional] {
+        constant.extend(selections.extract_if(.., |selection| is_constant(wording, selection)));
+    }
+    let table = |columns: &[Selection]| table_of_cases(wording, cases, columns);
+
+    let mut columns = required;
+    for selection in optional {
+        columns.push(selection);
+        if !table(&arranged(wording, &columns)).fits() {
+            columns.pop();
+            break;
+        }
+    }
+
+    // There is a second block only if what must be shown does not fit.
+    let columns = arranged(wording, &columns);
+    let mut blocks = Vec::new();
+    let mut rest = &columns[..];
+    while !rest.is_empty() {
+        let fitting = (2..=rest.len()).take_while(|&count| table(&rest[..count]).fits());
+        let (first, others) = rest.split_at(fitting.last().unwrap_or(1));
+        blocks.push(table(first));
+        rest = others;
+    }
+
+    let mut remarks = Vec::new();
+    let hidden = shown.all_cases.len() - cases.len();
+    if hidden > 0 {
+        let hidden = wording.names.count(hidden);
+        remarks.push(format!("Not shown: {hidden}; -v prints all."));
+    }
+    if !constant.is_empty() {
+        let first = &wording.decision.profiles[0];
+        let constant = arranged(wording, &constant);
+        let mut values = constant.iter().map(|selection| {
+            let value = cell(wording, first, selection).marked_text();
+            let period = wording.period(selection).map(|period| format!(" {period}"));
+            format!("{} {value}{}", label(selection), period.unwrap_or_default())
+        });
+        let all = if blocks.is_empty() {
+            "In all cases"
+        } else {
+            "In all rows"
+        };
+        remarks.push(format!("{all}: {}.", values.join(", ")));
+    }
+    Tables { blocks, remarks }
+}
+
+fn figures(shown: &Shown, extent: Extent) -> Vec<Selection> {
+    let mut figures = [&shown.required[..], &shown.optional[..]].concat();
+    if extent == Extent::Everything {
+        figures.extend_from_slice(&shown.further);
+    }
+    figures
+}
+
+fn is_constant(wording: &Wording, selection: &Selection) -> bool {
+    let profiles = wording.decision.profiles.iter();
+    profiles
+        .map(|case| cell(wording, case, selection))
+        .all_equal()
+}
+
+/// Figures of a part of the run first; then those of goals; then the gravest.
+fn arranged(wording: &Wording, selections: &[Selection]) -> Vec<Selection> {
+    let decision = wording.decision;
+    let has_goals = !decision.goals.is_empty() || decision.objective.is_some();
+    let subjects = if has_goals {
+        &decision.shown.subjects[..]
+    } else {
+        &[]
+    };
+
+    let place = |selection: &Selection| {
+        let period = wording.period(selection);
+        let among_subjects = subjects.iter().position(|subject| subject == selection);
+        let among_subjects = among_subjects.unwrap_or(subjects.len());
+        (period.is_none(), period, among_subjects, selection.figure)
+    };
+    let mut selections = selections.to_vec();
+    selections.sort_by_cached_key(place);
+    selections
+}
+
+fn table_of_cases(wording: &Wording, cases: &[usize], selections: &[Selection]) -> Table {
+    let decision = wording.decision;
+    let mut rows = Vec::new();
+    for &case in cases {
+        let profile = &decision.profiles[case];
+        let mut cells = Vec::new();
+        for selection in selections {
+            let mut cell = if decision.shown.subjects.contains(selection) {
+                cell_without_interval(wording, profile, selection)
+            } else {
+                cell(wording, profile, selection)
+            };
+            cell.text = cell.text.replace(PER_MONTH, "");
+            cells.push(cell);
+        }
+
+        rows.push(TableRow {
+            mark: mark_of_case(wording, case),
+            name: wording.names.plain(case).to_owned(),
+            cells,
+        });
+    }
+
+    Table {
+        has_cases_as_rows: true,
+        columns: selections
+            .iter()
+            .map(|selection| column(wording, selection))
+            .collect(),
+        rows,
+    }
+}
+
+fn column(wording: &Wording, selection: &Selection) -> TableColumn {
+    let decision = wording.decision;
+    let heading = if *selection == Selection::of(Figure::Cost) {
+        "USD per month".to_owned()
+    } else {
+        label(selection)
+    };
+    let period = match wording.period(selection) {
+        Some(period) => period,
+        None if decision.incidents == Incidents::None => String::new(),
+        None if selection.figure == Figure::FailedAfter => String::new(),
+        None => "whole run".to_owned(),
+    };
+
+    let mut wishes = Vec::new();
+    for goal in decision
+        .goals
+        .iter()
+        .filter(|goal| goal.selection == *selection)
+    {
+        let default = if goal.is_default { " (default)" } else { "" };
+        wishes.push(format!("{}{default}", limit(goal).replace(PER_MONTH, "")));
+    }
+    if let Some(objective) = &decision.objective
+        && objective.selection == *selection
+    {
+        wishes.push(
+            if objective.minimise {
+                "lowest"
+            } else {
+                "highest"
+            }
+            .to_owned(),
+        );
+    }
+
+    TableColumn {
+        period,
+        goal: wishes.join(", "),
+        ..TableColumn::titled(heading)
+    }
+}
+
+fn mark_of_case(wording: &Wording, case: usize) -> Option<Mark> {
+    let decision = wording.decision;
+    let assessment = &decision.profiles[case].assessment;
+    if assessment.is_forbidden() {
+        return Some(Mark::NotAllowed);
+    }
+    if decision.verdict.chosen().binary_search(&case).is_ok() {
+        return Some(Mark::Best);
+    }
+
+    match assessment.status() {
+        Status::Meets if !decision.goals.is_empty() => Some(Mark::Meets),
+        Status::Undecided => Some(Mark::Undecided),
+        Status::Meets | Status::Misses => None,
+    }
+}
+
+/// A value, marked if it is why its case does not meet the goals.
+fn cell(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
+    let checks = profile.assessment.checks.iter();
+    let own_checks = checks.filter(|check| check.goal.selection == *selection);
+    let mark = match own_checks.map(|check| check.status).max() {
+        _ if profile.namespace.is_some() => None,
+        Some(Status::Misses) => Some(Mark::Misses),
+        // More trials would not help a case that misses another goal.
+        Some(Status::Undecided) if profile.assessment.status() == Status::Undecided => {
+            Some(Mark::Undecided)
+        }
+        _ => None,
+    };
+
+    TableCell {
+        text: wording.reading(profile, selection),
+        mark,
+    }
+}
+
+/// The same for a table that shows no intervals.
+fn cell_without_interval(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCell {
+    let mut cell = cell(wording, profile, selection);
+    let value = profile.value(selection);
+    if value.is_some_and(|value| is_uncertain(selection.figure, value)) {
+        cell.text.insert_str(0, UNCERTAIN);
+    }
+    cell
+}
+
+fn of_one_case(wording: &Wording, profile: &Profile, extent: Extent) -> Vec<Table> {
+    let shown = &wording.decision.shown;
+    let selections = arranged(wording, &figures(shown, extent));
+
+    let mut blocks = Vec::new();
+    let mut rest = selections.clone();
+    if !profile.namespaces.is_empty() {
+        let by_namespace = |namespaces| table_of_namespaces(wording, namespaces, &selections);
+        let all = &profile.namespaces;
+        let fits = |&count: &usize| all.chunks(count).all(|chunk| by_namespace(chunk).fits());
+        let per_block = (2..=all.len()).take_while(fits).last().unwrap_or(1);
+        blocks.extend(all.chunks(per_block).map(by_namespace));
+
+        // What no namespace has, such as the load of servers, still needs a row.
+        rest.retain(|selection| shown.subjects.contains(selection) || !has_value(all, selection));
+    } else if wording.decision.incidents != Incidents::None {
+        let is_phased = |selection: &mut Selection| {
+            *selection == Selection::of(selection.figure) && wording.period(selection).is_some()
+        };
+        let phased: Vec<Selection> = rest.extract_if(.., is_phased).collect();
+        blocks.push(table_of_phases(wording, profile, &phased));
+    }
+
+    blocks.push(table_of_figures(wording, profile, &rest));
+    blocks.retain(|block| !block.rows.is_empty());
+    blocks
+}
+
+fn has_value(profiles: &[Profile], selection: &Selection) -> bool {
+    profiles
+        .iter()
+        .any(|profile| profile.value(selection).is_some())
+}
+
+fn row(name: String, cells: Vec<TableCell>) -> TableRow {
+    TableRow {
+        mark: None,
+        name,
+        cells,
+    }
+}
+
+fn table_of_namespaces(
+    wording: &Wording,
+    namespaces: &[Profile],
+    selections: &[Selection],
+) -> Table {
+    let mut table = Table::default();
+    for profile in namespaces {
+        let name = profile.namespace.as_deref().unwrap_or_default();
+        table.columns.push(TableColumn::titled(escape(name)));
+    }
+
+    for selection in selections
+        .iter()
+        .filter(|selection| has_value(namespaces, selection))
+    {
+        let profiles = namespaces.iter();
+        let cells = profiles.map(|profile| cell_without_interval(wording, profile, selection));
+        table
+            .rows
+            .push(row(wording.label_with_period(selection), cells.collect()));
+    }
+    table
+}
+
+fn table_of_phases(wording: &Wording, profile: &Profile, selections: &[Selection]) -> Table {
+    let phases = [
+        (Period::Before, "before".to_owned()),
+        (Period::Usual, wording.during()),
+        (Period::After, "after".to_owned()),
+    ];
+
+    let mut table = Table::default();
+    for selection in selections {
+        table.rows.push(row(label(selection), Vec::new()));
+    }
+    for (period, heading) in phases {
+        let in_period = |selection: &Selection| selection.clone().in_period(period.clone());
+        let selections: Vec<Selection> = selections.iter().map(in_period).collect();
+        let is_measured = selections
+            .iter()
+            .any(|selection| profile.value(selection).is_some());
+        if !is_measured && period != Period::Usual {
+            continue;
+        }
+
+        table.columns.push(TableColumn::titled(heading));
+        for (row, selection) in table.rows.iter_mut().zip(&selections) {
+            row.cells
+                .push(cell_without_interval(wording, profile, selection));
+        }
+    }
+    table
+}
+
+fn table_of_figures(wording: &Wording, profile: &Profile, selections: &[Selection]) -> Table {
+    let decision = wording.decision;
+    let mut rows = Vec::new();
+    for selection in selections {
+        let figure = selection.figure;
+        let range = profile
+            .value(selection)
+            .map(|value| interval(figure, value));
+        let cells = vec![
+            cell(wording, profile, selection),
+            TableCell::plain(range.unwrap_or_default()),
+        ];
+        rows.push(row(wording.label_with_period(selection), cells));
+
+        if *selection == Selection::of(figure)
+            && let Some(worst) = decision.worst_city(figure)
+            && let Some(location) = &worst.location
+        {
+            let texts = [wording.value(selection, worst), interval(figure, worst)];
+            let cells = texts.map(TableCell::plain).to_vec();
+            rows.push(row(format!("  in {}", city(location)), cells));
+        }
+    }
+
+    let is_whole_run = selections
+        .iter()
+        .all(|selection| wording.period(selection).is_none());
+    let has_incidents = decision.incidents != Incidents::None;
+    let heading = if has_incidents && is_whole_run {
+        "whole run"
+    } else {
+        ""
+    };
+    let mut columns = vec![TableColumn::titled(heading)];
+
+    if rows.iter().all(|row| row.cells[1].text.is_empty()) {
+        for row in &mut rows {
+            row.cells.pop();
+        }
+    } else {
+        columns.push(TableColumn {
+            has_intervals: true,
+            ..TableColumn::titled("95 % interval")
+        });
+    }
+    Table {
+        has_cases_as_rows: false,
+        columns,
+        rows,
+    }
+}

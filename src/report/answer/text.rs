@@ -1,0 +1,131 @@
+//! Small pieces of English, and how a sentence is broken into lines.
+
+use itertools::Itertools;
+use unicode_width::UnicodeWidthStr;
+
+/// The columns of a terminal that the answer uses. Verdicts and tables are chosen to fit them, so
+/// that all formats show the same.
+pub(super) const WIDTH: usize = 80;
+
+/// Words that never begin a line if a number stands before them.
+const UNITS: [&str; 10] = ["%", "ms", "s", "min", "h", "days", "USD", "kB", "MB", "GB"];
+
+/// `a`, `a and b`, or `a, b and c`.
+pub(super) fn list(items: &[String]) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.clone(),
+        [first @ .., last] => format!("{} and {last}", first.join(", ")),
+    }
+}
+
+/// The first form of a text that fits into `width` columns, or else the last one.
+pub(super) fn first_that_fits(forms: impl IntoIterator<Item = String>, width: usize) -> String {
+    let found = forms.into_iter().find_or_last(|form| form.width() <= width);
+    found.unwrap_or_default()
+}
+
+/// Breaks a text into lines of at most [`WIDTH`] columns, each but the first with `indent`.
+///
+/// It breaks between two sentences or clauses if that is enough, and never within a figure.
+pub(super) fn wrap(text: &str, indent: &str) -> Vec<String> {
+    if text.width() <= WIDTH {
+        return vec![text.to_owned()];
+    }
+
+    for (position, _) in text.rmatch_indices(". ") {
+        let first = &text[..=position];
+        let second = format!("{indent}{}", &text[position + 2..]);
+        if first.width() <= WIDTH && second.width() <= WIDTH {
+            return vec![first.to_owned(), second];
+        }
+    }
+
+    let by_words = fill(&unbreakable_pieces(text), " ", indent);
+    let by_clauses = fill(&clauses(text), " ", indent);
+    if by_clauses.len() <= by_words.len() && by_clauses.iter().all(|line| line.width() <= WIDTH) {
+        by_clauses
+    } else {
+        by_words
+    }
+}
+
+/// Puts as many pieces on each line as fit, with `separator` between them.
+pub(super) fn fill(pieces: &[String], separator: &str, indent: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for piece in pieces {
+        match lines.last_mut() {
+            None => lines.push(piece.clone()),
+            Some(line) if line.width() + separator.width() + piece.width() <= WIDTH => {
+                line.push_str(separator);
+                line.push_str(piece);
+            }
+            Some(_) => lines.push(format!("{indent}{piece}")),
+        }
+    }
+    lines
+}
+
+/// The parts of a text that end with a comma or a semicolon, or stand before "and".
+fn clauses(text: &str) -> Vec<String> {
+    pieces(text, |previous, word| {
+        !previous.ends_with([',', ';']) && word != "and"
+    })
+}
+
+/// The words of a text; those of a figure such as `read p99 150 ms` are one piece.
+fn unbreakable_pieces(text: &str) -> Vec<String> {
+    pieces(text, belong_together)
+}
+
+/// Splits a text at each space, unless the words around it are `joined`.
+fn pieces(text: &str, joined: fn(&str, &str) -> bool) -> Vec<String> {
+    let mut pieces: Vec<String> = Vec::new();
+    let mut previous = "";
+    for word in text.split(' ') {
+        match pieces.last_mut() {
+            Some(piece) if joined(previous, word) => {
+                piece.push(' ');
+                piece.push_str(word);
+            }
+            _ => pieces.push(word.to_owned()),
+        }
+        previous = word;
+    }
+    pieces
+}
+
+fn belong_together(first: &str, second: &str) -> bool {
+    let unit = second.split(['/', '.', ',', ';', ')']).next().unwrap_or("");
+    let is_quantity = first.ends_with(|c: char| c.is_ascii_digit()) && UNITS.contains(&unit);
+    let is_comparison = ["<", "<=", ">", ">="].contains(&first);
+
+    is_quantity || is_comparison || is_percentile(first) || is_percentile(second)
+}
+
+fn is_percentile(word: &str) -> bool {
+    word.strip_prefix('p')
+        .is_some_and(|digits| digits.parse::<f64>().is_ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_line_is_broken_between_its_sentences() {
+        let first = "During the fault, 3.2 % of reads are stale, for up to 111 s after a write.";
+        let second = "Main cause: edge caches.";
+        assert_eq!(wrap(&format!("{first} {second}"), ""), [first, second]);
+    }
+
+    #[test]
+    fn a_figure_is_never_broken() {
+        for filler in 60..WIDTH {
+            let text = format!("{} read p99 150 ms, and more words", "x".repeat(filler));
+            let lines = wrap(&text, "  ");
+            assert!(lines.iter().any(|line| line.contains("read p99 150 ms")));
+            assert!(lines.iter().all(|line| line.width() <= WIDTH), "{lines:?}");
+        }
+    }
+}

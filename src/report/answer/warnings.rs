@@ -1,0 +1,65 @@
+//! The warnings below the verdict, in words.
+
+use edgelag_experiment::Caveat;
+
+use super::choice::with_objective;
+use super::numbers::horizon_option;
+use super::wording::{Wording, exceeded_limit, label};
+
+/// The text that follows `Warning: `.
+pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
+    let names = |cases: &[usize]| wording.names.group(cases, "and");
+    let with = |cases: &[usize]| match wording.decision.profiles.len() {
+        1 => String::new(),
+        _ => format!("with {}, ", names(cases)),
+    };
+
+    match caveat {
+        Caveat::LoadNotSimulated { cases, .. } if cases.is_empty() => {
+            "server load is not simulated.".to_owned()
+        }
+        Caveat::LoadNotSimulated {
+            cases,
+            best_checked,
+        } => {
+            let mut text = format!("server load is not simulated for {}.", names(cases));
+            if !best_checked.is_empty() {
+                let best = with_objective(wording, best_checked);
+                text += &format!(" Best with a checked load: {best}.");
+            }
+            text
+        }
+        Caveat::ObjectiveUnknown(cases) => {
+            let objective = wording.decision.objective.as_ref();
+            let figure = objective.map(|objective| label(&objective.selection));
+            format!(
+                "{} could not be ranked: {} unknown.",
+                names(cases),
+                figure.unwrap_or_default()
+            )
+        }
+        Caveat::StillFilling { horizon } => format!(
+            "caches were still filling. Rerun with {}.",
+            horizon_option(*horizon)
+        ),
+        Caveat::Trouble { cases, figures } => {
+            let trouble = wording.trouble(&wording.profiles(cases), figures);
+            format!("{}{trouble}", with(cases))
+        }
+        Caveat::LossNotKnown(cases) => format!(
+            "{}writes may be lost: edgelag does not simulate this failover.",
+            with(cases)
+        ),
+        Caveat::OwnWritesUntested => {
+            "whether users see their own writes is untested. Set sessions.read_back.".to_owned()
+        }
+        Caveat::OutlastsRun(cases) => format!("{}old values outlast the run.", with(cases)),
+        Caveat::NotAllowed(cases) => {
+            let limit = exceeded_limit(&wording.decision.profiles[cases[0]]);
+            match cases[..] {
+                [_] => format!("{} is not allowed: it has {limit}.", names(cases)),
+                _ => format!("{} are not allowed. The first has {limit}.", names(cases)),
+            }
+        }
+    }
+}

@@ -1,0 +1,361 @@
+//! The phrases from which verdicts, warnings and tables are made.
+
+use edgelag_core::base::Failure;
+use edgelag_core::case::{Cities, Figure, Goal, Period, Selection};
+use edgelag_core::truth::Cause;
+use edgelag_experiment::{
+    Check, Decision, Doubt, FigureValue, Incidents, MainCause, Missing, Profile,
+};
+use edgelag_scenario::text::escape;
+use itertools::Itertools;
+
+use super::names::{Names, place, quoted};
+use super::numbers::{horizon_option, limit, missing_text, range, value_text};
+use super::text::list;
+
+/// A decision with the names of its cases.
+pub(super) struct Wording<'a> {
+    pub(super) decision: &'a Decision,
+    pub(super) names: Names,
+}
+
+impl<'a> Wording<'a> {
+    pub(super) fn profiles(&self, cases: &[usize]) -> Vec<&'a Profile> {
+        let profiles = &self.decision.profiles;
+        cases.iter().map(|&case| &profiles[case]).collect()
+    }
+
+    /// The faults and peaks of the run, such as `the fault`.
+    pub(super) fn incidents(&self) -> &'static str {
+        match self.decision.incidents {
+            Incidents::None | Incidents::Fault => "the fault",
+            Incidents::Faults => "the faults",
+            Incidents::Peak => "the peak",
+            Incidents::Peaks => "the peaks",
+            Incidents::FaultsAndPeaks => "the faults and peaks",
+        }
+    }
+
+    /// The time that figures cover if there are incidents. Of several, the worst one counts.
+    pub(super) fn during(&self) -> String {
+        let incidents = match self.decision.incidents {
+            _ if !self.decision.takes_worst_incident => self.incidents(),
+            Incidents::Faults => "the worst fault",
+            Incidents::Peaks => "the worst peak",
+            Incidents::FaultsAndPeaks => "the worst fault or peak",
+            Incidents::None | Incidents::Fault | Incidents::Peak => self.incidents(),
+        };
+        format!("during {incidents}")
+    }
+
+    /// The time that a figure covers, such as `during the fault`; `None` for the whole run.
+    pub(super) fn period(&self, selection: &Selection) -> Option<String> {
+        // Single cities have figures only for the whole run.
+        let is_phased = self.decision.incidents != Incidents::None
+            && selection.figure.is_taken_during_incidents()
+            && selection.cities == Cities::Together;
+        let stage = match &selection.period {
+            Period::Usual if is_phased => return Some(self.during()),
+            Period::Usual | Period::WholeRun => return None,
+            Period::Before => "before",
+            Period::During => "during",
+            Period::After => "after",
+            Period::Incident(name) => return Some(format!("during {}", quoted(name))),
+        };
+        Some(format!("{stage} {}", self.incidents()))
+    }
+
+    /// The start of a sentence about a figure, such as `during the fault, `; may be empty.
+    pub(super) fn when(&self, selection: &Selection) -> String {
+        self.period(selection)
+            .map_or_else(String::new, |period| format!("{period}, "))
+    }
+
+    /// The name of a figure with its period, if that is not the whole run.
+    pub(super) fn label_with_period(&self, selection: &Selection) -> String {
+        match self.period(selection) {
+            Some(period) => format!("{} {period}", label(selection)),
+            None => label(selection),
+        }
+    }
+
+    pub(super) fn value(&self, selection: &Selection, value: &FigureValue) -> String {
+        let extra_digits = self.decision.extra_digits(selection, value.value());
+        value_text(selection.figure, value, extra_digits)
+    }
+
+    /// The value of a case, or the reason why it has none.
+    pub(super) fn reading(&self, profile: &Profile, selection: &Selection) -> String {
+        match profile.reading(selection) {
+            Ok(value) => self.value(selection, value),
+            Err(missing) => missing_text(missing).to_owned(),
+        }
+    }
+
+    /// The values of cases that tie, such as `318 USD/month` or `243 to 253 ms`.
+    pub(super) fn values(&self, profiles: &[&Profile], selection: &Selection) -> String {
+        let values = profiles.iter().filter_map(|case| case.value(selection));
+        let extremes = values.minmax_by(|a, b| a.value().total_cmp(&b.value()));
+        match extremes.into_option() {
+            Some((low, high)) => range(&self.value(selection, low), &self.value(selection, high)),
+            None => missing_text(Missing::NotKnown).to_owned(),
+        }
+    }
+
+    /// A figure with its values, such as `read p99 243 ms in Singapore`.
+    pub(super) fn labelled(&self, profiles: &[&Profile], selection: &Selection) -> String {
+        let label = escape(&selection.figure.label());
+        let values = self.values(profiles, selection);
+        let period = self.period(selection).map(|period| format!(" {period}"));
+        format!(
+            "{label} {values}{}{}",
+            whereabouts(profiles, selection),
+            period.unwrap_or_default()
+        )
+    }
+
+    /// The same as a clause, such as `during the fault, 11 % of reads fail`.
+    pub(super) fn clause(&self, profiles: &[&Profile], selection: &Selection) -> String {
+        let when = self.when(selection);
+        format!("{when}{}", self.clause_without_period(profiles, selection))
+    }
+
+    pub(super) fn clause_without_period(
+        &self,
+        profiles: &[&Profile],
+        selection: &Selection,
+    ) -> String {
+        let value = self.values(profiles, selection);
+        let clause = match selection.figure {
+            Figure::LostWrites => format!("{value} of acknowledged writes are lost"),
+            Figure::FailedAfter => {
+                format!(
+                    "{value} of operations still fail after {}",
+                    self.incidents()
+                )
+            }
+            Figure::FailedReads => format!("{value} of reads fail"),
+            Figure::FailedWrites => format!("{value} of writes fail"),
+            Figure::Busy => format!("servers are {value} busy"),
+            Figure::OwnMissed => format!("{value} of reads after a user's own write are stale"),
+            Figure::Stale => format!("{value} of reads are stale"),
+            Figure::WentBack => {
+                format!("{value} of reads return an older value than the user saw before")
+            }
+            Figure::LostUpdates => format!("{value} of updates overwrite a newer change"),
+            figure => {
+                let verb = if is_plural(figure) { "are" } else { "is" };
+                format!("{} {verb} {value}", escape(&figure.label()))
+            }
+        };
+        format!("{clause}{}", whereabouts(profiles, selection))
+    }
+
+    /// A sentence on losses, failures or saturation, without a capital. A sentence with the cause
+    /// follows, if all cases have the same.
+    pub(super) fn trouble(&self, profiles: &[&Profile], figures: &[Figure]) -> String {
+        let values = |figure: Figure| self.values(profiles, &figure.into());
+        let clause = match *figures {
+            [Figure::Busy] => format!("servers are saturated ({} load)", values(Figure::Busy)),
+            [figure] => self.clause(profiles, &figure.into()),
+            _ => format!(
+                "{}{} of reads and {} of writes fail",
+                self.when(&Figure::FailedReads.into()),
+                values(Figure::FailedReads),
+                values(Figure::FailedWrites)
+            ),
+        };
+
+        let mut causes = profiles.iter().map(|case| cause_of_trouble(case, figures));
+        let cause = causes.all_equal_value().unwrap_or_default();
+        format!("{clause}.{cause}")
+    }
+
+    /// How a figure changes, such as `cost falls from 327 to 3.4 USD/month`.
+    pub(super) fn change(&self, figure: Figure, from: &FigureValue, to: &FigureValue) -> String {
+        let verb = if to.value() > from.value() {
+            "rise"
+        } else {
+            "fall"
+        };
+        let ending = if is_plural(figure) { "" } else { "s" };
+
+        let selection = figure.into();
+        let from = self.value(&selection, from);
+        let to = self.value(&selection, to);
+        let values = match figure {
+            Figure::Cost => range(&from, &to),
+            _ => format!("{from} to {to}"),
+        };
+        format!("{} {verb}{ending} from {values}", figure.label())
+    }
+
+    /// `the goal` or `the goals`.
+    pub(super) fn the_goals(&self) -> &'static str {
+        if self.stated_goals() > 1 {
+            "the goals"
+        } else {
+            "the goal"
+        }
+    }
+
+    /// The number of goals as the user wrote them: `failed < 1%` is one.
+    pub(super) fn stated_goals(&self) -> usize {
+        let stated = self.decision.goals.iter().filter(|goal| !goal.is_default);
+        stated.map(|goal| &goal.text).unique().count()
+    }
+}
+
+/// The name of a figure, with its namespace and city if it has one.
+pub(super) fn label(selection: &Selection) -> String {
+    let label = escape(&selection.figure.label());
+    let city = match &selection.cities {
+        Cities::Together => String::new(),
+        Cities::Each => ", worst city".to_owned(),
+        Cities::One(location) => format!(" in {}", place(location)),
+    };
+    format!("{label}{}{city}", in_namespace(selection))
+}
+
+/// The line that says what to do about an undecided check, and a line with the reason.
+pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
+    let goal = format!("{} {}", label(&check.goal.selection), limit(&check.goal));
+    let too_few = format!("Too few samples to prove {goal}.");
+
+    match &check.doubt {
+        Some(Doubt::TooFewSamples {
+            trials: Some(trials),
+        }) => (format!("Undecided: rerun with --trials {trials}."), too_few),
+        Some(Doubt::TooFewSamples { trials: None }) | None => {
+            ("Undecided: rerun with more trials.".to_owned(), too_few)
+        }
+        Some(Doubt::OutlastsRun { horizon }) => (
+            format!("Undecided: rerun with {}.", horizon_option(*horizon)),
+            format!("The run is too short to prove {goal}."),
+        ),
+        Some(Doubt::NoValue(missing)) => (
+            format!("Undecided: the run cannot prove {goal}."),
+            why_missing(*missing).to_owned(),
+        ),
+    }
+}
+
+/// A goal in a sentence, such as `(goal < 5 s)`.
+pub(super) fn goal_in_brackets(goal: &Goal) -> String {
+    let default = if goal.is_default { "default " } else { "" };
+    format!("({default}goal {})", limit(goal))
+}
+
+/// What the system of a case does not allow, such as `an edge TTL of 4s; the minimum is 30s`.
+pub(super) fn exceeded_limit(profile: &Profile) -> String {
+    let first = profile.assessment.exceeded_limits.first();
+    first.map_or_else(String::new, |limit| escape(&limit.text))
+}
+
+/// A sentence with the cause of stale reads, after a space; empty without stale reads.
+pub(super) fn cause_of_staleness(profile: &Profile) -> String {
+    let Some(MainCause { cause, has_others }) = profile.stale_cause else {
+        return String::new();
+    };
+    let words = match cause {
+        Cause::EdgeCache => "edge caches",
+        Cause::UpperCache => "second-tier caches",
+        Cause::LocalCache => "local caches",
+        Cause::NegativeEntry => "cached \"not found\"",
+        Cause::Revalidating => "background refresh",
+        Cause::Coalesced => "shared fetches",
+        Cause::ReplicaBehind => "replica lag",
+        Cause::StaleIfError => "expired entries",
+        Cause::LostWrite => "lost writes",
+        Cause::ChangeStream => "the change feed",
+    };
+    let title = if has_others { "Main cause" } else { "Cause" };
+    format!(" {title}: {words}.")
+}
+
+fn cause_of_trouble(profile: &Profile, figures: &[Figure]) -> String {
+    let mut failures = Vec::new();
+    for figure in figures {
+        match figure {
+            Figure::LostWrites if profile.loses_to_clocks => {
+                return " Cause: wrong clocks.".to_owned();
+            }
+            Figure::LostWrites => return " Cause: no other replica had them.".to_owned(),
+            Figure::FailedReads => failures.extend(profile.read_failure),
+            Figure::FailedWrites => failures.extend(profile.write_failure),
+            _ => {}
+        }
+    }
+
+    let words = failures
+        .iter()
+        .map(|main| failure_words(main.cause).to_owned());
+    let words: Vec<String> = words.unique().collect();
+    let has_others = failures.iter().any(|main| main.has_others);
+    let title = match words.len() {
+        0 => return String::new(),
+        1 if has_others => "Main cause",
+        1 => "Cause",
+        _ => "Main causes",
+    };
+    format!(" {title}: {}.", list(&words))
+}
+
+fn failure_words(failure: Failure) -> &'static str {
+    match failure {
+        Failure::TimedOut => "timeouts",
+        Failure::Throttled => "a rate limit",
+        Failure::Conflict => "conflicts",
+        Failure::Unavailable => "a location is down",
+        Failure::Overloaded => "overload",
+    }
+}
+
+fn why_missing(missing: Missing) -> &'static str {
+    match missing {
+        Missing::NotSimulated => "The scenario does not simulate this figure.",
+        Missing::NoPrice => "No price is known.",
+        Missing::Untested => "This is untested: no user reads a write back.",
+        Missing::NoAnswers => "No operation was answered.",
+        Missing::NotKnown => "edgelag does not simulate what this failover loses.",
+    }
+}
+
+fn is_plural(figure: Figure) -> bool {
+    matches!(
+        figure,
+        Figure::LostWrites
+            | Figure::FailedAfter
+            | Figure::FailedReads
+            | Figure::FailedWrites
+            | Figure::OwnMissed
+            | Figure::Stale
+            | Figure::WentBack
+            | Figure::LostUpdates
+            | Figure::Hits
+            | Figure::Origin
+    )
+}
+
+fn in_namespace(selection: &Selection) -> String {
+    let namespace = selection.namespace.as_deref();
+    namespace.map_or_else(String::new, |name| format!(" in {}", quoted(name)))
+}
+
+/// Where values were taken, such as ` in Singapore`; empty if they cover everything.
+fn whereabouts(profiles: &[&Profile], selection: &Selection) -> String {
+    let mut text = in_namespace(selection);
+    if selection.cities == Cities::Together {
+        return text;
+    }
+
+    let values = profiles.iter().filter_map(|case| case.value(selection));
+    match values
+        .map(|value| value.location.as_deref())
+        .all_equal_value()
+    {
+        Ok(Some(location)) => text += &format!(" in {}", place(location)),
+        _ => text += " in the worst city",
+    }
+    text
+}

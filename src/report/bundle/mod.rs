@@ -1,0 +1,147 @@
+//! The files of a results folder.
+
+pub(crate) mod manifest;
+
+use crate::answer::junit::junit;
+use crate::answer::{Answer, DecidedRun, Extent};
+use crate::contents::{Report, ResultFile};
+use crate::files::scenario_input::ScenarioInput;
+use crate::page::{PAGE, PageContent};
+use crate::text::part::Part;
+use crate::{charts, files, why};
+use edgelag_core::base::parallel;
+use edgelag_core::case::SweepAxis;
+use edgelag_experiment::{Comparison, Decision, Results};
+use edgelag_scenario::Scenario;
+
+/// The data from which the files of a results folder are generated.
+#[derive(Clone, Copy, Debug)]
+pub struct Bundle<'a> {
+    /// The scenario's name, as in its file name.
+    pub name: &'a str,
+    /// The scenario.
+    pub scenario: &'a Scenario,
+    /// The warnings about the scenario, without those that the answer has.
+    pub warnings: &'a [String],
+    /// The command that repeats the run.
+    pub command: &'a str,
+    /// The estimates and curves.
+    pub results: &'a Results,
+    /// The differences between variants, if they are compared.
+    pub comparison: Option<&'a Comparison>,
+    /// The axes of a sweep; empty without one.
+    pub axes: &'a [SweepAxis],
+    /// The files that the scenario names.
+    pub inputs: &'a [ScenarioInput],
+    /// Whether trials are missing.
+    pub partial: bool,
+}
+
+impl<'a> Bundle<'a> {
+    /// Complete results without a name, and with nothing besides them.
+    pub fn new(scenario: &'a Scenario, results: &'a Results) -> Bundle<'a> {
+        Bundle {
+            name: "",
+            scenario,
+            warnings: &[],
+            command: "",
+            results,
+            comparison: None,
+            axes: &[],
+            inputs: &[],
+            partial: false,
+        }
+    }
+
+    /// What the results answer, as data.
+    pub fn decision(&self) -> Decision {
+        self.results.decide(self.scenario)
+    }
+
+    /// The answer in words. `decision` must be [`Bundle::decision`].
+    pub fn answer(&self, decision: &Decision, extent: Extent) -> Answer {
+        Answer::new(self.decided(decision), extent)
+    }
+
+    /// The answer as Markdown, below the title of the scenario.
+    pub fn markdown(&self, decision: &Decision, extent: Extent) -> String {
+        let title = match self.scenario.title.as_str() {
+            "" => self.name,
+            title => title,
+        };
+        self.answer(decision, extent)
+            .to_markdown(title, self.warnings)
+    }
+
+    /// The goals as JUnit XML. Its tests fail exactly if the outcome of the decision does.
+    pub fn junit(&self, decision: &Decision) -> String {
+        junit(self.decided(decision), self.name)
+    }
+
+    fn decided(&self, decision: &'a Decision) -> DecidedRun<'a> {
+        DecidedRun {
+            scenario: self.scenario,
+            results: self.results,
+            decision,
+            is_partial: self.partial,
+        }
+    }
+
+    /// The content of tables and charts.
+    pub fn report(&self) -> Report<'a> {
+        let trials = self.scenario.cases.iter().map(|case| case.trials);
+        Report {
+            scenario: self.name,
+            title: &self.scenario.title,
+            trials: trials.max().unwrap_or(0),
+            results: self.results,
+            comparison: self.comparison,
+            axes: self.axes,
+        }
+    }
+
+    /// Returns the tables, the charts and the page, and separately the manifest.
+    ///
+    /// # Panics
+    /// Only by a bug: if the page cannot parse the manifest that this function writes.
+    pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
+        let scenario = self.scenario;
+        let report = self.report();
+        let explained = || {
+            self.results
+                .typical_read(scenario)
+                .map(|read| why::typical_read(self.name, scenario, &read))
+        };
+        let ((mut files, mut parts), explained) = parallel::join(
+            || report.files(with_png),
+            || (!self.partial).then(explained),
+        );
+        if let Some(first) = parts.first_mut() {
+            first.is_open = true;
+        }
+        if let Some((explanation, part)) = explained.flatten() {
+            files.extend(explanation);
+            parts.extend(part);
+        }
+        let names: Vec<String> = files
+            .iter()
+            .map(|(name, _)| name.clone())
+            .chain([PAGE.into()])
+            .collect();
+        let manifest = self.manifest(&scenario.cases, &parts, &names, &files);
+        let content = PageContent::read(&manifest).expect("the page reads what was just written");
+        files.push((PAGE.to_owned(), content.to_html()));
+        (files, manifest)
+    }
+}
+
+impl Report<'_> {
+    /// All tables and charts, in the order of writing, and a part of the page for each chart.
+    pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<Part>) {
+        let ((charts, parts), tables) = parallel::join(
+            || charts::drawn::charts(self, with_png),
+            || files::tables::tables(self),
+        );
+        (tables.into_iter().chain(charts).collect(), parts)
+    }
+}

@@ -1,0 +1,32 @@
+//! The data from which tables and charts are made.
+
+use edgelag_core::case::SweepAxis;
+use edgelag_experiment::{Comparison, Results};
+
+/// A result file: its name and its content.
+pub type ResultFile = (String, Vec<u8>);
+
+/// The data of a report.
+#[derive(Clone, Copy, Debug)]
+pub struct Report<'a> {
+    /// The name of the scenario, from its file name.
+    pub scenario: &'a str,
+    /// The title; may be empty.
+    pub title: &'a str,
+    /// The requested trials of each case.
+    pub trials: u32,
+    /// The estimates, curves and checks of goals.
+    pub results: &'a Results,
+    /// The differences of the variants, for `compare`.
+    pub comparison: Option<&'a Comparison>,
+    /// The axes of a sweep; empty for other commands.
+    pub axes: &'a [SweepAxis],
+}
+
+impl std::ops::Deref for Report<'_> {
+    type Target = Results;
+
+    fn deref(&self) -> &Results {
+        self.results
+    }
+}

@@ -1,0 +1,51 @@
+//! A section of a page besides the answer: a chart, an explanation, or the card of a validation.
+
+use serde::{Deserialize, Serialize};
+
+use super::grid::{Grid, escape_markdown};
+
+/// A part of a report.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Part {
+    /// Its heading.
+    pub(crate) title: String,
+    /// Sentences and other lines of text.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lines: Vec<String>,
+    /// A table below the text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) table: Option<Grid>,
+    /// The file name of an SVG picture.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) picture: Option<String>,
+    /// Whether the page shows it at once. Other parts open on request.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_open: bool,
+}
+
+impl Part {
+    /// The part as text: its table has a heading, sentences speak for themselves.
+    pub fn to_text(&self, width: usize) -> String {
+        let mut lines = self.lines.clone();
+        if let Some(table) = &self.table {
+            if !self.title.is_empty() {
+                lines.insert(0, self.title.clone());
+            }
+            lines.push(table.clone().into_blocks(width));
+        }
+        lines.join("\n")
+    }
+
+    /// The part as Markdown, with its title.
+    pub fn to_markdown(&self) -> String {
+        let mut text = format!("## {}\n\n", escape_markdown(&self.title));
+        for line in &self.lines {
+            text += &format!("- {}\n", escape_markdown(line));
+        }
+        if let Some(table) = &self.table {
+            text += &format!("\n{}\n", table.to_markdown());
+        }
+        text
+    }
+}

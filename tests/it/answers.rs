@@ -1,0 +1,215 @@
+//! The answers to scenarios that once led readers to a wrong conclusion.
+
+use edgelag_report::{Answer, Statement, TableCell, TableRow};
+use serde_json::Value;
+
+use crate::edgelag::{Folder, Ran};
+
+/// The answer that `run.json` stores in the results folder `out`.
+pub(crate) fn stored_answer(folder: &Folder) -> Answer {
+    let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    serde_json::from_value(manifest["answer"].take()).expect("a run has an answer")
+}
+
+/// The lines of a verdict, as JSON, Markdown and the page have them.
+pub(crate) fn verdict(answer: &Answer) -> Vec<String> {
+    answer.verdict.iter().map(Statement::to_sentence).collect()
+}
+
+/// The terminal and the page show the answer of `run.json`.
+#[track_caller]
+pub(crate) fn assert_one_answer(folder: &Folder, ran: &Ran) {
+    let answer = stored_answer(folder);
+    let terminal = ran.stdout();
+    assert!(
+        terminal.starts_with(&answer.to_text(&[])),
+        "{terminal}\n{answer:#?}"
+    );
+
+    let mut texts = verdict(&answer);
+    texts.extend(answer.warnings);
+    for row in answer.tables.iter().flat_map(|table| &table.rows) {
+        texts.push(row.marked_name());
+        texts.extend(row.cells.iter().map(TableCell::marked_text));
+    }
+
+    let page = folder.text("out/report.html");
+    let page = page
+        .replace("&lt;", "<")
+        .replace("&gt;", ">")
+        .replace("&quot;", "\"");
+    let mut rest = page.as_str();
+    for text in texts {
+        let Some((_, after)) = rest.split_once(&text) else {
+            panic!("the page lacks this, or has it too early: {text}");
+        };
+        rest = after;
+    }
+}
+
+/// Runs a scenario, and returns its answer.
+#[track_caller]
+fn answer_to(scenario: &str, options: &str, exit_code: i32) -> Answer {
+    let folder = Folder::empty().file("s.toml", scenario);
+    let ran = folder
+        .edgelag(&format!("run s.toml -o out {options}"))
+        .run()
+        .exits(exit_code);
+
+    assert_one_answer(&folder, &ran);
+    stored_answer(&folder)
+}
+
+/// The number that follows `before` in a sentence.
+#[track_caller]
+fn number_after(sentence: &str, before: &str) -> f64 {
+    let Some((_, rest)) = sentence.split_once(before) else {
+        panic!("no `{before}` in: {sentence}");
+    };
+    rest.split(' ').next().unwrap().parse().unwrap()
+}
+
+/// By hand: a change waits for three timers of 30 s, so at most 90 s. It waits 45 s on average, and
+/// each key changes every 600 s, so about 7 % of the reads are stale.
+#[test]
+fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
+    let answer = answer_to(include_str!("answers/registry.toml"), "--trials 5", 0);
+    let first = &verdict(&answer)[0];
+
+    assert!((4.0..11.0).contains(&number_after(first, "")), "{first}");
+    let longest = number_after(first, " % of reads are stale, for up to ");
+    assert!((45.0..=90.1).contains(&longest), "{first}");
+    assert!(first.ends_with("Cause: the change feed."), "{first}");
+}
+
+/// The maximum of Workers KV is about its TTL of 60 s, and has no interval. CockroachDB is never
+/// stale.
+#[test]
+fn a_value_without_an_interval_does_not_tie_with_the_best() {
+    let answer = answer_to(
+        include_str!("answers/three-systems.toml"),
+        "--minimise stale_for",
+        0,
+    );
+    let first = &verdict(&answer)[0];
+    assert!(
+        first.starts_with("Least stale: CockroachDB, max staleness 0 s, but read p99 is "),
+        "{first}"
+    );
+
+    let rows = answer.tables[0].rows.iter();
+    let names: Vec<String> = rows.map(TableRow::marked_name).collect();
+    assert_eq!(names, ["→ CockroachDB", "DynamoDB eventual", "Workers KV"]);
+}
+
+/// Workers KV needs about 60 s, which is nearly the whole run, so few of its writes can be followed
+/// to their end. DynamoDB lags by about a second.
+#[test]
+fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
+    let scenario = format!(
+        "require = ['stale_for < 5s']\n{}",
+        include_str!("answers/three-systems.toml")
+    );
+    let answer = answer_to(&scenario, "", 0);
+
+    assert_eq!(
+        verdict(&answer),
+        ["2 of 3 systems meet the goal: DynamoDB eventual and CockroachDB."]
+    );
+    let last = answer.tables[0].rows.last().unwrap();
+    assert_eq!(last.marked_name(), "Workers KV");
+    assert!(last.cells[0].marked_text().ends_with(" s ✗"), "{last:?}");
+}
+
+#[test]
+fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
+    let scenario = include_str!("answers/own-writes.toml");
+    let answer = answer_to(scenario, "--trials 3", 0);
+    assert!(
+        answer.warnings.iter().any(|text| text.contains("untested")),
+        "{answer:#?}"
+    );
+
+    // A synchronous commit waits for a round trip to the furthest backup.
+    let lines = verdict(&answer);
+    let writes = lines.iter().find(|line| line.starts_with("Lowest write p"));
+    assert!(
+        writes.is_some_and(|line| line.contains("; worst synchronous (")),
+        "{lines:#?}"
+    );
+
+    let answer = answer_to(
+        &format!("require = ['own_missed == 0']\n{scenario}"),
+        "--trials 2",
+        3,
+    );
+    assert!(verdict(&answer)[2].contains("untested"), "{answer:#?}");
+}
+
+#[test]
+fn systems_in_different_regions_are_said_to_be_so() {
+    let answer = answer_to(include_str!("answers/regions.toml"), "", 0);
+    let store = answer
+        .simulated
+        .iter()
+        .find(|fact| fact.label == "Store")
+        .unwrap();
+    assert!(store.text.starts_with("the regions differ"), "{store:?}");
+}
+
+/// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
+#[test]
+fn a_setting_that_the_system_forbids_meets_no_goal() {
+    let answer = answer_to(include_str!("answers/short-ttl.toml"), "", 1);
+    let lines = verdict(&answer);
+
+    assert_eq!(lines[0], "None of the 2 settings meets the goal.");
+    assert!(
+        lines[1].starts_with("Closest: TTL 30 s, with max staleness "),
+        "{lines:#?}"
+    );
+    assert!(
+        answer
+            .warnings
+            .last()
+            .unwrap()
+            .starts_with("TTL 4 s is not allowed"),
+        "{answer:#?}"
+    );
+}
+
+/// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between
+/// London and Melbourne.
+#[test]
+fn the_closest_placement_is_judged_by_its_worst_city() {
+    let lines = verdict(&answer_to(include_str!("answers/worst-city.toml"), "", 1));
+
+    assert_eq!(lines[0], "None of the 2 placements meets the goal.");
+    assert!(
+        number_after(&lines[1], " with read p99 ") > 170.0,
+        "{lines:#?}"
+    );
+    assert!(
+        lines[1].starts_with("Closest: Paris") && lines[1].contains(" ms in "),
+        "{lines:#?}"
+    );
+}
+
+/// By hand: the standby misses the writes of 60 s in a run of 200 s, some of which is warm-up.
+#[test]
+fn lost_writes_come_first() {
+    let lines = verdict(&answer_to(
+        include_str!("answers/promotion.toml"),
+        "--trials 3",
+        0,
+    ));
+
+    assert!(
+        lines[0].contains(" % of acknowledged writes are lost."),
+        "{lines:#?}"
+    );
+    assert!(
+        (28.0..42.0).contains(&number_after(&lines[0], "")),
+        "{lines:#?}"
+    );
+}
