@@ -41,7 +41,11 @@ impl Trial<'_> {
         if has_spread && write.began < namespace.visibility.examples_until {
             tally.spread.insert(write);
         }
-        if !followed.applied.contains(&Time::NEVER) {
+
+        // If reads are fresh from the commit on, later replicas change no threshold, and the direct
+        // execution does not wait for them.
+        let has_reached_all = !followed.applied.contains(&Time::NEVER);
+        if has_reached_all || namespace.capabilities.reads_are_fresh {
             self.draw_thresholds(namespace, followed, &mut tally.thresholds);
         }
     }
