@@ -45,6 +45,7 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    CostPart, Error, Estimate, GoalCheck, Metric, Op, Operation, Options, Query, ReplicationPolicy,
-    Results, ScenarioError, Stat, Status, run,
+    Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, NameKind, Op,
+    Operation, Options, Query, Remedy, ReplicationPolicy, Results, ScenarioError, Stat, Status,
+    Story, WhyError, WhyQuery, run, why,
 };

@@ -3,6 +3,7 @@
 use thiserror::Error;
 
 use edgelag_experiment::RunError;
+use edgelag_experiment::why::WhyError;
 use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
 
 /// The reason why there are no results. Messages are plain text; those that quote the scenario have
@@ -69,6 +70,9 @@ pub enum Error {
         /// The methods of [`Query`](crate::Query) that tell them apart.
         methods: Vec<&'static str>,
     },
+    /// The query of [`why`](crate::why()) has no answer.
+    #[error(transparent)]
+    Why(#[from] WhyError),
     /// The operating system refuses to start threads.
     #[error("threads cannot be started: {reason}")]
     Threads {

@@ -13,6 +13,7 @@ pub mod pipeline;
 mod query;
 mod results;
 mod run;
+mod why;
 
 #[doc(hidden)]
 pub use document::results_schema;
@@ -23,6 +24,8 @@ pub use edgelag_core::model::price::CostItem as CostPart;
 pub use edgelag_core::model::replication::{Operation, ReplicationPolicy};
 pub use edgelag_core::model::workload::OpKind as Op;
 pub use edgelag_experiment::Status;
+pub use edgelag_experiment::why::{Effect, NameKind, WhyError, WhyQuery};
+pub use edgelag_report::why::Story;
 #[doc(hidden)]
 pub use edgelag_scenario::SCHEMA as SCENARIO_SCHEMA;
 #[doc(hidden)]
@@ -34,3 +37,4 @@ pub use options::Options;
 pub use query::Query;
 pub use results::Results;
 pub use run::run;
+pub use why::{Change, Diagnosis, Remedy, why};

@@ -85,7 +85,7 @@ pub(crate) fn load(text: &str, options: &Options) -> Result<Loaded, Error> {
 }
 
 /// Reports progress from all threads to the caller's function.
-struct Progress<'a> {
+pub(crate) struct Progress<'a> {
     options: &'a Options<'a>,
     /// The most trials that the run can have.
     trials: f64,
@@ -103,15 +103,19 @@ struct ProgressState {
 impl<'a> Progress<'a> {
     fn new(options: &'a Options<'a>, plan: &Plan) -> Progress<'a> {
         let trials = plan.cases.iter().map(|case| plan.max_trials(case));
+        Progress::of_trials(options, trials.map(f64::from).sum())
+    }
+
+    pub(crate) fn of_trials(options: &'a Options<'a>, trials: f64) -> Progress<'a> {
         Progress {
             options,
-            trials: trials.map(f64::from).sum(),
+            trials,
             state: Mutex::default(),
         }
     }
 
     /// Adds a fraction of a trial; returns whether to continue.
-    fn add(&self, fraction: f64) -> bool {
+    pub(crate) fn add(&self, fraction: f64) -> bool {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.finished += fraction;
         if !state.is_stopped {

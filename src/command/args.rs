@@ -124,9 +124,9 @@ pub struct WhyArgs {
         value_parser = clap::value_parser!(u32).range(1..)
     )]
     pub count: Option<u32>,
-    /// Test all changes that might make a read fresh, even if this takes minutes
+    /// Test all remedies, even if this takes much longer than a run
     #[arg(long)]
-    pub all_changes: bool,
+    pub all_remedies: bool,
     /// Output folder for why.csv and the diagrams [default: DIR, or results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,

@@ -7,11 +7,11 @@ use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_experiment::recording::{Recording, RecordingSelector, city, record};
 use edgelag_experiment::why::{
-    ChangePlan, Explanation, ReadSelector, Selection, TrialContext, facts, pick, test_changes,
+    Budget, Explanation, ReadSelector, RemedyPlan, Selection, TrialContext, pick,
 };
 use edgelag_report::why::Why;
 use edgelag_scenario::{Scenario, lessons};
-use edgelag_world::trace_key;
+use edgelag_world::{record_trial, trace_key};
 
 /// A stale read, as the moving world names it.
 #[derive(Debug, Deserialize)]
@@ -25,25 +25,27 @@ pub(super) struct StaleRead {
     location: String,
     /// The start of the read, in nanoseconds since the start of the trial.
     begun_ns: u64,
-    /// About how many trials may run to test changes; none by default.
+    /// Whether to rank the remedies, too, which takes longer.
     #[serde(default)]
-    trials: u64,
+    with_remedies: bool,
 }
 
 /// The explanation of a read.
 #[derive(Debug, Serialize)]
 pub(super) struct Answer {
-    lines: Vec<Line>,
+    heading: String,
+    sentences: Vec<String>,
     /// The space-time diagram.
     svg: String,
+    /// The share of stale reads and the best remedy, if remedies were ranked.
+    verdict: Option<String>,
+    remedies: Vec<RemedyText>,
 }
 
-/// A line of the explanation: its kind, its text, and the outcome of a tested change.
 #[derive(Debug, Serialize)]
-struct Line {
-    kind: &'static str,
+struct RemedyText {
     text: String,
-    outcome: Option<&'static str>,
+    is_recommended: bool,
 }
 
 /// Records the first trial of the first case that has something to show; of a lesson, the read that
@@ -109,45 +111,61 @@ pub(super) fn explain(
         trial: read.trial,
         files: &|name| read.scenario.open(name),
     };
-    let facts = facts(&trial_context, &traced.history, picks[0]);
-    let plan = ChangePlan::new(&trial_context, &facts, read.trials);
-    let tested =
-        (read.trials > 0).then(|| test_changes(&trial_context, &facts, &plan, &|_| is_wanted()));
-    let explanation = Explanation {
-        pick: picks[0],
-        facts,
-        tried: tested.flatten().unwrap_or_default(),
-    };
-    // The explanation stands beside the map, which names cities.
-    let mut named = case.clone();
-    named
-        .locations
-        .iter_mut()
-        .for_each(|it| it.name = city(&it.name).unwrap_or(&it.name).to_owned());
-    let trial_context = TrialContext {
-        case: &named,
-        ..trial_context
-    };
+    let explanation = Explanation::of(&trial_context, &traced.history, picks[0]);
+
+    let mut ranking = None;
+    if read.with_remedies {
+        let (observations, history) =
+            record_trial(case, read.trial).map_err(|error| error.to_string())?;
+        let plan = RemedyPlan::new(
+            &trial_context,
+            &history,
+            &explanation.facts,
+            observations.events,
+            Budget::INTERACTIVE,
+        );
+        ranking = plan.rank(&|_| is_wanted());
+    }
+
     let why = Why {
         scenario: &read.scenario.name,
-        trial_context,
+        trial_context: TrialContext {
+            case: &with_city_names(case),
+            ..trial_context
+        },
         reads: std::slice::from_ref(&explanation),
+        remedies: ranking.as_ref(),
     };
-    let lines = why.lines(&explanation).into_iter().map(|line| Line {
-        kind: line.kind.name(),
-        text: line.text,
-        outcome: line
-            .outcome
-            .map(edgelag_report::why::CounterfactualOutcome::name),
-    });
-    let svg = why
-        .files()
-        .pop()
-        .map(|(_, diagram)| String::from_utf8_lossy(&diagram).into_owned());
-    Ok(Answer {
-        lines: lines.collect(),
-        svg: svg.unwrap_or_default(),
-    })
+    Ok(Answer::new(&why, &explanation))
+}
+
+/// The explanation stands beside the map, which names cities.
+fn with_city_names(case: &Case) -> Case {
+    let mut named = case.clone();
+    for location in &mut named.locations {
+        if let Some(city) = city(&location.name) {
+            location.name = city.to_owned();
+        }
+    }
+    named
+}
+
+impl Answer {
+    fn new(why: &Why, read: &Explanation) -> Answer {
+        let story = why.story(read);
+        let remedies = why.remedy_lines().into_iter().map(|line| RemedyText {
+            text: line.text,
+            is_recommended: line.is_recommended,
+        });
+
+        Answer {
+            heading: story.heading,
+            sentences: story.sentences,
+            svg: why.diagram(read),
+            verdict: why.verdict(),
+            remedies: remedies.collect(),
+        }
+    }
 }
 
 fn load(scenario: &ScenarioText) -> Result<Scenario, String> {

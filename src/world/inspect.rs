@@ -3,9 +3,9 @@
 use crate::World;
 use crate::direct::by_location;
 use crate::namespace::Truth;
-use crate::runs::{run_recorded, run_until_end};
+use crate::runs::run_recorded;
 use crate::session::history::History;
-use crate::trace::{KeyTrace, OperationEnd, RequestTrace, Tracer};
+use crate::trace::{KeyTrace, Tracer};
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
 use edgelag_core::base::{KeyId, NamespaceIx, Version};
@@ -86,20 +86,4 @@ pub fn trace_trial(
         history,
         trace: KeyTrace { steps },
     })
-}
-
-/// Does the same as [`replay`](crate::replay), but simulates all keys.
-pub fn replay_all_keys(
-    case: &Case,
-    trial: u32,
-    namespace: NamespaceIx,
-    key: KeyId,
-    wanted: RequestTrace,
-) -> Option<OperationEnd> {
-    let trial = Trial::new(case, trial, &|_| true);
-    run_until_end(
-        World::new(&trial, Part::Everything),
-        (namespace, key),
-        wanted,
-    )
 }

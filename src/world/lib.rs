@@ -58,11 +58,9 @@ use trial::Trial;
 pub use execution::{Execution, Obstacle};
 pub use live::{Holder, Live, OutsideOperation, live};
 pub use observer::{HypotheticalRead, Question, ask};
-pub use runs::{TracedKey, record_trial, replay, run_trial, trace_key, trace_key_until};
+pub use runs::{TracedKey, record_trial, run_trial, trace_key, trace_key_until};
 pub use session::history::{History, Outcome, Record, Status};
-pub use trace::{
-    KeyTrace, OperationEnd, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind, Tier,
-};
+pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind, Tier};
 pub use trial::OnProgress;
 pub use trial_error::{QueueOverflow, TrialError};
 

@@ -5,7 +5,7 @@ use crate::execution::Execution;
 use crate::observer::isolated;
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
-use crate::trace::{KeyTrace, OperationEnd, Recording, RequestTrace, Tracer};
+use crate::trace::{KeyTrace, Tracer};
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::{World, direct};
@@ -151,49 +151,6 @@ pub(crate) fn run_recorded(
     measure_storage(&trial, &mut observations);
     isolated::draw(&trial, &mut observations, &|_| true);
     Ok((observations, history, tracer))
-}
-
-/// Runs one trial of a case until the `wanted` operation on a key ends, and returns its end; `None`
-/// if it never ends. Leaves out the reads of other keys if they cannot influence it.
-pub fn replay(
-    case: &Case,
-    trial: u32,
-    namespace: NamespaceIx,
-    key: KeyId,
-    wanted: RequestTrace,
-) -> Option<OperationEnd> {
-    let trial = Trial::new(case, trial, &|_| true);
-    run_until_end(
-        World::of_key(&trial, namespace, key),
-        (namespace, key),
-        wanted,
-    )
-}
-
-/// Runs a world until the `wanted` operation on a key ends.
-pub(crate) fn run_until_end(
-    mut world: World,
-    (namespace, key): (NamespaceIx, KeyId),
-    wanted: RequestTrace,
-) -> Option<OperationEnd> {
-    world.context.tracer = Some(Box::new(Tracer {
-        namespace,
-        key,
-        recording: Recording::End(wanted, None),
-    }));
-    loop {
-        if let Some(Recording::End(_, Some(end))) = world
-            .context
-            .tracer
-            .as_ref()
-            .map(|tracer| &tracer.recording)
-        {
-            return Some(*end);
-        }
-        if !world.step() {
-            return None;
-        }
-    }
 }
 
 /// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a

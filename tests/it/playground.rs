@@ -100,22 +100,13 @@ fn stale_reads_of_the_moving_world_are_explained() {
     let read =
         &recording["operations"][recording["featured"].as_u64().expect("a read is stale") as usize];
     let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
-    let mut selected =
-        json!({ "location": location["name"], "begun_ns": read["begun_ns"], "trials": 2 });
+    let mut selected = json!({ "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true });
     for key in ["case", "trial", "namespace", "key"] {
         selected[key] = recording[key].clone();
     }
     let answer = with("explain", selected);
-    let kinds: Vec<&str> = answer["lines"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .filter_map(|line| line["kind"].as_str())
-        .collect();
-    assert!(
-        kinds.contains(&"sentence") && kinds.contains(&"counterfactual"),
-        "{answer}"
-    );
+    assert!(answer["sentences"][0].is_string(), "{answer}");
+    assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
     assert!(
         answer["svg"]
             .as_str()

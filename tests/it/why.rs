@@ -1,14 +1,12 @@
 //! Explanations of stale reads: they match the exported history, the suggested changes have the
 //! stated effect, and tracing does not affect the trial.
 
-mod cached;
 mod command;
 mod elsewhere;
 mod exported;
 mod inputs;
 mod known;
 mod one_key;
-mod plan;
 mod published;
 mod reasons;
 mod remedies;

@@ -48,12 +48,12 @@ async function showWorld(element, { scenario: { name, text } }, ask) {
     latest = read;
     why.replaceChildren();
     if (!read) return;
-    // First what happened, then the changes that would have helped, which takes longer.
-    for (const trials of [0, TESTED_TRIALS]) {
-      const answer = await ask({ request: "explain", name, text, ...read, trials });
+    // First what happened, then the remedies, which takes longer.
+    for (const withRemedies of [false, true]) {
+      const answer = await ask({ request: "explain", name, text, ...read, with_remedies: withRemedies });
       if (latest !== read) return;
       if (answer && !answer.failure) why.replaceChildren(...explained(answer));
-      if (trials === 0) why.scrollIntoView({ block: "nearest" });
+      if (!withRemedies) why.scrollIntoView({ block: "nearest" });
     }
   };
   createWorld(world, recording, { onSelect });
@@ -62,17 +62,15 @@ async function showWorld(element, { scenario: { name, text } }, ask) {
   return true;
 }
 
-/** About how many trials may run to test changes for one read. */
-const TESTED_TRIALS = 16;
-
-/** The explanation of a stale read: the verdict, the space-time diagram with its title, and what happened. */
-function explained({ lines, svg }) {
+/** The explanation of a stale read: the space-time diagram with its title, what happened, and the remedies. */
+function explained({ heading, sentences, svg, verdict, remedies }) {
   const url = URL.createObjectURL(new Blob([svg], { type: "image/svg+xml" }));
-  const heading = lines.find(({ kind }) => kind === "heading").text;
   const image = h("img", { src: url, alt: heading, onload: () => URL.revokeObjectURL(url) });
-  const verdict = lines.filter(({ kind }) => kind === "verdict").map(({ text }) => h("h3", {}, text));
-  const others = lines.filter(({ kind }) => kind === "sentence" || kind === "counterfactual");
-  return [...verdict, image, ...others.map(({ text, outcome }) => h("p", { "data-outcome": outcome }, text))];
+  const story = sentences.map((text) => h("p", {}, text));
+  if (!verdict) return [image, ...story];
+
+  const remedy = ({ text, is_recommended }) => h("p", { class: is_recommended ? "recommended" : "" }, text);
+  return [h("h3", {}, verdict), ...remedies.map(remedy), image, ...story];
 }
 
 class Panels {

@@ -14,8 +14,8 @@ use crate::source::rerun;
 use crate::why::time;
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
-use edgelag_report::why::is_ours;
-use edgelag_report::{Bundle, PAGE, Part, ResultFile, manifest_json};
+use edgelag_report::why::{REMEDIES_TITLE, Why, is_ours};
+use edgelag_report::{Bundle, PAGE, ResultFile, manifest_json};
 
 /// A results folder to which the explanation is added.
 pub(crate) struct Destination {
@@ -39,17 +39,13 @@ impl Destination {
             (None, Some((folder, _))) => folder.clone(),
             (None, None) => default_folder(&input.loaded.name)?,
         };
-        let is_missing = |folder: &&Path| !folder.as_os_str().is_empty() && !folder.exists();
-        let created = path
-            .ancestors()
-            .take_while(is_missing)
-            .map(Path::to_owned)
-            .collect();
+        let created = missing_folders(&path);
         let folder = ResultsFolder::open(&path, args.force).map_err(|failure| match failure {
             CliError::Io(message) => CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n")),
             user_error @ CliError::User(_) => user_error,
         })?;
-        let manifest = folder.manifest().cloned();
+
+        let mut manifest = folder.manifest().cloned();
         let is_other_scenario = manifest
             .as_ref()
             .is_some_and(|manifest| !matches_scenario(manifest, input));
@@ -60,10 +56,14 @@ impl Destination {
                 display_path(&path)
             )));
         }
+        if is_other_scenario {
+            manifest = None;
+        }
+
         let destination = Destination {
             path,
             folder,
-            manifest: manifest.filter(|_| !is_other_scenario),
+            manifest,
             created,
         };
         destination.check_page()?;
@@ -101,21 +101,22 @@ impl Destination {
     /// files.
     pub(crate) fn write(
         &mut self,
-        (files, parts): (Vec<ResultFile>, Vec<Part>),
+        why: &Why,
         input: &ExplainInput,
         args: &WhyArgs,
     ) -> Result<usize, CliError> {
-        let new_names: Vec<String> = files.iter().map(|(name, _)| name.clone()).collect();
-        let run_files = self.run_files();
-        let mut all_names: Vec<String> = run_files.iter().chain(&new_names).cloned().collect();
-        if !run_files.iter().any(|name| name == PAGE) {
+        let files = why.files();
+        let parts = why.parts();
+
+        let mut all_names = self.run_files();
+        all_names.extend(files.iter().map(|(name, _)| name.clone()));
+        if !all_names.iter().any(|name| name == PAGE) {
             all_names.push(PAGE.to_owned());
         }
+
         let manifest = if let Some(mut manifest) = self.manifest.clone() {
             let run_parts = manifest["parts"].as_array().cloned().unwrap_or_default();
-            let kept_parts = run_parts
-                .into_iter()
-                .filter(|part| !part["picture"].as_str().is_some_and(is_ours));
+            let kept_parts = run_parts.into_iter().filter(|part| !is_explanation(part));
             let new_parts = parts.iter().map(|part| serde_json::json!(part));
 
             manifest["files"] = all_names.into();
@@ -155,18 +156,30 @@ impl Destination {
     }
 }
 
+/// The folders that have to be created for a path, innermost first.
+fn missing_folders(path: &Path) -> Vec<PathBuf> {
+    path.ancestors()
+        .take_while(|folder| !folder.as_os_str().is_empty() && !folder.exists())
+        .map(Path::to_owned)
+        .collect()
+}
+
+/// Whether a part of the page, as a manifest stores it, belongs to an earlier explanation.
+fn is_explanation(part: &Value) -> bool {
+    part["title"] == REMEDIES_TITLE || part["picture"].as_str().is_some_and(is_ours)
+}
+
 /// Whether a manifest belongs to the explained scenario.
 fn matches_scenario(manifest: &Value, input: &ExplainInput) -> bool {
     let scenario = &input.loaded.scenario;
-    let variants = manifest["variants"]
-        .as_array()
-        .map_or(&[][..], Vec::as_slice);
-    let resolved = |variant: &Value| variant["resolved"].as_str().map(str::to_owned);
-    manifest["resolved"].as_str().unwrap_or_default() == scenario.merged_toml
-        && variants.iter().map(resolved).eq(scenario
-            .variants
-            .iter()
-            .map(|variant| Some(variant.merged_toml.clone())))
+    if manifest["resolved"].as_str().unwrap_or_default() != scenario.merged_toml {
+        return false;
+    }
+
+    let stored = manifest["variants"].as_array().into_iter().flatten();
+    let stored_texts = stored.map(|variant| variant["resolved"].as_str());
+    let texts = scenario.variants.iter().map(|one| Some(&*one.merged_toml));
+    stored_texts.eq(texts)
 }
 
 /// The command line that explains the same reads.
@@ -178,31 +191,41 @@ fn command(input: &ExplainInput, args: &WhyArgs) -> String {
         &args.edits.to_edits(),
         scenario,
     )];
-    let in_seconds = |at: Span| {
-        let nanos = format!(
-            "{}.{:09}",
-            at.as_nanos() / 1_000_000_000,
-            at.as_nanos() % 1_000_000_000
-        );
-        format!("{}s", nanos.trim_end_matches('0').trim_end_matches('.'))
-    };
-    // Times as written in a trace stay as they are.
-    let at = args
-        .at
-        .as_ref()
-        .map(|at| time(at).map_or_else(|_| at.clone(), in_seconds));
-    let values = [
+
+    let options = [
         ("--case", args.case.clone()),
         ("--trial", (args.trial > 0).then(|| args.trial.to_string())),
         ("--namespace", args.namespace.clone()),
         ("--location", args.location.clone()),
         ("--key", args.key.clone()),
-        ("--at", at),
+        ("--at", args.at.as_deref().map(in_seconds)),
     ];
-    let options = values
-        .into_iter()
-        .filter_map(|(name, value)| Some((name, value?)));
-    words.extend(options.map(|(name, value)| format!("{name} {}", rerun::quote(&value))));
-    words.extend(args.each_cause.then(|| "--each-cause".to_owned()));
+    for (name, value) in options {
+        if let Some(value) = value {
+            words.push(format!("{name} {}", rerun::quote(&value)));
+        }
+    }
+
+    if args.each_cause {
+        words.push("--each-cause".to_owned());
+    }
+    if args.all_remedies {
+        words.push("--all-remedies".to_owned());
+    }
     words.join(" ")
+}
+
+/// A time of the trial in seconds, without loss. A time as written in a trace stays as it is.
+fn in_seconds(text: &str) -> String {
+    const NANOS_PER_SECOND: u64 = 1_000_000_000;
+
+    let Ok(nanos) = time(text).map(Span::as_nanos) else {
+        return text.to_owned();
+    };
+    let digits = format!(
+        "{}.{:09}",
+        nanos / NANOS_PER_SECOND,
+        nanos % NANOS_PER_SECOND
+    );
+    format!("{}s", digits.trim_end_matches('0').trim_end_matches('.'))
 }

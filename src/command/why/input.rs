@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::args::{OverrideArgs, WhyArgs};
+use crate::args::OverrideArgs;
 use crate::failure::CliError;
 use crate::folder::{Directory, MANIFEST};
 use crate::output::{display_path, print_message};
@@ -50,14 +50,14 @@ impl ExplainInput {
 
     /// Warns if the repeated trial differs from the one in the folder. This is only detected for
     /// cases with a single trial: the manifest has one fingerprint for all trials of a case.
-    pub(crate) fn check_fingerprint(&self, case: &Case, args: &WhyArgs, fingerprint: u64) {
+    pub(crate) fn check_fingerprint(&self, case: &Case, edits: &OverrideArgs, fingerprint: u64) {
         let Some((_, manifest)) = &self.results else {
             return;
         };
-        let edits = &args.edits;
         if edits.to_edits() != Edits::default() {
             return;
         }
+
         let cases = manifest["cases"].as_array().map_or(&[][..], Vec::as_slice);
         let case_run = cases
             .iter()
@@ -72,87 +72,95 @@ impl ExplainInput {
     }
 }
 
-/// Loads the scenario that is stored in a manifest.
+/// What `run.json` stores of the scenario of its run.
+#[derive(Deserialize)]
+struct StoredScenario {
+    scenario: Option<String>,
+    /// The merged text; a comparison of several files has only that of each variant.
+    resolved: Option<String>,
+    variants: Option<Vec<StoredVariant>>,
+    #[serde(default)]
+    inputs: Vec<ScenarioInput>,
+}
+
+#[derive(Deserialize)]
+struct StoredVariant {
+    name: String,
+    resolved: String,
+}
+
+impl StoredScenario {
+    fn source_of(&self, variant: &StoredVariant, folder: &Path) -> Source {
+        // Systems that are compared under one workload share its files.
+        let mut inputs = self.inputs.clone();
+        inputs.retain(|input| {
+            input
+                .variant
+                .as_ref()
+                .is_none_or(|name| *name == variant.name)
+        });
+        Source::of_results(&variant.name, &variant.resolved, folder, inputs)
+    }
+}
+
+/// Loads the scenario that is stored in a results folder.
 fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<ExplainInput, CliError> {
-    let not_results_folder = |reason: &dyn std::fmt::Display| {
-        CliError::user(format!(
-            "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
-             `edgelag run`, or a scenario file",
-            display_path(folder)
-        ))
+    let manifest = read_manifest(folder)?;
+    let stored = StoredScenario::deserialize(&manifest)
+        .map_err(|error| not_results_folder(folder, &format!("run.json: {error}")))?;
+    let name = stored.scenario.as_deref().unwrap_or("results").to_owned();
+
+    let mut sources = Vec::new();
+    let loaded = if let Some(resolved) = &stored.resolved {
+        sources.push(Source::of_results(&name, resolved, folder, stored.inputs));
+        sources[0].load(edits)?
+    } else {
+        let variants = stored.variants.iter().flatten();
+        sources.extend(variants.map(|variant| stored.source_of(variant, folder)));
+        if sources.is_empty() {
+            return Err(not_results_folder(folder, "run.json contains no scenario"));
+        }
+        load_variants(&sources, edits, Workloads::Any)?
     };
-    let path = folder.join(MANIFEST);
-    let bytes = Directory::open(folder)
-        .and_then(|folder| folder.read(MANIFEST))
-        .map_err(|error| match error.kind() {
-            std::io::ErrorKind::NotFound => not_results_folder(&"run.json is missing"),
-            _ => CliError::io(format!("reading {}", display_path(&path)), &error),
-        })?;
+
+    Ok(ExplainInput {
+        loaded: Loaded { name, ..loaded },
+        sources,
+        results: Some((folder.to_owned(), manifest)),
+    })
+}
+
+/// Reads `run.json`, and warns if another version has written it.
+fn read_manifest(folder: &Path) -> Result<Value, CliError> {
+    let bytes = match Directory::open(folder).and_then(|folder| folder.read(MANIFEST)) {
+        Ok(bytes) => bytes,
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+            return Err(not_results_folder(folder, "run.json is missing"));
+        }
+        Err(error) => {
+            let action = format!("reading {}", display_path(&folder.join(MANIFEST)));
+            return Err(CliError::io(action, &error));
+        }
+    };
     let manifest: Value = serde_json::from_slice(&bytes)
-        .map_err(|error| not_results_folder(&format!("run.json: {error}")))?;
-    let version = manifest["edgelag"]
-        .as_str()
-        .ok_or_else(|| not_results_folder(&"run.json contains no version"))?;
+        .map_err(|error| not_results_folder(folder, &format!("run.json: {error}")))?;
+
+    let Some(version) = manifest["edgelag"].as_str() else {
+        return Err(not_results_folder(folder, "run.json contains no version"));
+    };
     if version != env!("CARGO_PKG_VERSION") {
         print_message(&format!(
             "warning: the results were written by edgelag {version}, this is {}; trials may differ",
             env!("CARGO_PKG_VERSION")
         ));
     }
-    let name = manifest["scenario"]
-        .as_str()
-        .unwrap_or("results")
-        .to_owned();
-    let inputs: Vec<ScenarioInput> = match manifest.get("inputs") {
-        Some(inputs) => Vec::deserialize(inputs)
-            .map_err(|error| not_results_folder(&format!("run.json: inputs: {error}")))?,
-        None => Vec::new(),
-    };
-    if let Some(resolved) = manifest["resolved"].as_str() {
-        let source = Source::of_results(&name, resolved, folder, inputs);
-        let loaded = Loaded {
-            name,
-            ..source.load(edits)?
-        };
-        let results = Some((folder.to_owned(), manifest));
-        return Ok(ExplainInput {
-            loaded,
-            sources: vec![source],
-            results,
-        });
-    }
-    let variants = manifest["variants"]
-        .as_array()
-        .map_or(&[][..], Vec::as_slice);
-    let variants = variants
-        .iter()
-        .filter_map(|variant| Some((variant["name"].as_str()?, variant["resolved"].as_str()?)));
-    let sources = variants.map(|(name, text)| {
-        // Systems that are compared under one workload share its files.
-        let is_own = |input: &&ScenarioInput| {
-            input
-                .variant
-                .as_deref()
-                .is_none_or(|variant| variant == name)
-        };
-        Source::of_results(
-            name,
-            text,
-            folder,
-            inputs.iter().filter(is_own).cloned().collect(),
-        )
-    });
-    let sources: Vec<Source> = sources.collect();
-    if sources.is_empty() {
-        return Err(not_results_folder(&"run.json contains no scenario"));
-    }
-    let loaded = Loaded {
-        name,
-        ..load_variants(&sources, edits, Workloads::Any)?
-    };
-    Ok(ExplainInput {
-        loaded,
-        sources,
-        results: Some((folder.to_owned(), manifest)),
-    })
+    Ok(manifest)
+}
+
+fn not_results_folder(folder: &Path, reason: &str) -> CliError {
+    CliError::user(format!(
+        "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
+         `edgelag run`, or a scenario file",
+        display_path(folder)
+    ))
 }

@@ -41,7 +41,7 @@ pub use metrics::{
     Better, EACH_LOCATION, Independent, METRICS, Measure, Metric, MetricName, MetricUnit, OpLabel,
     RowSelection, Stat,
 };
-pub use namespace::{CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
+pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use sessions::{ReadBack, Token, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, ReplacedTable, Site};

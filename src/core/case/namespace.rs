@@ -63,6 +63,17 @@ pub struct Namespace {
 }
 
 impl Namespace {
+    /// What customers can change, if a vendor runs its store; `None` if everything can be changed.
+    pub fn adjustable(&self) -> Option<&[Adjustable]> {
+        self.limits.as_ref()?.adjustable.as_deref()
+    }
+
+    /// The shortest TTL that its system allows in edge caches; zero without such a limit.
+    pub fn min_ttl(&self) -> Span {
+        let published = self.limits.as_ref().and_then(|limits| limits.min_ttl);
+        published.unwrap_or(Span::ZERO)
+    }
+
     /// The TTL of its local caches; zero without them.
     pub fn local_ttl(&self) -> Span {
         self.local.map_or(Span::ZERO, |local| local.ttl)
@@ -176,6 +187,33 @@ pub struct SystemLimits {
     pub writes: Option<Rate>,
     /// Minimum TTL of edge caches; default none.
     pub min_ttl: Option<Span>,
+    /// For a service: what its customers can change, such as `["ttl"]`. `edgelag why` tests no
+    /// other change of its caches and replicas. By default, everything can be changed.
+    pub adjustable: Option<Vec<Adjustable>>,
     /// Where the limits are published, and when.
     pub source: String,
+}
+
+/// A choice that a service gives its customers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Adjustable {
+    /// The TTL of edge caches, down to `min_ttl`.
+    Ttl,
+    /// Whether reads use the caches at all.
+    Bypass,
+    /// The other rules of caches: the upper tier, "not found", coalescing, and expired entries.
+    Caching,
+    /// Whether and how writes purge the caches.
+    Purge,
+    /// Which replicas answer a read.
+    Reads,
+    /// Whether a write waits for more replicas.
+    Writes,
+    /// The interval at which replicas pull, gossip or receive snapshots.
+    Interval,
+    /// Bounds on the staleness of replicas.
+    Bounds,
+    /// Session tokens.
+    Token,
 }

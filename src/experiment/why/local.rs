@@ -1,6 +1,5 @@
 //! Reads that a local cache answered, and the earlier reads that had brought the values there.
 
-use super::routing::ServingLocation;
 use edgelag_core::base::{LocationIx, Time};
 use edgelag_core::truth::AnswerSource;
 use edgelag_world::{RequestTrace, Step, StepKind};
@@ -15,9 +14,11 @@ pub struct LocalEntry {
     /// When it expires.
     pub expires: Time,
     /// The read that brought the value.
-    by: RequestTrace,
-    /// How the edge cache answered that read: the number of the sub-cache, and the source.
-    edge_answer: (u16, AnswerSource),
+    pub(super) by: RequestTrace,
+    /// The number of the sub-cache of the edge that this read reached.
+    pub(super) edge_sub: u16,
+    /// How the edge cache answered it.
+    pub(super) edge_source: AnswerSource,
 }
 
 /// The entry of the local cache that answered a read; `None` if no local cache did.
@@ -27,6 +28,7 @@ pub fn local_entry(read: RequestTrace, steps: &[Step]) -> Option<LocalEntry> {
         StepKind::LocalHit { trace_id, at, sub } if trace_id == read => Some((at, sub)),
         _ => None,
     })?;
+
     earlier_steps.find_map(|step| match step.what {
         StepKind::StoredLocally {
             trace_id: by,
@@ -41,33 +43,9 @@ pub fn local_entry(read: RequestTrace, steps: &[Step]) -> Option<LocalEntry> {
             since: step.at,
             expires,
             by,
-            edge_answer: (edge_sub, source),
+            edge_sub,
+            edge_source: source,
         }),
         _ => None,
     })
-}
-
-/// The read by which a value came from the edge cache, and how the edge cache answered it: the read
-/// itself or, if a local cache answered it, the earlier read that had brought the value there.
-pub(super) fn read_at_edge(
-    served: &ServingLocation,
-    answer: (u16, AnswerSource),
-    steps: &[Step],
-) -> (ServingLocation, (u16, AnswerSource)) {
-    match local_entry(served.trace_id, steps) {
-        Some(LocalEntry {
-            since,
-            by,
-            edge_answer,
-            ..
-        }) => (
-            ServingLocation {
-                trace_id: by,
-                left: since,
-                ..served.clone()
-            },
-            edge_answer,
-        ),
-        None => (served.clone(), answer),
-    }
 }

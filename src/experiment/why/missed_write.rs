@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use super::value_path::ValuePath;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time};
+use edgelag_core::case::Namespace;
 use edgelag_core::model::replication::{Ack, Message, ReplicationSpec, Scope};
-use edgelag_world::{History, Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier};
+use edgelag_scenario::{SingleCase, quoted};
+use edgelag_world::{Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier};
 
 /// The first write that a read missed.
 #[derive(Clone, Debug)]
@@ -22,9 +25,8 @@ pub struct MissedWrite {
     /// The purges to the caches that answered the read: destination and time of arrival; `None` if
     /// dropped.
     pub purges: Vec<(LocationIx, Option<Time>)>,
-    /// The acknowledgements that the coordinator had received at the commit, with their times, in
-    /// order.
-    pub acknowledged: Vec<(LocationIx, Time)>,
+    /// The locations whose acknowledgements the coordinator had received at the commit, in order.
+    pub acknowledged: Vec<LocationIx>,
 }
 
 /// The number of replies that an operation waits for, if fixed. Further replies at the same instant
@@ -36,23 +38,24 @@ pub(super) struct RequiredReplies {
 }
 
 impl RequiredReplies {
-    pub(super) fn of(policy: &ReplicationSpec) -> RequiredReplies {
-        match policy {
-            ReplicationSpec::Quorum(quorum) if quorum.scope == Scope::All => RequiredReplies {
-                answers: Some(quorum.r),
-                acknowledgements: Some(quorum.w),
-            },
-            ReplicationSpec::Stores(stores) => {
-                let acknowledgements = match stores.ack {
+    pub(super) fn of(namespace: &Namespace, single_case: &SingleCase) -> RequiredReplies {
+        let path = format!("namespace.{}.replication", quoted(&namespace.name));
+
+        match single_case.read(&path) {
+            Some(ReplicationSpec::Quorum(quorum)) if quorum.scope == Scope::All => {
+                RequiredReplies {
+                    answers: Some(quorum.r),
+                    acknowledgements: Some(quorum.w),
+                }
+            }
+            Some(ReplicationSpec::Stores(stores)) => RequiredReplies {
+                answers: None,
+                acknowledgements: match stores.ack {
                     Ack::First => Some(1),
                     Ack::K(some) => Some(some),
                     Ack::All => None,
-                };
-                RequiredReplies {
-                    answers: None,
-                    acknowledgements,
-                }
-            }
+                },
+            },
             _ => RequiredReplies::default(),
         }
     }
@@ -79,86 +82,103 @@ pub(super) fn committed(record: &Record) -> Option<Time> {
     }
 }
 
-/// Finds the write whose commit, or the value whose expiry, was the first that a read missed.
-/// `caches` are the locations of the caches that answered the read.
-pub(super) fn find_missed_write(
-    history: &History,
-    read: &Record,
-    first_missed: Time,
-    (steps, caches): (&[Step], [(Tier, Option<LocationIx>); 2]),
-    needed: RequiredReplies,
-) -> MissedWrite {
-    let is_missed = |record: &&Record| {
-        (record.namespace, record.key) == (read.namespace, read.key)
-            && committed(record) == Some(first_missed)
-            && record.version.number() > read.version.number()
-    };
-    let first = history
-        .records
-        .iter()
-        .filter(is_missed)
-        .min_by_key(|record| record.version.number());
-    // Without such a write, the value that the read returned had expired.
-    let is_expiry = first.is_none();
-    let is_returned = |record: &&Record| {
-        (record.namespace, record.key, record.version) == (read.namespace, read.key, read.version)
-            && record.writes()
-    };
-    let expired = || {
-        let write = history.records.iter().find(is_returned)?;
-        Some(Record {
-            version: write.version.expired(),
-            ..*write
-        })
-    };
-    let record = first
-        .copied()
-        .or_else(expired)
-        .expect("the missed write is in the history");
-    let number = record.version.number();
-    let issued = steps.iter().find_map(|step| match step.what {
-        StepKind::Issued {
+impl MissedWrite {
+    /// Finds the write that committed, or the value that expired, at the time `first_missed`.
+    /// `of_key` are the operations on the key of the read. Acknowledgements and purges stay empty.
+    pub(super) fn find(
+        of_key: &[&Record],
+        read: &Record,
+        first_missed: Time,
+        steps: &[Step],
+    ) -> MissedWrite {
+        let newer_write = of_key
+            .iter()
+            .filter(|record| committed(record) == Some(first_missed))
+            .filter(|record| record.version.number() > read.version.number())
+            .min_by_key(|record| record.version.number());
+        let record = match newer_write {
+            Some(&&write) => write,
+            None => expired_write(of_key, read),
+        };
+
+        let issued = steps.iter().find_map(|step| match step.what {
+            StepKind::Issued {
+                trace_id,
+                at,
+                version,
+            } if version.number() == record.version.number() => Some((trace_id, at)),
+            _ => None,
+        });
+        let (trace_id, coordinator) = issued.expect("a committed write was issued");
+
+        MissedWrite {
+            record,
+            is_expiry: newer_write.is_none(),
             trace_id,
-            at,
-            version,
-        } if version.number() == number => Some((trace_id, at)),
-        _ => None,
-    });
-    let (trace_id, coordinator) = issued.expect("a committed write was issued");
-    let acknowledged = steps.iter().filter_map(|step| match step.what {
-        StepKind::Sent {
-            trace_id: id,
-            from,
-            arrives: Some(arrived),
-            payload: Payload::Member(Message::Stored { by }),
-            ..
-        } if id == trace_id && arrived <= first_missed => Some((by, from, arrived)),
-        _ => None,
-    });
-    let mut acknowledged: Vec<(ReplicaIx, LocationIx, Time)> = acknowledged.collect();
-    acknowledged.sort_by_key(|&(_, _, arrived)| arrived);
-    keep_first(&mut acknowledged, |&(by, ..)| by, needed.acknowledgements);
-    let acknowledged = acknowledged
-        .into_iter()
-        .map(|(_, from, arrived)| (from, arrived))
-        .collect();
-    let purges = steps.iter().filter_map(|step| match step.what {
-        StepKind::Sent {
-            trace_id: id,
-            to,
-            arrives,
-            payload: Payload::Purge(tier),
-            ..
-        } if id == trace_id && caches.contains(&(tier, Some(to))) => Some((to, arrives)),
-        _ => None,
-    });
-    MissedWrite {
-        record,
-        is_expiry,
-        trace_id,
-        coordinator,
-        committed: first_missed,
-        purges: purges.collect(),
-        acknowledged,
+            coordinator,
+            committed: first_missed,
+            purges: Vec::new(),
+            acknowledged: Vec::new(),
+        }
+    }
+
+    pub(super) fn find_acknowledgements(&mut self, steps: &[Step], required: RequiredReplies) {
+        let mut received = Vec::new();
+        for step in steps {
+            if let StepKind::Sent {
+                trace_id,
+                from,
+                arrives: Some(arrived),
+                payload: Payload::Member(Message::Stored { by }),
+                ..
+            } = step.what
+                && trace_id == self.trace_id
+                && arrived <= self.committed
+            {
+                received.push((by, from, arrived));
+            }
+        }
+
+        received.sort_by_key(|&(_, _, arrived)| arrived);
+        keep_first(&mut received, |&(by, ..)| by, required.acknowledgements);
+        self.acknowledged = received.into_iter().map(|(_, from, _)| from).collect();
+    }
+
+    /// Finds the purges to the caches on the path of the stale value.
+    pub(super) fn find_purges(&mut self, steps: &[Step], path: &ValuePath) {
+        for step in steps {
+            let StepKind::Sent {
+                trace_id,
+                to,
+                arrives,
+                payload: Payload::Purge(tier),
+                ..
+            } = step.what
+            else {
+                continue;
+            };
+
+            let entry = if tier == Tier::Edge {
+                path.edge
+            } else {
+                path.upper
+            };
+            if trace_id == self.trace_id && entry.is_some_and(|entry| entry.at == to) {
+                self.purges.push((to, arrives));
+            }
+        }
+    }
+}
+
+/// The write of the value that a read returned although it had expired.
+fn expired_write(of_key: &[&Record], read: &Record) -> Record {
+    let write = of_key
+        .iter()
+        .find(|record| record.writes() && record.version == read.version)
+        .expect("the missed write is in the history");
+
+    Record {
+        version: write.version.expired(),
+        ..**write
     }
 }

@@ -62,6 +62,7 @@ impl ServingLocation {
             .iter()
             .filter_map(|step| redirection(served_id, step))
             .collect();
+
         let direct = ServingLocation {
             trace_id: served_id,
             at: read.location,
@@ -72,6 +73,7 @@ impl ServingLocation {
         if detours.is_empty() {
             return direct;
         }
+
         let entered = steps.iter().rev().find_map(|step| match step.what {
             StepKind::Entered { trace_id, at } if trace_id == served_id => Some((at, step.at)),
             _ => None,
@@ -81,9 +83,14 @@ impl ServingLocation {
             _ => None,
         });
         let (at, arrived) = entered.unwrap_or((direct.at, direct.arrived));
-        for next in 0..detours.len() {
-            detours[next].arrived = detours.get(next + 1).map_or(arrived, |next| next.sent);
+
+        // Each detour ends when the next one begins.
+        let mut end = arrived;
+        for detour in detours.iter_mut().rev() {
+            detour.arrived = end;
+            end = detour.sent;
         }
+
         ServingLocation {
             at,
             arrived,

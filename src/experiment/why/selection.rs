@@ -65,19 +65,40 @@ pub enum Selection {
 }
 
 /// The tolerance for a requested time, which covers the rounding of printed times.
-pub const TIME_TOLERANCE: Span = Span::from_nanos(500_000);
+pub(super) const TIME_TOLERANCE: Span = Span::from_nanos(500_000);
 
 impl ReadSelector {
-    fn is_part(&self) -> bool {
-        self.namespace.is_some() || self.location.is_some() || self.key.is_some()
+    fn selected(&self, record: usize, reason: Reason, among: &[StaleRecord]) -> SelectedRead {
+        SelectedRead {
+            record,
+            reason,
+            among: among.len(),
+            is_part: self.namespace.is_some() || self.location.is_some() || self.key.is_some(),
+        }
     }
 
-    fn matches(&self, record: &Record) -> bool {
-        self.covers(record) && record.failure.is_none()
+    /// The answered reads that it covers, with their positions in the history.
+    fn matching<'h>(&self, history: &'h History) -> impl Iterator<Item = (usize, &'h Record)> {
+        let records = history.records.iter().enumerate();
+        records.filter(|(_, record)| self.covers(record) && record.failure.is_none())
+    }
+
+    /// How far from a time a read began; zero within the resolution after it.
+    fn distance(&self, read: &Record, time: Time) -> Span {
+        if read.begun < time {
+            return time.since(read.begun);
+        }
+
+        let later_by = read.begun.since(time);
+        if later_by < self.resolution {
+            Span::ZERO
+        } else {
+            later_by
+        }
     }
 
     /// Whether a finished read meets all criteria but its time.
-    pub fn covers(&self, record: &Record) -> bool {
+    pub(super) fn covers(&self, record: &Record) -> bool {
         matches!(record.outcome, Outcome::Read { .. })
             && record.ended != Time::NEVER
             && record.measured
@@ -102,57 +123,32 @@ pub(super) fn overdue(record: &Record) -> Option<Span> {
     }
 }
 
+/// A stale read of a history. The order is by age of staleness.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct StaleRecord {
+    overdue: Span,
+    /// The position in the history.
+    record: usize,
+}
+
 /// Selects the reads to explain from a history.
 pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
-    let reads = || {
-        history
-            .records
-            .iter()
-            .enumerate()
-            .filter(|(_, record)| selector.matches(record))
+    let mut reads = 0;
+    let mut stale = Vec::new();
+    for (record, read) in selector.matching(history) {
+        reads += 1;
+        if let Some(overdue) = overdue(read) {
+            stale.push(StaleRecord { overdue, record });
+        }
+    }
+    stale.sort_unstable();
+
+    let selection = match selector.at {
+        Some(time) => select_by_time(history, &stale, selector, time),
+        None if stale.is_empty() => None,
+        None => Some(Selection::Stale(select_stale(history, &stale, selector))),
     };
-    let mut stale: Vec<(Span, usize)> = reads()
-        .filter_map(|(index, record)| Some((overdue(record)?, index)))
-        .collect();
-    stale.sort();
-    if let Some(at) = selector.at {
-        let distance = |record: &Record| {
-            let later_by = record.begun.since(at);
-            let later_by = if later_by < selector.resolution {
-                Span::ZERO
-            } else {
-                later_by
-            };
-            later_by.max(at.since(record.begun))
-        };
-        let with_distance = |index: usize| (distance(&history.records[index]), index);
-        let nearest = stale.iter().map(|&(_, index)| with_distance(index)).min();
-        let exact = reads()
-            .map(|(index, _)| with_distance(index))
-            .min()
-            .filter(|&(distance, _)| distance <= TIME_TOLERANCE);
-        return match (nearest, exact) {
-            (Some((distance, record)), exact) if distance <= TIME_TOLERANCE || exact.is_none() => {
-                let reason = if distance <= TIME_TOLERANCE {
-                    Reason::Chosen
-                } else {
-                    Reason::Nearest
-                };
-                Selection::Stale(vec![SelectedRead {
-                    record,
-                    reason,
-                    among: stale.len(),
-                    is_part: selector.is_part(),
-                }])
-            }
-            (_, Some((_, fresh))) => Selection::Fresh(fresh),
-            (_, None) => Selection::Nothing(reads().count()),
-        };
-    }
-    if stale.is_empty() {
-        return Selection::Nothing(reads().count());
-    }
-    Selection::Stale(select_stale(history, &stale, selector))
+    selection.unwrap_or(Selection::Nothing(reads))
 }
 
 /// Selects a typical stale read from the history of one key.
@@ -160,63 +156,93 @@ pub(super) fn pick_typical(history: &History) -> Option<SelectedRead> {
     let Selection::Stale(picks) = pick(history, &ReadSelector::default()) else {
         return None;
     };
-    let typical = picks
-        .iter()
-        .find(|pick| pick.reason == Reason::Typical)
-        .or(picks.first())?;
+
+    let typical = picks.iter().find(|pick| pick.reason == Reason::Typical);
     Some(SelectedRead {
         reason: Reason::TypicalOfKey,
-        ..*typical
+        ..*typical.or(picks.first())?
     })
 }
 
-/// Selects from the stale reads, which are sorted by age of staleness.
-fn select_stale(
+/// The stale read that began at a time, or else the fresh one, or else the nearest stale read.
+fn select_by_time(
     history: &History,
-    stale: &[(Span, usize)],
+    stale: &[StaleRecord],
     selector: &ReadSelector,
-) -> Vec<SelectedRead> {
-    let is_part = selector.is_part();
-    let typical = |reads: &[(Span, usize)]| reads[(reads.len() - 1) / 2].1;
-    let mut picks = Vec::new();
-    if !selector.each_cause {
-        // The first of several equally overdue reads.
-        let worst =
-            stale[stale.partition_point(|&(overdue, _)| overdue < stale[stale.len() - 1].0)].1;
-        picks.push(SelectedRead {
-            record: worst,
-            reason: Reason::Worst,
-            among: stale.len(),
-            is_part,
-        });
-        let record = typical(stale);
-        if record != worst {
-            picks.push(SelectedRead {
-                record,
-                reason: Reason::Typical,
-                among: stale.len(),
-                is_part,
-            });
+    time: Time,
+) -> Option<Selection> {
+    let nearest_stale = stale
+        .iter()
+        .map(|read| {
+            (
+                selector.distance(&history.records[read.record], time),
+                read.record,
+            )
+        })
+        .min();
+    let is_exact = nearest_stale.is_some_and(|(distance, _)| distance <= TIME_TOLERANCE);
+
+    if !is_exact {
+        let nearest = selector
+            .matching(history)
+            .map(|(record, read)| (selector.distance(read, time), record))
+            .min();
+        if let Some((distance, record)) = nearest
+            && distance <= TIME_TOLERANCE
+        {
+            return Some(Selection::Fresh(record));
         }
     }
+
+    let (_, record) = nearest_stale?;
+    let reason = if is_exact {
+        Reason::Chosen
+    } else {
+        Reason::Nearest
+    };
+    Some(Selection::Stale(vec![
+        selector.selected(record, reason, stale),
+    ]))
+}
+
+/// Selects from stale reads, which are sorted and not empty.
+fn select_stale(
+    history: &History,
+    stale: &[StaleRecord],
+    selector: &ReadSelector,
+) -> Vec<SelectedRead> {
+    let mut picks = Vec::new();
+
+    if !selector.each_cause {
+        // The first of several equally overdue reads.
+        let longest = stale[stale.len() - 1].overdue;
+        let worst = stale[stale.partition_point(|read| read.overdue < longest)].record;
+        picks.push(selector.selected(worst, Reason::Worst, stale));
+
+        if median(stale) != worst {
+            picks.push(selector.selected(median(stale), Reason::Typical, stale));
+        }
+    }
+
     for cause in Cause::ALL {
         let has_cause = |record: usize| history.records[record].cause == Some(cause);
-        let with_cause: Vec<(Span, usize)> = stale
-            .iter()
-            .filter(|&&(_, record)| has_cause(record))
-            .copied()
-            .collect();
-        if !with_cause.is_empty() && !picks.iter().any(|pick| has_cause(pick.record)) {
+        if picks.iter().any(|pick| has_cause(pick.record)) {
+            continue;
+        }
+
+        let mut with_cause = stale.to_vec();
+        with_cause.retain(|read| has_cause(read.record));
+        if !with_cause.is_empty() {
             let reason = Reason::OfCause(cause);
-            picks.push(SelectedRead {
-                record: typical(&with_cause),
-                reason,
-                among: with_cause.len(),
-                is_part,
-            });
+            picks.push(selector.selected(median(&with_cause), reason, &with_cause));
         }
     }
     picks
+}
+
+/// The position in the history of the lower median of sorted reads.
+fn median(reads: &[StaleRecord]) -> usize {
+    reads[(reads.len() - 1) / 2].record
 }
 
 #[cfg(test)]

@@ -1,15 +1,15 @@
 //! Explains one typical stale read for the report page of a run. It takes little time compared with
-//! the run: it tests no changes, and simulates one key until a write to it was visible everywhere.
+//! the run: it tests no remedies, and simulates one key until a write to it was visible everywhere.
 
+use super::explanation::Explanation;
 use super::facts::ReadHistory;
 use super::selection::pick_typical;
-use super::{Explanation, reconstruct};
 use crate::trials::CaseTrials;
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_core::base::{KeyId, NamespaceIx, Time};
 use edgelag_core::case::Case;
 use edgelag_core::observe::SpreadWrite;
 use edgelag_scenario::Scenario;
-use edgelag_world::{TracedKey, trace_key_until};
+use edgelag_world::trace_key_until;
 
 /// A key of a finished trial that probably has stale reads.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -32,7 +32,7 @@ pub struct TypicalRead {
     pub case: usize,
     /// The number of its trial.
     pub trial: u32,
-    /// The explanation, without tested changes.
+    /// Its story, without probes at other locations.
     pub explanation: Explanation,
 }
 
@@ -50,92 +50,109 @@ impl StaleKey {
     /// of the write that caused most; `None` if no read is stale, or no write was followed until
     /// all locations served it.
     pub fn of(outcome: &CaseTrials) -> Option<StaleKey> {
-        let (case, trial) = (outcome.case, outcome.trials.first()?);
-        let namespaces = case.namespaces.iter().zip(&trial.namespaces).enumerate();
-        let stale = namespaces.filter(|(_, (namespace, tally))| {
-            !namespace.conflicts.merges() && tally.overdue.count() > 0
-        });
-        let writes = stale.flat_map(|(at, (_, tally))| {
-            tally
-                .spread
-                .by_time_taken()
-                .into_iter()
-                .map(move |write| (NamespaceIx::from_position(at), write))
-        });
-        let writes: Vec<(f64, NamespaceIx, &SpreadWrite)> = writes
-            .map(|(index, write)| (stale_reads(case, index, write), index, write))
-            .collect();
-        let enough = writes
+        let case = outcome.case;
+        let trial = outcome.trials.first()?;
+
+        let mut writes = Vec::new();
+        for (position, tally) in trial.namespaces.iter().enumerate() {
+            let namespace = NamespaceIx::from_position(position);
+            if case.namespaces[namespace].conflicts.merges() || tally.overdue.count() == 0 {
+                continue;
+            }
+            for write in tally.spread.by_time_taken() {
+                writes.push(FollowedWrite {
+                    namespace,
+                    key: write.key,
+                    stale_reads: stale_reads(case, namespace, write),
+                    complete_by: complete_by(write),
+                });
+            }
+        }
+
+        let first_with_enough = writes
             .iter()
-            .filter(|(expected, ..)| *expected >= ENOUGH_READS);
-        let first = enough.min_by_key(|(.., write)| complete_by(write));
-        let &(_, namespace, write) = first.or(writes.iter().max_by(|a, b| a.0.total_cmp(&b.0)))?;
-        let trial = *outcome.numbers.first()?;
+            .filter(|write| write.stale_reads >= ENOUGH_READS)
+            .min_by_key(|write| write.complete_by);
+        let with_most = writes
+            .iter()
+            .max_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
+        let write = first_with_enough.or(with_most)?;
+
         Some(StaleKey {
             case: case.label.clone(),
-            trial,
-            namespace,
+            trial: *outcome.numbers.first()?,
+            namespace: write.namespace,
             key: write.key,
-            until: complete_by(write),
+            until: write.complete_by,
         })
     }
 
     /// Explains a typical stale read of the key; `None` if it has none, or if this would take too
     /// long for a run with this many operations.
     pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalRead> {
-        let index = scenario
-            .cases
-            .iter()
-            .position(|case| case.label == self.case)?;
-        let case = scenario.cases[index].in_trial(self.trial);
-        let explain_by = |until| {
-            if !is_affordable(case, until, operations) {
-                return None;
-            }
-            let TracedKey { history, trace, .. } =
-                trace_key_until(case, self.trial, (self.namespace, self.key), until);
-            let pick = pick_typical(&history)?;
-            let facts = reconstruct(
-                (case, &scenario.single_case(index, self.trial)),
-                &history,
-                pick,
-                &trace,
-            );
-            Some(Explanation {
-                pick,
-                facts,
-                tried: Vec::new(),
-            })
+        let mut cases = scenario.cases.iter();
+        let position = cases.position(|case| case.label == self.case)?;
+
+        let explanation = match self.explain_until(scenario, position, self.until, operations) {
+            Some(early) if is_complete(&early.facts) => early,
+            _ => self.explain_until(scenario, position, Time::NEVER, operations)?,
         };
-        let early = explain_by(self.until).filter(|early| is_complete(&early.facts));
-        let explanation = early.or_else(|| explain_by(Time::NEVER))?;
         Some(TypicalRead {
-            case: index,
+            case: position,
             trial: self.trial,
             explanation,
         })
     }
+
+    /// The same for the case at a position, simulated only until a time.
+    fn explain_until(
+        &self,
+        scenario: &Scenario,
+        position: usize,
+        until: Time,
+        operations: f64,
+    ) -> Option<Explanation> {
+        let case = scenario.cases[position].in_trial(self.trial);
+        if !is_affordable(case, until, operations) {
+            return None;
+        }
+
+        let traced = trace_key_until(case, self.trial, (self.namespace, self.key), until);
+        let history = &traced.history;
+        let pick = pick_typical(history)?;
+        let read = &history.records[pick.record];
+
+        let single_case = scenario.single_case(position, self.trial);
+        Some(Explanation {
+            pick,
+            facts: ReadHistory::of(case, &single_case, history, read, &traced.trace.steps),
+            elsewhere: Vec::new(),
+        })
+    }
+}
+
+/// A write that a trial followed until all locations served it.
+struct FollowedWrite {
+    namespace: NamespaceIx,
+    key: KeyId,
+    /// The expected number of reads that missed it.
+    stale_reads: f64,
+    complete_by: Time,
 }
 
 /// The expected number of reads of the key between the commit of a write and the time at which
 /// their location serves it.
 fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
     let spec = &case.namespaces[namespace];
-    let delays = write
-        .since
-        .iter()
-        .map(|since| since.since(write.committed))
-        .map(Span::as_secs_f64);
-    let reads = spec
-        .visibility
-        .readers
-        .iter()
-        .zip(delays)
-        .map(|(&at, delay)| case.reads_at(at) * delay);
-    spec.catalogue
-        .popularity()
-        .share(write.key, write.committed)
-        * reads.sum::<f64>()
+
+    let mut reads_of_all_keys = 0.0;
+    for (&location, served) in spec.visibility.readers.iter().zip(&write.since) {
+        let delay = served.since(write.committed);
+        reads_of_all_keys += case.reads_at(location) * delay.as_secs_f64();
+    }
+
+    let popularity = spec.catalogue.popularity();
+    popularity.share(write.key, write.committed) * reads_of_all_keys
 }
 
 /// The time of a write's commit plus twice the time that it took until all locations served it.

@@ -8,7 +8,7 @@ pub(crate) mod junit;
 pub(crate) mod live_figures;
 mod markdown;
 mod names;
-mod numbers;
+pub(crate) mod numbers;
 mod one_case;
 mod several_cases;
 mod simulated;

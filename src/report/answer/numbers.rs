@@ -14,7 +14,7 @@ pub(super) const UNCERTAIN: &str = "~";
 pub(super) const NOT_SIMULATED: &str = "n/a";
 
 /// A value of a figure with its unit, such as `4.8 ms`.
-pub(super) fn amount(figure: Figure, value: f64) -> String {
+pub(crate) fn amount(figure: Figure, value: f64) -> String {
     amount_with(figure, value, 0)
 }
 

@@ -368,8 +368,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "why.csv",
-        about: "Explanations of stale reads, one row per sentence. Runs explain one read, \
-                `edgelag why` more.",
+        about: "Explanations of stale reads, one row per sentence. Runs explain one read; \
+                `edgelag why` adds remedies.",
         groups: &[
             CASE,
             NAMESPACE,
@@ -383,14 +383,14 @@ pub static TABLES: &[TableFile] = &[
             ),
             &column(
                 "kind",
-                "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`",
+                "Of a read: `heading` or `sentence`. Of all reads: `verdict`, `remedy` or `advice`",
             ),
             &column("sentence", "The sentence"),
             &column(
                 "outcome",
-                "Read after the change: `fresh`, `stale` or `open`; empty if nothing was changed",
+                "Effect of a tested remedy on all reads: `helps`, `fails`, `unclear` or `harms`",
             ),
-            &column("settings", "The change, as options for the command line"),
+            &column("settings", "The remedy, as options for the command line"),
         ],
     },
     TableFile {

@@ -7,18 +7,24 @@ use edgelag_experiment::why::{Redirection, RedirectionReason};
 
 /// One sentence for each step of the read on its way to the location that served it.
 pub(super) fn detours(context: &ReadContext) -> Vec<String> {
-    let mut hedged = false;
-    let sentences = context.facts.served.detours.iter().map(|detour| {
-        let sentence = detour_sentence(context, detour, hedged);
-        hedged |= matches!(detour.why, RedirectionReason::Hedged { .. });
-        sentence
-    });
-    sentences.collect()
+    let mut sentences = Vec::new();
+    let mut request = "read";
+    for detour in &context.facts.served.detours {
+        sentences.push(detour_sentence(context, detour, request));
+        if matches!(detour.why, RedirectionReason::Hedged { .. }) {
+            request = "hedged read";
+        }
+    }
+    sentences
 }
 
-fn detour_sentence(context: &ReadContext, detour: &Redirection, hedged: bool) -> String {
-    let [from, to] = [detour.from, detour.to].map(|location| context.location_name(location));
-    let (sent, arrived) = (format_time(detour.sent), format_time(detour.arrived));
+/// `request` is what is redirected: the read, or its hedged copy.
+fn detour_sentence(context: &ReadContext, detour: &Redirection, request: &str) -> String {
+    let from = context.location_name(detour.from);
+    let to = context.location_name(detour.to);
+    let sent = format_time(detour.sent);
+    let arrived = format_time(detour.arrived);
+
     match detour.why {
         RedirectionReason::Hedged { copies } => {
             let nth = ordinal(copies);
@@ -28,7 +34,6 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, hedged: bool) ->
             )
         }
         RedirectionReason::Down { fault, since } => {
-            let read_kind = if hedged { "hedged read" } else { "read" };
             let fault = &context.case.faults[usize::from(fault)];
             let down = match fault.effect {
                 FaultEffect::Site {
@@ -37,7 +42,7 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, hedged: bool) ->
                 _ => format!("{from} had been down"),
             };
             format!(
-                "{down} since {} (fault `{}`), so the {read_kind} was routed to {to}, where it \
+                "{down} since {} (fault `{}`), so the {request} was routed to {to}, where it \
                  arrived at {arrived}.",
                 format_time(since),
                 fault.name
@@ -67,5 +72,8 @@ pub(super) fn cache_location(context: &ReadContext) -> String {
 /// The location that served the read, if it is not the client's.
 pub(super) fn served_elsewhere(context: &ReadContext) -> Option<LocationIx> {
     let served = context.facts.served.at;
-    (served != context.facts.read.location).then_some(served)
+    if served == context.facts.read.location {
+        return None;
+    }
+    Some(served)
 }

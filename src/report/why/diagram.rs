@@ -1,6 +1,8 @@
 //! The space-time diagram of a read: the versions at each location and the messages that carried
 //! them.
 
+use std::cmp::Reverse;
+
 use itertools::Itertools;
 
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
@@ -8,9 +10,7 @@ use crate::charts::engine::{Arrow, Bar, Event, EventShape, Freshness, LocationLi
 use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::AnswerSource;
-use edgelag_experiment::why::{
-    CacheEntry, MissedWrite, ReadHistory, RedirectionReason, local_entry,
-};
+use edgelag_experiment::why::{CacheEntry, ReadHistory, RedirectionReason, local_entry};
 use edgelag_world::{Payload, Step, StepKind, Tier};
 
 /// The most locations in a diagram.
@@ -29,74 +29,126 @@ enum Content {
 
 /// Builds the diagram.
 pub(super) fn diagram(context: &ReadContext, title: &str) -> SpaceTime {
-    let rows = rows(context);
-    let builder = DiagramBuilder { context, rows };
-    let facts = context.facts;
-    let (event, older) = context.missed_event();
+    let builder = DiagramBuilder {
+        context,
+        rows: rows(context),
+    };
     let arrows = builder.arrows();
     let events = builder.events();
+
+    let missed = &context.facts.missed;
+    let number = context.number(missed.record.version);
+    let event = if missed.is_expiry {
+        format!("The value of version {number} had expired")
+    } else {
+        format!("Version {number} had committed")
+    };
+    let old_values = if missed.is_expiry {
+        format!("version {number} or older")
+    } else {
+        format!("older than version {number}")
+    };
+
     SpaceTime {
         title: title.to_owned(),
         subtitle: format!(
             "Time runs from left to right, in seconds since the start of the trial. Grey bands: \
              omitted periods. {event} {} before the read began.",
-            format_duration(facts.overdue)
+            format_duration(context.facts.overdue)
         ),
         bars: builder.bars(&events, &arrows),
-        rows: builder.rows.iter().map(|&at| builder.row(at)).collect(),
+        rows: builder.rows.iter().map(|&row| builder.row(row)).collect(),
         arrows,
         durations: Vec::new(),
         events,
-        values: [older, format!("{} or newer", context.missed_value())],
+        values: [old_values, format!("{} or newer", context.missed_value())],
     }
 }
 
 /// The locations from top to bottom: reader, caches and replicas on the value's path, other
 /// replicas, writer.
 fn rows(context: &ReadContext) -> Vec<LocationIx> {
-    let ReadHistory {
-        read,
-        served,
-        value_path,
-        missed,
-        holders,
-        ..
-    } = context.facts;
-    let upper = value_path.upper.map(|entry| entry.at).or_else(|| {
-        let upper = context
-            .namespace()
-            .upper
-            .as_ref()
-            .filter(|_| value_path.edge.is_none())?;
-        Some(upper.at[usize::from(upper.serving[served.at])])
-    });
-    let answering_replicas = value_path.answers.iter().map(|answer| answer.at);
-    let mut replicas: Vec<_> = holders.iter().collect();
-    replicas.sort_by_key(|holder| std::cmp::Reverse(holder.since.unwrap_or(Time::NEVER)));
-    let required = [missed.coordinator, missed.record.location];
-    let candidates = std::iter::once(read.location)
-        .chain(served.detours.iter().map(|detour| detour.to))
-        .chain(upper)
-        .chain(value_path.replied.map(|(at, _)| at))
-        .chain(answering_replicas)
-        .chain(replicas.iter().map(|holder| holder.at));
-    let others: Vec<_> = candidates
+    let facts = context.facts;
+    let path = &facts.value_path;
+
+    let mut latest_first = facts.holders.clone();
+    latest_first.sort_by_key(|holder| Reverse(holder.since.unwrap_or(Time::NEVER)));
+
+    let mut by_importance = vec![facts.read.location];
+    by_importance.extend(facts.served.detours.iter().map(|detour| detour.to));
+    by_importance.extend(upper_location(context));
+    by_importance.extend(path.replied.map(|reply| reply.at));
+    by_importance.extend(path.answers.iter().map(|answer| answer.at));
+    by_importance.extend(latest_first.iter().map(|holder| holder.at));
+
+    let required = [facts.missed.coordinator, facts.missed.record.location];
+    let mut rows: Vec<LocationIx> = by_importance
+        .into_iter()
         .filter(|location| !required.contains(location))
         .unique()
-        .collect();
-    let mut rows: Vec<_> = others
-        .into_iter()
         .take(MAX_ROWS - required.len())
         .chain(required)
         .unique()
         .collect();
+
     // The reader stays at the top even if it is also the writer or the coordinator.
-    rows.sort_by_key(|&location| location != read.location);
+    rows.sort_by_key(|&location| location != facts.read.location);
     rows
 }
 
-/// An event with its location and time, before it has a row.
-type LocatedEvent = (LocationIx, Time, EventShape, String);
+/// The location of the upper cache that held the value, or that the read itself passed.
+fn upper_location(context: &ReadContext) -> Option<LocationIx> {
+    let path = &context.facts.value_path;
+    if let Some(entry) = path.upper {
+        return Some(entry.at);
+    }
+    if path.edge.is_some() {
+        return None;
+    }
+
+    let upper = context.namespace().upper.as_ref()?;
+    Some(upper.at[usize::from(upper.serving[context.facts.served.at])])
+}
+
+/// A location at an instant.
+#[derive(Clone, Copy)]
+struct Point {
+    location: LocationIx,
+    time: Time,
+}
+
+impl Point {
+    const fn new(location: LocationIx, time: Time) -> Point {
+        Point { location, time }
+    }
+
+    const fn dot(self, text: String) -> LocatedEvent {
+        self.event(EventShape::Dot, text)
+    }
+
+    const fn event(self, shape: EventShape, text: String) -> LocatedEvent {
+        LocatedEvent {
+            point: self,
+            shape,
+            text,
+        }
+    }
+}
+
+/// An event before it has a row.
+struct LocatedEvent {
+    point: Point,
+    shape: EventShape,
+    text: String,
+}
+
+/// The time for which a cache held the stale value.
+struct CachedPeriod {
+    /// The kind of cache, in words.
+    cache: &'static str,
+    stored: Point,
+    end: Time,
+}
 
 struct DiagramBuilder<'a> {
     context: &'a ReadContext<'a>,
@@ -120,209 +172,172 @@ impl DiagramBuilder<'_> {
         }
     }
 
+    fn name(&self, location: LocationIx) -> &str {
+        self.context.location_name(location)
+    }
+
+    fn has_replica(&self, location: LocationIx) -> bool {
+        let holders = &self.facts().holders;
+        holders.iter().any(|holder| holder.at == location)
+    }
+
     fn row(&self, location: LocationIx) -> LocationLine {
-        let ReadHistory {
-            read,
-            served,
-            value_path,
-            missed,
-            holders,
-            ..
-        } = self.facts();
-        let mut roles = Vec::new();
-        let mut add_role =
-            |has_role: bool, role: &str| roles.extend(has_role.then(|| role.to_owned()));
-        add_role(read.location == location, "reader");
-        add_role(
-            served.at == location && served.at != read.location,
-            "serves the read",
-        );
-        add_role(missed.record.location == location, "writer");
-        add_role(
-            value_path.upper.is_some_and(|entry| entry.at == location),
-            "upper tier",
-        );
-        add_role(missed.coordinator == location, "write coordinator");
-        add_role(
-            holders.iter().any(|holder| holder.at == location),
-            "replica",
-        );
+        let facts = self.facts();
+        let is_reader = facts.read.location == location;
+        let upper = facts.value_path.upper.map(|entry| entry.at);
+
+        let roles: Vec<String> = [
+            ("reader", is_reader),
+            ("serves the read", facts.served.at == location && !is_reader),
+            ("writer", facts.missed.record.location == location),
+            ("upper tier", upper == Some(location)),
+            ("write coordinator", facts.missed.coordinator == location),
+            ("replica", self.has_replica(location)),
+        ]
+        .into_iter()
+        .filter(|&(_, applies)| applies)
+        .map(|(role, _)| role.to_owned())
+        .collect();
+
         LocationLine {
-            name: self.context.location_name(location).to_owned(),
+            name: self.name(location).to_owned(),
             role: join_with_and(&roles),
         }
     }
 
     /// The events at the drawn locations, in order of time.
     fn events(&self) -> Vec<Event> {
-        let mut events = [self.write_events(), self.cache_events(), self.read_events()].concat();
-        events.sort_by_key(|&(_, at, ..)| at);
-        let drawn = events
-            .into_iter()
-            .filter_map(|(location, at, shape, text)| {
-                Some(Event {
-                    row: self.row_index(location)?,
-                    at: at.as_secs_f64(),
+        let mut located = self.write_events();
+        located.extend(self.cache_events());
+        located.extend(self.read_events());
+        located.sort_by_key(|event| event.point.time);
+
+        let mut events = Vec::new();
+        for LocatedEvent { point, shape, text } in located {
+            if let Some(row) = self.row_index(point.location) {
+                events.push(Event {
+                    row,
+                    at: point.time.as_secs_f64(),
                     text,
                     shape,
-                })
-            });
-        drawn.collect()
+                });
+            }
+        }
+        events
     }
 
     fn write_events(&self) -> Vec<LocatedEvent> {
-        let ReadHistory {
-            value_path,
-            snapshot,
-            missed,
-            holders,
-            ..
-        } = self.facts();
-        let name = |location| self.context.location_name(location);
-        let MissedWrite {
-            record,
-            coordinator,
-            committed,
-            is_expiry,
-            ..
-        } = missed;
-        let number = self.context.number(record.version);
-        let begins = format!("{} starts to write version {number}", name(record.location));
-        let commits = match is_expiry {
-            true => format!("the value of version {number} expires"),
-            false => format!(
-                "version {number} commits at the coordinator in {}",
-                name(*coordinator)
-            ),
+        let facts = self.facts();
+        let missed = &facts.missed;
+        let write = &missed.record;
+        let number = self.context.number(write.version);
+
+        let begins = format!(
+            "{} starts to write version {number}",
+            self.name(write.location)
+        );
+        let commits = if missed.is_expiry {
+            format!("the value of version {number} expires")
+        } else {
+            let coordinator = self.name(missed.coordinator);
+            format!("version {number} commits at the coordinator in {coordinator}")
         };
         let mut events = vec![
-            (record.location, record.begun, EventShape::Dot, begins),
-            (*coordinator, *committed, EventShape::Diamond, commits),
+            Point::new(write.location, write.begun).dot(begins),
+            Point::new(missed.coordinator, missed.committed).event(EventShape::Diamond, commits),
         ];
-        let late = holders.iter().filter(|holder| {
-            let read_too_early = value_path
-                .answers
-                .iter()
-                .any(|answer| answer.at == holder.at)
-                || value_path
-                    .replied
-                    .is_some_and(|(at, _)| value_path.answers.is_empty() && at == holder.at);
-            read_too_early
-                && holder
-                    .since
-                    .is_some_and(|since| since > snapshot.read_at && since <= self.end())
-        });
-        events.extend(late.map(|holder| {
-            let text = format!(
-                "version {number} reaches the replica in {}",
-                name(holder.at)
-            );
-            (
-                holder.at,
-                holder.since.unwrap_or_default(),
-                EventShape::Dot,
-                text,
-            )
-        }));
-        events.extend(missed.purges.iter().filter_map(|&(location, arrives)| {
-            let arrives = arrives.filter(|&arrives| arrives <= self.end())?;
-            Some((
-                location,
-                arrives,
-                EventShape::Dot,
-                format!("the purge reaches {}", name(location)),
-            ))
-        }));
+
+        for holder in &facts.holders {
+            if let Some(since) = holder.since
+                && since > facts.snapshot.read_at
+                && since <= self.end()
+                && self.has_answered(holder.at)
+            {
+                let replica = self.name(holder.at);
+                let text = format!("version {number} reaches the replica in {replica}");
+                events.push(Point::new(holder.at, since).dot(text));
+            }
+        }
+
+        for &(location, arrives) in &missed.purges {
+            if let Some(arrives) = arrives
+                && arrives <= self.end()
+            {
+                let text = format!("the purge reaches {}", self.name(location));
+                events.push(Point::new(location, arrives).dot(text));
+            }
+        }
         events
+    }
+
+    /// Whether the replica at a location was read for the stale value.
+    fn has_answered(&self, location: LocationIx) -> bool {
+        let path = &self.facts().value_path;
+        if path.answers.is_empty() {
+            return path.replied.is_some_and(|reply| reply.at == location);
+        }
+        path.answers.iter().any(|answer| answer.at == location)
     }
 
     /// The value's path from the replica through the caches.
     fn cache_events(&self) -> Vec<LocatedEvent> {
-        let ReadHistory {
-            read,
-            value_path,
-            snapshot,
-            ..
-        } = self.facts();
-        let name = |location| self.context.location_name(location);
-        let returned = self.context.format_version(read.version);
-        let answer = value_path
-            .answers
-            .iter()
-            .find(|answer| answer.version == snapshot.version);
-        let replied = answer
-            .map(|answer| (answer.at, answer.read_at))
-            .or(value_path.replied);
-        let mut events = Vec::from_iter(replied.map(|(location, at)| {
-            (
-                location,
-                at,
-                EventShape::Dot,
-                format!("the replica in {} returns {returned}", name(location)),
-            )
-        }));
-        let store_event = |entry: &CacheEntry, tier: &str| {
-            let text = format!("the {tier} cache in {} stores {returned}", name(entry.at));
-            (entry.at, entry.since, EventShape::Dot, text)
+        let facts = self.facts();
+        let path = &facts.value_path;
+        let returned = self.context.format_version(facts.read.version);
+        let mut events = Vec::new();
+
+        let mut answers = path.answers.iter();
+        let source = match answers.find(|answer| answer.version == facts.snapshot.version) {
+            Some(answer) => Some(Point::new(answer.at, answer.read_at)),
+            None => path.replied.map(|reply| Point::new(reply.at, reply.sent)),
         };
-        events.extend(
-            value_path
-                .upper
-                .iter()
-                .map(|entry| store_event(entry, "upper")),
-        );
-        events.extend(
-            value_path
-                .edge
-                .iter()
-                .map(|entry| store_event(entry, "edge")),
-        );
+        if let Some(source) = source {
+            let replica = self.name(source.location);
+            events.push(source.dot(format!("the replica in {replica} returns {returned}")));
+        }
+
+        for (tier, entry) in [("upper", path.upper), ("edge", path.edge)] {
+            if let Some(entry) = entry {
+                let text = format!(
+                    "the {tier} cache in {} stores {returned}",
+                    self.name(entry.at)
+                );
+                events.push(Point::new(entry.at, entry.since).dot(text));
+            }
+        }
         events
     }
 
     fn read_events(&self) -> Vec<LocatedEvent> {
-        let ReadHistory {
-            read,
-            served,
-            later_read,
-            ..
-        } = self.facts();
-        let client_location = self.context.client_location();
+        let facts = self.facts();
+        let read = &facts.read;
+        let client = self.context.client_location();
         let returned = self.context.format_version(read.version);
-        let begins = format!("the stale read in {client_location} begins (returns {returned})");
-        let mut events = vec![(
-            read.location,
-            read.begun,
-            EventShape::Ring(Freshness::Old),
-            begins,
-        )];
-        events.extend(served.detours.iter().map(|detour| {
-            let kind = if matches!(detour.why, RedirectionReason::Hedged { .. }) {
-                "hedged "
-            } else {
-                ""
+
+        let begins = format!("the stale read in {client} begins (returns {returned})");
+        let start = Point::new(read.location, read.begun);
+        let mut events = vec![start.event(EventShape::Ring(Freshness::Old), begins)];
+
+        for detour in &facts.served.detours {
+            let request = match detour.why {
+                RedirectionReason::Hedged { .. } => "hedged read",
+                RedirectionReason::Down { .. } => "read",
             };
-            let text = format!(
-                "the {kind}read reaches {}",
-                self.context.location_name(detour.to)
-            );
-            (detour.to, detour.arrived, EventShape::Dot, text)
-        }));
-        if read.ended > read.begun {
-            let text = format!("the answer reaches {client_location}");
-            events.push((read.location, read.ended, EventShape::Dot, text));
+            let text = format!("the {request} reaches {}", self.name(detour.to));
+            events.push(Point::new(detour.to, detour.arrived).dot(text));
         }
-        if let Some(later_read) = later_read {
+
+        if read.ended > read.begun {
+            let text = format!("the answer reaches {client}");
+            events.push(Point::new(read.location, read.ended).dot(text));
+        }
+
+        if let Some(later) = facts.later_read {
             let missed = self.context.missed_value();
-            let text = format!(
-                "the first later read in {client_location} that returns {missed} or newer begins"
-            );
-            events.push((
-                read.location,
-                later_read.begun,
-                EventShape::Ring(Freshness::New),
-                text,
-            ));
+            let text =
+                format!("the first later read in {client} that returns {missed} or newer begins");
+            let start = Point::new(read.location, later.begun);
+            events.push(start.event(EventShape::Ring(Freshness::New), text));
         }
         events
     }
@@ -344,14 +359,14 @@ impl DiagramBuilder<'_> {
             steps,
             ..
         } = self.facts();
-        let [edge, upper] = [value_path.edge, value_path.upper].map(|entry| entry?.by);
         let value_traces = [
             Some(served.trace_id),
             value_path.joined,
             value_path.origin,
-            edge,
-            upper,
+            value_path.edge.and_then(|entry| entry.by),
+            value_path.upper.and_then(|entry| entry.by),
         ];
+
         let mut arrows = self.detours();
         for step in steps {
             let StepKind::Sent {
@@ -367,6 +382,7 @@ impl DiagramBuilder<'_> {
             if arrives > self.end() {
                 continue;
             }
+
             let content = if trace_id == missed.trace_id {
                 self.write_message_content(payload, to, arrives)
             } else if value_traces.contains(&Some(trace_id)) {
@@ -379,7 +395,7 @@ impl DiagramBuilder<'_> {
                 Content::NoValue => None,
                 Content::Value(age) => Some(age),
             };
-            arrows.extend(self.arrow((from, step.at), (to, arrives), age));
+            arrows.extend(self.arrow(Point::new(from, step.at), Point::new(to, arrives), age));
         }
         arrows
     }
@@ -387,29 +403,30 @@ impl DiagramBuilder<'_> {
     /// The messages of a read that was served at another location.
     fn detours(&self) -> Vec<Arrow> {
         let ReadHistory { read, served, .. } = self.facts();
-        let outbound = served
-            .detours
-            .iter()
-            .map(|it| self.arrow((it.from, it.sent), (it.to, it.arrived), None));
-        let age = Some(self.age(read.version));
-        let answer = self.arrow((served.at, served.left), (read.location, read.ended), age);
-        outbound.chain([answer]).flatten().collect()
+
+        let mut arrows = Vec::new();
+        for detour in &served.detours {
+            let from = Point::new(detour.from, detour.sent);
+            let to = Point::new(detour.to, detour.arrived);
+            arrows.extend(self.arrow(from, to, None));
+        }
+
+        let from = Point::new(served.at, served.left);
+        let to = Point::new(read.location, read.ended);
+        arrows.extend(self.arrow(from, to, Some(self.age(read.version))));
+        arrows
     }
 
     /// The arrow of a message, if it goes from one drawn location to another.
-    fn arrow(
-        &self,
-        from: (LocationIx, Time),
-        to: (LocationIx, Time),
-        age: Option<Freshness>,
-    ) -> Option<Arrow> {
-        let (sent, arrives) = (from.1.as_secs_f64(), to.1.as_secs_f64());
-        let (from, to) = (self.row_index(from.0)?, self.row_index(to.0)?);
-        (from != to).then_some(Arrow {
-            from,
-            to,
-            sent,
-            arrives,
+    fn arrow(&self, from: Point, to: Point, age: Option<Freshness>) -> Option<Arrow> {
+        if from.location == to.location {
+            return None;
+        }
+        Some(Arrow {
+            from: self.row_index(from.location)?,
+            to: self.row_index(to.location)?,
+            sent: from.time.as_secs_f64(),
+            arrives: to.time.as_secs_f64(),
             age,
         })
     }
@@ -427,21 +444,12 @@ impl DiagramBuilder<'_> {
             }
             Payload::Purge(_) if missed.purges.contains(&(to, Some(arrives))) => Content::NoValue,
             Payload::Member(Message::Store)
-                if self.is_acknowledged(to) && arrives <= missed.committed =>
+                if missed.acknowledged.contains(&to) && arrives <= missed.committed =>
             {
                 Content::Value(Freshness::New)
             }
             _ => self.first_delivery(payload, to, arrives),
         }
-    }
-
-    /// Whether the commit waited for an acknowledgement from this location.
-    fn is_acknowledged(&self, location: LocationIx) -> bool {
-        self.facts()
-            .missed
-            .acknowledged
-            .iter()
-            .any(|&(from, _)| from == location)
     }
 
     /// Draws a message only if it brings the missed write or a newer one to a replica for the first
@@ -487,30 +495,30 @@ impl DiagramBuilder<'_> {
     /// The versions at the replicas during the drawn period, and the cache entries on the value's
     /// path.
     fn bars(&self, events: &[Event], arrows: &[Arrow]) -> Vec<Bar> {
-        let times = events
-            .iter()
-            .map(|event| event.at)
-            .chain(arrows.iter().flat_map(|it| [it.sent, it.arrives]));
-        let (first, last) = times.fold((f64::MAX, f64::MIN), |(low, high), at| {
-            (low.min(at), high.max(at))
-        });
+        let mut times: Vec<f64> = events.iter().map(|event| event.at).collect();
+        times.extend(arrows.iter().flat_map(|arrow| [arrow.sent, arrow.arrives]));
+        let first = times.iter().copied().fold(f64::MAX, f64::min);
+        let last = times.iter().copied().fold(f64::MIN, f64::max);
 
         let mut bars = self.replica_bars(first, last);
-        self.add_cache_bars(&mut bars, last);
+        for period in self.cached_periods() {
+            bars.extend(self.cache_bar(&period, &bars, last));
+        }
         bars
     }
 
     /// The old and the new version at each replica, between the times `first` and `last`.
     fn replica_bars(&self, first: f64, last: f64) -> Vec<Bar> {
-        let ReadHistory {
-            holders,
-            steps,
-            missed,
-            ..
-        } = self.facts();
+        let facts = self.facts();
+        let missed = &facts.missed;
+        let new_label = if missed.is_expiry {
+            "expired replica".to_owned()
+        } else {
+            format!("v{}+ replica", self.context.number(missed.record.version))
+        };
 
         let mut bars = Vec::new();
-        for holder in holders {
+        for holder in &facts.holders {
             let Some(row) = self.row_index(holder.at) else {
                 continue;
             };
@@ -520,96 +528,81 @@ impl DiagramBuilder<'_> {
                 holder.since
             };
             let since = changed.map_or(last, Time::as_secs_f64).clamp(first, last);
-            let old_version = held_before(steps, holder.replica, changed.unwrap_or(Time::NEVER));
-            let mut add = |from, to, label: String, age| {
-                if to > from {
-                    bars.push(Bar {
-                        row,
-                        lane: 0,
-                        from,
-                        to,
-                        label,
-                        age,
-                    });
-                }
-            };
-            add(
-                first,
-                since,
-                format!("v{} replica", self.context.number(old_version)),
-                Freshness::Old,
-            );
-            let number = self.context.number(missed.record.version);
-            let new = if missed.is_expiry {
-                "expired".to_owned()
-            } else {
-                format!("v{number}+")
-            };
-            add(since, last, format!("{new} replica"), Freshness::New);
+            let old = held_before(&facts.steps, holder.replica, changed.unwrap_or(Time::NEVER));
+
+            bars.push(Bar {
+                row,
+                lane: 0,
+                from: first,
+                to: since,
+                label: format!("v{} replica", self.context.number(old)),
+                age: Freshness::Old,
+            });
+            bars.push(Bar {
+                row,
+                lane: 0,
+                from: since,
+                to: last,
+                label: new_label.clone(),
+                age: Freshness::New,
+            });
         }
+
+        bars.retain(|bar| bar.to > bar.from);
         bars
     }
 
-    /// Adds the cache entries on the value's path, until the time `last`. Each takes a lane that
-    /// the bars of its row leave free.
-    fn add_cache_bars(&self, bars: &mut Vec<Bar>, last: f64) {
-        let ReadHistory {
-            value_path,
-            holders,
-            steps,
-            served,
-            read,
-            ..
-        } = self.facts();
-
-        let of_tier =
-            |entry: CacheEntry, tier| (entry.at, entry.since, self.entry_end(&entry, tier));
-        let entries = [
-            (
-                "upper cache",
-                value_path.upper.map(|entry| of_tier(entry, Tier::Upper)),
-            ),
-            (
-                "edge cache",
-                value_path.edge.map(|entry| of_tier(entry, Tier::Edge)),
-            ),
-            (
-                "local cache",
-                local_entry(served.trace_id, steps).map(|it| (it.at, it.since, it.expires)),
-            ),
+    /// The cache entries on the value's path, from the upper tier down.
+    fn cached_periods(&self) -> Vec<CachedPeriod> {
+        let facts = self.facts();
+        let shared = [
+            ("upper cache", Tier::Upper, facts.value_path.upper),
+            ("edge cache", Tier::Edge, facts.value_path.edge),
         ];
-        for (name, (at, since, end)) in entries
-            .into_iter()
-            .filter_map(|(name, entry)| Some((name, entry?)))
-        {
-            let Some(row) = self.row_index(at) else {
-                continue;
-            };
-            let mut lane = usize::from(holders.iter().any(|holder| holder.at == at));
-            lane += bars
-                .iter()
-                .filter(|bar| bar.row == row && bar.lane >= lane)
-                .count();
-            let until = if end.as_secs_f64() > last {
-                format!(" until {}", format_time(end))
-            } else {
-                String::new()
-            };
-            let label = format!("v{} {name}{until}", self.context.number(read.version));
-            let (from, to, age) = (
-                since.as_secs_f64(),
-                end.as_secs_f64().min(last),
-                self.age(read.version),
-            );
-            bars.push(Bar {
-                row,
-                lane,
-                from,
-                to,
-                label,
-                age,
+
+        let mut periods = Vec::new();
+        for (cache, tier, entry) in shared {
+            if let Some(entry) = entry {
+                periods.push(CachedPeriod {
+                    cache,
+                    stored: Point::new(entry.at, entry.since),
+                    end: self.entry_end(&entry, tier),
+                });
+            }
+        }
+        if let Some(entry) = local_entry(facts.served.trace_id, &facts.steps) {
+            periods.push(CachedPeriod {
+                cache: "local cache",
+                stored: Point::new(entry.at, entry.since),
+                end: entry.expires,
             });
         }
+        periods
+    }
+
+    /// The bar of a cache entry until the time `last`, in a lane that the other bars leave free.
+    fn cache_bar(&self, period: &CachedPeriod, others: &[Bar], last: f64) -> Option<Bar> {
+        let row = self.row_index(period.stored.location)?;
+        let first_lane = usize::from(self.has_replica(period.stored.location));
+        let taken = others
+            .iter()
+            .filter(|bar| bar.row == row && bar.lane >= first_lane)
+            .count();
+
+        let version = self.facts().read.version;
+        let mut label = format!("v{} {}", self.context.number(version), period.cache);
+        if period.end.as_secs_f64() > last {
+            label += &format!(" until {}", format_time(period.end));
+        }
+
+        Some(Bar {
+            row,
+            lane: first_lane + taken,
+            from: period.stored.time.as_secs_f64(),
+            to: period.end.as_secs_f64().min(last),
+            label,
+            age: self.age(version),
+        })
     }
 
     /// When an entry was replaced, purged, evicted or expired, but not before it served the read.
@@ -639,6 +632,7 @@ impl DiagramBuilder<'_> {
                 _ => false,
             });
         let end = replaced.map_or(entry.expires, |step| step.at.min(entry.expires));
+
         let served_the_read = cache_tier == Tier::Edge && !matches!(source, AnswerSource::Local(_));
         let served_at = if served_the_read {
             served.arrived

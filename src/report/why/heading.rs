@@ -2,15 +2,42 @@
 
 use super::detour::served_elsewhere;
 use super::read_context::{ReadContext, format_duration, format_time, format_version_count};
-use edgelag_experiment::why::{Explanation, Reason};
+use edgelag_experiment::why::{Reason, SelectedRead};
 
 /// The heading: identifies the read and says how stale it was.
-pub(super) fn heading(
-    context: &ReadContext,
-    Explanation { pick, facts, .. }: &Explanation,
-) -> String {
+pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {
+    let facts = context.facts;
+    let namespace = match context.case.namespaces.len() {
+        1 => String::new(),
+        _ => format!(" of {}", context.namespace().name),
+    };
+    let served_in = match served_elsewhere(context) {
+        Some(location) => format!(", served in {},", context.location_name(location)),
+        None => String::new(),
+    };
+    let newest = if facts.missed.is_expiry && facts.newest == facts.missed.record.version {
+        "\"not found\"".to_owned()
+    } else {
+        format!("version {}", context.number(facts.newest))
+    };
+
+    format!(
+        "{}: {}{served_in} at {}, key {}{namespace}: {} instead of {newest}, {} behind, overdue by \
+         {} ({})",
+        which_read(pick),
+        context.client_location(),
+        format_time(facts.read.begun),
+        context.key_name(),
+        context.format_version(facts.read.version),
+        format_version_count(facts.behind),
+        format_duration(facts.overdue),
+        facts.cause.description(),
+    )
+}
+
+fn which_read(pick: SelectedRead) -> String {
     let selected = if pick.is_part { "selected " } else { "" };
-    let reason = match (pick.reason, pick.among) {
+    match (pick.reason, pick.among) {
         (Reason::Worst, 1) => format!("The only {selected}stale read"),
         (Reason::Worst, count) => format!("The most overdue of {count} {selected}stale reads"),
         (Reason::Typical, count) => format!("A typical {selected}stale read (1 of {count})"),
@@ -24,28 +51,16 @@ pub(super) fn heading(
         }
         (Reason::Chosen, _) => "The selected stale read".to_owned(),
         (Reason::Nearest, _) => "The stale read nearest to the requested time".to_owned(),
-    };
-    let namespace = match context.case.namespaces.len() {
-        1 => String::new(),
-        _ => format!(" of {}", context.namespace().name),
-    };
-    let served_in = served_elsewhere(context).map_or_else(String::new, |location| {
-        format!(", served in {},", context.location_name(location))
-    });
-    format!(
-        "{reason}: {}{served_in} at {}, key {}{namespace}: {} instead of {}, {} behind, overdue by \
-         {} ({})",
-        context.client_location(),
-        format_time(facts.read.begun),
-        context.key_name(),
-        context.format_version(facts.read.version),
-        if facts.missed.is_expiry && facts.newest == facts.missed.record.version {
-            "\"not found\"".to_owned()
-        } else {
-            format!("version {}", context.number(facts.newest))
-        },
-        format_version_count(facts.behind),
-        format_duration(facts.overdue),
-        facts.cause.description(),
-    )
+    }
+}
+
+/// The same in one word, for programs.
+pub(super) fn pick_name(pick: SelectedRead) -> &'static str {
+    match pick.reason {
+        Reason::Worst => "worst",
+        Reason::Typical | Reason::TypicalOfKey => "typical",
+        Reason::OfCause(cause) => cause.name(),
+        Reason::Chosen => "chosen",
+        Reason::Nearest => "nearest",
+    }
 }

@@ -1,15 +1,21 @@
-//! The facts and counterfactuals as JSON. Times are in nanoseconds since the start of the trial.
+//! Remedies and explanations as JSON. Instants are in nanoseconds since the start of the trial.
+//! Figures are shares from 0 to 1, seconds, dollars a month, or rates per second.
 
 use serde_json::{Value, json};
 
+use super::Why;
+use super::heading::{heading, pick_name};
 use super::read_context::ReadContext;
-use super::table::pick_name;
-use super::{LineKind, Why};
-use edgelag_core::base::{Span, Time};
+use super::remedies::{label, verdict};
+use super::sentences::sentences;
+use edgelag_core::base::Time;
+use edgelag_core::case::Case;
+use edgelag_core::stats::Estimate;
 use edgelag_experiment::why::{
-    CacheEntry, Change, ChangeResult, DurationSetting, Explanation, ReadHistory, ReadOutcome,
-    Redirection, RedirectionReason, RepeatedFetch, TestedChange,
+    CacheEntry, Explanation, FigureChange, Ranking, ReadHistory, Redirection, RedirectionReason,
+    Remedy, TestedRemedy,
 };
+use edgelag_world::HypotheticalRead;
 
 pub(super) fn json(why: &Why) -> String {
     let case = why.trial_context.case;
@@ -19,21 +25,15 @@ pub(super) fn json(why: &Why) -> String {
         "seed": case.seed,
         "trial": why.trial_context.trial,
         "settings_of_the_case": why.trial_context.single_case.settings,
-        "reads": why.reads.iter().map(|read| read_entry(why, read)).collect::<Vec<_>>(),
+        "remedies": why.remedies.map(|ranking| ranking_entry(case, ranking)),
+        "advice": why.advice(),
+        "reads": why.reads.iter().map(|read| read_entry(case, read)).collect::<Vec<_>>(),
     });
     serde_json::to_string_pretty(&all).expect("facts are valid JSON") + "\n"
 }
 
-fn read_entry(why: &Why, read: &Explanation) -> Value {
-    let context = ReadContext::of(why.trial_context.case, &read.facts);
-    let lines = why.lines(read);
-    let lines_of = |kind| {
-        lines
-            .iter()
-            .filter(|line| line.kind == kind)
-            .map(|line| line.text.clone())
-            .collect::<Vec<_>>()
-    };
+fn read_entry(case: &Case, read: &Explanation) -> Value {
+    let context = ReadContext::of(case, &read.facts);
     let ReadHistory {
         read: record,
         served,
@@ -47,15 +47,24 @@ fn read_entry(why: &Why, read: &Explanation) -> Value {
             "since_ns": holder.since.map(Time::signed_nanos),
         })
     });
+    let detours = served
+        .detours
+        .iter()
+        .map(|detour| detour_entry(&context, detour));
+    let probes = read
+        .elsewhere
+        .iter()
+        .map(|probe| probe_entry(&context, probe));
+
     let mut entry = json!({
-        "pick": pick_name(read),
+        "pick": pick_name(read.pick),
         "among": read.pick.among,
         "namespace": context.namespace().name,
         "key": record.key.0,
         "key_name": read.facts.key_name,
         "location": context.client_location(),
         "served_at": context.location_name(served.at),
-        "detours": served.detours.iter().map(|it| detour_entry(&context, it)).collect::<Vec<_>>(),
+        "detours": detours.collect::<Vec<_>>(),
         "begun_ns": record.begun.signed_nanos(),
         "ended_ns": record.ended.signed_nanos(),
         "version": record.version.number(),
@@ -74,12 +83,9 @@ fn read_entry(why: &Why, read: &Explanation) -> Value {
         "replicas": holders.collect::<Vec<_>>(),
         "edge_entry": value_path.edge.as_ref().map(|entry| cache_entry(&context, entry)),
         "upper_entry": value_path.upper.as_ref().map(|entry| cache_entry(&context, entry)),
-        "verdict": lines_of(LineKind::Verdict).pop(),
-        "heading": lines_of(LineKind::Heading).concat(),
-        "sentences": lines_of(LineKind::Sentence),
-        "advice": lines_of(LineKind::Advice),
-        "counterfactuals":
-            read.tried.iter().map(|it| counterfactual(&context, it)).collect::<Vec<_>>(),
+        "elsewhere": probes.collect::<Vec<_>>(),
+        "heading": heading(&context, read.pick),
+        "sentences": sentences(&context, &read.elsewhere),
     });
     if missed.is_expiry {
         entry["missed"]["expired_ns"] = missed.committed.signed_nanos().into();
@@ -101,121 +107,70 @@ fn cache_entry(context: &ReadContext, entry: &CacheEntry) -> Value {
 }
 
 fn detour_entry(context: &ReadContext, detour: &Redirection) -> Value {
-    let (why, fault, since) = match detour.why {
-        RedirectionReason::Hedged { .. } => ("hedged", None, None),
-        RedirectionReason::Down { fault, since } => (
-            "down",
-            Some(&context.case.faults[usize::from(fault)].name),
-            Some(since.signed_nanos()),
-        ),
-    };
-    json!({
+    let mut entry = json!({
         "from": context.location_name(detour.from),
         "to": context.location_name(detour.to),
         "sent_ns": detour.sent.signed_nanos(),
         "came_ns": detour.arrived.signed_nanos(),
-        "why": why,
-        "fault": fault,
-        "down_since_ns": since,
+        "why": "hedged",
+        "fault": null,
+        "down_since_ns": null,
+    });
+
+    if let RedirectionReason::Down { fault, since } = detour.why {
+        entry["why"] = "down".into();
+        entry["fault"] = json!(context.case.faults[usize::from(fault)].name);
+        entry["down_since_ns"] = since.signed_nanos().into();
+    }
+    entry
+}
+
+fn probe_entry(context: &ReadContext, probe: &HypotheticalRead) -> Value {
+    json!({
+        "location": context.location_name(probe.location),
+        "behind": probe.result.map(|answer| answer.verdict.behind),
+        "version": probe.result.map(|answer| answer.version.number()),
     })
 }
 
-fn counterfactual(context: &ReadContext, tested_change: &TestedChange) -> Value {
-    let sentence = super::counterfactuals::sentence(context, tested_change);
-    let trials: Vec<Value> = match tested_change {
-        TestedChange::Single(_, result) => vec![result_entry(result)],
-        TestedChange::Duration(_, results) => results
-            .iter()
-            .map(|(duration, result)| with_duration(*duration, result))
-            .collect(),
-        TestedChange::OtherLocations(reads) => reads
-            .iter()
-            .map(|read| {
-                let behind = read.result.map(|answer| answer.verdict.behind);
-                let version = read.result.map(|answer| answer.version.number());
-                json!({
-                    "location": context.location_name(read.location),
-                    "behind": behind,
-                    "version": version
-                })
-            })
-            .collect(),
-    };
-    json!({ "what": tested_change_name(tested_change), "sentence": sentence, "trials": trials })
+fn ranking_entry(case: &Case, ranking: &Ranking) -> Value {
+    let names = |remedies: &[Remedy]| remedies.iter().map(label).collect::<Vec<_>>();
+    json!({
+        "namespace": case.namespaces[ranking.namespace].name,
+        "verdict": verdict(case, ranking),
+        "trials": ranking.trials,
+        "stale": ranking.stale.as_ref().map(estimate_entry),
+        "tested": ranking.tested.iter().map(remedy_entry).collect::<Vec<_>>(),
+        "not_allowed": ranking.not_allowed,
+        "invalid": names(&ranking.invalid),
+        "untested": names(&ranking.untested),
+    })
 }
 
-fn tested_change_name(tested_change: &TestedChange) -> &'static str {
-    match tested_change {
-        TestedChange::Single(change, _) => change_name(*change),
-        TestedChange::Duration(DurationSetting::LocalTtl, _) => "local_ttl",
-        TestedChange::Duration(DurationSetting::EdgeTtl, _) => "edge_ttl",
-        TestedChange::Duration(DurationSetting::EdgeNegativeTtl, _) => "edge_negative_ttl",
-        TestedChange::Duration(DurationSetting::UpperTtl, _) => "upper_ttl",
-        TestedChange::Duration(DurationSetting::Pull, _) => "pull",
-        TestedChange::Duration(DurationSetting::Snapshot, _) => "snapshot",
-        TestedChange::Duration(DurationSetting::Gossip, _) => "gossip",
-        TestedChange::Duration(DurationSetting::ChangeBatch, _) => "change_batch",
-        TestedChange::OtherLocations(_) => "elsewhere",
-    }
+fn remedy_entry(tested: &TestedRemedy) -> Value {
+    json!({
+        "remedy": label(&tested.remedy),
+        "effect": tested.effect.name(),
+        "hypothetical": tested.remedy.is_hypothetical(),
+        "settings": tested.settings,
+        "stale": tested.stale.as_ref().map(change_entry),
+        "own_missed": tested.own_missed.as_ref().map(change_entry),
+        "costs": tested.costs.iter().map(change_entry).collect::<Vec<_>>(),
+    })
 }
 
-const fn change_name(change: Change) -> &'static str {
-    match change {
-        Change::NoUpper => "no_upper",
-        Change::NoNegative => "no_negative",
-        Change::NoStaleWhileRevalidate => "no_stale_while_revalidate",
-        Change::NoStaleIfError => "no_stale_if_error",
-        Change::NoCoalescing => "no_coalescing",
-        Change::WriteThrough => "write_through",
-        Change::Purge => "purge",
-        Change::ReliablePurge => "sure_purge",
-        Change::PurgeLease => "purge_lease",
-        Change::HardPurge => "hard_purge",
-        Change::R(_) => "r",
-        Change::W(_) => "w",
-        Change::ReadAtPrimary => "read_at_primary",
-        Change::Synchronous => "synchronous",
-        Change::LeaseReads => "lease_reads",
-        Change::AckAll => "ack_all",
-        Change::NoLag => "no_lag",
-        Change::LastingTombstones => "lasting_tombstones",
-        Change::NoChangeLag => "no_change_lag",
-        Change::NoFault(_) => "no_fault",
-        Change::NoHedge => "no_hedge",
-        Change::KnownExpiry => "known_expiry",
-    }
+fn change_entry(change: &FigureChange) -> Value {
+    json!({
+        "figure": change.figure.name(),
+        "before": estimate_entry(&change.before),
+        "after": estimate_entry(&change.after),
+    })
 }
 
-fn with_duration(duration: Span, result: &ChangeResult) -> Value {
-    let mut entry = result_entry(result);
-    entry["length_ns"] = duration.as_nanos().into();
-    entry
-}
-
-fn result_entry(result: &ChangeResult) -> Value {
-    let (outcome, behind, overdue, version) = match result.outcome {
-        ReadOutcome::Fresh { version } => ("fresh", Some(0), None, Some(version.number())),
-        ReadOutcome::Stale { behind, overdue } => {
-            ("stale", Some(behind), Some(overdue.as_nanos()), None)
-        }
-        ReadOutcome::Refetched(repeated) => match repeated.is_fresh() {
-            Some(true) => ("fresh", None, None, None),
-            Some(false) => ("stale", None, None, None),
-            None => ("varies", None, None, None),
-        },
-        ReadOutcome::Failed(failure) => (failure.name(), None, None, None),
-        ReadOutcome::NotComparable => ("not_comparable", None, None, None),
-    };
-    let mut entry = json!({
-        "settings": result.settings,
-        "outcome": outcome,
-        "version": version,
-        "behind": behind,
-        "overdue_ns": overdue,
-    });
-    if let ReadOutcome::Refetched(RepeatedFetch { fresh }) = result.outcome {
-        entry["fresh_repetitions"] = fresh.into();
-        entry["repetitions"] = RepeatedFetch::REPETITIONS.into();
-    }
-    entry
+fn estimate_entry(estimate: &Estimate) -> Value {
+    json!({
+        "value": estimate.value,
+        "ci_lo": estimate.interval.map(|(low, _)| low),
+        "ci_hi": estimate.interval.map(|(_, high)| high),
+    })
 }

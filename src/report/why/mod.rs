@@ -1,87 +1,69 @@
-//! Explanations of stale reads: a verdict, sentences, a table of them, and a space-time diagram for
-//! each read.
+//! Words and draws what `why` found: the ranking of remedies, and the story of each stale read with
+//! its space-time diagram.
 
-mod advice;
-mod counterfactuals;
+mod caches;
 mod detour;
 mod diagram;
-mod evicted;
 mod heading;
 mod json;
-mod local;
+mod not_stale;
 mod read_context;
+mod remedies;
+mod replicas;
 mod sentences;
-mod table;
-mod verdict;
+mod terminal;
+
+pub use not_stale::without_stale_reads;
+pub use remedies::label as remedy_label;
 
 use crate::charts::engine;
 use crate::contents::ResultFile;
+use crate::files::csv_table::csv;
+use crate::text::format::csv_text;
 use crate::text::part::Part;
-use edgelag_experiment::why::{Explanation, TrialContext, TypicalRead};
+use edgelag_experiment::why::{Effect, Explanation, Ranking, TrialContext, TypicalRead};
 use edgelag_scenario::Scenario;
+use read_context::ReadContext;
 
-/// Explanations of some reads of one trial.
+/// The name of the table.
+pub const TABLE: &str = "why.csv";
+
+/// The title of the part of the page that has the remedies.
+pub const REMEDIES_TITLE: &str = "Remedies for stale reads";
+
+/// Some stale reads of one trial, and the remedies for all.
 #[derive(Clone, Copy)]
 pub struct Why<'a> {
     /// The scenario's name, as in its file name.
     pub scenario: &'a str,
     /// The trial.
     pub trial_context: TrialContext<'a>,
-    /// The reads.
+    /// The explained reads.
     pub reads: &'a [Explanation],
+    /// The remedies for the namespace of the first read, if they were tested.
+    pub remedies: Option<&'a Ranking>,
 }
 
-edgelag_core::named! {
-    /// The purpose of a line.
-    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-    pub enum LineKind {
-        /// Says which changes would have made the read fresh.
-        Verdict = "verdict",
-        /// Identifies the read.
-        Heading = "heading",
-        /// Describes an event.
-        Sentence = "sentence",
-        /// Reports the outcome of a changed setting.
-        Counterfactual = "counterfactual",
-        /// Says what a customer of the service can do.
-        Advice = "advice",
-    }
-}
-
-/// One line of the explanation of a read.
+/// What happened to one read. Names are as in the scenario, not escaped.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Line {
-    /// Its purpose.
-    pub kind: LineKind,
-    /// The text. Names are as in the scenario.
+pub struct Story {
+    /// Identifies the read, and says how stale it was.
+    pub heading: String,
+    /// The events, in order of time.
+    pub sentences: Vec<String>,
+}
+
+/// A sentence about one tested remedy, or about those that were left out.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RemedyLine {
+    /// For a tested remedy, it ends with `options` in parentheses.
     pub text: String,
-    /// The outcome of a counterfactual.
-    pub outcome: Option<CounterfactualOutcome>,
-    /// The `--set` options that reproduce the counterfactual. `text` ends with them, in
-    /// parentheses.
-    pub settings: String,
-}
-
-edgelag_core::named! {
-    /// The outcome of a counterfactual.
-    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-    pub enum CounterfactualOutcome {
-        /// The read returned the missed version or a newer one.
-        Fresh = "fresh",
-        /// The read was still stale.
-        Stale = "stale",
-        /// Undecided: the outcome varies, the read failed or did not occur, or the missed write had
-        /// not committed.
-        Open = "open",
-    }
-}
-
-/// The name of the table.
-pub const TABLE: &str = "why.csv";
-
-/// The name of the diagram of a read.
-fn picture(at: usize) -> String {
-    format!("why-{}.svg", at + 1)
+    /// The effect of a tested remedy.
+    pub effect: Option<Effect>,
+    /// Whether the remedy helps, and is something that one can set.
+    pub is_recommended: bool,
+    /// The `--set` options that apply the remedy.
+    pub options: String,
 }
 
 /// Whether `why` writes a file of this name.
@@ -92,108 +74,212 @@ pub fn is_ours(name: &str) -> bool {
     name == TABLE || number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
+/// The name of the diagram of the read at a position.
+fn picture_name(position: usize) -> String {
+    format!("why-{}.svg", position + 1)
+}
+
 impl Why<'_> {
-    /// All lines about one read: verdict, heading, events, counterfactuals.
-    pub fn lines(&self, read: &Explanation) -> Vec<Line> {
-        let line = |kind| {
-            move |text| Line {
-                kind,
-                text,
-                outcome: None,
-                settings: String::new(),
-            }
-        };
-        let context = read_context::ReadContext::of(self.trial_context.case, &read.facts);
-        let verdict = verdict::verdict(&context, read).map(line(LineKind::Verdict));
-        let heading =
-            std::iter::once(heading::heading(&context, read)).map(line(LineKind::Heading));
-        let events = sentences::sentences(&context)
-            .into_iter()
-            .map(line(LineKind::Sentence));
-        let tested_changes = read.tried.iter().map(|tested_change| Line {
-            kind: LineKind::Counterfactual,
-            text: counterfactuals::sentence(&context, tested_change),
-            outcome: counterfactuals::counterfactual_outcome(&context, tested_change),
-            settings: counterfactuals::settings(&context, tested_change),
-        });
-        let advice = advice::advice(self.trial_context.case, read)
-            .into_iter()
-            .map(line(LineKind::Advice));
-        verdict
-            .into_iter()
-            .chain(heading)
-            .chain(events)
-            .chain(tested_changes)
-            .chain(advice)
-            .collect()
+    /// The share of stale reads and the best remedy; `None` if remedies were not tested.
+    pub fn verdict(&self) -> Option<String> {
+        Some(remedies::verdict(self.trial_context.case, self.remedies?))
     }
 
-    /// The table and one diagram per read.
+    /// A sentence for each tested remedy, the best first, and then for what was left out.
+    pub fn remedy_lines(&self) -> Vec<RemedyLine> {
+        let Some(ranking) = self.remedies else {
+            return Vec::new();
+        };
+
+        let mut lines = Vec::new();
+        for tested in &ranking.tested {
+            lines.push(RemedyLine {
+                text: remedies::sentence(tested),
+                effect: Some(tested.effect),
+                is_recommended: tested.is_recommended(),
+                options: remedies::set_options(&tested.settings),
+            });
+        }
+        for text in remedies::left_out(ranking) {
+            lines.push(RemedyLine {
+                text,
+                effect: None,
+                is_recommended: false,
+                options: String::new(),
+            });
+        }
+        lines
+    }
+
+    /// What an application can do about the caches of a service; empty for other systems, and if
+    /// remedies were not tested.
+    pub fn advice(&self) -> Vec<String> {
+        let (Some(ranking), Some(read)) = (self.remedies, self.reads.first()) else {
+            return Vec::new();
+        };
+        let namespace = &self.trial_context.case.namespaces[ranking.namespace];
+        remedies::advice(namespace, read.facts.cause)
+    }
+
+    /// The story of a read of the trial.
+    pub fn story(&self, read: &Explanation) -> Story {
+        let context = ReadContext::of(self.trial_context.case, &read.facts);
+        Story {
+            heading: heading::heading(&context, read.pick),
+            sentences: sentences::sentences(&context, &read.elsewhere),
+        }
+    }
+
+    /// The space-time diagram of a read of the trial, as SVG.
+    pub fn diagram(&self, read: &Explanation) -> String {
+        let context = ReadContext::of(self.trial_context.case, &read.facts);
+        let title = heading::heading(&context, read.pick);
+        engine::space_time_svg(&diagram::diagram(&context, &title))
+    }
+
+    /// The table, and a diagram for each read.
     pub fn files(&self) -> Vec<ResultFile> {
-        let mut files = vec![table::table(self)];
-        for (at, read) in self.reads.iter().enumerate() {
-            let context = read_context::ReadContext::of(self.trial_context.case, &read.facts);
-            let diagram = diagram::diagram(&context, &heading::heading(&context, read));
-            files.push((picture(at), engine::space_time_svg(&diagram).into_bytes()));
+        let mut files = vec![self.table()];
+        for (position, read) in self.reads.iter().enumerate() {
+            files.push((picture_name(position), self.diagram(read).into_bytes()));
         }
         files
     }
 
-    /// A part of the report for each read.
+    /// The parts of the page: the remedies, and each read.
     pub fn parts(&self) -> Vec<Part> {
-        let part = |(at, read): (usize, &Explanation)| {
-            let mut lines = self.lines(read);
-            let heading = lines.iter().position(|line| line.kind == LineKind::Heading);
-            let title = heading.map_or_else(String::new, |heading| lines.remove(heading).text);
-            let text = |Line { text, outcome, .. }: Line| match outcome {
-                Some(CounterfactualOutcome::Fresh) => format!("✓ {text}"),
-                Some(CounterfactualOutcome::Stale) => format!("✗ {text}"),
-                _ => text,
-            };
-            let lines = lines.into_iter().map(text).collect();
-            Part {
-                title,
-                lines,
-                picture: Some(picture(at)),
-                ..Part::default()
+        let mut parts = Vec::new();
+
+        if let Some(verdict) = self.verdict() {
+            let mut lines = vec![verdict];
+            for line in self.remedy_lines() {
+                let mark = if line.is_recommended { "✓ " } else { "" };
+                lines.push(format!("{mark}{}", line.text));
             }
-        };
-        self.reads.iter().enumerate().map(part).collect()
+            lines.extend(self.remedies.and_then(remedies::basis));
+            lines.extend(self.advice());
+            parts.push(Part {
+                title: REMEDIES_TITLE.to_owned(),
+                lines,
+                is_open: true,
+                ..Part::default()
+            });
+        }
+
+        for (position, read) in self.reads.iter().enumerate() {
+            let story = self.story(read);
+            parts.push(Part {
+                title: story.heading,
+                lines: story.sentences,
+                picture: Some(picture_name(position)),
+                is_open: self.remedies.is_some() && position == 0,
+                ..Part::default()
+            });
+        }
+        parts
     }
 
-    /// The explanations as JSON.
+    /// The remedies and the reads as JSON.
     pub fn to_json(&self) -> String {
         json::json(self)
     }
+
+    /// One row for each sentence: the reads, then the remedies.
+    fn table(&self) -> ResultFile {
+        let case = self.trial_context.case;
+        let mut rows = Vec::new();
+
+        for (position, read) in self.reads.iter().enumerate() {
+            let of_read = TableRow {
+                namespace: &case.namespaces[read.facts.read.namespace].name,
+                pick: heading::pick_name(read.pick),
+                number: Some(position + 1),
+                ..TableRow::default()
+            };
+            let story = self.story(read);
+            rows.push(of_read.cells(&case.label, "heading", &story.heading));
+            for sentence in &story.sentences {
+                rows.push(of_read.cells(&case.label, "sentence", sentence));
+            }
+        }
+
+        if let Some(ranking) = self.remedies {
+            let of_all = TableRow {
+                namespace: &case.namespaces[ranking.namespace].name,
+                ..TableRow::default()
+            };
+            rows.push(of_all.cells(&case.label, "verdict", &remedies::verdict(case, ranking)));
+            for line in self.remedy_lines() {
+                let of_remedy = TableRow {
+                    effect: line.effect,
+                    options: &line.options,
+                    ..of_all
+                };
+                rows.push(of_remedy.cells(&case.label, "remedy", &line.text));
+            }
+            for advice in self.advice() {
+                rows.push(of_all.cells(&case.label, "advice", &advice));
+            }
+        }
+        csv(TABLE, rows.into_iter())
+    }
 }
 
-/// The table and the diagram of a typical stale read of a run, and its part of the report.
+/// What a row of the table is about.
+#[derive(Clone, Copy, Default)]
+struct TableRow<'a> {
+    namespace: &'a str,
+    pick: &'a str,
+    number: Option<usize>,
+    effect: Option<Effect>,
+    options: &'a str,
+}
+
+impl TableRow<'_> {
+    fn cells(&self, case: &str, kind: &str, sentence: &str) -> Vec<String> {
+        vec![
+            csv_text(case),
+            csv_text(self.namespace),
+            self.pick.to_owned(),
+            self.number
+                .map_or_else(String::new, |number| number.to_string()),
+            kind.to_owned(),
+            csv_text(sentence),
+            self.effect.map_or("", Effect::name).to_owned(),
+            csv_text(self.options),
+        ]
+    }
+}
+
+/// The table and the diagram of a typical stale read of a run, and its part of the page.
 pub(super) fn typical_read(
     name: &str,
     scenario: &Scenario,
     read: &TypicalRead,
 ) -> (Vec<ResultFile>, Vec<Part>) {
-    let trial_context = TrialContext {
-        case: scenario.cases[read.case].in_trial(read.trial),
-        single_case: &scenario.single_case(read.case, read.trial),
-        trial: read.trial,
-        files: &|_: &str| Err("no changes are tested".to_owned()),
-    };
+    let case = scenario.cases[read.case].in_trial(read.trial);
     let why = Why {
         scenario: name,
-        trial_context,
+        trial_context: TrialContext {
+            case,
+            single_case: &scenario.single_case(read.case, read.trial),
+            trial: read.trial,
+            files: &|_: &str| Err("no remedies are tested".to_owned()),
+        },
         reads: std::slice::from_ref(&read.explanation),
+        remedies: None,
     };
+
     let mut parts = why.parts();
-    let more = "To test which settings would have made this read fresh, run `edgelag why` on this \
-                results folder.";
-    let label = &scenario.cases[read.case].label;
     for part in &mut parts {
-        part.lines.splice(
-            ..0,
-            (!label.is_empty()).then(|| format!("This read is from the case {label}.")),
+        if !case.label.is_empty() {
+            let origin = format!("This read is from the case {}.", case.label);
+            part.lines.insert(0, origin);
+        }
+        part.lines.push(
+            "To rank the remedies for all stale reads, run `edgelag why` on this results folder."
+                .to_owned(),
         );
-        part.lines.push(more.to_owned());
     }
     (why.files(), parts)
 }

@@ -94,27 +94,12 @@ impl<'a> ReadContext<'a> {
             }
             _ => false,
         };
-        let mut later = steps
-            .iter()
-            .rev()
-            .filter(|step| holder.since < Some(step.at) && step.at <= read_at);
-        later.find(is_replaced).map(|step| step.at)
-    }
 
-    /// What had happened before a stale read began, and the versions that were valid until then.
-    pub(super) fn missed_event(&self) -> (String, String) {
-        let number = self.number(self.facts.missed.record.version);
-        if self.facts.missed.is_expiry {
-            (
-                format!("The value of version {number} had expired"),
-                format!("version {number} or older"),
-            )
-        } else {
-            (
-                format!("Version {number} had committed"),
-                format!("older than version {number}"),
-            )
-        }
+        steps
+            .iter()
+            .filter(|step| holder.since < Some(step.at) && step.at <= read_at)
+            .rfind(is_replaced)
+            .map(|step| step.at)
     }
 
     /// The number of a version among those of the key. Versions that are ordered by clocks contain
@@ -165,7 +150,9 @@ pub(super) fn format_time(time: Time) -> String {
         .signed_nanos()
         .saturating_add(500_000)
         .div_euclid(1_000_000);
-    let (sign, millis) = (if millis < 0 { "−" } else { "" }, millis.unsigned_abs());
+
+    let sign = if millis < 0 { "−" } else { "" };
+    let millis = millis.unsigned_abs();
     format!("{sign}{}.{:03} s", millis / 1_000, millis % 1_000)
 }
 

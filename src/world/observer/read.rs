@@ -122,18 +122,6 @@ impl Observers {
         }
     }
 
-    /// Starts a read that goes directly to the replicas, like the fetch of a cache.
-    pub(super) fn begin_at_replicas(
-        &mut self,
-        world: &World,
-        kind: ReadKind,
-        place: (NamespaceIx, LocationIx, KeyId),
-        stream: RngStream,
-    ) {
-        let id = self.insert(world, kind, place, stream);
-        self.ask_replicas(world, id);
-    }
-
     fn insert(
         &mut self,
         world: &World,

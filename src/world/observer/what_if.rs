@@ -24,9 +24,6 @@ pub struct Question {
     pub at: Time,
     /// The locations.
     pub from: Vec<LocationIx>,
-    /// Whether the reads go directly to the replicas, like the fetches of a cache. Then a location
-    /// can be repeated, and each read has network delays of its own.
-    pub skips_caches: bool,
 }
 
 /// The answer for one location.
@@ -73,21 +70,20 @@ impl Observers {
             namespace,
             key,
             from,
-            skips_caches,
             ..
         }) = self.question.clone()
         else {
             return;
         };
         let stream = Purpose::Probe.of(world.namespaces[namespace].stream);
-        for (number, location) in (0..).zip(from) {
+        for location in from {
             let stream = stream.substream(world.context.trial.streams.location(location));
-            let place = (namespace, location, key);
-            if skips_caches {
-                self.begin_at_replicas(world, ReadKind::Question, place, stream.substream(number));
-            } else {
-                self.begin(world, ReadKind::Question, place, stream);
-            }
+            self.begin(
+                world,
+                ReadKind::Question,
+                (namespace, location, key),
+                stream,
+            );
         }
     }
 

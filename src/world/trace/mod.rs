@@ -4,7 +4,7 @@
 pub(crate) mod outcome;
 pub(crate) mod step;
 
-pub use outcome::{KeyTrace, OperationEnd, ReadResult};
+pub use outcome::{KeyTrace, ReadResult};
 pub use step::{Payload, ReplicaChange, RequestTrace, Step, StepKind, Tier};
 pub(crate) use step::{Subject, tier_of};
 
@@ -14,15 +14,7 @@ use edgelag_core::base::{KeyId, NamespaceIx};
 pub(crate) struct Tracer {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
-    pub(crate) recording: Recording,
-}
-
-/// The data that a tracer records.
-pub(crate) enum Recording {
-    /// All steps so far.
-    Steps(Vec<Step>),
-    /// Only the result of one operation; `None` until the operation ends.
-    End(RequestTrace, Option<OperationEnd>),
+    steps: Vec<Step>,
 }
 
 impl Tracer {
@@ -31,16 +23,13 @@ impl Tracer {
         Tracer {
             namespace,
             key,
-            recording: Recording::Steps(Vec::new()),
+            steps: Vec::new(),
         }
     }
 
-    /// The recorded steps; empty if only the end of an operation was recorded.
+    /// The recorded steps, in order of time.
     pub(crate) fn into_steps(self) -> Vec<Step> {
-        match self.recording {
-            Recording::Steps(steps) => steps,
-            Recording::End(..) => Vec::new(),
-        }
+        self.steps
     }
 
     /// Whether the traced key belongs to a namespace.
@@ -49,10 +38,7 @@ impl Tracer {
     }
 
     pub(crate) fn note(&mut self, step: Step) {
-        match &mut self.recording {
-            Recording::Steps(steps) => steps.push(step),
-            Recording::End(wanted, end) => *end = end.or(OperationEnd::of(*wanted, &step)),
-        }
+        self.steps.push(step);
     }
 
     pub(crate) fn watches(&self, namespace: NamespaceIx, key: KeyId) -> bool {

@@ -1,7 +1,7 @@
-//! The trace of a key, and the result of a single operation.
+//! The trace of a key, and the result of a single read.
 
-use crate::trace::{RequestTrace, Step, StepKind};
-use edgelag_core::base::{Failure, Time, Version};
+use crate::trace::Step;
+use edgelag_core::base::{Time, Version};
 use edgelag_core::truth::Verdict;
 
 /// Everything that happened to one key in a trial.
@@ -9,15 +9,6 @@ use edgelag_core::truth::Verdict;
 pub struct KeyTrace {
     /// The steps in order of time.
     pub steps: Vec<Step>,
-}
-
-/// The result of an operation in a repeated run of its trial.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct OperationEnd {
-    /// When the operation received its response or failed.
-    pub ended: Time,
-    /// The response, or the reason for the failure.
-    pub result: Result<ReadResult, Failure>,
 }
 
 /// The result of a read.
@@ -29,29 +20,4 @@ pub struct ReadResult {
     pub verdict: Verdict,
     /// When the read began.
     pub begun: Time,
-}
-
-impl OperationEnd {
-    /// The result of the operation `wanted`, if `step` ends it.
-    pub(crate) fn of(wanted: RequestTrace, step: &Step) -> Option<OperationEnd> {
-        let result = match step.what {
-            StepKind::Answered {
-                trace_id,
-                begun,
-                snapshot,
-                verdict,
-                ..
-            } if trace_id == wanted => Ok(ReadResult {
-                version: snapshot.version,
-                verdict,
-                begun,
-            }),
-            StepKind::Failed { trace_id, failure } if trace_id == wanted => Err(failure),
-            _ => return None,
-        };
-        Some(OperationEnd {
-            ended: step.at,
-            result,
-        })
-    }
 }

@@ -71,7 +71,8 @@ fn figures(text: &str) -> Vec<(usize, String)> {
         // Digits in keys do not count as figures.
         let quantity = value.split_once('=').map_or(value, |(_, value)| value);
         // Limits of systems name their source as data.
-        let has_source = quantity.contains("source = \"");
+        let has_source = quantity.contains("source = \"")
+            || line.starts_with("limits.") && text.contains("\nlimits.source = \"");
         if asked && !has_source && quantity.bytes().any(|byte| byte.is_ascii_digit()) {
             found.push((number, format!("{above} {comment}")));
         }

@@ -43,7 +43,8 @@ fn a_stale_read_is_explained() {
 /// A customer can choose a TTL of 30 s or more, but neither purges nor replicas.
 #[test]
 fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
-    let limits = "limits = { min_ttl = \"30s\", source = \"made up\" }\nkeys.count";
+    let limits =
+        "limits = { min_ttl = \"30s\", adjustable = [\"ttl\"], source = \"made up\" }\nkeys.count";
     let server = Server::of(
         &super::SCENARIO.replace("keys.count", limits),
         "--clock manual --no-traffic",
@@ -56,7 +57,7 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
     let (changes, advice) = (why["changes"].to_string(), why["advice"].to_string());
     assert!(
-        changes.contains("ttl=30s") && !changes.contains("purge") && !changes.contains(" 20"),
+        changes.contains("ttl=30s") && !changes.contains("purge") && !changes.contains("ttl=6s"),
         "{changes}"
     );
     assert!(

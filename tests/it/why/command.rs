@@ -39,7 +39,7 @@ fn explanations_are_part_of_the_results() {
         .exits(0)
         .stdout();
     assert!(
-        output.contains("   The most overdue of ")
+        output.contains("1. The most overdue of ")
             && output.contains("files written to results/small"),
         "{output}"
     );
@@ -58,7 +58,7 @@ fn explanations_are_part_of_the_results() {
         );
     }
     let page = folder.text("results/small/report.html");
-    assert!(page.contains("✓ With "));
+    assert!(page.contains("✓ Purge on each write"));
     folder.edgelag("report results/small").run().exits(0);
     assert!(folder.text("results/small/report.html") == page);
     folder.edgelag("why results/small --at 10s").run().exits(0);
@@ -68,6 +68,8 @@ fn explanations_are_part_of_the_results() {
         "{names:?}"
     );
     assert_eq!(listed(&folder, "results/small"), names);
+    let page = folder.text("results/small/report.html");
+    assert_eq!(page.matches("✓ Purge on each write").count(), 1);
     folder.edgelag("run small.toml -q").run().exits(0);
     assert_eq!(folder.results("results/small"), before);
 }
@@ -92,13 +94,17 @@ fn a_scenario_is_explained_without_a_run() {
         (again, folder.text("results/small/why.csv"))
     );
     folder.edgelag("run small.toml -q").run().exits(0);
-    // The run explains one read itself, without tested changes.
+    // The run explains one read itself, without remedies.
     assert!(
         !folder
             .names("results/small")
             .contains(&"why-2.svg".to_owned())
     );
-    assert!(!folder.text("results/small/report.html").contains("✓ With "));
+    assert!(
+        !folder
+            .text("results/small/report.html")
+            .contains("✓ Purge on each write")
+    );
     folder
         .edgelag("why small.toml --seed 8")
         .run()
@@ -142,30 +148,6 @@ fn a_read_can_be_selected_by_its_properties() {
     }
     assert_eq!(same["reads"][0]["pick"], "chosen");
     assert_eq!(same["reads"].as_array().unwrap().len(), 1);
-    // Each change has a distinct name, and each time span a distinct value. Those of 2 s are
-    // multiples of 20 ms.
-    let tried = read["counterfactuals"].as_array().unwrap();
-    let what: Vec<&str> = tried
-        .iter()
-        .map(|it| it["what"].as_str().unwrap())
-        .collect();
-    assert_eq!(
-        what,
-        [
-            "edge_ttl",
-            "write_through",
-            "purge",
-            "r",
-            "r",
-            "w",
-            "elsewhere"
-        ]
-    );
-    let lengths = tried[0]["trials"].as_array().unwrap().iter();
-    let lengths: Vec<u64> = lengths
-        .map(|it| it["length_ns"].as_u64().unwrap() / 1_000_000)
-        .collect();
-    assert_eq!(lengths, [0, 40, 160, 340, 500, 660, 1_000, 1_340, 1_660]);
     // W = 2, and the second and third acknowledgements arrive simultaneously.
     let committed = read["sentences"][1].as_str().unwrap();
     let places = committed
@@ -237,10 +219,7 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         .exits(0)
         .stdout();
     assert!(explained.contains("FRA at 3.000 s, key 7"), "{explained}");
-    assert!(
-        explained.contains("With writes that also fill the local edge cache: fresh"),
-        "{explained}"
-    );
+    assert!(explained.contains("write_through=1"), "{explained}");
     // From `date --date=2026-03-02T08:00:01Z +%s` of GNU coreutils.
     assert!(
         explained.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
@@ -264,7 +243,7 @@ error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 17724
     ));
     let nearest = unmeasured.run().exits(0).stdout();
     assert!(
-        nearest.contains("No matching read started then. The nearest stale read would"),
+        nearest.contains("The stale read nearest to the requested time"),
         "{nearest}"
     );
 }
@@ -568,8 +547,9 @@ fn hostile_names_are_escaped() {
             .stdout(),
     )
     .unwrap();
-    let trial = &json["reads"][0]["counterfactuals"][0]["trials"][0];
-    let setting = trial["settings"][0].as_str().unwrap();
+    let setting = json["remedies"]["tested"][0]["settings"][0]
+        .as_str()
+        .unwrap();
     folder
         .edgelag("check small.toml")
         .set(setting)
@@ -620,7 +600,7 @@ fn the_number_of_explained_reads_is_limited() {
         json["reads"].as_array().unwrap().len()
     };
     assert_eq!(
-        (count(""), count("--count 2"), count("--all-changes")),
+        (count(""), count("--count 2"), count("--all-remedies")),
         (1, 2, 1)
     );
     assert_eq!(count("--each-cause"), count("--each-cause --count 9"));

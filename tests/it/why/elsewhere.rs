@@ -131,7 +131,7 @@ fn a_redirected_read_is_explained() {
     let (lines, svg, json) = explain(&folder, read);
     let t = instant(read);
     says(
-        &lines[1..2],
+        &lines[..1],
         &format!(
             "SIN, served in FRA, at {t}, key 0: version 0 instead of version 1, 1 version behind"
         ),
@@ -164,10 +164,7 @@ fn a_redirected_read_is_explained() {
             instant(read + 4 * SECOND)
         ),
     );
-    says(
-        &lines,
-        "Without the fault `outage`: fresh, returned version 1 (--set 'fault={}').",
-    );
+    says(&lines, "(--set 'fault={}').");
     assert!(
         svg.contains("serves the read") && svg.contains("the read reaches FRA"),
         "{svg}"
@@ -199,7 +196,7 @@ fn a_hedged_read_is_explained() {
     let (lines, svg, json) = explain(&folder, read);
     let [t, sent, came, back] = [0, 200, 250, 300].map(|later| instant(read + later * MILLIS));
     says(
-        &lines[1..2],
+        &lines[..1],
         &format!(
             "SIN, served in FRA, at {t}, key 0: version 0 instead of version 1, 1 version behind"
         ),
@@ -218,10 +215,7 @@ fn a_hedged_read_is_explained() {
              arrived at {back}."
         ),
     );
-    says(
-        &lines,
-        "Without hedged reads: fresh, returned version 1 (--set 'client.reader={",
-    );
+    says(&lines, "(--set 'client.reader={");
     assert!(svg.contains("the hedged read reaches FRA"), "{svg}");
     assert_eq!(
         (&json["served_at"], &json["detours"][0]["why"]),

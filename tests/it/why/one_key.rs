@@ -1,8 +1,8 @@
 //! Questions about one key are answered without the reads of other keys. The answers are those of
 //! the whole trial.
 
-use edgelag_world::inspect::{replay_all_keys, trace_trial};
-use edgelag_world::{Record, RequestTrace, Step, StepKind, replay, trace_key};
+use edgelag_world::inspect::trace_trial;
+use edgelag_world::{Record, RequestTrace, Step, StepKind, trace_key};
 
 use super::{popular_key, with_outages_and_caches};
 use crate::generator::{Feature, Sample, Scenarios};
@@ -31,7 +31,7 @@ fn result_of(record: &Record) -> String {
     format!("{location:?} {kind:?} {begun:?} {ended:?} {version:?} {outcome:?} {cause:?}")
 }
 
-/// Compares the trace of one of the most popular keys, and the ends of some of its reads. Returns
+/// Compares the trace of one of the most popular keys, and the results of its operations. Returns
 /// the number of compared reads if reads of other keys were left out.
 fn assert_same_as_whole_trial(sample: &Sample) -> usize {
     let case = sample.case();
@@ -50,20 +50,13 @@ fn assert_same_as_whole_trial(sample: &Sample) -> usize {
         .collect();
     assert_eq!(alone_results, whole_results);
 
-    let reads = ended_reads(&whole.trace.steps);
-    for &read in reads.iter().step_by(reads.len().div_ceil(4).max(1)) {
-        let end = replay(case, 0, namespace, key, read);
-        assert!(end.is_some());
-        assert_eq!(end, replay_all_keys(case, 0, namespace, key, read));
-    }
-
     let keys: usize = case
         .namespaces
         .iter()
         .map(|namespace| namespace.catalogue.count())
         .sum();
     if case.keys_are_independent() && keys > 1 {
-        reads.len()
+        ended_reads(&whole.trace.steps).len()
     } else {
         0
     }

@@ -2,21 +2,16 @@
 //! version, missed versions and time overdue; the missed write with its start, commit and answer;
 //! and the first later read that returned it. Cache entries, replica answers and acknowledgements,
 //! purges and outages come from the trace and are not in the history; `known` covers some of them
-//! by hand. Also runs the scenario with each suggested change, and with every third length, and
-//! compares the result.
+//! by hand.
 
 use std::fs;
 
-use edgelag_core::case::Case;
 use edgelag_experiment::why;
-use edgelag_experiment::why::{
-    ChangePlan, ChangeResult, Explanation, ReadOutcome, ReadSelector, Selection, TestedChange,
-    TrialContext,
-};
+use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext};
 use edgelag_report::WriteEnd;
-use edgelag_report::why::{LineKind, Why};
+use edgelag_report::why::Why;
 use edgelag_scenario::Scenario;
-use edgelag_world::{History, Outcome as Of, Record, record_trial};
+use edgelag_world::{History, record_trial};
 
 use super::exported::{Row, ZERO, rows};
 use crate::lab::load_with;
@@ -44,18 +39,16 @@ fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explana
             trial: 0,
             files: &no_files,
         };
-        let explain = |pick| {
-            let facts = why::facts(&trial_context, &history, pick);
-            let plan = ChangePlan::new(&trial_context, &facts, u64::MAX);
-            let tried = why::test_changes(&trial_context, &facts, &plan, &|_| true).unwrap();
-            Explanation { pick, facts, tried }
-        };
-        let reads: Vec<Explanation> = picks.into_iter().map(explain).collect();
+        let reads: Vec<Explanation> = picks
+            .into_iter()
+            .map(|pick| Explanation::of(&trial_context, &history, pick))
+            .collect();
         look(
             &Why {
                 scenario: "case",
                 trial_context,
                 reads: &reads,
+                remedies: None,
             },
             &history,
             &reads,
@@ -118,15 +111,9 @@ fn is_length(text: &str, nanos: u64) {
 /// Checks the sentences about one read against the rows of the history.
 #[track_caller]
 fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
-    let lines = why.lines(read);
-    let of = |kind| {
-        lines
-            .iter()
-            .filter(move |line| line.kind == kind)
-            .map(|line| line.text.as_str())
-    };
-    let heading = of(LineKind::Heading).next().unwrap();
-    let sentences: Vec<&str> = of(LineKind::Sentence).collect();
+    let story = why.story(read);
+    let heading = story.heading.as_str();
+    let sentences: Vec<&str> = story.sentences.iter().map(String::as_str).collect();
     let find = |words: &str| {
         *sentences
             .iter()
@@ -285,122 +272,26 @@ fn newest(committed: &[Row], key: &str, by: u64) -> u64 {
     had.filter_map(|row| row.version).max().unwrap()
 }
 
-/// Runs a trial with the settings of a suggested change and finds the same read.
-#[track_caller]
-fn holds(text: &str, why: &Why, read: &Explanation, trialled: &ChangeResult) {
-    let settings: Vec<String> = why
-        .trial_context
-        .single_case
-        .settings
-        .iter()
-        .chain(&trialled.settings)
-        .cloned()
-        .collect();
-    let scenario = load_with(text, &settings);
-    let label = &why.trial_context.case.label;
-    // A point of a sweep becomes a scenario with one case.
-    let case = match &scenario.cases[..] {
-        [only] => only,
-        several => several
-            .iter()
-            .find(|case| case.label == *label)
-            .expect("the case is one of them"),
-    };
-    let case = &case.clone().with_start_times_of(why.trial_context.case);
-    let (_, history) = record_trial(case, why.trial_context.trial).expect("nothing waits");
-    let was = &read.facts.read;
-    // Compares by name, because a change may add or remove locations.
-    let whose = |case: &Case, record: &Record| {
-        (
-            case.locations[record.client.home].name.clone(),
-            record.client.population,
-            record.client.number,
-        )
-    };
-    let found = history.records.iter().find(|record| {
-        !record.writes()
-            && (record.namespace, record.key, record.begun) == (was.namespace, was.key, was.begun)
-            && whose(case, record) == whose(why.trial_context.case, was)
-    });
-    let behind = found
-        .filter(|record| record.failure.is_none())
-        .map(|record| match record.outcome {
-            Of::Read {
-                behind,
-                first_missed,
-            } => (behind, record.begun.since(first_missed), record.version),
-            Of::Write { .. } => panic!("a read"),
-        });
-    match (trialled.outcome, behind) {
-        (ReadOutcome::Fresh { version }, Some((0, _, returned))) => assert_eq!(version, returned),
-        (ReadOutcome::Stale { behind, overdue }, Some((now, since, _))) => {
-            assert!(behind > 0);
-            assert_eq!((behind, overdue), (now, since));
-        }
-        (ReadOutcome::Failed(failure), None) => assert_eq!(found.unwrap().failure, Some(failure)),
-        (ReadOutcome::NotComparable, None) => assert!(found.is_none()),
-        other => panic!("{:?}: {other:?}, {found:?}, {was:?}", trialled.settings),
-    }
-}
-
-/// The results that repeat the read itself. `cached.rs` tests those that repeat a fetch.
-fn trials_of(read: &Explanation) -> impl Iterator<Item = &ChangeResult> {
-    let repeats_read =
-        |result: &&ChangeResult| !matches!(result.outcome, ReadOutcome::Refetched(_));
-    let results = read.tried.iter().flat_map(|tried| match tried {
-        TestedChange::Single(_, trialled) => vec![trialled],
-        TestedChange::Duration(_, tried) => tried
-            .iter()
-            .step_by(3)
-            .map(|(_, trialled)| trialled)
-            .collect(),
-        TestedChange::OtherLocations(_) => Vec::new(),
-    });
-    results.filter(repeats_read)
-}
-
-/// Checks all cases with stale reads. For those in `rerun`, also runs the suggested changes.
-fn assert_explanations_hold(
-    text: &str,
-    settings: &[&str],
-    cases: usize,
-    rerun: &dyn Fn(&str) -> bool,
-) {
+/// Checks the explanations of all cases with stale reads, of which there must be `cases`.
+fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let scenario = load_with(text, &settings);
-    let mut tried = 0;
+
     let stale = each_case(&scenario, |why, history, reads| {
         let answered = rows(why.trial_context.case, history, WriteEnd::Return);
         let committed = rows(why.trial_context.case, history, WriteEnd::Commit);
         for read in reads {
             check(why, read, &answered, &committed);
-            if rerun(&why.trial_context.case.label) {
-                let label = &why.trial_context.case.label;
-                // Systems have a text each; variants share that of their scenario.
-                let own = scenario
-                    .variants
-                    .iter()
-                    .find(|variant| variant.name == *label);
-                let text = own
-                    .filter(|_| scenario.merged_toml.is_empty())
-                    .map_or(&scenario.merged_toml, |own| &own.merged_toml);
-                for trialled in trials_of(read) {
-                    holds(text, why, read, trialled);
-                    tried += 1;
-                }
-            }
         }
     });
     assert_eq!(stale, cases);
-    assert!(tried > 5, "{tried}");
 }
 
 #[test]
 #[ignore = "slow: 8 s"]
 fn user_preferences() {
-    // Without the limits of the service, all changes are tested.
-    let settings = ["horizon=9min", "namespace.kv.limits=off"];
-    assert_explanations_hold(&text("user-preferences"), &settings, 1, &|_| true);
+    let settings = ["horizon=9min"];
+    assert_explanations_hold(&text("user-preferences"), &settings, 1);
 }
 
 /// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for
@@ -408,7 +299,7 @@ fn user_preferences() {
 #[test]
 #[ignore = "slow: 5 s"]
 fn quorum_n_r_w() {
-    assert_explanations_hold(&text("quorum-n-r-w"), &[], 3, &|_| true);
+    assert_explanations_hold(&text("quorum-n-r-w"), &[], 3);
 }
 
 /// From a minute before the outage to its end, for all seventeen policies. The six strongly
@@ -416,15 +307,6 @@ fn quorum_n_r_w() {
 #[test]
 #[ignore = "slow: 31 s"]
 fn policies_side_by_side() {
-    let some = [
-        "alibaba-esa",
-        "tao",
-        "turso-embedded",
-        "corrosion",
-        "cosmos-session",
-    ];
     let settings = ["warmup=190s", "horizon=255s"];
-    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10, &|case| {
-        some.contains(&case)
-    });
+    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10);
 }

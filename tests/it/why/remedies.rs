@@ -1,90 +1,327 @@
-//! Stale reads with known remedies: `why` tests them, and they work.
+//! `why` ranks remedies by their effect on all reads.
+
+use serde_json::Value;
 
 use crate::edgelag::Folder;
 
-/// The outcomes of a tested change for all explained reads, and the sentences about them.
-fn explained(text: &str, trace: &str, change: &str) -> (Vec<String>, String) {
-    let folder = Folder::empty().file("s.toml", text).file("t.csv", trace);
-    let output = folder
-        .edgelag("why s.toml --format json")
-        .run()
-        .exits(0)
-        .stdout();
-    let found: serde_json::Value = serde_json::from_str(&output).unwrap();
-    let reads = found["reads"].as_array().unwrap();
-    let tried = reads
-        .iter()
-        .flat_map(|read| read["counterfactuals"].as_array().unwrap());
-    let outcomes = tried.filter(|it| it["what"] == change).map(|it| {
-        let trials = it["trials"].as_array().unwrap();
-        trials.first().unwrap()["outcome"]
-            .as_str()
-            .unwrap()
-            .to_owned()
-    });
-    (outcomes.collect(), output)
+/// What `why` says about remedies.
+struct Remedies(Value);
+
+impl Remedies {
+    fn of(text: &str) -> Remedies {
+        Remedies::in_folder(&Folder::empty().file("s.toml", text))
+    }
+
+    fn in_folder(folder: &Folder) -> Remedies {
+        let ran = folder.edgelag("why s.toml --format json").run().exits(0);
+        let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
+        Remedies(json["remedies"].clone())
+    }
+
+    fn tested(&self) -> &[Value] {
+        self.0["tested"].as_array().unwrap()
+    }
+
+    fn names(&self) -> Vec<&str> {
+        let tested = self.tested().iter();
+        tested.map(|one| one["remedy"].as_str().unwrap()).collect()
+    }
+
+    #[track_caller]
+    fn get(&self, name: &str) -> &Value {
+        let found = self.tested().iter().find(|one| one["remedy"] == name);
+        found.unwrap_or_else(|| panic!("no `{name}` in {:?}", self.names()))
+    }
+
+    /// The share of stale reads with a remedy, relative to the share without it.
+    #[track_caller]
+    fn remaining(&self, name: &str) -> f64 {
+        let stale = &self.get(name)["stale"];
+        number(&stale["after"]["value"]) / number(&stale["before"]["value"])
+    }
+
+    #[track_caller]
+    fn costs(&self, name: &str) -> Vec<&str> {
+        let costs = self.get(name)["costs"].as_array().unwrap().iter();
+        costs.map(|cost| cost["figure"].as_str().unwrap()).collect()
+    }
+
+    #[track_caller]
+    fn assert_helps(&self, name: &str) {
+        assert_eq!(self.get(name)["effect"], "helps", "{}", self.get(name));
+    }
+
+    fn verdict(&self) -> &str {
+        self.0["verdict"].as_str().unwrap()
+    }
 }
 
-/// One key, read 5 times a second and written every 10 s, without network delays.
-fn scenario(more: &str) -> String {
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap()
+}
+
+/// Asserts that an estimate is within twice its half-width, about four standard errors, of a value.
+#[track_caller]
+fn assert_agrees(estimate: &Value, expected: f64) {
+    let width = number(&estimate["ci_hi"]) - number(&estimate["ci_lo"]);
+    let error = (number(&estimate["value"]) - expected).abs();
+    assert!(
+        error < width && width < 0.25 * expected,
+        "{estimate} {expected}"
+    );
+}
+
+/// One replica, readers and writers in one city.
+fn one_city(horizon: &str, namespace: &str, reads: &str, writes: &str) -> String {
+    format!(
+        "horizon = '{horizon}'\n[namespace.kv]\nreplicas = ['IAD']\nreplication.single = {{}}\n\
+         {namespace}\n[client.readers]\nat = ['IAD']\nnamespace = 'kv'\n\
+         arrivals.poisson = '{reads}'\n[client.writers]\nat = ['IAD']\nnamespace = 'kv'\n\
+         arrivals.poisson = '{writes}'\nmix.write = 1\n"
+    )
+}
+
+/// With Poisson reads (λ) and writes (μ) of a key, each fetch is followed by λT hits, of which
+/// those after the first write are stale: the share is λ(T − (1 − e^(−μT))/μ) / (1 + λT).
+#[test]
+fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
+    let text = one_city(
+        "2h",
+        "keys.count = 10\ncache.edge.ttl = '300s'",
+        "5/s",
+        "10/h",
+    );
+    let stale = |ttl: f64| {
+        let reads = 0.5;
+        let writes = 1.0 / 3_600.0;
+        reads * (ttl - (1.0 - f64::exp(-writes * ttl)) / writes) / (1.0 + reads * ttl)
+    };
+
+    let remedies = Remedies::of(&format!("trials = 80\n{text}"));
+    assert_eq!(
+        remedies.names(),
+        [
+            "purge on each write",
+            "write-through",
+            "TTL 30 s",
+            "TTL 2.5 min"
+        ]
+    );
+    assert_agrees(&remedies.0["stale"], stale(300.0));
+    assert_agrees(&remedies.get("TTL 2.5 min")["stale"]["after"], stale(150.0));
+    assert_agrees(&remedies.get("TTL 30 s")["stale"]["after"], stale(30.0));
+    assert!(remedies.remaining("purge on each write") < 0.001);
+
+    // A key is fetched once in 1/λ + T: every 302 s, or every 32 s. One purge in an hour adds 4 %.
+    assert!(remedies.costs("TTL 30 s").contains(&"origin"));
+    assert!(!remedies.costs("purge on each write").contains(&"origin"));
+    assert!(!remedies.costs("TTL 30 s").contains(&"write.p99"));
+}
+
+/// The cache refreshes after 5 min and expires after an hour. The settings are valid, and a run
+/// with them has the stale reads that `why` states.
+#[test]
+fn a_ttl_is_shortened_with_its_refresh() {
+    let cache = "keys.count = 500\ncache.edge = { ttl = '1h', refresh_ahead = '55min' }";
+    let text = one_city("12h", cache, "0.5/s", "500/d");
+
+    let remedies = Remedies::of(&text);
+    remedies.assert_helps("TTL 6 min");
+    let tenth = remedies.get("TTL 6 min");
+    let settings = [
+        "namespace.kv.cache.edge.ttl=360s",
+        "namespace.kv.cache.edge.refresh_ahead=330s",
+    ];
+    assert_eq!(tenth["settings"], serde_json::json!(settings));
+
+    let options = edgelag::Options::new().set(settings[0]).set(settings[1]);
+    let results = edgelag::run(&text, &options.seed(99).trials(300)).unwrap();
+    let query = results.metric(edgelag::Metric::StaleRate);
+    let run = query.op(edgelag::Op::Read).estimate().unwrap();
+    let stated = number(&tenth["stale"]["after"]["value"]);
+    assert!((stated / run.value - 1.0).abs() < 0.25, "{stated} {run}");
+}
+
+/// Edges are purged, and fetch the old value again from an upper cache that keeps it for 60 s. The
+/// edge then keeps it until the next write, for 20 min on average.
+#[test]
+fn a_second_purge_comes_after_the_upper_cache_has_expired() {
+    let caches = "keys.count = 20\ncache.upper = { ttl = '60s', at = ['IAD'] }\n\
+                  cache.edge = { ttl = '1h', purge.by = 'key' }";
+    let remedies = Remedies::of(&one_city("6h", caches, "2/s", "60/h"));
+
+    remedies.assert_helps("second purge after 61 s");
+    assert!(remedies.remaining("second purge after 61 s") < 0.15);
+    remedies.assert_helps("purge the upper cache too");
+}
+
+/// A primary with backups that lag by 2 s, and users in all three cities.
+fn backups(more: &str) -> String {
+    format!(
+        "horizon = '60s'\nnetwork.rtt.constant = '80ms'\n[namespace.kv]\nkeys.count = 20\n\
+         replicas = ['IAD', 'FRA', 'SIN']\n\
+         replication.primary-backup = {{ primary = 'IAD', lag.constant = '2s' }}\n\
+         [client.users]\nat = ['IAD', 'FRA', 'SIN']\nnamespace = 'kv'\n\
+         arrivals.poisson = '20/s'\nmix = {{ read = 0.97, write = 0.03 }}\n{more}"
+    )
+}
+
+/// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
+/// a round trip, and writes the lag. A token keeps a user's own writes from being missed.
+#[test]
+fn remedies_for_lagging_backups_have_their_costs() {
+    let sessions = "sessions = { users = 50, read_back = { at = 'SIN', after.constant = '0.1s' } }";
+    let remedies = Remedies::of(&backups(sessions));
+
+    assert!(remedies.remaining("read at the primary") == 0.0);
+    assert!(remedies.costs("read at the primary").contains(&"read.p50"));
+    assert!(remedies.remaining("wait for all replicas") == 0.0);
+    assert_eq!(
+        remedies.costs("wait for all replicas"),
+        ["write.p50", "write.p99"]
+    );
+
+    remedies.assert_helps("wait for one backup");
+    remedies.assert_helps("lag bounded to 200 ms");
+    remedies.assert_helps("session token");
+    assert_eq!(
+        remedies.get("session token")["own_missed"]["after"]["value"],
+        0.0
+    );
+
+    // Nobody can set a lag of zero, so it comes after all settings that help.
+    assert_eq!(remedies.names().last(), Some(&"no replication lag"));
+}
+
+/// While a backup is down, no write can wait for all replicas. While the primary is down, no read
+/// can be answered there.
+#[test]
+fn a_remedy_with_which_operations_fail_is_not_advised() {
+    for (down, remedy) in [
+        ("SIN", "wait for all replicas"),
+        ("IAD", "read at the primary"),
+    ] {
+        let outage = format!(
+            "timeout = '5s'\noutages = [{{ replicas = ['{down}'], at = '20s', for = '30s' }}]\n\
+             [client.users]"
+        );
+        let remedies = Remedies::of(&backups("").replace("[client.users]", &outage));
+
+        assert_eq!(
+            remedies.get(remedy)["effect"],
+            "fails",
+            "{}",
+            remedies.get(remedy)
+        );
+        assert!(!remedies.verdict().contains(remedy));
+    }
+}
+
+/// No writer is at the location of the cache, so write-through changes nothing.
+#[test]
+fn a_remedy_without_an_effect_is_not_advised() {
+    let text = one_city(
+        "60s",
+        "keys.count = 5\ncache.edge.ttl = '5s'",
+        "50/s",
+        "1/s",
+    );
+    let text = text.replace(
+        "[client.readers]\nat = ['IAD']",
+        "[client.readers]\nat = ['FRA']",
+    );
+
+    let remedies = Remedies::of(&text);
+    assert_eq!(remedies.get("write-through")["effect"], "unclear");
+    assert_eq!(remedies.names().last(), Some(&"write-through"));
+}
+
+/// Customers of Workers KV choose a TTL of at least 30 s. Those of Fastly's store choose nothing.
+#[test]
+fn customers_of_a_service_get_only_what_they_can_set() {
+    let of_preset = |name: &str, more: &str| {
+        Remedies::of(&format!(
+            "extends = 'preset:{name}'\nhorizon = '2min'\nlocations.edges = ['IAD', 'FRA']\n\
+             client.users.mix = {{ read = 0.95, update = 0.05 }}\n{more}"
+        ))
+    };
+
+    let workers = of_preset("workers-kv", "");
+    assert_eq!(workers.names(), ["TTL 30 s"]);
+    assert!(number(&workers.0["not_allowed"]) > 0.0);
+
+    let at_minimum = of_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
+    for remedies in [at_minimum, of_preset("fastly-kv", "")] {
+        assert!(remedies.tested().is_empty());
+        assert!(
+            remedies.verdict().contains("can set nothing"),
+            "{}",
+            remedies.0
+        );
+    }
+}
+
+/// A token is invalid with quorums. It is named instead of being dropped.
+#[test]
+fn a_remedy_that_conflicts_with_the_scenario_is_named() {
+    let policy = "primary-backup = { primary = 'IAD', lag.constant = '2s' }";
+    let text = backups("sessions.users = 10").replace(policy, "quorum = { r = 1, w = 1 }");
+
+    let remedies = Remedies::of(&text);
+    assert_eq!(remedies.0["invalid"], serde_json::json!(["session token"]));
+    assert!(remedies.remaining("R = 3") == 0.0 && remedies.remaining("W = 3") == 0.0);
+}
+
+/// Twenty keys, each read 5 times a second, without network delays.
+fn without_delays(more: &str) -> String {
     format!(
         "trials = 1\nwarmup = '5s'\nhorizon = '60s'\n\
          locations.own = {{ app = {{}}, db = {{}} }}\nnetwork.rtt.constant = '0s'\n\
-         [namespace.kv]\nkeys.count = 1\nreplicas = ['db']\nreplication.single = {{}}\n{more}\n\
-         [client.readers]\nat = ['app']\nnamespace = 'kv'\narrivals.poisson = '5/s'\n"
+         [namespace.kv]\nkeys.count = 20\nreplicas = ['db']\nreplication.single = {{}}\n{more}\n\
+         [client.readers]\nat = ['app']\nnamespace = 'kv'\narrivals.poisson = '100/s'\n"
     )
 }
 
 const WRITER: &str =
-    "[client.writer]\nat = ['db']\nnamespace = 'kv'\narrivals.every = '10s'\nmix.write = 1\n";
+    "[client.writer]\nat = ['db']\nnamespace = 'kv'\narrivals.poisson = '4/s'\nmix.write = 1\n";
+
+/// The reads go to a copy that a stream of changes feeds.
+fn fed(source: &str) -> String {
+    let namespaces = format!(
+        "source = {{ namespace = 'db', {source} }}\n[namespace.db]\nkeys.count = 20\n\
+         replicas = ['db']\nreplication.single = {{}}"
+    );
+    without_delays(&namespaces) + &WRITER.replace("'kv'", "'db'")
+}
 
 #[test]
-fn remedies_of_stale_reads_are_tested() {
-    let late = "ttl = '1d', stale_while_revalidate = '1d', purge.soft = true";
-    let soft = scenario(&format!("cache.edge = {{ {late} }}")) + WRITER;
-    // Refreshes fail at once while the replica is down. 100 keys are read once a second each, and
-    // each is written every 50 s.
-    let outage = scenario("cache.edge = { ttl = '2s', stale_if_error = '1d' }")
-        + WRITER
-        + "[fault.outage]\nwhat.store-down.namespaces = ['kv']\nat = '30s'\nfor = '20s'\n\
-           noticed_after = '0s'\n";
-    let outage = outage
-        .replace("count = 1", "count = 100")
-        .replace("'5/s'", "'100/s'")
-        .replace("'10s'", "'500ms'");
-    let fed = |source: &str| {
-        let source =
-            format!("source = {{ namespace = 'db', {source} }}\n[namespace.db]\nkeys.count = 1\n");
-        scenario(&(source + "replicas = ['db']\nreplication.single = {}"))
-            + &WRITER.replace("'kv'", "'db'")
-    };
-    let paused = fed("batch = '0s'")
-        + "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '20s'\nfor = '25s'\n";
-    for (text, change, sentence) in [
-        (&soft, "hard_purge", "that a purge had marked as expired"),
-        (
-            &outage,
-            "no_fault",
-            "because the replicas were known to be unavailable",
-        ),
-        (&paused, "no_fault", "Without the fault `consumer`: fresh"),
-        (
-            &fed("lag.exponential.mean = '3s'"),
-            "no_change_lag",
-            "Without the lag of the stream of changes: fresh",
-        ),
-        (
-            &fed("batch = '6s'"),
-            "change_batch",
-            "batch interval of changes",
-        ),
+fn each_mechanism_has_its_remedy() {
+    let soft = "cache.edge = { ttl = '1d', stale_while_revalidate = '1d', purge.soft = true }";
+    let if_error = "cache.edge = { ttl = '2s', stale_if_error = '1d' }";
+    let outage = "[fault.outage]\nwhat.store-down.namespaces = ['kv']\nat = '30s'\nfor = '20s'\n\
+                  noticed_after = '0s'\n";
+    let paused =
+        "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '20s'\nfor = '25s'\n";
+    let overtaking = "lag.exponential.mean = '3s', unordered = true, overwrites = true";
+    let race = "cache.edge = { ttl = '1d', purge = {} }";
+    let slow_answers =
+        "network = { rtt.constant = '0s', legs.response.exponential.mean = '200ms' }";
+    let race = without_delays(race).replace("network.rtt.constant = '0s'", slow_answers);
+
+    for (text, remedy) in [
+        (without_delays(soft) + WRITER, "hard purges"),
+        (race + WRITER, "purges cancel fetches"),
+        (fed("batch = '0s'") + paused, "no fault `consumer`"),
+        (fed("batch = '6s'"), "send changes every 600 ms"),
+        (fed(overtaking), "compare versions"),
+        (fed(overtaking), "no lag of changes"),
     ] {
-        let (outcomes, output) = explained(text, "", change);
-        assert!(
-            outcomes.contains(&"fresh".to_owned()) && output.contains(sentence),
-            "{change}: {output}"
-        );
+        Remedies::of(&text).assert_helps(remedy);
     }
+
+    // Without the old values, reads fail during the outage.
+    let remedies = Remedies::of(&(without_delays(if_error) + WRITER + outage));
+    assert_ne!(remedies.get("no stale-if-error")["effect"], "helps");
 }
 
 /// As in `by_hand`: a replica misses a delete, whose tombstone expires before the repair.
@@ -98,10 +335,44 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
                 outages = [{ replicas = ['c'], at = '50s', for = '60s' }]\n[client.users]\n\
                 at = ['a', 'b']\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0' }\n";
     let trace = "time,location,op,key\n10,a,set,x\n60,a,delete,x\n199,a,get,x\n201,a,get,x\n";
-    let (outcomes, output) = explained(text, trace, "lasting_tombstones");
-    assert_eq!(outcomes, ["fresh"], "{output}");
+    let folder = Folder::empty().file("s.toml", text).file("t.csv", trace);
+
+    Remedies::in_folder(&folder).assert_helps("keep tombstones");
+    let table = folder.text("results/s/why.csv");
     assert!(
-        output.contains("The tombstone of the delete had expired, so c sent the old value back to"),
-        "{output}"
+        table.contains("The tombstone of the delete had expired, so c sent the old value back to"),
+        "{table}"
     );
+}
+
+/// The library gives the answer of the command, on any number of threads, and typed errors.
+#[test]
+fn the_library_ranks_as_the_command_does() {
+    use edgelag::{Error, Options, WhyError, WhyQuery};
+
+    let text = one_city(
+        "60s",
+        "keys.count = 5\ncache.edge.ttl = '5s'",
+        "50/s",
+        "1/s",
+    );
+    let options = Options::new().threads(1);
+    let diagnosis = edgelag::why(&text, &WhyQuery::default(), &options).unwrap();
+
+    let json: Value = serde_json::from_str(diagnosis.json()).unwrap();
+    assert_eq!(json["remedies"], Remedies::of(&text).0);
+    assert_eq!(
+        json["remedies"]["tested"][0]["remedy"],
+        diagnosis.best().unwrap().name
+    );
+
+    let query = WhyQuery {
+        key: Some("5".to_owned()),
+        ..WhyQuery::default()
+    };
+    let error = edgelag::why(&text, &query, &options).unwrap_err();
+    assert!(matches!(
+        error,
+        Error::Why(WhyError::UnknownKey { keys: 5, .. })
+    ));
 }

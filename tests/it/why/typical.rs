@@ -21,14 +21,14 @@ fn a_run_explains_a_stale_read_under_any_policy() {
     assert!(explained > 30, "{explained}");
 }
 
-/// The page shows the diagram, and says how to test changes.
+/// The page shows the diagram, and says how to rank remedies.
 #[test]
 fn the_page_of_a_run_shows_a_diagram() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
     let table = folder.text("results/small/why.csv");
     assert!(table.contains("A typical one of the first "), "{table}");
-    assert!(!table.contains("counterfactual"));
+    assert!(!table.contains(",remedy,"));
     let page = folder.text("results/small/report.html");
     assert!(page.contains("data-file=\"why-1.svg\"") && page.contains("edgelag why"));
     let strict = folder

@@ -10,7 +10,7 @@ function explanationText(read, { events, changes, advice }) {
   return [
     `Stale read of ${JSON.stringify(read.key)} in ${read.location}: ${returned} instead of version ${read.newest} (${read.cause}).`,
     ...list("What happened:", events),
-    ...list("With other settings and in other cities:", changes),
+    ...list("With other settings:", changes),
     ...list("What you can do:", advice),
   ].join("\n");
 }

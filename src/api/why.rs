@@ -1,0 +1,167 @@
+//! Ranks the remedies for stale reads, and explains some of these reads.
+
+use edgelag_core::base::parallel::Pool;
+use edgelag_experiment::RunError;
+use edgelag_experiment::why::{Effect, FigureChange, RecordedTrial, TestedRemedy, WhyQuery};
+use edgelag_report::why::{Story, Why, remedy_label, without_stale_reads};
+
+use crate::run::{Progress, load};
+use crate::{Error, Options};
+
+/// Why reads are stale, and what helps. It prints as `edgelag why` does.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Diagnosis {
+    /// The tested remedies: first those that help, the one that leaves the fewest stale reads
+    /// first. Empty if no selected read is stale.
+    pub remedies: Vec<Remedy>,
+    /// What happened to each explained read.
+    pub reads: Vec<Story>,
+    text: String,
+    json: String,
+}
+
+/// A change of the scenario, and what it does to all reads of a namespace.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Remedy {
+    /// What is changed, in words: `purge on each write`, `TTL 30 s`.
+    pub name: String,
+    /// The edits that apply it, for [`Options::set`].
+    pub settings: Vec<String>,
+    /// Whether it helps.
+    pub effect: Effect,
+    /// Whether it helps and can be set, unlike the absence of a fault or of a lag.
+    pub is_recommended: bool,
+    /// The share of stale reads, 0 to 1; `None` if no read is answered with the remedy.
+    pub stale: Option<Change>,
+    /// The figures that clearly get worse, the gravest first.
+    pub costs: Vec<Change>,
+}
+
+/// A figure without and with a remedy: a share from 0 to 1, seconds, dollars a month, or a rate
+/// per second.
+#[derive(Clone, PartialEq, Debug)]
+#[non_exhaustive]
+pub struct Change {
+    /// The name of the figure, as in goals: `stale`, `read.p99`.
+    pub figure: String,
+    /// Its value without the remedy.
+    pub before: f64,
+    /// Its value with the remedy.
+    pub after: f64,
+}
+
+/// Explains the stale reads that `query` selects in the scenario `text`, and ranks the remedies by
+/// their effect on all reads, as `edgelag why` does.
+///
+/// This takes a few seconds, or about as long as four runs. Results do not depend on the number of
+/// threads.
+///
+/// ```
+/// # use edgelag_api as edgelag;
+/// use edgelag::{Options, WhyQuery};
+///
+/// let scenario = r#"
+///     horizon = "1min"
+///     [namespace.kv]
+///     keys.count = 10
+///     replicas = ["IAD"]
+///     replication.single = {}
+///     cache.edge.ttl = "10s"
+///     [client.users]
+///     at = ["FRA", "SIN"]
+///     namespace = "kv"
+///     arrivals.poisson = "20/s"
+///     mix = { read = 0.95, write = 0.05 }
+/// "#;
+/// let diagnosis = edgelag::why(scenario, &WhyQuery::default(), &Options::new())?;
+///
+/// let best = diagnosis.best().expect("a remedy helps");
+/// assert_eq!(best.name, "purge on each write");
+/// println!("{diagnosis}");
+/// # Ok::<(), edgelag::Error>(())
+/// ```
+///
+/// # Errors
+/// The scenario is wrong, the query selects something that it lacks, its trial cannot be recorded,
+/// or the progress function stops the work.
+pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis, Error> {
+    let scenario = load(text, options)?.scenario;
+    let trial = RecordedTrial::find(&scenario, query)?;
+
+    let files = |name: &str| options.file_named(name);
+    let trial_context = trial.context(&files);
+    let reads = trial.explain(&trial_context);
+    let mut why = Why {
+        scenario: options.scenario_name(),
+        trial_context,
+        reads: &reads,
+        remedies: None,
+    };
+    let Some(first_read) = reads.first() else {
+        let text = without_stale_reads(&scenario, query, &trial);
+        return Ok(Diagnosis::new(&why, text));
+    };
+
+    let plan = trial.plan_remedies(&trial_context, first_read);
+    let progress = Progress::of_trials(options, plan.total_trials() as f64);
+    let pool = Pool::new(options.thread_count()).map_err(RunError::from)?;
+    let ranking = pool.install(|| plan.rank(&|trials| progress.add(trials)));
+    let ranking = ranking.ok_or(Error::Stopped)?;
+
+    why.remedies = Some(&ranking);
+    Ok(Diagnosis::new(&why, why.to_text(&scenario.title, &trial)))
+}
+
+impl Diagnosis {
+    fn new(why: &Why, text: String) -> Diagnosis {
+        let tested = why.remedies.iter().flat_map(|ranking| &ranking.tested);
+        Diagnosis {
+            remedies: tested.map(Remedy::new).collect(),
+            reads: why.reads.iter().map(|read| why.story(read)).collect(),
+            text,
+            json: why.to_json(),
+        }
+    }
+
+    /// The recommended remedy that leaves the fewest stale reads, if there is one.
+    pub fn best(&self) -> Option<&Remedy> {
+        self.remedies.iter().find(|remedy| remedy.is_recommended)
+    }
+
+    /// The output of `edgelag why --format json`. It also has the confidence intervals, and the
+    /// remedies that were left out.
+    pub fn json(&self) -> &str {
+        &self.json
+    }
+}
+
+impl std::fmt::Display for Diagnosis {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter) -> std::fmt::Result {
+        formatter.write_str(&self.text)
+    }
+}
+
+impl Remedy {
+    fn new(tested: &TestedRemedy) -> Remedy {
+        Remedy {
+            name: remedy_label(&tested.remedy),
+            settings: tested.settings.clone(),
+            effect: tested.effect,
+            is_recommended: tested.is_recommended(),
+            stale: tested.stale.as_ref().map(Change::new),
+            costs: tested.costs.iter().map(Change::new).collect(),
+        }
+    }
+}
+
+impl Change {
+    fn new(change: &FigureChange) -> Change {
+        Change {
+            figure: change.figure.name(),
+            before: change.before.value,
+            after: change.after.value,
+        }
+    }
+}

@@ -1,0 +1,582 @@
+//! Lists the remedies that are worth a test in a namespace, each with the settings that apply it.
+
+use super::explanation::TrialContext;
+use super::facts::ReadHistory;
+use super::remedy::{Remedy, Timer};
+use edgelag_core::base::{NamespaceIx, Probability, Span};
+use edgelag_core::case::{Adjustable, Namespace};
+use edgelag_core::model::cache::{PurgeSpec, TierSpec};
+use edgelag_core::model::replication::{
+    Ack, BackupMode, Bounds, ConsensusRead, FanOut, PrimaryBackupSpec, QuorumSpec, ReadFrom,
+    ReplicationSpec,
+};
+use edgelag_core::truth::Cause;
+use edgelag_scenario::{SingleCase, quoted};
+use edgelag_world::History;
+
+/// A duration is tested at a tenth and at a half of its value.
+const DIVISORS: [u64; 2] = [10, 2];
+
+const SECOND: Span = Span::from_nanos(1_000_000_000);
+
+/// A second purge has to come after a lagging replica has received the write. Lags of up to a few
+/// seconds are usual.
+const AFTER_LAG: Span = Span::from_nanos(5_000_000_000);
+
+const PURGE_BY_KEY: &str = "purge={ by = \"key\" }";
+
+/// A remedy that has not been tested yet.
+pub(super) struct Candidate {
+    pub(super) remedy: Remedy,
+    /// Assignments, as for `--set`.
+    pub(super) settings: Vec<String>,
+}
+
+/// The remedies for the namespace of a stale read. Those for the part of the system that made this
+/// read stale come first, because the last ones may not be tested.
+pub(super) fn candidates(
+    context: &TrialContext,
+    history: &History,
+    read: &ReadHistory,
+) -> Vec<Candidate> {
+    let mut list = CandidateList::new(context, history, read);
+
+    let is_from_cache = read.value_path.edge.is_some() || read.value_path.upper.is_some();
+    list.add_change_stream();
+    list.add_local_cache();
+    if is_from_cache && read.cause != Cause::ReplicaBehind {
+        list.add_shared_caches();
+        list.add_replication();
+    } else {
+        list.add_replication();
+        list.add_shared_caches();
+    }
+    list.add_clients();
+    list.add_faults();
+
+    let mut candidates = list.candidates;
+    candidates.sort_by_key(|candidate| candidate.remedy.is_hypothetical());
+    candidates
+}
+
+struct CandidateList<'a> {
+    context: &'a TrialContext<'a>,
+    scenario: &'a SingleCase,
+    read: &'a ReadHistory,
+    namespace_index: NamespaceIx,
+    namespace: &'a Namespace,
+    /// The dotted key of the namespace in the scenario.
+    path: String,
+    /// The causes of all stale reads of the namespace in the trial.
+    causes: Vec<Cause>,
+    candidates: Vec<Candidate>,
+}
+
+/// A tier of shared caches.
+#[derive(Clone, Copy)]
+struct CacheTier<'a> {
+    /// Its key below `cache`.
+    name: &'static str,
+    rules: &'a TierSpec,
+}
+
+impl<'a> CandidateList<'a> {
+    fn new(context: &'a TrialContext<'a>, history: &History, read: &'a ReadHistory) -> Self {
+        let namespace_index = read.read.namespace;
+        let namespace = &context.case.namespaces[namespace_index];
+
+        let mut causes = Vec::new();
+        for record in &history.records {
+            if record.namespace == namespace_index
+                && let Some(cause) = record.cause
+                && !causes.contains(&cause)
+            {
+                causes.push(cause);
+            }
+        }
+
+        CandidateList {
+            context,
+            scenario: context.single_case,
+            read,
+            namespace_index,
+            namespace,
+            path: format!("namespace.{}", quoted(&namespace.name)),
+            causes,
+            candidates: Vec::new(),
+        }
+    }
+
+    /// Adds a remedy with settings whose keys are relative to the namespace. Without settings,
+    /// there is nothing to change, and nothing is added.
+    fn add_all(&mut self, remedy: Remedy, settings: &[String]) {
+        let settings = settings
+            .iter()
+            .map(|setting| format!("{}.{setting}", self.path))
+            .collect();
+        self.add_with_full_keys(remedy, settings);
+    }
+
+    fn add(&mut self, remedy: Remedy, setting: &str) {
+        self.add_all(remedy, &[setting.to_owned()]);
+    }
+
+    fn add_with_full_keys(&mut self, remedy: Remedy, settings: Vec<String>) {
+        let is_known = self.candidates.iter().any(|other| other.remedy == remedy);
+        if !settings.is_empty() && !is_known {
+            self.candidates.push(Candidate { remedy, settings });
+        }
+    }
+
+    /// Adds shorter values of the duration at `key`.
+    fn add_shorter(&mut self, timer: Timer, key: &str, current: Span) {
+        for value in shorter_values(current) {
+            let setting = format!("{key}={}", toml_duration(value));
+            self.add(Remedy::Shorten(timer, value), &setting);
+        }
+    }
+
+    /// The value of a key below the namespace; `None` if the scenario does not set it.
+    fn value_at<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
+        self.scenario.read(&format!("{}.{key}", self.path))
+    }
+
+    fn toml_at(&self, key: &str) -> Option<String> {
+        self.scenario.toml_at(&format!("{}.{key}", self.path))
+    }
+
+    fn add_change_stream(&mut self) {
+        if self.value_at("source.overwrites") == Some(true) {
+            self.add(Remedy::CompareVersions, "source.overwrites=false");
+        }
+        if let Some(batch) = self.value_at("source.batch") {
+            self.add_shorter(Timer::ChangeBatch, "source.batch", batch);
+        }
+        if self.toml_at("source.lag").is_some() {
+            self.add(Remedy::NoChangeLag, "source.lag={ constant = \"0s\" }");
+        }
+    }
+
+    fn add_clients(&mut self) {
+        let when_behind = if self.namespace.capabilities.leader.is_some() {
+            "primary"
+        } else {
+            "wait"
+        };
+
+        let mut tokens = Vec::new();
+        let mut without_hedges = Vec::new();
+        for clients in self.context.case.clients(self.namespace_index) {
+            let path = format!("client.{}", quoted(&clients.name));
+            if clients.sessions.is_some() && clients.token.is_none() {
+                tokens.push(format!("{path}.token.when_behind={when_behind}"));
+            }
+            if clients.hedge.is_some() {
+                without_hedges.extend(self.scenario.assignment_to_remove(&path, "hedge"));
+            }
+        }
+        self.add_with_full_keys(Remedy::Token, tokens);
+        self.add_with_full_keys(Remedy::NoHedge, without_hedges);
+    }
+
+    fn add_faults(&mut self) {
+        for (_, fault) in self.context.case.faults_affecting(self.namespace_index) {
+            if let Some(setting) = self.scenario.assignment_to_remove("fault", &fault.name) {
+                self.add_with_full_keys(Remedy::NoFault(fault.name.clone()), vec![setting]);
+            }
+        }
+    }
+}
+
+/// Caches.
+impl<'a> CandidateList<'a> {
+    fn add_local_cache(&mut self) {
+        if let Some(local) = self.namespace.local {
+            self.add_shorter(Timer::LocalTtl, "cache.local.ttl", local.ttl);
+        }
+    }
+
+    fn add_shared_caches(&mut self) {
+        self.add_purges();
+        if !self.traces_set_ttls() {
+            self.add_edge_ttls();
+            self.add_upper_ttls();
+        }
+        self.add_cache_rules();
+
+        if self.namespace.upper.is_some() {
+            self.add_without_upper_tier();
+        }
+    }
+
+    fn edge(&self) -> Option<CacheTier<'a>> {
+        let rules = self.namespace.edge.as_ref()?;
+        Some(CacheTier {
+            name: "edge",
+            rules,
+        })
+    }
+
+    fn upper(&self) -> Option<CacheTier<'a>> {
+        let rules = &self.namespace.upper.as_ref()?.rules;
+        Some(CacheTier {
+            name: "upper",
+            rules,
+        })
+    }
+
+    fn tiers(&self) -> impl Iterator<Item = CacheTier<'a>> + use<'a> {
+        self.edge().into_iter().chain(self.upper())
+    }
+
+    /// Adds a remedy that has the same setting in each tier to which it applies.
+    fn add_to_tiers(&mut self, remedy: Remedy, setting: &str, applies: fn(&TierSpec) -> bool) {
+        let settings: Vec<String> = self
+            .tiers()
+            .filter(|tier| applies(tier.rules))
+            .map(|tier| tier.setting(setting))
+            .collect();
+        self.add_all(remedy, &settings);
+    }
+
+    /// Adds a remedy that changes each existing purge that has a weakness.
+    fn add_to_purges(&mut self, remedy: Remedy, setting: &str, is_weak: fn(&PurgeSpec) -> bool) {
+        let settings: Vec<String> = self
+            .tiers()
+            .filter(|tier| tier.rules.purge.as_ref().is_some_and(is_weak))
+            .map(|tier| tier.setting(setting))
+            .collect();
+        self.add_all(remedy, &settings);
+    }
+
+    fn add_purges(&mut self) {
+        let edge_is_purged = self.edge().is_some_and(|edge| edge.rules.purge.is_some());
+        let purge = if edge_is_purged {
+            Remedy::PurgeUpper
+        } else {
+            Remedy::Purge
+        };
+        self.add_to_tiers(purge, PURGE_BY_KEY, |rules| rules.purge.is_none());
+
+        let delay = self.delay_of_second_purge();
+        self.add_to_purges(
+            Remedy::SecondPurge(delay),
+            &format!("purge.repeat_after={}", toml_duration(delay)),
+            |purge| purge.repeat_after.is_none(),
+        );
+        self.add_to_purges(Remedy::HardPurge, "purge.soft=false", |purge| purge.soft);
+        self.add_to_purges(Remedy::PurgeLease, "purge.lease=true", |purge| !purge.lease);
+        self.add_reliable_purges();
+    }
+
+    /// A second purge helps once nothing behind the cache has the old value any more.
+    fn delay_of_second_purge(&self) -> Span {
+        if let Some(upper) = self.upper()
+            && upper.rules.purge.is_none()
+        {
+            return upper.rules.ttl.longest + SECOND;
+        }
+
+        let may_lag = self.namespace.placement.count() > 1;
+        if may_lag { AFTER_LAG } else { SECOND }
+    }
+
+    fn add_reliable_purges(&mut self) {
+        let mut settings = Vec::new();
+        for tier in self.tiers() {
+            let Some(purge) = &tier.rules.purge else {
+                continue;
+            };
+            if purge.may_be_lost() {
+                settings.push(tier.setting("purge.loss=0"));
+            }
+            if purge.delay.is_some() {
+                settings.push(tier.setting("purge.delay={ constant = \"0s\" }"));
+            }
+        }
+        self.add_all(Remedy::ReliablePurge, &settings);
+    }
+
+    /// Whether rows of a trace have TTLs. They replace those of the scenario, so a change of the
+    /// latter would have no effect.
+    fn traces_set_ttls(&self) -> bool {
+        let clients = self.context.case.clients(self.namespace_index);
+        clients
+            .filter_map(|clients| clients.trace.as_ref())
+            .any(|trace| trace.counts.with_ttl > 0)
+    }
+
+    fn add_edge_ttls(&mut self) {
+        let Some(edge) = self.edge() else { return };
+        let current = edge.rules.ttl.mean;
+        let minimum = self.namespace.min_ttl();
+
+        for mut ttl in shorter_values(current) {
+            // If the TTL is at its minimum already, the remedy stays, to be counted as not allowed.
+            if minimum < current {
+                ttl = ttl.max(minimum);
+            }
+            self.add_all(Remedy::Shorten(Timer::EdgeTtl, ttl), &edge.with_ttl(ttl));
+        }
+
+        // Elsewhere, to do without caches is too obvious to be worth a test.
+        let adjustable = self.namespace.adjustable().unwrap_or_default();
+        if adjustable.contains(&Adjustable::Bypass) {
+            self.add_bypass();
+        }
+
+        if self.causes.contains(&Cause::NegativeEntry)
+            && let Some(current) = edge.rules.negative_ttl
+        {
+            self.add_shorter(Timer::NegativeTtl, "cache.edge.negative_ttl", current);
+        }
+    }
+
+    fn add_upper_ttls(&mut self) {
+        let Some(upper) = self.upper() else { return };
+        for ttl in shorter_values(upper.rules.ttl.mean) {
+            self.add_all(Remedy::Shorten(Timer::UpperTtl, ttl), &upper.with_ttl(ttl));
+        }
+    }
+
+    fn add_bypass(&mut self) {
+        let mut settings = Vec::new();
+        for tier in self.tiers() {
+            settings.extend(tier.with_ttl(Span::ZERO));
+            if tier.rules.stale_while_revalidate > Span::ZERO {
+                settings.push(tier.setting("stale_while_revalidate=0s"));
+            }
+        }
+        self.add_all(Remedy::BypassCaches, &settings);
+    }
+
+    /// Switches off each feature of the caches that made a read stale, and switches on what may
+    /// help.
+    fn add_cache_rules(&mut self) {
+        if self.causes.contains(&Cause::Revalidating) {
+            self.add_to_tiers(
+                Remedy::NoStaleWhileRevalidate,
+                "stale_while_revalidate=0s",
+                |rules| rules.stale_while_revalidate > Span::ZERO,
+            );
+        }
+        if self.causes.contains(&Cause::StaleIfError) {
+            self.add_to_tiers(Remedy::NoStaleIfError, "stale_if_error=0s", |rules| {
+                rules.stale_if_error > Span::ZERO
+            });
+        }
+        if self.causes.contains(&Cause::NegativeEntry) {
+            self.add_to_tiers(Remedy::NoNegative, "negative=false", |rules| rules.negative);
+        }
+        if self.causes.contains(&Cause::Coalesced) {
+            self.add_to_tiers(Remedy::NoCoalescing, "coalesce=false", |rules| {
+                rules.coalesce
+            });
+        }
+
+        let Some(edge) = self.edge() else { return };
+        let mut clients = self.context.case.clients(self.namespace_index);
+        let values_expire =
+            self.read.missed.is_expiry || clients.any(|clients| clients.expires.is_some());
+        if values_expire && self.namespace.serves_expired {
+            self.add(Remedy::KnownExpiry, "cache.serves_expired=false");
+        }
+        if edge.rules.write_through < Probability::ONE {
+            self.add(Remedy::WriteThrough, "cache.edge.write_through=1");
+        }
+    }
+
+    /// A setting cannot remove a key, so this replaces the table of caches by its lower tiers.
+    fn add_without_upper_tier(&mut self) {
+        let cache = format!("{}.cache", self.path);
+        if let Some(setting) = self.scenario.assignment_to_remove(&cache, "upper") {
+            self.add_with_full_keys(Remedy::NoUpper, vec![setting]);
+        }
+    }
+}
+
+impl CacheTier<'_> {
+    /// A setting of this tier, relative to the namespace.
+    fn setting(self, setting: &str) -> String {
+        format!("cache.{}.{setting}", self.name)
+    }
+
+    /// The settings for a shorter TTL. A refresh before expiry that no longer fits keeps its share
+    /// of the TTL, and "not found" is kept no longer than a value.
+    fn with_ttl(self, ttl: Span) -> Vec<String> {
+        let mut settings = vec![self.setting(&format!("ttl={}", toml_duration(ttl)))];
+
+        let refresh_ahead = self.rules.refresh_ahead;
+        if refresh_ahead > Span::ZERO && refresh_ahead >= ttl {
+            let scaled = u128::from(refresh_ahead.as_nanos()) * u128::from(ttl.as_nanos())
+                / u128::from(self.rules.ttl.mean.as_nanos().max(1));
+            let scaled = round_down(scaled as u64, 3);
+            settings.push(self.setting(&format!("refresh_ahead={}", toml_duration(scaled))));
+        }
+
+        if self.rules.negative_ttl > Some(ttl) {
+            settings.push(self.setting(&format!("negative_ttl={}", toml_duration(ttl))));
+        }
+        settings
+    }
+}
+
+/// Replicas.
+impl CandidateList<'_> {
+    fn add_replication(&mut self) {
+        let Some(policy) = self.value_at::<ReplicationSpec>("replication") else {
+            return;
+        };
+
+        match &policy {
+            ReplicationSpec::Quorum(quorum) => self.add_quorum_sizes(quorum),
+            ReplicationSpec::PrimaryBackup(policy) => self.add_primary_backup(policy),
+            ReplicationSpec::MultiPrimary(policy) => {
+                self.add_fan_out("multi-primary", policy.fan_out);
+                self.add_without_lag("multi-primary");
+            }
+            ReplicationSpec::Consensus(policy) => {
+                if matches!(policy.reads, ConsensusRead::Local | ConsensusRead::Past(_)) {
+                    self.add_reads_at_leader();
+                }
+                if matches!(policy.reads, ConsensusRead::Local) {
+                    self.add_bounds("consensus", policy.bounds);
+                }
+            }
+            ReplicationSpec::Stores(stores) => {
+                if stores.ack != Ack::All && self.namespace.placement.count() > 1 {
+                    self.add(Remedy::WaitForAll, "replication.stores.ack=all");
+                }
+            }
+            ReplicationSpec::Gossip(_) => {
+                let key = "replication.gossip.every";
+                if let Some(interval) = self.value_at(key) {
+                    self.add_shorter(Timer::Gossip, key, interval);
+                }
+            }
+            ReplicationSpec::Single(_) | ReplicationSpec::Custom(_) => {}
+        }
+
+        self.add_lasting_tombstones();
+    }
+
+    /// For R and for W: the smallest value with which quorums overlap, and the next larger value.
+    fn add_quorum_sizes(&mut self, quorum: &QuorumSpec) {
+        let replicas = self.namespace.placement.count();
+        let copies = quorum.n.map_or(replicas, |copies| copies.min(replicas));
+
+        for size in larger_quorums(quorum.r, quorum.w, copies) {
+            let setting = format!("replication.quorum.r={size}");
+            self.add(Remedy::ReadQuorum(size), &setting);
+        }
+        for size in larger_quorums(quorum.w, quorum.r, copies) {
+            let setting = format!("replication.quorum.w={size}");
+            self.add(Remedy::WriteQuorum(size), &setting);
+        }
+    }
+
+    fn add_primary_backup(&mut self, policy: &PrimaryBackupSpec) {
+        let backups = self.namespace.placement.count() - 1;
+
+        if policy.read_from == ReadFrom::Nearest && backups > 0 {
+            let setting = "replication.primary-backup.read_from=primary";
+            self.add(Remedy::ReadAtPrimary, setting);
+            self.add_bounds("primary-backup", policy.bounds);
+        }
+        if policy.mode != BackupMode::Synchronous && backups > 0 {
+            let setting = "replication.primary-backup.mode=synchronous";
+            self.add(Remedy::WaitForAll, setting);
+        }
+        if policy.mode == BackupMode::Asynchronous && backups > 1 {
+            let setting = "replication.primary-backup.mode={ semi-synchronous = 1 }";
+            self.add(Remedy::WaitForBackup, setting);
+        }
+
+        self.add_fan_out("primary-backup", policy.fan_out);
+        self.add_without_lag("primary-backup");
+    }
+
+    /// Bounds are only valid for reads at followers, so they go.
+    fn add_reads_at_leader(&mut self) {
+        let policy = format!("{}.replication.consensus", self.path);
+        let mut settings = Vec::from_iter(self.scenario.assignment_to_remove(&policy, "bounds"));
+        settings.push(format!("{policy}.reads=lease"));
+        self.add_with_full_keys(Remedy::ReadAtLeader, settings);
+    }
+
+    /// Bounds the lag to a tenth of the present bound or, if that is less, of the lag of the read.
+    fn add_bounds(&mut self, policy: &str, bounds: Option<Bounds>) {
+        let overdue = self.read.overdue;
+        let bound = bounds.and_then(|bounds| bounds.age).unwrap_or(overdue);
+        let age = round_down(bound.min(overdue).as_nanos() / 10, 1);
+
+        if age > Span::ZERO {
+            let setting = format!("replication.{policy}.bounds.age={}", toml_duration(age));
+            self.add(Remedy::Bounds(age), &setting);
+        }
+    }
+
+    fn add_fan_out(&mut self, policy: &str, fan_out: FanOut) {
+        let path = format!("replication.{policy}.fan_out");
+        match fan_out {
+            FanOut::Pull(interval) => {
+                self.add_shorter(Timer::Pull, &format!("{path}.pull"), interval);
+            }
+            FanOut::Snapshot(interval) => {
+                self.add_shorter(Timer::Snapshot, &format!("{path}.snapshot"), interval);
+            }
+            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => {}
+        }
+    }
+
+    fn add_without_lag(&mut self, policy: &str) {
+        let key = format!("replication.{policy}.lag");
+        if self.toml_at(&key).is_some() {
+            self.add(Remedy::NoLag, &format!("{key}={{ constant = \"0s\" }}"));
+        }
+    }
+
+    fn add_lasting_tombstones(&mut self) {
+        let seconds = self.context.case.simulated_span().as_secs_f64().ceil();
+        for key in ["gossip.tombstones", "quorum.anti_entropy.tombstones"] {
+            let key = format!("replication.{key}");
+            if self.toml_at(&key).is_some() {
+                self.add(Remedy::LastingTombstones, &format!("{key}={seconds}s"));
+            }
+        }
+    }
+}
+
+/// Useful sizes above `size` for a quorum, if the other quorum has the size `other`.
+fn larger_quorums(size: u16, other: u16, copies: u16) -> impl Iterator<Item = u16> {
+    let overlapping = copies.saturating_sub(other) + 1;
+    [overlapping, size + 1]
+        .into_iter()
+        .filter(move |&larger| larger > size && larger <= copies)
+}
+
+/// The values at which a duration is tested, the shortest first.
+fn shorter_values(current: Span) -> impl Iterator<Item = Span> {
+    DIVISORS
+        .into_iter()
+        .map(move |divisor| round_down(current.as_nanos() / divisor, 3))
+        .filter(|&value| value > Span::ZERO)
+}
+
+/// Keeps only the first significant digits of a number of nanoseconds.
+fn round_down(nanos: u64, digits: u32) -> Span {
+    let all_digits = nanos.max(1).ilog10() + 1;
+    let step = 10u64.pow(all_digits.saturating_sub(digits));
+    Span::from_nanos(nanos / step * step)
+}
+
+/// A duration as a scenario writes it, without loss.
+fn toml_duration(span: Span) -> String {
+    let nanos = span.as_nanos();
+    for (size, unit) in [(1_000_000_000, "s"), (1_000_000, "ms"), (1_000, "us")] {
+        if nanos.is_multiple_of(size) {
+            return format!("{}{unit}", nanos / size);
+        }
+    }
+    format!("{nanos}ns")
+}

@@ -1,0 +1,203 @@
+//! Judges a remedy: compares the figures of a case without and with it, over the same trials.
+
+use crate::decision::figures::{FigureValue, Figures};
+use crate::trials::MAX_ANALYSES;
+use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_core::stats::{Estimate, InterimAnalyses, interim_difference};
+
+/// A share of stale reads has changed if it is this much lower or higher, relative to its value.
+const MIN_EFFECT: f64 = 0.05;
+
+/// Any other figure has changed if it is this much higher, relative to its value.
+const MIN_COST: f64 = 0.2;
+
+/// The figures that a remedy may make worse, the gravest first.
+const COSTS: [Figure; 10] = [
+    Figure::LostWrites,
+    Figure::FailedReads,
+    Figure::FailedWrites,
+    Figure::Busy,
+    Figure::READ_P50,
+    Figure::READ_P99,
+    Figure::WRITE_P50,
+    Figure::WRITE_P99,
+    Figure::Cost,
+    Figure::Origin,
+];
+
+edgelag_core::named! {
+    /// What a remedy does to all reads, from best to worst.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    pub enum Effect {
+        /// Clearly fewer reads are stale, of all reads or of those after a user's own write.
+        Helps = "helps",
+        /// Operations fail that were answered without it, or its queues overflow.
+        Fails = "fails",
+        /// The trials cannot tell its effect from none, or the effect is below a twentieth.
+        Unclear = "unclear",
+        /// Clearly more reads are stale.
+        Harms = "harms",
+    }
+}
+
+/// A figure without and with a remedy, over the whole run.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct FigureChange {
+    /// What is compared. It also gives the unit of the values.
+    pub figure: Figure,
+    /// The value without the remedy.
+    pub before: Estimate,
+    /// The value with the remedy.
+    pub after: Estimate,
+    /// The confidence interval of `after` minus `before`; `None` if the trials give none.
+    pub difference: Option<(f64, f64)>,
+}
+
+impl FigureChange {
+    fn rise(&self) -> f64 {
+        self.after.value - self.before.value
+    }
+
+    fn surely_rises(&self) -> bool {
+        self.difference.is_some_and(|(low, _)| low > 0.0)
+    }
+
+    fn is_clearly_lower(&self) -> bool {
+        let surely_falls = self.difference.is_some_and(|(_, high)| high < 0.0);
+        surely_falls && -self.rise() > MIN_EFFECT * self.before.value
+    }
+
+    fn is_clearly_higher(&self) -> bool {
+        self.surely_rises() && self.rise() > MIN_EFFECT * self.before.value
+    }
+
+    /// A rise is only put down to chance if an interval says so. Few operations give a high
+    /// percentile no upper bound, and that must not hide a cost.
+    fn is_cost(&self) -> bool {
+        let is_bounded = self
+            .difference
+            .is_some_and(|(low, high)| low.is_finite() && high.is_finite());
+
+        (self.surely_rises() || !is_bounded)
+            && self.rise() > MIN_COST * self.before.value
+            && self.after.value > self.figure.floor()
+    }
+}
+
+/// The figures of one namespace without and with a remedy.
+pub(super) struct BeforeAndAfter<'a> {
+    pub(super) namespace: &'a str,
+    pub(super) before: Figures<'a>,
+    pub(super) after: Figures<'a>,
+}
+
+/// What the trials say about a remedy.
+pub(super) struct Judgement {
+    pub(super) effect: Effect,
+    pub(super) stale: Option<FigureChange>,
+    pub(super) own_missed: Option<FigureChange>,
+    pub(super) costs: Vec<FigureChange>,
+}
+
+impl Judgement {
+    /// For a remedy with which no read is answered, or a trial cannot finish.
+    pub(super) const BREAKS_DOWN: Judgement = Judgement {
+        effect: Effect::Fails,
+        stale: None,
+        own_missed: None,
+        costs: Vec::new(),
+    };
+}
+
+impl BeforeAndAfter<'_> {
+    pub(super) fn judge(&self) -> Judgement {
+        let Some(stale) = self.change(Figure::Stale) else {
+            return Judgement::BREAKS_DOWN;
+        };
+        let own_missed = self
+            .change(Figure::OwnMissed)
+            .filter(FigureChange::is_clearly_lower);
+        let mut costs: Vec<FigureChange> = COSTS
+            .into_iter()
+            .filter_map(|figure| self.change(figure))
+            .filter(FigureChange::is_cost)
+            .collect();
+
+        let mut effect = if stale.is_clearly_higher() {
+            Effect::Harms
+        } else if stale.is_clearly_lower() || own_missed.is_some() {
+            Effect::Helps
+        } else {
+            Effect::Unclear
+        };
+
+        // However few they are, failed reads must not be what the fresh ones owe their share to.
+        if stale.is_clearly_lower()
+            && let Some(failed) = self.change(Figure::FailedReads)
+            && failed.rise() > -stale.rise() / 2.0
+        {
+            effect = Effect::Unclear;
+            if failed.surely_rises() {
+                effect = Effect::Fails;
+                if !costs.contains(&failed) {
+                    costs.insert(0, failed);
+                }
+            }
+        }
+
+        let is_failure =
+            |cost: &FigureChange| matches!(cost.figure, Figure::FailedReads | Figure::FailedWrites);
+        if effect == Effect::Helps && costs.iter().any(is_failure) {
+            effect = Effect::Fails;
+        }
+
+        Judgement {
+            effect,
+            stale: Some(stale),
+            own_missed,
+            costs,
+        }
+    }
+
+    /// `None` unless the figure has a value without and with the remedy.
+    fn change(&self, figure: Figure) -> Option<FigureChange> {
+        let selection = over_whole_run(figure, self.namespace);
+        let before = self.before.get(&selection).ok()?;
+        let after = self.after.get(&selection).ok()?;
+
+        Some(FigureChange {
+            figure,
+            before: before.estimate,
+            after: after.estimate,
+            difference: difference(&before, &after),
+        })
+    }
+}
+
+/// Selects a figure of a namespace. Namespaces share the servers.
+pub(super) fn over_whole_run(figure: Figure, namespace: &str) -> Selection {
+    let selection = Selection::of(figure).in_period(Period::WholeRun);
+    if figure == Figure::Busy {
+        selection
+    } else {
+        selection.in_namespace(namespace)
+    }
+}
+
+/// Whether all trials gave the same value, as when they replay a trace without random delays.
+pub(super) fn is_constant(value: &FigureValue) -> bool {
+    let tolerance = value.value().abs() * 1e-9;
+    let deviations = &value.variation.deviations;
+    !deviations.is_empty() && deviations.iter().all(|one| one.abs() <= tolerance)
+}
+
+fn difference(before: &FigureValue, after: &FigureValue) -> Option<(f64, f64)> {
+    if is_constant(before) && is_constant(after) {
+        let exact = after.value() - before.value();
+        return Some((exact, exact));
+    }
+
+    // Trials are added in rounds, and many remedies are compared, so 95 % would be too little.
+    let analyses = InterimAnalyses::new(MAX_ANALYSES);
+    interim_difference(analyses, &before.sampled(), &after.sampled())
+}

@@ -1,0 +1,72 @@
+//! The explanation of one stale read, and the trial that it belongs to.
+
+use super::facts::ReadHistory;
+use super::selection::SelectedRead;
+use edgelag_core::base::SourceFile;
+use edgelag_core::case::Case;
+use edgelag_scenario::SingleCase;
+use edgelag_world::{History, HypotheticalRead, Question, Record, ask, trace_key};
+
+/// Opens a file that the scenario names; callable from any thread.
+pub type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a;
+
+/// The trial whose reads are explained.
+#[derive(Clone, Copy)]
+pub struct TrialContext<'a> {
+    /// The case, with the values that uncertain inputs have in this trial.
+    pub case: &'a Case,
+    /// The same case as a scenario that can be changed.
+    pub single_case: &'a SingleCase,
+    /// The number of the trial, from 0.
+    pub trial: u32,
+    /// The files that the scenario names.
+    pub files: &'a FilesOfAny<'a>,
+}
+
+/// The story of one stale read.
+#[derive(Debug)]
+pub struct Explanation {
+    /// The read and the reason for its selection.
+    pub pick: SelectedRead,
+    /// The reconstructed events.
+    pub facts: ReadHistory,
+    /// What the same read would have returned at each other location with readers. Empty if there
+    /// is none, or if this was not simulated.
+    pub elsewhere: Vec<HypotheticalRead>,
+}
+
+impl Explanation {
+    /// Explains a selected read by repeating the trial with a trace of its key.
+    ///
+    /// # Panics
+    /// If the history belongs to another trial.
+    pub fn of(context: &TrialContext, history: &History, pick: SelectedRead) -> Explanation {
+        let read = &history.records[pick.record];
+        let traced = trace_key(context.case, context.trial, read.namespace, read.key)
+            .expect("the trial of the history has finished");
+        let steps = &traced.trace.steps;
+
+        Explanation {
+            pick,
+            facts: ReadHistory::of(context.case, context.single_case, history, read, steps),
+            elsewhere: probe_other_locations(context, read),
+        }
+    }
+}
+
+fn probe_other_locations(context: &TrialContext, read: &Record) -> Vec<HypotheticalRead> {
+    let namespace = &context.case.namespaces[read.namespace];
+    let mut others = namespace.visibility.readers.clone();
+    others.retain(|&reader| reader != read.location);
+    if others.is_empty() {
+        return Vec::new();
+    }
+
+    let question = Question {
+        namespace: read.namespace,
+        key: read.key,
+        at: read.begun,
+        from: others,
+    };
+    ask(context.case, context.trial, question)
+}

@@ -1,0 +1,401 @@
+//! Ranks remedies by their effect on all reads.
+//!
+//! The case is simulated as it is and with each remedy, in the same trials and so with the same
+//! random numbers. The trials double until the shares of stale reads are precise, or a budget is
+//! used up.
+
+use super::candidates::{Candidate, candidates};
+use super::effect::{BeforeAndAfter, Effect, FigureChange, Judgement, is_constant, over_whole_run};
+use super::explanation::TrialContext;
+use super::facts::ReadHistory;
+use super::remedy::Remedy;
+use crate::decision::figures::{FigureValue, Figures};
+use crate::summary::{Summary, summarise, summarise_overall};
+use crate::trials::CaseTrials;
+use edgelag_core::base::{NamespaceIx, parallel};
+use edgelag_core::case::{Case, Figure};
+use edgelag_core::stats::{Estimate, InterimAnalyses};
+use edgelag_world::{Execution, History, OnProgress, TrialError, run_trial};
+
+/// Fewer trials would give intervals that can tell nothing apart.
+const MIN_TRIALS: u32 = 4;
+/// The trials of the first round, if the budget allows them.
+const FIRST_TRIALS: u32 = 8;
+const MAX_TRIALS: u32 = 256;
+
+/// This many remedies are tested whatever the budget.
+const MIN_REMEDIES: usize = 5;
+
+/// A share of stale reads is precise if its half-width is at most this part of it.
+const PRECISION: f64 = 0.05;
+/// Shares below this part of the share without a remedy need not be more precise than one of that
+/// size: such a remedy removes nearly all stale reads either way.
+const NEARLY_NONE: f64 = 0.1;
+
+/// What it costs to set up a trial and to keep its results, in events.
+const EVENTS_OF_SETUP: u64 = 10_000;
+/// Direct execution, which independent keys allow, is about this much faster than a recorded trial.
+const DIRECT_SPEEDUP: u64 = 4;
+
+/// How much may be simulated to rank remedies. It counts events, because a limit in seconds would
+/// make results depend on the machine.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Budget {
+    /// The events that are always allowed.
+    events: u64,
+    /// How many runs of the case are allowed, if that is more.
+    runs: u64,
+    /// Whether remedies that exceed the budget are tested nevertheless.
+    tests_all: bool,
+}
+
+impl Budget {
+    /// A few seconds, or four runs of the case.
+    pub const USUAL: Budget = Budget {
+        events: 6_000_000,
+        runs: 4,
+        tests_all: false,
+    };
+
+    /// The same trials, but no remedy is left out to save time.
+    pub const ALL_REMEDIES: Budget = Budget {
+        tests_all: true,
+        ..Budget::USUAL
+    };
+
+    /// About a second, for a page or a test that waits for the answer.
+    pub const INTERACTIVE: Budget = Budget {
+        events: 2_000_000,
+        runs: 0,
+        tests_all: false,
+    };
+}
+
+/// The remedies for the stale reads of one namespace.
+#[derive(Clone, Debug)]
+pub struct Ranking {
+    /// The namespace whose reads are counted.
+    pub namespace: NamespaceIx,
+    /// The share of its answered reads that are stale without a remedy, 0 to 1; `None` if the
+    /// trials give none.
+    pub stale: Option<Estimate>,
+    /// The trials of the case, and of each remedy.
+    pub trials: u32,
+    /// By effect, then settings before hypothetical remedies, then by the stale reads that remain.
+    pub tested: Vec<TestedRemedy>,
+    /// The number of remedies that customers of the service cannot apply.
+    pub not_allowed: usize,
+    /// The remedies that conflict with other settings of the scenario.
+    pub invalid: Vec<Remedy>,
+    /// The remedies that the budget had no room for.
+    pub untested: Vec<Remedy>,
+}
+
+/// A remedy, and what it does.
+#[derive(Clone, Debug)]
+pub struct TestedRemedy {
+    /// What is changed.
+    pub remedy: Remedy,
+    /// The assignments for `--set` that apply it; for a variant, to this variant only. The settings
+    /// that select a point of a sweep are not included.
+    pub settings: Vec<String>,
+    /// Whether it helps.
+    pub effect: Effect,
+    /// The share of stale reads; `None` if no read is answered with it, or its queues overflow.
+    pub stale: Option<FigureChange>,
+    /// The share of stale reads after a user's own write, if it clearly falls.
+    pub own_missed: Option<FigureChange>,
+    /// The figures that clearly get worse, the gravest first.
+    pub costs: Vec<FigureChange>,
+}
+
+impl TestedRemedy {
+    /// Whether it helps, and is something that one can set.
+    pub fn is_recommended(&self) -> bool {
+        self.effect == Effect::Helps && !self.remedy.is_hypothetical()
+    }
+
+    fn remaining_stale(&self) -> f64 {
+        self.stale.map_or(f64::INFINITY, |stale| stale.after.value)
+    }
+}
+
+impl Ranking {
+    /// The recommended remedy that leaves the fewest stale reads.
+    pub fn best(&self) -> Option<&TestedRemedy> {
+        self.tested.iter().find(|tested| tested.is_recommended())
+    }
+}
+
+/// The remedies to test, and the trials that they may have.
+pub struct RemedyPlan {
+    namespace: NamespaceIx,
+    baseline: Case,
+    remedies: Vec<PlannedRemedy>,
+    max_trials: u32,
+    not_allowed: usize,
+    invalid: Vec<Remedy>,
+    untested: Vec<Remedy>,
+}
+
+struct PlannedRemedy {
+    remedy: Remedy,
+    settings: Vec<String>,
+    case: Case,
+}
+
+/// The trials so far of the baseline, or of the case with one remedy.
+struct Arm<'a> {
+    trials: CaseTrials<'a>,
+    /// Whether the queues of a trial exceeded their limit. Then it gets no more trials.
+    has_overflowed: bool,
+}
+
+impl RemedyPlan {
+    /// Plans the remedies for the namespace of a stale read. `history` and `events` are those of
+    /// its whole trial.
+    pub fn new(
+        context: &TrialContext,
+        history: &History,
+        read: &ReadHistory,
+        events: u64,
+        budget: Budget,
+    ) -> RemedyPlan {
+        let namespace = read.read.namespace;
+        let affordable = affordable_trials(context.case, events, budget);
+        let max_remedies = if budget.tests_all {
+            usize::MAX
+        } else {
+            let cases = (affordable / u64::from(MIN_TRIALS)) as usize;
+            cases.saturating_sub(1).max(MIN_REMEDIES)
+        };
+
+        let mut plan = RemedyPlan {
+            namespace,
+            // Loaded as the remedies are, so that uncertain inputs have the same values in all.
+            baseline: load(context, &[]).unwrap_or_else(|| context.case.clone()),
+            remedies: Vec::new(),
+            max_trials: MIN_TRIALS,
+            not_allowed: 0,
+            invalid: Vec::new(),
+            untested: Vec::new(),
+        };
+        for candidate in candidates(context, history, read) {
+            plan.add(context, candidate, max_remedies);
+        }
+
+        let each = affordable / (plan.remedies.len() as u64 + 1);
+        plan.max_trials = each.clamp(MIN_TRIALS.into(), MAX_TRIALS.into()) as u32;
+        plan
+    }
+
+    fn add(&mut self, context: &TrialContext, candidate: Candidate, max_remedies: usize) {
+        let Candidate { remedy, settings } = candidate;
+        if !remedy.is_allowed_in(&context.case.namespaces[self.namespace]) {
+            self.not_allowed += 1;
+            return;
+        }
+        if self.remedies.len() >= max_remedies {
+            self.untested.push(remedy);
+            return;
+        }
+        let Some(case) = load(context, &settings) else {
+            self.invalid.push(remedy);
+            return;
+        };
+
+        let settings = settings
+            .iter()
+            .map(|setting| context.single_case.for_whole_scenario(setting))
+            .collect();
+        self.remedies.push(PlannedRemedy {
+            remedy,
+            settings,
+            case,
+        });
+    }
+
+    /// The most trials that [`RemedyPlan::rank`] simulates, of all cases together.
+    pub fn total_trials(&self) -> u64 {
+        u64::from(self.max_trials) * (self.remedies.len() as u64 + 1)
+    }
+
+    /// Tests the remedies, on the threads of the current pool. Calls `on_progress` with increments
+    /// of progress, in trials; if it returns false, stops and returns `None`.
+    pub fn rank(&self, on_progress: &OnProgress) -> Option<Ranking> {
+        let mut arms = vec![Arm::new(&self.baseline)];
+        arms.extend(self.remedies.iter().map(|planned| Arm::new(&planned.case)));
+
+        let mut trials = FIRST_TRIALS.min(self.max_trials);
+        loop {
+            add_trials(&mut arms, trials, on_progress)?;
+            if trials == self.max_trials || self.is_precise(&arms) {
+                break;
+            }
+            trials = (2 * trials).min(self.max_trials);
+        }
+
+        let summaries = parallel::map(&arms, |arm| arm.summary(summarise));
+        let baseline = arms[0].figures(summaries[0].as_ref());
+        let mut tested = Vec::new();
+        for (position, planned) in self.remedies.iter().enumerate() {
+            let with_remedy = arms[position + 1].figures(summaries[position + 1].as_ref());
+            tested.push(self.judge(planned, baseline, with_remedy));
+        }
+        sort_best_first(&mut tested);
+
+        Some(Ranking {
+            namespace: self.namespace,
+            stale: self.stale_reads(baseline).map(|stale| stale.estimate),
+            trials,
+            tested,
+            not_allowed: self.not_allowed,
+            invalid: self.invalid.clone(),
+            untested: self.untested.clone(),
+        })
+    }
+
+    fn namespace_name(&self) -> &str {
+        &self.baseline.namespaces[self.namespace].name
+    }
+
+    fn stale_reads(&self, figures: Option<Figures>) -> Option<FigureValue> {
+        let selection = over_whole_run(Figure::Stale, self.namespace_name());
+        figures?.get(selection).ok()
+    }
+
+    /// Whether more trials would not change the shares of stale reads that are shown.
+    fn is_precise(&self, arms: &[Arm]) -> bool {
+        let shares = parallel::map(arms, |arm| {
+            let summary = arm.summary(summarise_overall);
+            self.stale_reads(arm.figures(summary.as_ref()))
+        });
+        let Some(baseline) = &shares[0] else {
+            return true;
+        };
+
+        shares.iter().flatten().all(|share| {
+            let allowed = PRECISION * share.value().max(NEARLY_NONE * baseline.value());
+            let interval = share.estimate.interval;
+            is_constant(share) || interval.is_some_and(|(low, high)| (high - low) / 2.0 <= allowed)
+        })
+    }
+
+    fn judge(
+        &self,
+        planned: &PlannedRemedy,
+        baseline: Option<Figures>,
+        with_remedy: Option<Figures>,
+    ) -> TestedRemedy {
+        let judgement = match (baseline, with_remedy) {
+            (Some(before), Some(after)) => BeforeAndAfter {
+                namespace: self.namespace_name(),
+                before,
+                after,
+            }
+            .judge(),
+            (Some(_), None) => Judgement::BREAKS_DOWN,
+            (None, _) => Judgement {
+                effect: Effect::Unclear,
+                ..Judgement::BREAKS_DOWN
+            },
+        };
+
+        TestedRemedy {
+            remedy: planned.remedy.clone(),
+            settings: planned.settings.clone(),
+            effect: judgement.effect,
+            stale: judgement.stale,
+            own_missed: judgement.own_missed,
+            costs: judgement.costs,
+        }
+    }
+}
+
+impl<'a> Arm<'a> {
+    fn new(case: &'a Case) -> Arm<'a> {
+        Arm {
+            trials: CaseTrials {
+                case,
+                execution: Execution::Direct,
+                trials: Vec::new(),
+                numbers: Vec::new(),
+                analyses: InterimAnalyses::ONE,
+            },
+            has_overflowed: false,
+        }
+    }
+
+    fn summary(&self, summarise: fn(&[CaseTrials]) -> Summary) -> Option<Summary> {
+        if self.has_overflowed {
+            return None;
+        }
+        Some(summarise(std::slice::from_ref(&self.trials)))
+    }
+
+    fn figures<'s>(&'s self, summary: Option<&'s Summary>) -> Option<Figures<'s>> {
+        Some(Figures::new(self.trials.case, summary?.cases().first()?))
+    }
+}
+
+/// Loads the case with further settings; `None` if they make it invalid.
+fn load(context: &TrialContext, settings: &[String]) -> Option<Case> {
+    let files = |name: &str| (context.files)(name);
+    let case = context.single_case.load_with(settings, &files).ok()?;
+    Some(case.with_start_times_of(context.case))
+}
+
+/// The trials that the budget allows, if a recorded trial of the case has this many events.
+fn affordable_trials(case: &Case, events: u64, budget: Budget) -> u64 {
+    let speedup = if case.keys_are_independent() {
+        DIRECT_SPEEDUP
+    } else {
+        1
+    };
+    let keys: usize = case
+        .namespaces
+        .iter()
+        .map(|namespace| namespace.catalogue.count())
+        .sum();
+
+    let cost_of_trial = events / speedup + keys as u64 + EVENTS_OF_SETUP;
+    (budget.events / cost_of_trial).max(budget.runs * u64::from(case.trials))
+}
+
+/// Simulates until each arm has this many trials; `None` after an interruption.
+fn add_trials(arms: &mut [Arm], total: u32, on_progress: &OnProgress) -> Option<()> {
+    let mut jobs = Vec::new();
+    for (position, arm) in arms.iter().enumerate() {
+        if !arm.has_overflowed {
+            let finished = arm.trials.trials.len() as u32;
+            jobs.extend((finished..total).map(|trial| (position, trial)));
+        }
+    }
+
+    let results = parallel::map(&jobs, |&(position, trial)| {
+        if !on_progress(0.0) {
+            return Err(TrialError::Cancelled);
+        }
+        let case = arms[position].trials.case;
+        run_trial(case, trial, Execution::Direct, 1, on_progress)
+    });
+
+    for ((position, trial), result) in jobs.into_iter().zip(results) {
+        match result {
+            Ok(observations) => arms[position].trials.add(trial, observations),
+            Err(TrialError::Overrun(_)) => arms[position].has_overflowed = true,
+            Err(TrialError::Cancelled) => return None,
+        }
+    }
+    Some(())
+}
+
+fn sort_best_first(tested: &mut [TestedRemedy]) {
+    let group = |one: &TestedRemedy| (one.effect, one.remedy.is_hypothetical());
+    tested.sort_by(|a, b| {
+        group(a)
+            .cmp(&group(b))
+            .then(a.remaining_stale().total_cmp(&b.remaining_stale()))
+            .then(a.costs.len().cmp(&b.costs.len()))
+    });
+}

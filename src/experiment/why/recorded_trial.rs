@@ -1,0 +1,203 @@
+//! From a query to its answer: repeats a trial, selects reads of it, explains them, and plans the
+//! remedies. The command and the library both take this way.
+
+use super::error::WhyError;
+use super::explanation::{Explanation, FilesOfAny, TrialContext};
+use super::failed_read::FailedRead;
+use super::query::WhyQuery;
+use super::ranking::{Budget, RemedyPlan};
+use super::selection::{SelectedRead, Selection, pick};
+use edgelag_core::case::Case;
+use edgelag_core::model::workload::OpKind;
+use edgelag_scenario::{Scenario, SingleCase};
+use edgelag_world::{History, Record, record_trial};
+
+/// Memory for each operation of a trial while it is recorded, in bytes.
+const BYTES_PER_OPERATION: f64 = 300.0;
+
+/// A trial with all its operations, and the reads that a query selects from them.
+pub struct RecordedTrial<'a> {
+    /// The case, with the values that uncertain inputs have in this trial.
+    pub case: &'a Case,
+    /// The position of the case in the scenario.
+    pub position: usize,
+    /// The fingerprint of the trial, to compare it with that of an earlier run.
+    pub fingerprint: u64,
+    /// What the query selects.
+    pub finding: Finding,
+    /// One of the selected reads that failed, if any did.
+    pub failed: Option<FailedRead>,
+    single_case: SingleCase,
+    trial: u32,
+    history: History,
+    events: u64,
+    budget: Budget,
+}
+
+/// What a query selects in a trial.
+#[derive(Clone, Debug)]
+pub enum Finding {
+    /// Stale reads; at least one.
+    Stale(Vec<SelectedRead>),
+    /// The read at the requested time is fresh.
+    Fresh {
+        /// That read.
+        read: Record,
+        /// The last read of the key that had returned a newer version before it began, if any.
+        ahead: Option<Record>,
+    },
+    /// The read at the requested time failed, or all selected reads did.
+    Failed,
+    /// No selected read is stale.
+    NoneStale {
+        /// The number of selected reads that were answered.
+        reads: usize,
+    },
+}
+
+impl<'a> RecordedTrial<'a> {
+    /// Records the trial of the case that the query names, or else of one case after another until
+    /// one has stale reads. If none has, returns the last.
+    ///
+    /// # Errors
+    /// The query selects something that the scenario lacks, or the trial cannot be recorded.
+    pub fn find(scenario: &'a Scenario, query: &WhyQuery) -> Result<RecordedTrial<'a>, WhyError> {
+        let positions = query.cases(scenario)?;
+
+        let mut recorded = RecordedTrial::of_case(scenario, positions.start, query)?;
+        for position in positions.skip(1) {
+            if matches!(recorded.finding, Finding::Stale(_)) {
+                break;
+            }
+            // Two histories may not fit into the memory.
+            drop(recorded);
+            recorded = RecordedTrial::of_case(scenario, position, query)?;
+        }
+
+        let criteria = query.criteria();
+        if matches!(recorded.finding, Finding::NoneStale { reads: 0 }) && !criteria.is_empty() {
+            return Err(WhyError::NoMatchingRead {
+                criteria,
+                trial: query.trial,
+            });
+        }
+        Ok(recorded)
+    }
+
+    fn of_case(
+        scenario: &'a Scenario,
+        position: usize,
+        query: &WhyQuery,
+    ) -> Result<RecordedTrial<'a>, WhyError> {
+        let case = &scenario.cases[position];
+        check_recordable(scenario, case, query.trial)?;
+        let selector = query.selector(case)?;
+
+        let (observations, history) =
+            record_trial(case, query.trial).map_err(|error| WhyError::Overrun {
+                message: error.to_string(),
+            })?;
+        let failed = FailedRead::select(&history, &selector, &observations.faults);
+        let finding = match (pick(&history, &selector), &failed) {
+            (_, Some(failed)) if failed.is_requested => Finding::Failed,
+            (Selection::Nothing(0), Some(_)) => Finding::Failed,
+            (Selection::Nothing(reads), _) => Finding::NoneStale { reads },
+            (Selection::Fresh(record), _) => fresh_read(&history, history.records[record]),
+            (Selection::Stale(mut picks), _) => {
+                let usual_count = if query.each_cause { picks.len() } else { 1 };
+                picks.truncate(query.count.unwrap_or(usual_count).max(1));
+                Finding::Stale(picks)
+            }
+        };
+
+        Ok(RecordedTrial {
+            case: case.in_trial(query.trial),
+            position,
+            fingerprint: observations.fingerprint,
+            finding,
+            failed,
+            single_case: scenario.single_case(position, query.trial),
+            trial: query.trial,
+            history,
+            events: observations.events,
+            budget: if query.all_remedies {
+                Budget::ALL_REMEDIES
+            } else {
+                Budget::USUAL
+            },
+        })
+    }
+
+    /// The trial, with a way to open the files that its scenario names.
+    pub fn context<'c>(&'c self, files: &'c FilesOfAny<'c>) -> TrialContext<'c> {
+        TrialContext {
+            case: self.case,
+            single_case: &self.single_case,
+            trial: self.trial,
+            files,
+        }
+    }
+
+    /// The story of each selected stale read. Each repeats the trial for its key.
+    pub fn explain(&self, context: &TrialContext) -> Vec<Explanation> {
+        let Finding::Stale(picks) = &self.finding else {
+            return Vec::new();
+        };
+        picks
+            .iter()
+            .map(|&pick| Explanation::of(context, &self.history, pick))
+            .collect()
+    }
+
+    /// The remedies for the namespace of an explained read.
+    pub fn plan_remedies(&self, context: &TrialContext, read: &Explanation) -> RemedyPlan {
+        RemedyPlan::new(
+            context,
+            &self.history,
+            &read.facts,
+            self.events,
+            self.budget,
+        )
+    }
+}
+
+fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
+    if trial >= case.trials {
+        return Err(WhyError::UnknownTrial {
+            trial,
+            trials: case.trials,
+        });
+    }
+
+    if let Some(namespace) = case.namespaces.iter().find(|one| one.conflicts.merges()) {
+        return Err(WhyError::UnorderedVersions {
+            namespace: namespace.name.clone(),
+        });
+    }
+
+    let needed = (case.operations() * BYTES_PER_OPERATION) as u64;
+    let limit = scenario.max_memory.as_u64();
+    if needed > limit {
+        return Err(WhyError::TooLarge {
+            operations: case.operations() as u64,
+            needed,
+            limit,
+        });
+    }
+    Ok(())
+}
+
+fn fresh_read(history: &History, read: Record) -> Finding {
+    let ahead = history
+        .records
+        .iter()
+        .filter(|other| other.namespace == read.namespace && other.key == read.key)
+        .filter(|other| other.kind == OpKind::Read && other.failure.is_none())
+        .filter(|other| other.ended <= read.begun && other.version > read.version)
+        .max_by_key(|other| other.ended);
+
+    Finding::Fresh {
+        read,
+        ahead: ahead.copied(),
+    }
+}

@@ -1,0 +1,166 @@
+//! The remedies for stale reads, and who can apply them.
+
+use edgelag_core::base::Span;
+use edgelag_core::case::{Adjustable, Namespace};
+
+/// A change of a scenario that may make fewer reads stale.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Remedy {
+    /// Shorten a duration to this value.
+    Shorten(Timer, Span),
+    /// Reads do not use the shared caches.
+    BypassCaches,
+    /// Remove the upper tier: edge caches fetch from the replicas.
+    NoUpper,
+    /// Do not cache "not found".
+    NoNegative,
+    /// Disable stale-while-revalidate.
+    NoStaleWhileRevalidate,
+    /// Disable stale-if-error.
+    NoStaleIfError,
+    /// Disable request coalescing.
+    NoCoalescing,
+    /// Writes also fill the edge cache at their location.
+    WriteThrough,
+    /// Caches know when values expire.
+    KnownExpiry,
+    /// Purge the key from all shared caches after each write.
+    Purge,
+    /// Purge the upper tier, too, where only edge caches are purged.
+    PurgeUpper,
+    /// Send each purge again after this time.
+    SecondPurge(Span),
+    /// Discard the result of a fetch during which a purge arrives.
+    PurgeLease,
+    /// Purges remove entries instead of marking them as expired.
+    HardPurge,
+    /// Reads wait for this many replicas.
+    ReadQuorum(u16),
+    /// Writes wait for this many replicas.
+    WriteQuorum(u16),
+    /// Read from the primary.
+    ReadAtPrimary,
+    /// Read from the leader, under its lease.
+    ReadAtLeader,
+    /// Writes wait for one backup.
+    WaitForBackup,
+    /// Writes wait for all backups or stores.
+    WaitForAll,
+    /// A replica that lags by more than this time does not answer reads.
+    Bounds(Span),
+    /// Users carry a session token.
+    Token,
+    /// Keep the tombstones of deleted keys for the whole trial.
+    LastingTombstones,
+    /// A change from another namespace does not replace a newer value.
+    CompareVersions,
+    /// Disable hedged reads.
+    NoHedge,
+    /// Purges are neither lost nor delayed.
+    ReliablePurge,
+    /// Replicas have no lag beyond the network delay.
+    NoLag,
+    /// Changes from another namespace have no lag.
+    NoChangeLag,
+    /// The fault with this name does not happen.
+    NoFault(String),
+}
+
+/// A duration of a scenario that makes reads fresher if it is shorter.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Timer {
+    /// The TTL of the local caches.
+    LocalTtl,
+    /// The TTL of the edge caches.
+    EdgeTtl,
+    /// The TTL of "not found" in the edge caches.
+    NegativeTtl,
+    /// The TTL of the upper tier.
+    UpperTtl,
+    /// The interval of pulls by the followers.
+    Pull,
+    /// The interval of snapshots that are sent to the followers.
+    Snapshot,
+    /// The gossip interval of replicas.
+    Gossip,
+    /// The time for which changes for another namespace are collected.
+    ChangeBatch,
+}
+
+/// Who decides about a remedy if a vendor runs the store.
+enum Owner {
+    /// The application, whatever the store.
+    Application,
+    /// The customer, if the service offers this choice.
+    Customer(Adjustable),
+    Vendor,
+}
+
+impl Remedy {
+    /// Whether it removes a fault, a delay or a loss. That shows how much is due to them, but is
+    /// nothing that one can simply set.
+    pub const fn is_hypothetical(&self) -> bool {
+        matches!(
+            self,
+            Remedy::ReliablePurge | Remedy::NoLag | Remedy::NoChangeLag | Remedy::NoFault(_)
+        )
+    }
+
+    /// Whether those who use a namespace can apply it. All is allowed in a system that they run
+    /// themselves.
+    pub(super) fn is_allowed_in(&self, namespace: &Namespace) -> bool {
+        let Some(adjustable) = namespace.adjustable() else {
+            return true;
+        };
+        if let Remedy::Shorten(Timer::EdgeTtl, ttl) = self
+            && *ttl < namespace.min_ttl()
+        {
+            return false;
+        }
+
+        match self.owner() {
+            Owner::Application => true,
+            Owner::Customer(choice) => adjustable.contains(&choice),
+            Owner::Vendor => false,
+        }
+    }
+
+    const fn owner(&self) -> Owner {
+        match self {
+            Remedy::Shorten(Timer::LocalTtl | Timer::ChangeBatch, _)
+            | Remedy::CompareVersions
+            | Remedy::NoChangeLag
+            | Remedy::NoHedge => Owner::Application,
+
+            Remedy::Shorten(Timer::EdgeTtl, _) => Owner::Customer(Adjustable::Ttl),
+            Remedy::BypassCaches => Owner::Customer(Adjustable::Bypass),
+            Remedy::Shorten(Timer::NegativeTtl | Timer::UpperTtl, _)
+            | Remedy::NoUpper
+            | Remedy::NoNegative
+            | Remedy::NoStaleWhileRevalidate
+            | Remedy::NoStaleIfError
+            | Remedy::NoCoalescing => Owner::Customer(Adjustable::Caching),
+            Remedy::Purge | Remedy::PurgeUpper | Remedy::SecondPurge(_) | Remedy::HardPurge => {
+                Owner::Customer(Adjustable::Purge)
+            }
+            Remedy::ReadQuorum(_) | Remedy::ReadAtPrimary | Remedy::ReadAtLeader => {
+                Owner::Customer(Adjustable::Reads)
+            }
+            Remedy::WriteQuorum(_) | Remedy::WaitForAll => Owner::Customer(Adjustable::Writes),
+            Remedy::Shorten(Timer::Pull | Timer::Snapshot | Timer::Gossip, _) => {
+                Owner::Customer(Adjustable::Interval)
+            }
+            Remedy::Bounds(_) => Owner::Customer(Adjustable::Bounds),
+            Remedy::Token => Owner::Customer(Adjustable::Token),
+
+            Remedy::WriteThrough
+            | Remedy::KnownExpiry
+            | Remedy::PurgeLease
+            | Remedy::WaitForBackup
+            | Remedy::LastingTombstones
+            | Remedy::ReliablePurge
+            | Remedy::NoLag
+            | Remedy::NoFault(_) => Owner::Vendor,
+        }
+    }
+}

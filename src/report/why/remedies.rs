@@ -1,0 +1,359 @@
+//! The ranking of remedies in words: a verdict, each remedy with its effect and its costs, what
+//! was left out, and advice for the application.
+
+use itertools::Itertools;
+use unicode_width::UnicodeWidthStr;
+
+use super::read_context::format_duration;
+use crate::answer::numbers::amount;
+use crate::shell_quote;
+use crate::text::format::capitalised;
+use edgelag_core::base::Span;
+use edgelag_core::base::words::pluralize;
+use edgelag_core::case::{Case, Figure, Namespace};
+use edgelag_core::stats::Estimate;
+use edgelag_core::truth::Cause;
+use edgelag_experiment::why::{Effect, FigureChange, Ranking, Remedy, TestedRemedy, Timer};
+use edgelag_scenario::text::escape;
+
+/// The width of the table, in columns.
+const WIDTH: usize = 80;
+const INDENT: &str = "  ";
+const EFFECT_HEADING: &str = "stale reads";
+
+/// A value whose half-width is above this part of it is marked as rough.
+const ROUGH: f64 = 0.1;
+
+/// The remedy as a noun phrase.
+pub fn label(remedy: &Remedy) -> String {
+    let fixed = match remedy {
+        Remedy::Shorten(timer, value) => {
+            return format!("{} {}", timer_name(*timer), format_duration(*value));
+        }
+        Remedy::SecondPurge(delay) => {
+            return format!("second purge after {}", format_duration(*delay));
+        }
+        Remedy::Bounds(age) => return format!("lag bounded to {}", format_duration(*age)),
+        Remedy::ReadQuorum(size) => return format!("R = {size}"),
+        Remedy::WriteQuorum(size) => return format!("W = {size}"),
+        Remedy::NoFault(name) => return format!("no fault `{}`", escape(name)),
+
+        Remedy::BypassCaches => "reads bypass the caches",
+        Remedy::NoUpper => "no upper cache",
+        Remedy::NoNegative => "no caching of \"not found\"",
+        Remedy::NoStaleWhileRevalidate => "no stale-while-revalidate",
+        Remedy::NoStaleIfError => "no stale-if-error",
+        Remedy::NoCoalescing => "no request coalescing",
+        Remedy::WriteThrough => "write-through",
+        Remedy::KnownExpiry => "caches respect expiry",
+        Remedy::Purge => "purge on each write",
+        Remedy::PurgeUpper => "purge the upper cache too",
+        Remedy::PurgeLease => "purges cancel fetches",
+        Remedy::HardPurge => "hard purges",
+        Remedy::ReadAtPrimary => "read at the primary",
+        Remedy::ReadAtLeader => "read at the leader",
+        Remedy::WaitForBackup => "wait for one backup",
+        Remedy::WaitForAll => "wait for all replicas",
+        Remedy::Token => "session token",
+        Remedy::LastingTombstones => "keep tombstones",
+        Remedy::CompareVersions => "compare versions",
+        Remedy::NoHedge => "no hedged reads",
+        Remedy::ReliablePurge => "no late or lost purge",
+        Remedy::NoLag => "no replication lag",
+        Remedy::NoChangeLag => "no lag of changes",
+    };
+    fixed.to_owned()
+}
+
+const fn timer_name(timer: Timer) -> &'static str {
+    match timer {
+        Timer::LocalTtl => "local TTL",
+        Timer::EdgeTtl => "TTL",
+        Timer::NegativeTtl => "TTL of \"not found\"",
+        Timer::UpperTtl => "upper TTL",
+        Timer::Pull => "pull every",
+        Timer::Snapshot => "snapshot every",
+        Timer::Gossip => "gossip every",
+        Timer::ChangeBatch => "send changes every",
+    }
+}
+
+/// How many reads are stale, and the best remedy or that there is none.
+pub(super) fn verdict(case: &Case, ranking: &Ranking) -> String {
+    let mut reads = "all reads".to_owned();
+    if case.namespaces.len() > 1 {
+        reads += &format!(" of {}", escape(&case.namespaces[ranking.namespace].name));
+    }
+    let Some(stale) = &ranking.stale else {
+        return format!("The share of {reads} that are stale is unknown: the trials give none.");
+    };
+    let share = format_value(Figure::Stale, stale).replace('~', "About ");
+
+    let nothing_is_allowed = ranking.not_allowed > 0
+        && ranking.tested.is_empty()
+        && ranking.invalid.is_empty()
+        && ranking.untested.is_empty();
+    let remedy = match ranking.best() {
+        Some(best) => format!("Best remedy: {}.", label(&best.remedy)),
+        None if nothing_is_allowed => {
+            "Customers of this service can set nothing against it.".to_owned()
+        }
+        None => "No setting that was tested clearly helps.".to_owned(),
+    };
+    format!("{share} of {reads} are stale. {remedy}")
+}
+
+/// Remedies that are shown with their figures, under a title that says how to take them.
+struct Group<'a> {
+    title: &'static str,
+    remedies: Vec<&'a TestedRemedy>,
+}
+
+fn groups(ranking: &Ranking) -> Vec<Group<'_>> {
+    let mut recommended = Vec::new();
+    let mut failing = Vec::new();
+    let mut hypothetical = Vec::new();
+    for tested in &ranking.tested {
+        match tested.effect {
+            Effect::Helps if tested.is_recommended() => recommended.push(tested),
+            Effect::Helps => hypothetical.push(tested),
+            Effect::Fails => failing.push(tested),
+            Effect::Unclear | Effect::Harms => {}
+        }
+    }
+
+    [
+        ("Remedies, the best first", recommended),
+        ("Not advised: operations fail", failing),
+        ("If it were possible", hypothetical),
+    ]
+    .into_iter()
+    .filter(|(_, remedies)| !remedies.is_empty())
+    .map(|(title, remedies)| Group { title, remedies })
+    .collect()
+}
+
+/// The remedies that change the stale reads, as aligned lines; empty without any.
+pub(super) fn table(ranking: &Ranking) -> String {
+    let groups = groups(ranking);
+    let columns = Columns::fitting(&groups);
+
+    let mut text = String::new();
+    for group in &groups {
+        text += &columns.row(group.title, EFFECT_HEADING, "side effects");
+        for tested in &group.remedies {
+            let name = format!("{INDENT}{}", label(&tested.remedy));
+            let notes = side_effects(tested);
+            let first_note = notes.first().map_or("none found", String::as_str);
+
+            text += &columns.row(&name, &effect(tested), first_note);
+            for note in notes.iter().skip(1) {
+                text += &columns.row("", "", note);
+            }
+            for setting in &tested.settings {
+                text += &format!("{INDENT}{INDENT}--set {}\n", shell_quote(&escape(setting)));
+            }
+        }
+        text.push('\n');
+    }
+    text
+}
+
+/// The widths of the first two columns of the table.
+struct Columns {
+    name: usize,
+    effect: usize,
+}
+
+impl Columns {
+    fn fitting(groups: &[Group]) -> Columns {
+        let mut name = 0;
+        let mut effect_width = EFFECT_HEADING.width();
+        for group in groups {
+            name = name.max(group.title.width());
+            for tested in &group.remedies {
+                name = name.max(INDENT.width() + label(&tested.remedy).width());
+                effect_width = effect_width.max(effect(tested).width());
+            }
+        }
+
+        Columns {
+            name,
+            effect: effect_width,
+        }
+    }
+
+    /// A note that does not fit gets a line of its own, aligned to the right.
+    fn row(&self, name: &str, effect: &str, note: &str) -> String {
+        let start = format!("{name:0$}  {effect:1$}  ", self.name, self.effect);
+        if start.width() + note.width() <= WIDTH {
+            format!("{start}{note}\n")
+        } else if name.is_empty() {
+            format!("{note:>WIDTH$}\n")
+        } else {
+            format!("{}\n{note:>WIDTH$}\n", start.trim_end())
+        }
+    }
+}
+
+/// One remedy with all that the table says about it.
+pub(super) fn sentence(tested: &TestedRemedy) -> String {
+    let condition = match tested.effect {
+        Effect::Helps if tested.is_recommended() => "",
+        Effect::Helps => ", if it were possible",
+        Effect::Fails => " (not advised: operations fail)",
+        Effect::Unclear => " (no clear effect)",
+        Effect::Harms => " (makes it worse)",
+    };
+
+    let mut figures = vec![format!("stale reads {}", effect(tested))];
+    figures.extend(side_effects(tested));
+    format!(
+        "{}{condition}: {} ({}).",
+        capitalised(&label(&tested.remedy)),
+        figures.join("; "),
+        set_options(&tested.settings)
+    )
+}
+
+pub(super) fn set_options(settings: &[String]) -> String {
+    settings
+        .iter()
+        .map(|setting| format!("--set {}", shell_quote(setting)))
+        .join(" ")
+}
+
+fn effect(tested: &TestedRemedy) -> String {
+    tested
+        .stale
+        .as_ref()
+        .map_or_else(|| "unknown".to_owned(), format_change)
+}
+
+/// The other figures that clearly change.
+fn side_effects(tested: &TestedRemedy) -> Vec<String> {
+    if tested.stale.is_none() && tested.effect == Effect::Fails {
+        return vec!["no answers, or queues overflow".to_owned()];
+    }
+
+    let changes = tested.own_missed.iter().chain(&tested.costs);
+    changes
+        .map(|change| format!("{} {}", change.figure.label(), format_change(change)))
+        .collect()
+}
+
+/// The tested remedies that the table lacks, by their names only.
+pub(super) fn without_use(ranking: &Ranking) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for (title, effect) in [
+        ("No clear effect", Effect::Unclear),
+        ("More stale reads", Effect::Harms),
+    ] {
+        let tested = ranking.tested.iter().filter(|one| one.effect == effect);
+        sentences.extend(listing(title, tested.map(|one| &one.remedy)));
+    }
+    sentences
+}
+
+/// The remedies that were not tested, and why.
+pub(super) fn left_out(ranking: &Ranking) -> Vec<String> {
+    let mut sentences = Vec::new();
+    sentences.extend(listing(
+        "Not valid in this scenario",
+        ranking.invalid.iter(),
+    ));
+    sentences.extend(listing(
+        "Not tested, to save time (see --all-remedies)",
+        ranking.untested.iter(),
+    ));
+
+    if ranking.not_allowed > 0 {
+        sentences.push(format!(
+            "Left out: {} that customers of this service cannot make.",
+            pluralize(ranking.not_allowed, "change")
+        ));
+    }
+    sentences
+}
+
+fn listing<'a>(title: &str, remedies: impl Iterator<Item = &'a Remedy>) -> Option<String> {
+    let names = remedies.map(label).join("; ");
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!("{title}: {names}."))
+}
+
+/// What the figures rest on; `None` if no remedy was tested.
+pub(super) fn basis(ranking: &Ranking) -> Option<String> {
+    if ranking.tested.is_empty() {
+        return None;
+    }
+
+    let mut text = format!(
+        "Each was simulated alone, in the same {} trials.",
+        ranking.trials
+    );
+    if table(ranking).contains('~') {
+        text += &format!(" ~: uncertain by over {:.0} %.", ROUGH * 100.0);
+    }
+    Some(text)
+}
+
+/// What an application can do about the caches of a service; empty for other namespaces.
+pub(super) fn advice(namespace: &Namespace, cause: Cause) -> Vec<String> {
+    if namespace.adjustable().is_none() || namespace.edge.is_none() {
+        return Vec::new();
+    }
+
+    let about_keys = if cause == Cause::NegativeEntry {
+        "Do not read a key before it exists: caches also keep \"not found\"."
+    } else {
+        "Put a version into the key, and give the reader the new key: a value that never changes \
+         is never old."
+    };
+    let mut advice = vec![
+        "After a put or a delete, use what you have just written instead of reading it again."
+            .to_owned(),
+        "Keep sessions and other data that must be current in a strongly consistent store, such \
+         as a Durable Object."
+            .to_owned(),
+        about_keys.to_owned(),
+    ];
+
+    if namespace.min_ttl() > Span::ZERO {
+        advice.push(format!(
+            "A shorter TTL makes old values disappear sooner, but the service accepts no less \
+             than {}.",
+            format_duration(namespace.min_ttl())
+        ));
+    }
+    advice
+}
+
+/// `4.0 → 3.4 %`; the first value keeps its unit only if the second has another.
+fn format_change(change: &FigureChange) -> String {
+    let before = format_value(change.figure, &change.before);
+    let after = format_value(change.figure, &change.after);
+
+    match (before.rsplit_once(' '), after.rsplit_once(' ')) {
+        (Some((number, unit)), Some((_, other_unit))) if unit == other_unit => {
+            format!("{number} → {after}")
+        }
+        _ => format!("{before} → {after}"),
+    }
+}
+
+fn format_value(figure: Figure, estimate: &Estimate) -> String {
+    let text = amount(figure, estimate.value);
+    let is_rough = estimate
+        .interval
+        .is_some_and(|(low, high)| (high - low) / 2.0 > ROUGH * estimate.value);
+
+    // That nothing or nearly nothing was seen is a fact of the trials, however wide the interval.
+    if is_rough && estimate.value > 0.0 && !text.starts_with('<') {
+        format!("~{text}")
+    } else {
+        text
+    }
+}
