@@ -3,6 +3,7 @@
 
     cargo build --release
     python3 benches/commands.py                    CPU seconds on one thread, median of RUNS runs (default 5)
+    python3 benches/commands.py --cases            100 and 400 tiny cases, and the ratio of their times
     python3 benches/commands.py --before PROGRAM   in turn with another program, and the ratio of the medians
 
 Needs only the standard library, and os.wait4, which Windows lacks.
@@ -16,7 +17,8 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-EDGELAG = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "release/edgelag"
+TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
+EDGELAG = Path(os.environ.get("EDGELAG", TARGET / "release/edgelag"))
 RUNS = int(os.environ.get("RUNS", "5"))
 COMMANDS = [
     "run scenarios/quickstart.toml",
@@ -45,10 +47,25 @@ def cpu_seconds(program, command):
         return usage.ru_utime + usage.ru_stime
 
 
+def growth_with_cases():
+    """Work on a case must not look at all other cases: four times as many may take at most 4.5 times as long."""
+    seconds = {}
+    for count in (100, 400):
+        command = f'run benches/tiny-case.toml --vary ttl={{from="1ms",to="{count}ms",steps={count}}}'
+        seconds[count] = statistics.median(cpu_seconds(EDGELAG, command) for _ in range(RUNS))
+        print(f"{count} cases: {seconds[count]:.2f} CPU s", flush=True)
+    print(f"ratio: {seconds[400] / seconds[100]:.2f}; at most 4.5")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--before", type=Path, help="a program to compare with")
-    before = parser.parse_args().before
+    parser.add_argument("--cases", action="store_true", help="measure how the time grows with the number of cases")
+    options = parser.parse_args()
+    if options.cases:
+        return growth_with_cases()
+
+    before = options.before
     print("| command | CPU s |" + (" before | ratio |" if before else ""))
     print("|---|---|" + ("---|---|" if before else ""))
     for command in COMMANDS:

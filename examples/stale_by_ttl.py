@@ -9,7 +9,7 @@ import edgelag
 scenario = Path(__file__).parent.parent / "scenarios/quickstart.toml"
 ttl = "namespace.preferences.cache.edge.ttl"
 
-results = edgelag.sweep(scenario, {ttl: ["1s", "2s", "5s", "10s", "20s"]}, set={"trials": 4})
+results = edgelag.run(scenario, vary={ttl: ["1s", "2s", "5s", "10s", "20s"]}, set={"trials": 4})
 stale = pandas.DataFrame(results.sweep.where(metric="stale_rate"))
 axes = stale.plot(x=ttl, y="value", marker="o", legend=False, xlabel="TTL in seconds", ylabel="share of stale reads")
 axes.fill_between(stale[ttl], stale.ci_lo, stale.ci_hi, alpha=0.2)

@@ -12,7 +12,7 @@ use edgelag_report::{Bundle, Extent, Statement};
 /// does.
 const VERSION: u32 = 2;
 
-/// Results of `edgelag run`, `compare`, `sweep`, `solve` or `merge`.
+/// Results of `edgelag run` or `edgelag report`.
 ///
 /// Times are in seconds, shares from 0 to 1, amounts of data in bytes, and money in US dollars.
 /// Ends of intervals are null if the trials do not allow an interval, and values are null if they
@@ -39,7 +39,7 @@ pub struct ResultsDocument<'a> {
     /// Warnings about the scenario, to read before trusting the results.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     notes: &'a [String],
-    /// Whether trials are missing: the run was interrupted, or `merge` did not get all shards.
+    /// Whether trials are missing: the run was interrupted, or `report` did not get all shards.
     partial: bool,
     /// Seed of the random numbers; only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,4 +1,4 @@
-//! Errors of commands, with their exit codes.
+//! Errors of commands, and the exit codes of errors and verdicts.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -6,7 +6,7 @@ use std::{fmt, io};
 
 use super::escape::escape_hidden;
 use super::terminal::write_message;
-use edgelag_experiment::RunError;
+use edgelag_experiment::{Conformity, RunError};
 use edgelag_scenario::text::escape;
 
 /// An error that ends a command.
@@ -69,5 +69,14 @@ impl From<edgelag_api::Error> for CliError {
             }
             other => CliError::user(other),
         }
+    }
+}
+
+/// The exit code of a verdict on measurements or on a history.
+pub(crate) fn exit_code(verdict: Option<Conformity>) -> ExitCode {
+    match verdict {
+        None | Some(Conformity::Pass) => ExitCode::SUCCESS,
+        Some(Conformity::Fail) => ExitCode::from(1),
+        Some(Conformity::Inconclusive) => ExitCode::from(3),
     }
 }

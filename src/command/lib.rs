@@ -1,8 +1,11 @@
 //! The commands that simulate and explain. They read files and the environment, write the results
 //! folder and set exit codes.
+//!
+//! [`args`] defines the command line. `new`, `check`, `run`, `why`, `report`, `measure`, `history`
+//! and `list` are the commands. They share [`source`], which loads scenarios, [`folder`], which
+//! writes results, [`output`] and [`signals`].
 
 pub mod args;
-mod calibrate;
 mod check;
 mod escape;
 mod execution;
@@ -12,23 +15,19 @@ mod history;
 mod hosts;
 pub mod input;
 mod list;
+mod measure;
 mod new;
 pub mod output;
-mod pilot;
-mod probe;
 mod progress;
 mod renamed;
 mod report;
 mod run;
 pub mod signals;
 pub mod source;
-mod stdout;
 pub mod terminal;
 #[cfg(test)]
 mod tests;
-mod validate;
 pub mod why;
-mod writer;
 
 use std::process::ExitCode;
 
@@ -58,9 +57,9 @@ impl Command {
             Command::Worker(args) => run::worker::worker(args),
             Command::Why(args) => why::why(args),
             Command::Report(args) => report::report(args),
-            Command::Probe(args) => probe::probe(args),
-            Command::Calibrate(args) => calibrate::calibrate(args).map(succeeded),
-            Command::Validate(args) => validate::validate(args),
+            Command::Probe(args) => measure::probe::probe(args),
+            Command::Calibrate(args) => measure::calibrate::calibrate(args).map(succeeded),
+            Command::Validate(args) => measure::validate::validate(args),
             Command::History(command) => history::history(command),
             Command::List(command) => list::list(command).map(succeeded),
         }

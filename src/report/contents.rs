@@ -17,7 +17,7 @@ pub struct Report<'a> {
     pub trials: u32,
     /// The estimates, curves and checks of goals.
     pub results: &'a Results,
-    /// The differences of the variants, for `compare`.
+    /// The differences of the variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty for other commands.
     pub axes: &'a [SweepAxis],

@@ -57,37 +57,31 @@ Simulate staleness and latency of a geo-distributed key-value store
 
 Usage: edgelag [OPTIONS] <COMMAND>
 
-Commands:
-  run          Run a scenario and write its results
-  compare      Compare scenarios, or the variants of one scenario, and report significant
-               differences
-  sweep        Run all combinations of the values in [sweep]
-  merge        Combine the shards of a sweep into one set of results
-  solve        Find the best point of a sweep that meets all goals
-  check        Validate a scenario and show what it would run
-  report       Recreate report.html from run.json in a results folder
-  why          Explain individual stale reads: the cause, and changes that prevent them
-  verify       Check a trial or a recorded history for linearizability and session guarantees
-  export       Export the operations of one trial for other programs
-  new          Write a commented scenario to start from
-  calibrate    Turn your own measurements into a part of a scenario
-  probe        Measure how stale the reads of a real store are, and when writes become visible
-  validate     Compare what a scenario predicts with what you measured
-  presets      List the built-in scenarios that model real systems, or print one
-  prices       List the built-in price lists for cost estimates, or print one
-  places       List the built-in locations with city, country, region and population
-  metrics      List all metrics with their meaning
-  schema       Print the JSON Schema of scenario files, for editor support, or of results
-  serve        Serve the simulated store to Workers, wrangler and tests
-  play         Catch an old value in the browser; then change a scenario and see its results at once
-  completions  Print a shell completion script
-  man          Print the manual pages (roff)
-  help         Print this message or the help of the given subcommand(s)
+Simulate:
+  new        Write a commented scenario to start from
+  check      Validate a scenario and show what it would run
+  run        Simulate a scenario, compare systems or settings, check goals
+  why        Explain stale reads: their cause, and what prevents them
+  report     Combine shards or saved trials into results; recreate the page
+
+Measure a real store:
+  probe      Measure how stale the reads of a real store are
+  calibrate  Turn your own measurements into a part of a scenario
+  validate   Compare what a scenario predicts with what you measured
+
+Test your code:
+  serve      Serve the simulated store to Workers, wrangler and tests
+  history    Check single operations for guarantees, or export them
+
+Learn and look up:
+  play       Catch an old value, take lessons and try scenarios in the browser
+  list       Show the built-in presets, prices, places or metrics
+  generate   Print a JSON Schema, shell completions or manual pages
 
 Options:
       --color <WHEN>  When to colour the output [default: auto] [possible values: auto, always,
                       never]
-  -h, --help          Print help (see more with '--help')
+  -h, --help          Print help
   -V, --version       Print version
 
 Start with `edgelag new my.toml`, then `edgelag run my.toml`.

@@ -34,11 +34,9 @@ fn results(options: &Options) -> Results {
 /// `edgelag COMMAND small.toml` writes and prints exactly what the library returns.
 fn same_as_command(text: &str) {
     let folder = Folder::empty().file("small.toml", text);
-    let args = format!(
-        "run small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
-         --out out"
-    );
-    let printed = folder.edgelag(&args).run().exits(0).stdout();
+    let args = "run small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
+                --out out";
+    let printed = folder.edgelag(args).run().exits(0).stdout();
     let options = Options::new()
         .name("small")
         .seed(3)
@@ -136,7 +134,12 @@ fn goals_have_checks() {
 #[test]
 fn errors_quote_the_scenario() {
     let error = run("horizon = 5", &Options::new().name("mine")).unwrap_err();
-    assert!(matches!(error, Error::Scenario(_)), "{error}");
+    let Error::Scenario(scenario_error) = &error else {
+        panic!("{error}");
+    };
+    let mistake = &scenario_error.mistakes[0];
+    let position = format!("{}:{}:{}", mistake.source, mistake.line, mistake.column);
+    assert!(error.to_string().contains(&position), "{position}: {error}");
     assert_text(
         error.to_string(),
         str![[r#"
@@ -156,7 +159,7 @@ error: `5` has no unit
         error.to_string(),
         str![[r#"
 error: unknown key `horizn`
- --> edit:1:1
+ --> --set:1:1
   |
 1 | horizn="1s"
   | ^^^^^^ not a key of the scenario

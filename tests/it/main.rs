@@ -143,7 +143,7 @@ mod serve;
 mod shares;
 /// Slow and failed sites.
 mod slow_and_down;
-/// `solve`: the best point of a sweep.
+/// The search for the best point of a sweep.
 mod solve;
 /// The steady state of caches at the start.
 mod start;

@@ -213,7 +213,7 @@ fn folders_without_results_are_refused() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: nowhere is not a results folder of edgelag: it is not a folder
-  = help: use a folder written by `edgelag run` or `edgelag run`, by default in results/
+  = help: use a folder written by `edgelag run`, by default in results/
 
 "#]]);
     assert!(!folder.at("nowhere").exists(), "looking makes no folder");

@@ -181,7 +181,7 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
         manifest["command"]
             .as_str()
             .unwrap()
-            .ends_with(" --on etcd,mine.toml"),
+            .contains(" --on etcd,mine.toml "),
         "{}",
         manifest["command"]
     );
@@ -278,10 +278,10 @@ fn systems_of_the_same_name_have_different_names() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: `small` is listed twice
- --> --on:1:31
+ --> --on:1:32
   |
-1 | compare.systems=["small.toml","./small.toml"]
-  |                               ^^^^^^^^^^^^^^
+1 | compare.systems=["small.toml", "./small.toml"]
+  |                                ^^^^^^^^^^^^^^
 
 "#]]);
 }

@@ -37,7 +37,7 @@ mix = { read = 0.8, write = 0.2 }
 "#;
 
 /// Size of the header of each entry in a file of trials: mark, length, checksum
-/// (`src/command/sweep/journal.rs`).
+/// (`src/command/run/journal/entries.rs`).
 const MARK: &[u8] = b"edgelag1";
 const HEAD: usize = 32;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use crate::probe::StoreCommand;
+use crate::measure::probe::StoreCommand;
 
 pub(super) const PROBE_EXAMPLES: &str = "Examples:
   edgelag probe --put 'redis-cli -p 7001 set {key} {value}' --get 'redis-cli -p 7002 get {key}'

@@ -14,7 +14,7 @@ Examples:
   edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale < 1%' --minimise cost
 
 Exit codes:
-  0    done; if there are goals, a case meets them
+  0    success; if there are goals, a case meets them
   1    no case meets the goals
   2    an error in the arguments or the scenario
   3    undecided: more trials or a longer horizon are needed
@@ -39,7 +39,7 @@ pub struct RunArgs {
     /// Add trials until the main figures are this precise: 2%
     ///
     /// Doubles the trials, up to 16 times their number. For one figure, give a half-width:
-    /// 'stale_rate{op="read"} ± 0.2%'.
+    /// 'stale ± 0.2%'.
     #[arg(long, value_name = "PRECISION", help_heading = EXECUTION)]
     pub(crate) until: Option<String>,
     /// Run only shard I of N (from 1); `edgelag report` combines the shards

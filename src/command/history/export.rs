@@ -4,9 +4,9 @@ use std::io::Write;
 use std::path::Path;
 
 use crate::args::{ExportArgs, TrialArgs, WriteEndArg};
-use crate::calibrate::contents;
 use crate::failure::CliError;
 use crate::folder::write_named;
+use crate::measure::calibrate::contents;
 use crate::output::{display_path, pluralize, printed};
 use crate::source::{self, Loaded};
 use edgelag_core::base::format_memory;

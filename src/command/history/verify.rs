@@ -4,11 +4,10 @@ use std::process::ExitCode;
 
 use super::export::{as_history, read_history, record};
 use crate::args::{VerifyArgs, VerifyFormat};
-use crate::failure::CliError;
+use crate::failure::{CliError, exit_code};
 use crate::folder::write_named;
 use crate::output::{display_path, print, print_json, print_message};
 use crate::source;
-use crate::writer::exit_code;
 use edgelag_measurements::Record;
 use edgelag_report::{Verification, WriteEnd};
 

@@ -1,31 +1,29 @@
 //! `edgelag list presets`.
 
-use std::fmt::Write;
+use edgelag_scenario::{Preset, compositions, preset_named, presets, suggest_preset};
 
 use crate::failure::CliError;
 use crate::output::{print, print_scenario};
-use edgelag_scenario::{Preset, compositions, preset_named, presets, suggest_preset};
+
+const HOW_TO_USE: &str = "\
+Print one: edgelag list presets NAME
+Use one:   extends = \"preset:NAME\"
+";
 
 pub(super) fn list() -> Result<(), CliError> {
-    let width = presets()
-        .iter()
-        .chain(compositions())
-        .map(|preset| preset.name.len())
-        .max()
-        .unwrap_or(0);
-    let mut text = String::new();
-    for Preset { name, about, .. } in presets() {
-        let _ = writeln!(text, "{name:width$}  {about}");
-    }
-    let _ = writeln!(text, "\nStores that feed stores:");
-    for Preset { name, about, .. } in compositions() {
-        let _ = writeln!(text, "{name:width$}  {about}");
-    }
-    let _ = writeln!(
-        text,
-        "\nPrint one: edgelag list presets NAME\nUse one:   extends = \"preset:NAME\""
-    );
-    print(&text)
+    let all = presets().iter().chain(compositions());
+    let width = all.map(|preset| preset.name.len()).max().unwrap_or(0);
+
+    print(&format!(
+        "{}\nStores that feed stores:\n{}\n{HOW_TO_USE}",
+        lines(presets(), width),
+        lines(compositions(), width)
+    ))
+}
+
+fn lines(presets: &[Preset], width: usize) -> String {
+    let line = |Preset { name, about, .. }: &Preset| format!("{name:width$}  {about}\n");
+    presets.iter().map(line).collect()
 }
 
 pub(super) fn show(name: &str) -> Result<(), CliError> {

@@ -14,13 +14,13 @@ use edgelag_world::Execution;
 
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
 use super::precision;
+use super::writer::ResultsWriter;
 use crate::args::{OutputArgs, Shard};
 use crate::execution::cores;
 use crate::failure::CliError;
 use crate::folder::{Directory, JOURNAL, MANIFEST, default_folder};
 use crate::output::{display_path, pluralize, print_message};
 use crate::signals::Signals;
-use crate::writer::ResultsWriter;
 
 /// The exit code if trials are missing.
 const PARTIAL: u8 = 5;

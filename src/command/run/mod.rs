@@ -7,8 +7,10 @@ mod executor;
 mod journal;
 pub(crate) mod merge;
 mod resume;
+mod stdout;
 mod trials;
 pub(crate) mod worker;
+mod writer;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -26,10 +28,10 @@ use crate::output::{display_path, pluralize, print, print_message};
 use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
 use crate::source::{Loaded, Request, rerun};
-use crate::writer::ResultsWriter;
 use journal::{Destination, Journal, PlannedCase, StoredText};
 use resume::{ForeignFile, open_journal};
 use trials::{Runner, Simulator, Stop};
+use writer::ResultsWriter;
 
 pub use journal::JournalHeader;
 
@@ -198,7 +200,7 @@ fn run_whole(
 
     let runner = &*runner;
     let exit_code = writer.write(pipeline, &allotment, runner, runner.signals, || {
-        report_interruption(runner)
+        report_interruption(runner);
     })?;
     let journal = &runner.journal;
     journal

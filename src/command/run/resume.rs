@@ -45,9 +45,10 @@ pub(super) fn open_journal(
         }
     }
 
+    let earlier_error = CliError::on_path("opening", folder.path().join(EARLIER_JOURNAL));
     let resumes_earlier = matches!(
-        Journal::open_to_read(folder, EARLIER_JOURNAL),
-        Ok(OpenedJournal::Trials(earlier)) if difference(earlier.header(), &header).is_none()
+        Journal::open_to_read(folder, EARLIER_JOURNAL).map_err(earlier_error)?,
+        OpenedJournal::Trials(earlier) if difference(earlier.header(), &header).is_none()
     );
     if resumes_earlier {
         folder
@@ -74,7 +75,9 @@ fn difference(saved: &JournalHeader, requested: &JournalHeader) -> Option<String
     if saved.version != requested.version {
         return Some(format!("of version {} of edgelag", escape(&saved.version)));
     }
-    if saved.shard != requested.shard {
+    // The only shard of a run has all its trials.
+    let part = |header: &JournalHeader| header.shard.filter(|shard| shard.count > 1);
+    if part(saved) != part(requested) {
         return Some(match saved.shard {
             Some(Shard { number, count }) => format!("of shard {number} of {count}"),
             None => "of a run without shards".to_owned(),

@@ -48,7 +48,14 @@ impl Bundle<'_> {
         });
         // A folder that only `why` has written describes no run.
         if !asked.is_empty() {
-            manifest["answer"] = json!(self.answer(&self.decision(), Extent::Usual));
+            let decision = self.decision();
+            manifest["answer"] = json!(self.answer(&decision, Extent::Usual));
+
+            let chosen = decision.verdict.chosen();
+            let labels = chosen
+                .iter()
+                .map(|&case| results.case_runs[case].label.as_str());
+            manifest["chosen"] = labels.collect();
         }
         if !self.warnings.is_empty() {
             manifest["warnings"] = json!(self.warnings);

@@ -360,8 +360,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "sweep.csv",
-        about: "Key figures by the values of the sweep. Written by `edgelag run` and \
-                `edgelag run`.",
+        about: "Key figures by the values of the sweep.",
         groups: &[
             SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
         ],

@@ -50,7 +50,7 @@ pub(super) fn move_replicas(
     list: &str,
 ) -> Result<Vec<String>, Diagnostics> {
     let list = document.parse_list(origin, "", list)?;
-    let places = read_places(&list.items)?;
+    let places = read_places(&list.items, document)?;
     if swept_paths(document).iter().any(|path| is_replicas(path)) {
         let message = "the sweep of the scenario already places the replicas";
         let help = "leave out this option, or remove the sweep: --set sweep={}";
@@ -78,7 +78,7 @@ fn is_replicas(path: &[String]) -> bool {
     matches!(path, [top, _, key] if top == "namespace" && key == "replicas")
 }
 
-fn read_places(items: &[Node]) -> Result<Vec<Place>, Diagnostic> {
+fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagnostic> {
     let mut places: Vec<Place> = Vec::new();
     for item in items {
         let written_at = item.place.clone();
@@ -90,16 +90,26 @@ fn read_places(items: &[Node]) -> Result<Vec<Place>, Diagnostic> {
                 help,
             ));
         };
+        let name = canonical_name(name, document);
         if places.iter().any(|place| place.name == name) {
             let message = format!("`{name}` is listed twice");
             return Err(Diagnostic::unlabelled(message, written_at));
         }
-        places.push(Place {
-            name: name.to_owned(),
-            written_at,
-        });
+        places.push(Place { name, written_at });
     }
     Ok(places)
+}
+
+/// The code of a city that is written by name, so that `Frankfurt` and `FRA` are one place. Other
+/// names stay as they are; unknown ones are reported when the case is resolved.
+fn canonical_name(name: &str, document: &Document) -> String {
+    let is_own = document
+        .get(&format!("locations.own.{}", quoted(name)))
+        .is_some();
+    match topology::locations_named(name)[..] {
+        [city] if !is_own && !is_group(name) => city.name.to_owned(),
+        _ => name.to_owned(),
+    }
 }
 
 fn is_group(name: &str) -> bool {
@@ -384,7 +394,9 @@ impl Mover<'_> {
         };
         let items = node.as_array().unwrap_or(std::slice::from_ref(node));
         let names = items.iter().filter_map(Node::as_str);
-        names.map(str::to_owned).collect()
+        names
+            .map(|name| canonical_name(name, self.document))
+            .collect()
     }
 
     fn length_of(&self, path: &str) -> usize {

@@ -198,7 +198,7 @@ fn leaders_zones_and_quorums_move_with_the_replicas() {
     assert_eq!(at(&dynamo, "replication.quorum.n"), "5");
     assert_eq!(at(&dynamo, "replication.quorum.w"), "3");
 
-    let cassandra = on_preset("cassandra-local-quorum", &[regions("SYD,GRU,JNB")]);
+    let cassandra = on_preset("cassandra-local-quorum", &[regions("Sydney,gru,JNB")]);
     assert_eq!(at(&cassandra, "replication.quorum.w"), "2");
     assert_eq!(
         at(&cassandra, "replication.quorum.regions"),
@@ -212,24 +212,31 @@ fn leaders_zones_and_quorums_move_with_the_replicas() {
 
 #[test]
 fn an_old_command_shows_its_successor_with_the_same_arguments() {
-    for (old, new) in [
-        ("run a.toml --on x,y", "run a.toml --on x,y"),
+    for (command, arguments, new) in [
+        ("compare", "a.toml --on x,y", "run a.toml --on x,y"),
         (
-            "--color never sweep a;b.toml",
+            "--color never sweep",
+            "a;b.toml",
             "--color never run 'a;b.toml'",
         ),
-        ("run a.toml", "run a.toml"),
-        ("report shards -o out", "report shards -o out"),
+        ("solve", "a.toml", "run a.toml"),
+        ("merge", "shards -o out", "report shards -o out"),
         (
-            "history verify --history h.csv",
+            "verify",
+            "--history h.csv",
             "history verify --history h.csv",
         ),
-        ("history export a.toml", "history export a.toml"),
-        ("presets show etcd", "list presets etcd"),
-        ("places tokyo", "list places tokyo"),
-        ("generate schema results", "generate schema results"),
+        ("export history", "a.toml", "history export a.toml"),
+        ("presets show", "etcd", "list presets etcd"),
+        ("places", "tokyo", "list places tokyo"),
+        ("schema", "results", "generate schema results"),
     ] {
-        let ran = Folder::empty().edgelag(old).run().exits(2).prints_nothing();
+        let old = format!("{command} {arguments}");
+        let ran = Folder::empty()
+            .edgelag(&old)
+            .run()
+            .exits(2)
+            .prints_nothing();
         let message = ran.stderr();
         assert!(
             message.ends_with(&format!("help: edgelag {new}\n")),

@@ -86,7 +86,7 @@ error: unknown key `about`
 20 | about = "as it is"
    | ^^^^^ not a key of the scenario
    |
-   = help: available keys: title, seed, trials, start, warmup, horizon, locations, network, namespace, client, skip_bad_rows, fault, site, require, minimise, maximise, limits
+   = help: available keys: title, seed, trials, start, warmup, horizon, locations, network, namespace, client, peak, skip_bad_rows, fault, site, require, minimise, maximise, limits
    = help: this error is in the variant `a`
 
 "#]],
@@ -179,7 +179,7 @@ error: `s` cannot be one side of a comparison: it has a `sweep` table
 19 | [sweep]
    | ^^^^^^^
    |
-   = help: set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}
+   = help: remove the sweep with --set sweep={}, and name its values with --vary KEY=A,B
 
 "#]],
     );

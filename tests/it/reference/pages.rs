@@ -20,9 +20,13 @@ pub(super) fn cell(text: &str) -> String {
         .replace('|', "\\|")
 }
 
-/// The codes that `edgelag --help` lists.
+/// The codes that `edgelag run --help` lists.
 pub(super) fn exit_codes() -> String {
-    let help = Folder::empty().edgelag("--help").run().exits(0).stdout();
+    let help = Folder::empty()
+        .edgelag("run --help")
+        .run()
+        .exits(0)
+        .stdout();
     let (_, list) = help
         .split_once("\nExit codes:\n")
         .expect("the help lists exit codes");
@@ -38,11 +42,14 @@ pub(super) fn exit_codes() -> String {
     }
     assert!(
         codes.len() > 4,
-        "exit codes are no longer found in `edgelag --help`:\n{list}"
+        "exit codes are no longer found in `edgelag run --help`:\n{list}"
     );
     let mut page = head(
         "Exit codes",
-        "Every command ends with one of the following codes.",
+        "`edgelag run` ends with one of the following codes, and so do the other commands. For \
+         `validate`, 1 means that the simulation does not fit, and 3 that more samples are needed. \
+         For `history verify`, 1 means that a guarantee is violated, and 3 that one is undecided. \
+         `report` ends with 5 if trials are missing, so that the results are partial.",
     );
     page += "\n| Code | Meaning |\n|---|---|\n";
     for (code, meaning) in codes {

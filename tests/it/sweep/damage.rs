@@ -128,10 +128,7 @@ fn trials_of_another_scenario_are_refused() {
 
     let mut messages = Transcript::default();
     for args in ["--seed 9", "--trials 4", "--set namespace.kv.keys.count=6"] {
-        let ran = folder
-            .edgelag(&format!("run s.toml --shard 1/1 -o results/s {args}"))
-            .run()
-            .exits(2);
+        let ran = folder.edgelag(&format!("run s.toml {args}")).run().exits(2);
         ran.add_stderr_to(&mut messages, args);
     }
     messages.assert_like(stored(

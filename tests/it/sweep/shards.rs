@@ -137,7 +137,7 @@ warning: the results are partial: 11 of 12 trials
         .exits(0);
     let said = folder.edgelag("report results/s-shards").run().exits(2);
     said.stderr_eq(str![[r#"
-error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.edgelag are not shards of the same sweep: their scenarios, seeds or settings differ
+error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.edgelag are not shards of the same run: their scenarios, seeds or settings differ
 
 "#]]);
     folder
@@ -145,11 +145,11 @@ error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: results contains no shard of a sweep: trials.edgelag is missing there and in its subfolders
-  = help: run a shard: edgelag run FILE --shard I/N
+error: results is not a results folder of edgelag: run.json is missing
+  = help: use a folder written by `edgelag run`, by default in results/
 
 "#]]);
-    folder.edgelag("report nowhere").run().exits(4);
+    folder.edgelag("report nowhere results").run().exits(4);
 
     let mut messages = Transcript::default();
     for shard in ["0/3", "4/3", "1", "a/b", "1/0"] {
@@ -312,8 +312,8 @@ fn a_run_without_finished_trials_has_no_results() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: these trials are of an interrupted sweep with --until, so trials may be missing
-  = help: resume it: edgelag run s.toml --seed 3 --trials 3 --until 2%
+error: no trial has finished
+  = help: resume the run: edgelag run s.toml --seed 3 --trials 3 --until 2%
 
 "#]]);
 }

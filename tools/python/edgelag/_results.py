@@ -13,10 +13,9 @@ from ._table import Table, as_html, as_text, read_table, swept_keys
 # How to get the tables that not all results have.
 HINTS = {
     "trials": "pass each_trial=True",
-    "goals": "add goals to the scenario",
-    "comparison": "use edgelag.compare",
-    "sweep": "use edgelag.sweep",
-    "solve": "use edgelag.solve",
+    "goals": "pass require=[…], minimise=… or maximise=…",
+    "comparison": "pass on=[…] or several scenarios",
+    "sweep": "pass vary={…}",
 }
 
 
@@ -35,14 +34,14 @@ class Results:
     """The content of a results folder, in memory: later runs into the same folder do not change it.
 
     Each CSV file is an attribute that gives a `Table`: `summary`, `sweep`, `goals`, `trials`, `latency_cdf` and the
-    others in `tables`. After `sweep` and `solve`, each table with cases has a column for each swept key.
+    others in `tables`. Each table with cases has a column for each varied key.
     """
 
     def __init__(self, files: dict[str, bytes], exit_code: int | None = None) -> None:
         self.files = files
         """The content of each file, by name."""
         self.exit_code = exit_code
-        """0: all goals pass, or `solve` found the best point; 1: they fail; 3: inconclusive. None after `load`."""
+        """0: the goals are met; 1: they are missed; 3: undecided. None after `load`."""
         self.manifest: dict[str, Any] = json.loads(files["run.json"])
         """run.json: the version, the seed, the merged scenario, and the command that repeats the run."""
         self._tables: dict[str, Table] = {}
@@ -53,9 +52,15 @@ class Results:
         return "\n".join(_sentence(line) for line in self._stored_answer().get("verdict", []))
 
     @property
+    def chosen(self) -> list[str]:
+        """The cases that the answer recommends: none, one, or several that tie."""
+        return list(self.manifest.get("chosen", []))
+
+    @property
     def best(self) -> dict[str, Any] | None:
-        """After `solve`: the row of the best point, with its swept keys; None if none was found."""
-        return next(iter(self.solve.where(status="best").rows()), None)
+        """The row of `goals` with the objective of the chosen case, with its varied keys; None unless there is one."""
+        rows = (row for row in self.goals.rows() if row["kind"] in ("minimise", "maximise"))
+        return next((row for row in rows if self.chosen == [row["case"]]), None)
 
     @property
     def tables(self) -> list[str]:
@@ -73,14 +78,14 @@ class Results:
         if name.startswith("_") or name == "files":
             raise AttributeError(name)
         if name not in self.tables:
-            missing = "solve" if name == "best" else name
+            missing = "goals" if name == "best" else name
             hint = HINTS.get(missing, f"there are {', '.join(self.tables)}")
             raise AttributeError(f"these results have no table {missing!r}; {hint}")
         if name not in self._tables:
             table = read_table(self.files[f"{name}.csv"])
             if name == "sweep":
                 table._hint = ". results.sweep has only the key figures; results.summary has all estimates"
-            needs_keys = "sweep" in self.tables and "case" in table and name not in ("sweep", "solve")
+            needs_keys = "sweep" in self.tables and "case" in table and name != "sweep"
             self._tables[name] = self._with_swept_keys(table) if needs_keys else table
         return self._tables[name]
 

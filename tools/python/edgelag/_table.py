@@ -99,7 +99,7 @@ def read_table(content: bytes) -> Table:
 
 
 def swept_keys(columns: list[str]) -> list[str]:
-    """The columns that sweep.csv and solve.csv have for the keys of the sweep."""
+    """The columns that sweep.csv has for the keys of the sweep."""
     if columns[:2] != ["scenario", "case"] or "metric" not in columns:
         return []
     ends = [at for at, name in enumerate(columns) if name in ("namespace", "status", "goal")]

@@ -45,12 +45,13 @@ class Gated:
 
 
 class Engines(InFolder):
-    def check(self, command, executor, kill_3_add_2):
+    def check(self, objective, executor, kill_3_add_2):
         """Three workers die while all eight hold a task. The two new ones get tasks, too."""
-        gated = Gated(executor, f"{command}-workers")
+        gated = Gated(executor, f"{objective}-workers")
+        setting = f'--set=maximise="{objective}"'
         # Ray starts nodes only from the main thread.
         with ThreadPoolExecutor() as thread:
-            results = thread.submit(getattr(edgelag, command), "plan.toml", executor=gated, out=command)
+            results = thread.submit(edgelag.run, "plan.toml", options=[setting], executor=gated, out=objective)
             try:
                 gated.wait_for_workers(8)
                 kill_3_add_2()
@@ -58,7 +59,7 @@ class Engines(InFolder):
             finally:
                 (gated.folder / "open").touch()
             results.result()
-        self.assert_same_as_program(command, command, "plan.toml")
+        self.assert_same_as_program(objective, "run", "plan.toml", setting)
 
     def test_dask_with_8_workers_3_killed_2_added(self):
         from distributed import Client, LocalCluster
@@ -81,10 +82,10 @@ class Engines(InFolder):
             n_workers=0, host="127.0.0.1", dashboard_address="127.0.0.1:0", silence_logs=logging.ERROR
         )
         with cluster, Client(cluster) as client:
-            for command in ("sweep", "solve"):
+            for objective in ("off", "hit_ratio"):
                 start(8 - len(workers))
                 client.wait_for_workers(8, timeout=600)
-                self.check(command, client.get_executor(), lambda: (kill(3), start(2)))
+                self.check(objective, client.get_executor(), lambda: (kill(3), start(2)))
 
     def test_ray_with_8_workers_3_killed_2_added(self):
         """Ray replaces a killed process at once, so a whole node dies. Without Ray's retries, edgelag's are tested."""
@@ -104,16 +105,16 @@ class Engines(InFolder):
         self.addCleanup(ray.shutdown)
         add(5)
         ray.init(address=cluster.address)
-        for command in ("sweep", "solve"):
+        for objective in ("off", "hit_ratio"):
             doomed = add(3)
-            self.check(command, edgelag.RayExecutor(max_retries=0), disturb)
+            self.check(objective, edgelag.RayExecutor(max_retries=0), disturb)
             cluster.remove_node(added.pop())
 
     def example(self, heading, *launcher):
         Path("plan.toml").write_text(Path("plan.toml").read_text().replace("trials = 12", "trials = 2"))
         Path("script.py").write_text(examples("many-machines.md", heading))
         subprocess.run([*(launcher or [sys.executable]), "script.py"], check=True, timeout=900)
-        self.assert_same_as_program("results/plan", "sweep", "plan.toml")
+        self.assert_same_as_program("results/plan", "run", "plan.toml")
 
     def test_the_example_of_dask(self):
         self.example("Dask")

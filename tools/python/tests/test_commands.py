@@ -20,6 +20,8 @@ from common import PROGRAM, ROOT, TTL, InFolder
 from edgelag._toml import to_toml
 
 ONE = {"sweep": {}, "trials": 2}
+# Without an objective, all cases get all trials.
+ALL = {"maximise": None}
 
 
 class Commands(InFolder):
@@ -40,7 +42,7 @@ class Commands(InFolder):
     def test_pandas_and_polars_take_all_tables(self):
         """With one trial, most intervals are missing; their columns must still be numbers."""
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial"):
-            results = edgelag.sweep("plan.toml", set={"trials": 1})
+            results = edgelag.run("plan.toml", set={**ALL, "trials": 1})
         for name in results.tables:
             table = getattr(results, name)
             shape = (len(table.rows()), len(table))
@@ -55,7 +57,7 @@ class Commands(InFolder):
 
     def test_swept_keys_are_columns_in_base_units(self):
         values = {TTL: [timedelta(milliseconds=500), "1min"], "namespace.kv.keys.count": numpy.array([2, 3])}
-        results = edgelag.sweep("plan.toml", values, set={"trials": 2})
+        results = edgelag.run("plan.toml", vary=values, set={"trials": 2})
         for table in (results.sweep, results.summary, results.goals, results.latency_cdf):
             points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
             self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
@@ -63,24 +65,34 @@ class Commands(InFolder):
 
     def test_the_trials_add_up_to_the_summary(self):
         """All trials are equally long, so the rate of operations is the mean of their rates."""
-        results = edgelag.sweep("plan.toml", set={"trials": 3}, each_trial=True)
+        results = edgelag.run("plan.toml", set={"trials": 3}, each_trial=True)
         rows = {"metric": "operations", "op": "read", "location": "*"}
         trials, summary = pandas.DataFrame(results.trials.where(**rows)), results.summary.where(**rows)
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
         numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
 
     def test_a_failing_goal_is_a_result(self):
-        results = edgelag.run("plan.toml", set={**ONE, "require": ['latency{op="write"}.p50 < 1ms']})
+        results = edgelag.run("plan.toml", set={**ONE, **ALL}, require="write.p50 < 1ms")
         self.assertEqual((results.exit_code, results.goals["status"]), (1, ["misses"]))
 
-    def test_solve_finds_the_ttl_with_the_fewest_stale_reads(self):
-        results = edgelag.solve("plan.toml", {TTL: ["4s", "100ms"]}, minimise='stale_rate{op="read"}')
+    def test_the_search_finds_the_ttl_with_the_fewest_stale_reads(self):
+        results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimise="stale")
         self.assertEqual((results.exit_code, results.best[TTL]), (0, 0.1))
+
+    def test_systems_run_in_the_regions(self):
+        with self.assertWarnsRegex(edgelag.ScenarioWarning, "each system replaces"):
+            results = edgelag.run("plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL)
+        for variant in results.manifest["variants"]:
+            self.assertEqual(tomllib.loads(variant["resolved"])["namespace"]["kv"]["replicas"], ["FRA", "SIN", "SYD"])
+
+    def test_old_functions_name_their_successor(self):
+        with self.assertRaisesRegex(AttributeError, "is now edgelag.run"):
+            getattr(edgelag, "sweep")
 
     def test_compare_keeps_names_as_texts(self):
         for name in ("2024.toml", "-1.toml"):
             Path(name).write_text(Path("plan.toml").read_text())
-        comparison = edgelag.compare("2024.toml", "-1.toml", set=ONE).comparison
+        comparison = edgelag.run("2024.toml", "-1.toml", set=ONE).comparison
         self.assertEqual((set(comparison["a"]), set(comparison["b"])), ({"2024"}, {"-1"}))
 
     def test_errors_have_the_diagnostics(self):
@@ -94,11 +106,11 @@ class Commands(InFolder):
         with self.assertRaisesRegex(KeyError, "stale_rate"):
             results.summary.where(metric="stale")
         with self.assertRaisesRegex(KeyError, "results.summary has all"):
-            edgelag.sweep("plan.toml", set={"trials": 2}).sweep.where(metric="origin_requests")
+            edgelag.run("plan.toml", set={"trials": 2}).sweep.where(metric="origin_requests")
 
     def test_warnings_point_to_the_call(self):
-        with self.assertWarnsRegex(edgelag.ScenarioWarning, "horizon is too short") as caught:
-            edgelag.run(ROOT / "scenarios/quickstart.toml", set={"warmup": "0s", "horizon": "5s", "trials": 2})
+        with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial") as caught:
+            edgelag.run(ROOT / "scenarios/quickstart.toml", set={"trials": 1})
         self.assertEqual(caught.filename, __file__)
 
     def test_results_outlive_their_folder(self):
@@ -109,7 +121,7 @@ class Commands(InFolder):
         self.assertNotEqual(first.summary["value"], second.summary["value"])
 
     def test_an_interrupt_stops_the_program(self):
-        """The sweep would take hours. Its lock on the folder ends with it, so the next run can use the folder."""
+        """The run would take hours. Its lock on the folder ends with it, so the next run can use the folder."""
 
         def interrupt():
             for _ in range(6000):
@@ -122,9 +134,8 @@ class Commands(InFolder):
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
         threading.Thread(target=interrupt).start()
         with self.assertRaises(KeyboardInterrupt):
-            edgelag.sweep("plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1)
-        with self.assertRaisesRegex(edgelag.InputError, "of another scenario"):
-            edgelag.sweep("plan.toml", out="results")
+            edgelag.run("plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1)
+        self.assertIn("summary", edgelag.run("plan.toml", out="results").tables)
 
     def test_values_are_toml(self):
         """Python's own parser reads them back."""

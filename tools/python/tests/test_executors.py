@@ -8,6 +8,9 @@ from pathlib import Path
 import edgelag
 from common import PROGRAM, ROOT, InFolder
 
+# Without an objective, all cases get all trials in one round.
+ALL = "--set=maximise=off"
+
 
 class Unreliable:
     """Runs each task at once, and passes its number and its result through `change`. None means no answer, ever."""
@@ -51,40 +54,46 @@ def die(*_):
 
 class Executors(InFolder):
     def test_workers_die_repeat_damage_and_hang(self):
-        for command in ("sweep", "solve"):
-            executor = Unreliable(misbehave)
-            getattr(edgelag, command)("plan.toml", executor=executor, tasks=6, timeout=0.05, out=command)
+        for objective in ("off", "hit_ratio"):
+            executor, setting = Unreliable(misbehave), f'--set=maximise="{objective}"'
+            edgelag.run("plan.toml", options=[setting], executor=executor, tasks=6, timeout=0.05, out=objective)
             self.assertGreater(len(executor.trials), 6)
-            self.assert_same_as_program(command, command, "plan.toml")
+            self.assert_same_as_program(objective, "run", "plan.toml", setting)
 
-    def test_solve_runs_only_the_trials_of_its_rounds(self):
+    def test_systems_run_on_an_executor(self):
+        options = ["--on=cdn-purge,dns", "--set=sweep={}", "--vary=ttl=1s,2s", "--trials=2"]
+        edgelag.run("plan.toml", options=options, executor=Unreliable(), tasks=2, out="results")
+        self.assert_same_as_program("results", "run", "plan.toml", *options)
+
+    def test_the_search_runs_only_the_trials_of_its_rounds(self):
         executor = Unreliable()
-        results = edgelag.solve("plan.toml", executor=executor, tasks=1)
+        results = edgelag.run("plan.toml", executor=executor, tasks=1)
         self.assertGreater(len(executor.trials), 1)
-        self.assertEqual(sum(map(len, executor.trials)), sum(results.solve["trials"]))
-        self.assertLess(sum(results.solve["trials"]), 4 * 12)
+        trials = sum(case["trials"] for case in results.manifest["cases"])
+        self.assertEqual(sum(map(len, executor.trials)), trials)
+        self.assertLess(trials, 4 * 12)
 
     def test_until_adds_trials_on_processes(self):
         until = 'stale_rate{op="read"} ± 3%'
         with ProcessPoolExecutor(2) as executor:
-            results = edgelag.sweep("plan.toml", until=until, executor=executor, tasks=2, out="results")
+            results = edgelag.run("plan.toml", until=until, options=[ALL], executor=executor, tasks=2, out="results")
         self.assertGreater(max(results.sweep["trials"]), 12)
-        self.assert_same_as_program("results", "sweep", "plan.toml", f"--until={until}")
+        self.assert_same_as_program("results", "run", "plan.toml", ALL, f"--until={until}")
 
     def test_attempts_are_bounded_and_the_call_resumes(self):
         executor = Unreliable(lambda number, result: result if number == 1 else die())
         with self.assertRaisesRegex(edgelag.Error, "failed 5 times.*the worker has died"):
-            edgelag.sweep("plan.toml", executor=executor, tasks=2, out="results")
+            edgelag.run("plan.toml", options=[ALL], executor=executor, tasks=2, out="results")
         self.assertEqual(len(executor.trials), 1 + 5)
         again = Unreliable()
-        edgelag.sweep("plan.toml", executor=again, tasks=1, out="results")
+        edgelag.run("plan.toml", options=[ALL], executor=again, tasks=1, out="results")
         self.assertEqual(again.trials, [executor.trials[1]])
-        self.assert_same_as_program("results", "sweep", "plan.toml")
+        self.assert_same_as_program("results", "run", "plan.toml", ALL)
 
     def test_useless_answers_end_the_run(self):
         for result, message in [((0, b"noise", ""), "none of the requested trials"), (None, "no worker has answered")]:
             with self.assertRaisesRegex(edgelag.Error, message):
-                edgelag.sweep("plan.toml", executor=Unreliable(lambda *_: result), tasks=1, timeout=0.01)
+                edgelag.run("plan.toml", executor=Unreliable(lambda *_: result), tasks=1, timeout=0.01)
 
     def test_a_task_contains_its_files_and_is_checked(self):
         for name in ("trace-replay.toml", "trace-replay.csv"):
@@ -102,9 +111,9 @@ class Executors(InFolder):
                 return future
 
         executor = Elsewhere()
-        edgelag.sweep("trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results")
-        self.assert_same_as_program("results", "sweep", "trace-replay.toml", "--set=trials=1")
+        edgelag.run("trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results")
+        self.assert_same_as_program("results", "run", "trace-replay.toml", "--set=trials=1")
         plan = executor.plan
-        other = plan.replace(b"trials = 1", b"trials = 2")
+        other = plan.replace(b"trials=1", b"trials=2")
         for task in (b"", b"0:0\n", b"9:0\n" + plan, b"0:1\n" + plan, b"0:0\n" + plan[:-5], b"0:0\n" + other):
             self.assertEqual(worker(task)[:2], (2, b""), task[:8])

@@ -22,7 +22,7 @@ class Guide(InFolder):
 
     def test_the_pool_of_processes(self):
         self.run_script(examples("many-machines.md", "Processes of one machine"))
-        self.assert_same_as_program("results/plan", "sweep", "plan.toml")
+        self.assert_same_as_program("results/plan", "run", "plan.toml")
 
     def test_the_notebook_shows_progress_tables_and_pictures(self):
         notebook = nbformat.read(ROOT / "docs/src/how-to/study.ipynb", as_version=4)

@@ -6,19 +6,18 @@ use std::process::ExitCode;
 
 use serde_json::json;
 
-use super::args::{CardFormat, OverrideArgs, TrialArgs, ValidateArgs};
 use super::calibrate::{measurements, text};
-use super::execution;
-use super::failure::CliError;
-use super::folder::write_named;
-use super::history::export::{as_history, read_history, record};
-use super::output::{display_path, print_document, print_json, print_message, print_results};
-use super::progress::Progress;
-use super::signals::Signals;
-use super::source::{self, Loaded, Source};
-use super::terminal::results_width;
-use super::why::ExplainInput;
-use super::writer::exit_code;
+use crate::args::{CardFormat, OverrideArgs, TrialArgs, ValidateArgs};
+use crate::execution;
+use crate::failure::{CliError, exit_code};
+use crate::folder::write_named;
+use crate::history::export::{as_history, read_history, record};
+use crate::output::{display_path, print_document, print_json, print_message, print_results};
+use crate::progress::Progress;
+use crate::signals::Signals;
+use crate::source::{self, Loaded, Source};
+use crate::terminal::results_width;
+use crate::why::ExplainInput;
 use edgelag_core::case::{Case, Population};
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Validated, overall_validation, predict, run};
@@ -27,7 +26,7 @@ use edgelag_report::{WriteEnd, measured_name, validation, validation_chart, vali
 use edgelag_scenario::{Scenario, quoted};
 
 /// Compares the results of a scenario with measurements.
-pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
+pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let ExplainInput {
         loaded,
         mut sources,

@@ -4,15 +4,14 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use edgelag_api::pipeline::{Allotment, Detail, Pipeline, TrialStore};
-use edgelag_experiment::Conformity;
 use edgelag_report::{Bundle, ResultFile};
 
+use super::stdout::Printout;
 use crate::args::OutputArgs;
 use crate::failure::CliError;
 use crate::folder::ResultsFolder;
 use crate::signals::Signals;
 use crate::source::Loaded;
-use crate::stdout::Printout;
 
 /// The locked folder for the results of a scenario.
 pub(crate) struct ResultsWriter<'a> {
@@ -97,14 +96,5 @@ impl<'a> ResultsWriter<'a> {
             files,
             manifest,
         })
-    }
-}
-
-/// The exit code of a verdict.
-pub(super) fn exit_code(verdict: Option<Conformity>) -> ExitCode {
-    match verdict {
-        None | Some(Conformity::Pass) => ExitCode::SUCCESS,
-        Some(Conformity::Fail) => ExitCode::from(1),
-        Some(Conformity::Inconclusive) => ExitCode::from(3),
     }
 }

@@ -13,12 +13,12 @@ use std::process::{ExitCode, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::args::ProbeArgs;
-use super::failure::CliError;
-use super::folder::write_named;
-use super::new::create;
-use super::output::{display_path, print, print_message};
-use super::signals::Signals;
+use crate::args::ProbeArgs;
+use crate::failure::CliError;
+use crate::folder::write_named;
+use crate::new::create;
+use crate::output::{display_path, print, print_message};
+use crate::signals::Signals;
 use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::stats::Estimate;
 use edgelag_measurements::{History, Visibility, visibility};
@@ -43,7 +43,7 @@ struct Probe<'a> {
 }
 
 /// Measures, writes all operations to a file, and prints a summary.
-pub(super) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
+pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     // A wrong path is an error now, not after the measurement.
     create(&args.out, "")?;
     let error = |error| CliError::io(format!("writing {}", display_path(&args.out)), &error);

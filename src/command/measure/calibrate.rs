@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use edgelag_core::model::workload::TraceText;
 use edgelag_measurements::{Measured, fragment, toml_string};
 
-use super::args::CalibrateArgs;
-use super::failure::CliError;
-use super::folder::write_named;
-use super::input;
-use super::output::{display_path, print_message, print_scenario};
+use crate::args::CalibrateArgs;
+use crate::failure::CliError;
+use crate::folder::write_named;
+use crate::input;
+use crate::output::{display_path, print_message, print_scenario};
 
 /// Maximum size of a measurement after unpacking, in bytes.
 const LIMIT: u64 = 1 << 30;
 
 /// Writes measurements as a part of a scenario.
-pub(super) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
+pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     let text = fragment(
         &measurements(&args.files.iter().collect::<Vec<_>>())?,
         &args.place.iter().cloned().collect(),
@@ -36,7 +36,7 @@ pub(super) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
 }
 
 /// Reads files with measurements; each has its name.
-pub(super) fn measurements(paths: &[&PathBuf]) -> Result<Vec<(String, Measured)>, CliError> {
+pub(crate) fn measurements(paths: &[&PathBuf]) -> Result<Vec<(String, Measured)>, CliError> {
     let files = paths.iter().map(|path| {
         let name = path
             .file_name()
@@ -54,7 +54,7 @@ fn measured(path: &Path, name: &str) -> Result<Measured, CliError> {
 }
 
 /// [`text`] with the error of a command.
-pub(super) fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
+pub(crate) fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
     let action = format!("cannot read {}", display_path(path));
     text(path).map_err(|error| {
         if input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
@@ -66,7 +66,7 @@ pub(super) fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
 }
 
 /// The content of a file, which may be packed by gzip.
-pub(super) fn text(path: &Path) -> io::Result<Vec<u8>> {
+pub(crate) fn text(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     TraceText::of(Box::new(input::open(path)?))?
         .take(LIMIT + 1)

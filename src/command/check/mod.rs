@@ -1,0 +1,91 @@
+//! `edgelag check`.
+
+mod pilot;
+
+use std::time::Duration;
+
+use indicatif::HumanDuration;
+
+use edgelag_core::base::format_memory;
+use edgelag_core::case::{Case, Population};
+use edgelag_scenario::Scenario;
+
+use crate::args::{CheckArgs, ExecutionArgs};
+use crate::execution;
+use crate::failure::CliError;
+use crate::output::{
+    count_locations, format_range, pluralize, print, print_message, print_scenario,
+};
+use crate::source::{Loaded, Request};
+use pilot::{Forecast, estimate};
+
+/// The shortest and the longest time of a run that is shown, in seconds.
+const SHORTEST_RUN: f64 = 1.0;
+const LONGEST_RUN: f64 = 1e9;
+
+/// Loads the cases that `run` would simulate, and says what that would take.
+pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
+    let request = Request::of(&args.cases)?;
+    if args.resolved {
+        return print_scenario(&request.resolved()?);
+    }
+
+    let Loaded {
+        name,
+        scenario,
+        warnings,
+        ..
+    } = request.load()?;
+    // Loading has printed only the warnings that the answer of a run would not repeat.
+    for warning in scenario.warnings() {
+        if !warnings.contains(&warning) {
+            print_message(&format!("warning: {warning}"));
+        }
+    }
+
+    let mut lines = vec![format!("{name}: valid")];
+    if !scenario.title.is_empty() {
+        lines.push(scenario.title.clone());
+    }
+    lines.push(size_of_run(&scenario.cases));
+    lines.push(needs_of_run(&scenario, &args.execution_args));
+
+    for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
+        lines.push(format!("  {}", case.label));
+    }
+    print(&format!("{}\n", lines.join("\n")))
+}
+
+fn size_of_run(cases: &[Case]) -> String {
+    let trials = cases.iter().map(|case| case.trials as usize).sum();
+    format!(
+        "seed {} · {} · {} · {} · {} operations/s in total",
+        format_range(cases.iter().map(|case| case.seed)),
+        pluralize(cases.len(), "case"),
+        pluralize(trials, "trial"),
+        count_locations(cases.iter()),
+        format_range(cases.iter().map(operations_per_second)),
+    )
+}
+
+fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> String {
+    let threads = execution::threads(args);
+    let Forecast { seconds, bytes } = estimate(&execution::plan(args, scenario), threads);
+    let time = Duration::from_secs_f64(seconds.clamp(SHORTEST_RUN, LONGEST_RUN));
+    format!(
+        "to run it: about {} and {} of memory on {}",
+        HumanDuration(time),
+        format_memory(bytes),
+        pluralize(threads, "thread")
+    )
+}
+
+/// The rate of all clients at all locations, rounded to three digits.
+fn operations_per_second(case: &Case) -> f64 {
+    let rate: f64 = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second)
+        .sum();
+    format!("{rate:.2e}").parse().unwrap_or(rate)
+}
