@@ -3,7 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Estimate, GoalCheck};
+use crate::estimate::Estimate;
+use crate::goal_check::GoalCheck;
 use edgelag_core::case::Selection;
 use edgelag_experiment::{Compared, Decision, Missing, Profile, Status};
 use edgelag_report::{Bundle, Extent, Statement};

@@ -61,7 +61,10 @@ pub enum Error {
         unmet: Option<String>,
     },
     /// Several estimates match a query.
-    #[error("{count} estimates of `{metric}` match; select one with `{}`", .methods.join("` and `"))]
+    #[error(
+        "{count} estimates of `{metric}` match; select one with `{}`",
+        .methods.join("` and `")
+    )]
     SeveralEstimates {
         /// The name of the metric.
         metric: &'static str,

@@ -73,8 +73,8 @@ impl From<&Row> for Estimate {
             stat: row.stat().name(),
             unit: row.unit().name(),
             value,
-            ci_lo: interval.map(|(lo, _)| lo),
-            ci_hi: interval.map(|(_, hi)| hi),
+            ci_lo: interval.map(|(low, _)| low),
+            ci_hi: interval.map(|(_, high)| high),
             trials,
             n,
             phase: row.scope().phase_or_star(),
@@ -85,19 +85,13 @@ impl From<&Row> for Estimate {
 
 impl fmt::Display for Estimate {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let &Estimate {
-            value, trials, n, ..
-        } = self;
         let estimate = stats::Estimate {
-            value,
+            value: self.value,
             interval: self.interval(),
-            trials,
-            n,
+            trials: self.trials,
+            n: self.n,
         };
-        formatter.pad(&with_unit(
-            &estimate,
-            self.measure.unit(),
-            self.measure.stat,
-        ))
+        let text = with_unit(&estimate, self.measure.unit(), self.measure.stat);
+        formatter.pad(&text)
     }
 }

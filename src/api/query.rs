@@ -1,25 +1,30 @@
-//! Queries for estimates.
+//! Selects estimates from results, and explains why a selection has none or several.
 
-use super::{CostPart, Error, Estimate, Metric, Op, Results, Stat};
+use std::fmt;
+
 use edgelag_core::case::{OpLabel, RowSelection};
-use edgelag_experiment::{CaseSummary, Row};
+use edgelag_experiment::{CaseSummary, Row, Summary};
+
+use crate::error::Error;
+use crate::estimate::Estimate;
+use crate::{CostPart, Metric, Op, Stat};
 
 /// A query for estimates of one metric.
 ///
 /// Without a location it selects the estimate for all locations together. Without a statistic it
 /// selects the first one that the metric has, as goals do. A namespace, a case or an operation is
 /// needed only if there are several.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 #[must_use]
 pub struct Query<'r> {
-    results: &'r Results,
+    summary: &'r Summary,
     rows: RowSelection,
     stat: Option<Stat>,
     case: Option<String>,
 }
 
 impl<'r> Query<'r> {
-    pub(super) fn new(results: &'r Results, metric: Metric) -> Query<'r> {
+    pub(super) fn new(summary: &'r Summary, metric: Metric) -> Query<'r> {
         let metric = metric.definition();
         let rows = RowSelection {
             metric,
@@ -29,20 +34,20 @@ impl<'r> Query<'r> {
             stat: metric.default_stat(None),
         };
         Query {
-            results,
+            summary,
             rows,
             stat: None,
             case: None,
         }
     }
 
-    /// Selects a location.
+    /// Selects one location by its name, such as `FRA`, instead of all together.
     pub fn at(mut self, location: impl Into<String>) -> Self {
         self.rows.location = Some(location.into());
         self
     }
 
-    /// Selects an operation.
+    /// Selects one kind of operation, such as the reads of [`Metric::Latency`].
     pub fn op(mut self, op: Op) -> Self {
         self.rows.op = Some(OpLabel::Op(op));
         self
@@ -54,26 +59,23 @@ impl<'r> Query<'r> {
         self
     }
 
-    /// Selects a statistic.
-    pub fn stat(self, stat: Stat) -> Self {
-        Query {
-            stat: Some(stat),
-            ..self
-        }
+    /// Selects a statistic, such as [`Stat::P99`], instead of the metric's first one.
+    pub fn stat(mut self, stat: Stat) -> Self {
+        self.stat = Some(stat);
+        self
     }
 
-    /// Selects a namespace.
+    /// Selects a namespace by its name in the scenario: `kv` for `[namespace.kv]`.
     pub fn in_namespace(mut self, namespace: impl Into<String>) -> Self {
         self.rows.namespace = Some(namespace.into());
         self
     }
 
-    /// Selects a case: a point of a sweep or a variant, by a name that [`Results::cases`] lists.
-    pub fn in_case(self, case: impl Into<String>) -> Self {
-        Query {
-            case: Some(case.into()),
-            ..self
-        }
+    /// Selects a case: a point of a sweep or a variant, by a name that
+    /// [`Results::cases`](crate::Results::cases) lists.
+    pub fn in_case(mut self, case: impl Into<String>) -> Self {
+        self.case = Some(case.into());
+        self
     }
 
     /// The one estimate that matches.
@@ -94,10 +96,9 @@ impl<'r> Query<'r> {
     }
 
     fn matches(&self) -> Vec<&'r Row> {
-        let summary = self.results.summary();
         let cases: Vec<&CaseSummary> = match &self.case {
-            Some(label) => summary.case(label).into_iter().collect(),
-            None => summary.cases().iter().collect(),
+            Some(label) => self.summary.case(label).into_iter().collect(),
+            None => self.summary.cases().iter().collect(),
         };
 
         let selection = self.selection();
@@ -119,7 +120,7 @@ impl<'r> Query<'r> {
     fn no_estimate(&self) -> Error {
         let selection = self.selection();
         let metric = selection.metric.name;
-        let rows = || self.results.summary().of_metric(selection.metric.id);
+        let rows = || self.summary.of_metric(selection.metric.id);
         if rows().next().is_none() {
             return Error::NoEstimate {
                 metric,
@@ -162,6 +163,17 @@ impl<'r> Query<'r> {
             count: matches.len(),
             methods,
         }
+    }
+}
+
+impl fmt::Debug for Query<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter
+            .debug_struct("Query")
+            .field("rows", &self.rows)
+            .field("stat", &self.stat)
+            .field("case", &self.case)
+            .finish_non_exhaustive()
     }
 }
 

@@ -5,11 +5,17 @@ use std::sync::OnceLock;
 
 use serde::ser::{Serialize, Serializer};
 
-use super::{Estimate, GoalCheck, Metric, Options, Query, ResultsDocument, Status};
-use crate::pipeline::Findings;
 use edgelag_experiment::{Summary, TheoryRow};
 use edgelag_report::{Bundle, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
+
+use crate::document::ResultsDocument;
+use crate::estimate::Estimate;
+use crate::goal_check::GoalCheck;
+use crate::options::Options;
+use crate::pipeline::Findings;
+use crate::query::Query;
+use crate::{Metric, Status};
 
 /// Results of a run: estimates with intervals, checks of goals, and the files that the command
 /// writes.
@@ -54,7 +60,7 @@ impl Results {
     /// }
     /// ```
     pub fn metric(&self, metric: Metric) -> Query<'_> {
-        Query::new(self, metric)
+        Query::new(self.summary(), metric)
     }
 
     /// All estimates, in the order of `summary.csv`. Those of the whole run have the `phase` `*`.

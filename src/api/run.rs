@@ -10,8 +10,10 @@ use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::{Scenario, is_scenario_file, load_with_policies};
 use edgelag_world::Execution;
 
+use crate::error::Error;
+use crate::options::Options;
 use crate::pipeline::{Detail, MemoryStore, Pipeline, read_precision};
-use crate::{Error, Options, Results};
+use crate::results::Results;
 
 /// Runs the scenario in `text`, as `edgelag run` does.
 ///

@@ -5,8 +5,9 @@ use edgelag_experiment::RunError;
 use edgelag_experiment::why::{Effect, FigureChange, RecordedTrial, TestedRemedy, WhyQuery};
 use edgelag_report::why::{Story, Why, remedy_label, without_stale_reads};
 
+use crate::error::Error;
+use crate::options::Options;
 use crate::run::{Progress, load};
-use crate::{Error, Options};
 
 /// Why reads are stale, and what helps. It prints as `edgelag why` does.
 #[derive(Clone, Debug)]

@@ -12,29 +12,36 @@ pub(super) fn escape_hidden(text: &str) -> Cow<'_, str> {
 
 /// Escapes hidden characters in JSON, which has escapes of 16 bits.
 pub(super) fn escape_json(text: &str) -> Cow<'_, str> {
-    escaped(text, |c| {
-        c.encode_utf16(&mut [0; 2])
-            .iter()
-            .map(|unit| format!("\\u{unit:04x}"))
-            .collect()
-    })
+    escaped(text, json_escape)
+}
+
+fn json_escape(c: char) -> String {
+    let mut escape = String::new();
+    for unit in c.encode_utf16(&mut [0; 2]) {
+        escape.push_str(&format!("\\u{unit:04x}"));
+    }
+    escape
 }
 
 fn escaped(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
-    let is_escaped = |c: char| is_hidden(c) && !matches!(c, '\n' | '\t');
-    if !text.contains(is_escaped) {
-        return text.into();
+    if !text.contains(needs_escape) {
+        return Cow::Borrowed(text);
     }
-    text.chars()
-        .map(|c| {
-            if is_escaped(c) {
-                escape(c)
-            } else {
-                c.to_string()
-            }
-        })
-        .collect::<String>()
-        .into()
+
+    let mut visible = String::new();
+    for c in text.chars() {
+        if needs_escape(c) {
+            visible.push_str(&escape(c));
+        } else {
+            visible.push(c);
+        }
+    }
+    Cow::Owned(visible)
+}
+
+/// Line breaks and tabs are the layout of the text.
+fn needs_escape(c: char) -> bool {
+    is_hidden(c) && !matches!(c, '\n' | '\t')
 }
 
 #[cfg(test)]

@@ -3,11 +3,12 @@
 use std::io;
 use std::num::NonZero;
 
-use super::args::ExecutionArgs;
-use super::failure::CliError;
 use edgelag_core::base::parallel::Pool;
 use edgelag_experiment::Plan;
 use edgelag_scenario::Scenario;
+
+use crate::args::ExecutionArgs;
+use crate::failure::CliError;
 
 /// All cases with the requested execution.
 pub(super) fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> Plan<'a> {
@@ -33,7 +34,7 @@ pub fn on_threads<R: Send>(threads: usize, work: impl FnOnce() -> R + Send) -> R
     Ok(pool.install(work))
 }
 
-/// The number of cores.
+/// The number of cores that this process may use; 1 if the system does not say.
 pub fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, NonZero::get)
 }

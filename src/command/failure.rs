@@ -4,10 +4,16 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::{fmt, io};
 
-use super::escape::escape_hidden;
-use super::terminal::write_message;
 use edgelag_experiment::{Conformity, RunError};
 use edgelag_scenario::text::escape;
+
+use crate::escape::escape_hidden;
+use crate::terminal::write_message;
+
+/// The exit code after a mistake in the arguments or the files.
+pub(crate) const USER_ERROR: u8 = 2;
+/// The exit code after a failure of the disk or the system.
+pub(crate) const IO_ERROR: u8 = 4;
 
 /// An error that ends a command.
 #[derive(Debug)]
@@ -21,28 +27,23 @@ pub enum CliError {
 impl CliError {
     /// A user error with a plain message.
     pub fn user(message: impl fmt::Display) -> CliError {
-        CliError::User(format!("error: {}\n", escape_hidden(&message.to_string())))
+        CliError::User(error_text(&message.to_string()))
     }
 
     /// An I/O error during an action such as "writing results/x".
     pub fn io(action: impl fmt::Display, error: &io::Error) -> CliError {
-        CliError::Io(format!(
-            "error: {}\n",
-            escape_hidden(&format!("{action}: {error}"))
-        ))
+        CliError::Io(error_text(&format!("{action}: {error}")))
     }
 
     /// For `map_err`: the error of an action such as "writing" on a path.
     pub fn on_path(action: &'static str, path: impl AsRef<Path>) -> impl Fn(io::Error) -> CliError {
         move |error| {
-            CliError::io(
-                format!("{action} {}", escape(&path.as_ref().display().to_string())),
-                &error,
-            )
+            let path = escape(&path.as_ref().display().to_string());
+            CliError::io(format!("{action} {path}"), &error)
         }
     }
 
-    /// Converts the error of a run.
+    /// An I/O error if threads cannot be started; a user error if a trial exceeds its limits.
     pub fn from_run(error: RunError) -> CliError {
         edgelag_api::Error::from(error).into()
     }
@@ -50,12 +51,16 @@ impl CliError {
     /// Prints the message and returns the exit code.
     pub fn report(&self) -> ExitCode {
         let (message, code) = match self {
-            CliError::User(message) => (message, 2),
-            CliError::Io(message) => (message, 4),
+            CliError::User(message) => (message, USER_ERROR),
+            CliError::Io(message) => (message, IO_ERROR),
         };
         write_message(message);
         ExitCode::from(code)
     }
+}
+
+fn error_text(message: &str) -> String {
+    format!("error: {}\n", escape_hidden(message))
 }
 
 impl From<edgelag_api::Error> for CliError {
@@ -73,10 +78,10 @@ impl From<edgelag_api::Error> for CliError {
 }
 
 /// The exit code of a verdict on measurements or on a history.
-pub(crate) fn exit_code(verdict: Option<Conformity>) -> ExitCode {
+pub(crate) fn exit_code(verdict: Conformity) -> ExitCode {
     match verdict {
-        None | Some(Conformity::Pass) => ExitCode::SUCCESS,
-        Some(Conformity::Fail) => ExitCode::from(1),
-        Some(Conformity::Inconclusive) => ExitCode::from(3),
+        Conformity::Pass => ExitCode::SUCCESS,
+        Conformity::Fail => ExitCode::from(1),
+        Conformity::Inconclusive => ExitCode::from(3),
     }
 }

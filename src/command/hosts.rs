@@ -4,6 +4,10 @@ use std::net::IpAddr;
 
 use clap::Args;
 
+const LOCALHOST: &str = "localhost";
+/// Names that no site can register. workerd sends the second one to its KV namespaces.
+const RESERVED_NAMES: [&str; 2] = [LOCALHOST, "fake-host"];
+
 /// The names under which a server may be reached.
 #[derive(Clone, Debug, Args)]
 pub struct Hosts {
@@ -11,9 +15,6 @@ pub struct Hosts {
     #[arg(long, value_name = "NAME")]
     allow_host: Vec<String>,
 }
-
-/// Names that no site can register. workerd sends the second one to its KV namespaces.
-const OWN_NAMES: [&str; 2] = ["localhost", "fake-host"];
 
 impl Hosts {
     /// Checks a request by its headers. Links on other sites may lead to an address that `is_page`.
@@ -26,38 +27,88 @@ impl Hosts {
         header: impl Fn(&str) -> Option<&'h [u8]>,
         is_page: bool,
     ) -> Result<(), String> {
-        let header = |name| header(name).map(|value| String::from_utf8_lossy(value).to_lowercase());
-        // Browsers always name the host.
-        let host = header("host").unwrap_or_else(|| OWN_NAMES[0].to_owned());
-        let name = host
-            .rsplit_once(':')
-            .filter(|(_, port)| !port.contains(']'))
-            .map_or(&*host, |(name, _)| name);
-        let mut names = self.allow_host.iter().map(String::as_str).chain(OWN_NAMES);
-        // Browsers do not say where a request for other spellings of this machine's address comes
-        // from.
-        let is_plain =
-            |address: IpAddr| !address.is_unspecified() && address == address.to_canonical();
-        if !name.trim_matches(['[', ']']).parse().is_ok_and(is_plain)
-            && !names.any(|it| it.eq_ignore_ascii_case(name))
-        {
+        let request = RequestHeaders::read(header);
+
+        let name = without_port(&request.host);
+        if !is_plain_address(name) && !self.allows_name(name) {
             return Err(format!(
                 "Unknown host; to allow it, start edgelag with --allow-host {}",
                 name.escape_default()
             ));
         }
-        let is_foreign = |origin: String| {
-            origin
-                .split_once("://")
-                .is_none_or(|(_, site)| site != host)
-        };
-        let is_link = is_page && header("sec-fetch-dest").is_some_and(|it| it == "document");
-        let is_elsewhere =
-            header("sec-fetch-site").is_some_and(|site| site != "same-origin" && site != "none");
-        if header("origin").is_some_and(is_foreign) || is_elsewhere && !is_link {
-            Err("Pages of other sites cannot use this server".to_owned())
-        } else {
-            Ok(())
+
+        let follows_link = is_page && request.opens_document();
+        if request.has_foreign_origin() || (request.is_from_other_site() && !follows_link) {
+            return Err("Pages of other sites cannot use this server".to_owned());
+        }
+        Ok(())
+    }
+
+    fn allows_name(&self, name: &str) -> bool {
+        let allowed = self.allow_host.iter().map(String::as_str);
+        allowed
+            .chain(RESERVED_NAMES)
+            .any(|allowed| allowed.eq_ignore_ascii_case(name))
+    }
+}
+
+/// The headers with which a browser says where a request goes and comes from, in lower case.
+struct RequestHeaders {
+    /// With its port, if it has one.
+    host: String,
+    origin: Option<String>,
+    fetch_site: Option<String>,
+    fetch_destination: Option<String>,
+}
+
+impl RequestHeaders {
+    fn read<'h>(header: impl Fn(&str) -> Option<&'h [u8]>) -> RequestHeaders {
+        let text = |name| header(name).map(|value| String::from_utf8_lossy(value).to_lowercase());
+        RequestHeaders {
+            // Browsers always name the host, so a request without one is no danger.
+            host: text("host").unwrap_or_else(|| LOCALHOST.to_owned()),
+            origin: text("origin"),
+            fetch_site: text("sec-fetch-site"),
+            fetch_destination: text("sec-fetch-dest"),
         }
     }
+
+    fn has_foreign_origin(&self) -> bool {
+        let Some(origin) = &self.origin else {
+            return false;
+        };
+        match origin.split_once("://") {
+            Some((_scheme, host)) => host != self.host,
+            None => true,
+        }
+    }
+
+    /// The site `none` means that the user has typed the address or opened a bookmark.
+    fn is_from_other_site(&self) -> bool {
+        !matches!(
+            self.fetch_site.as_deref(),
+            None | Some("same-origin" | "none")
+        )
+    }
+
+    fn opens_document(&self) -> bool {
+        self.fetch_destination.as_deref() == Some("document")
+    }
+}
+
+fn without_port(host: &str) -> &str {
+    match host.rsplit_once(':') {
+        // The last colon of `[::1]` belongs to the address.
+        Some((name, port)) if !port.contains(']') => name,
+        _ => host,
+    }
+}
+
+/// Whether a name is an IP address in its usual form. Browsers do not say where a request comes
+/// from if it is for another spelling of this machine's address, such as `0.0.0.0`.
+fn is_plain_address(name: &str) -> bool {
+    let Ok(address) = name.trim_matches(['[', ']']).parse::<IpAddr>() else {
+        return false;
+    };
+    !address.is_unspecified() && address == address.to_canonical()
 }

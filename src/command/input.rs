@@ -19,16 +19,16 @@ pub(super) fn open(path: &Path) -> io::Result<File> {
 }
 
 fn check_regular_file(metadata: &fs::Metadata) -> io::Result<()> {
-    match metadata {
-        metadata if metadata.is_dir() => {
-            Err(io::Error::new(ErrorKind::IsADirectory, "it is a directory"))
-        }
-        metadata if metadata.is_file() => Ok(()),
-        _ => Err(io::Error::new(
+    if metadata.is_dir() {
+        return Err(io::Error::new(ErrorKind::IsADirectory, "it is a directory"));
+    }
+    if !metadata.is_file() {
+        return Err(io::Error::new(
             ErrorKind::InvalidInput,
             "it is not a regular file",
-        )),
+        ));
     }
+    Ok(())
 }
 
 /// Reads a regular file of at most `limit` bytes.
@@ -60,12 +60,15 @@ pub(super) fn is_io_failure(error: &io::Error) -> bool {
 pub(super) struct IoFailureFlag(Arc<AtomicBool>);
 
 impl IoFailureFlag {
-    fn record<T>(&self, read: io::Result<T>) -> io::Result<T> {
-        read.inspect_err(|error| {
-            if error.kind() != ErrorKind::Interrupted && is_io_failure(error) {
-                self.0.store(true, Ordering::Relaxed);
-            }
-        })
+    /// Sets the flag if the result is such a failure, and passes the result on.
+    fn record<T>(&self, result: io::Result<T>) -> io::Result<T> {
+        if let Err(error) = &result
+            && error.kind() != ErrorKind::Interrupted
+            && is_io_failure(error)
+        {
+            self.0.store(true, Ordering::Relaxed);
+        }
+        result
     }
 
     pub(super) fn is_set(&self) -> bool {
@@ -74,25 +77,34 @@ impl IoFailureFlag {
 }
 
 /// A file whose I/O failures are recorded.
-struct MonitoredFile(File, IoFailureFlag);
+struct MonitoredFile {
+    file: File,
+    io_failure: IoFailureFlag,
+}
+
+impl MonitoredFile {
+    fn open(path: &Path, io_failure: &IoFailureFlag) -> io::Result<MonitoredFile> {
+        Ok(MonitoredFile {
+            file: io_failure.record(open(path))?,
+            io_failure: io_failure.clone(),
+        })
+    }
+}
 
 impl Read for MonitoredFile {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
-        let read = self.0.read(bytes);
-        self.1.record(read)
+        self.io_failure.record(self.file.read(bytes))
     }
 }
 
 /// A regular file that can be reopened; the error is a message for the user.
 pub(super) fn open_source(path: &Path, io_failure: &IoFailureFlag) -> Result<SourceFile, String> {
-    io_failure
-        .record(open(path))
-        .map_err(|error| error.to_string())?;
-    let (path, io_failure) = (path.to_owned(), io_failure.clone());
+    // A file that cannot be opened is reported now, not when it is first read.
+    MonitoredFile::open(path, io_failure).map_err(|error| error.to_string())?;
+
+    let path = path.to_owned();
+    let io_failure = io_failure.clone();
     Ok(SourceFile::new(move || {
-        Ok(Box::new(MonitoredFile(
-            io_failure.record(open(&path))?,
-            io_failure.clone(),
-        )))
+        Ok(Box::new(MonitoredFile::open(&path, &io_failure)?))
     }))
 }

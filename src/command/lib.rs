@@ -16,6 +16,7 @@ mod hosts;
 pub mod input;
 mod list;
 mod measure;
+mod measurement_files;
 mod new;
 pub mod output;
 mod progress;
@@ -31,7 +32,7 @@ pub mod why;
 
 use std::process::ExitCode;
 
-pub use args::{Command, ScenarioArgs};
+pub use args::{Command, ScenarioArgs, time};
 pub use edgelag_memory::allocated;
 pub use execution::{cores, on_threads};
 pub use failure::CliError;
@@ -41,7 +42,6 @@ pub use renamed::renamed_command;
 pub use run::JournalHeader;
 pub use signals::handle_limits;
 pub use terminal::write_message;
-pub use why::time;
 
 impl Command {
     /// Runs the command and returns its exit code.

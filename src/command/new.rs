@@ -1,17 +1,17 @@
-//! `edgelag new`: writes a short scenario about the user's workload, on a preset or on a small store
-//! of its own.
+//! `edgelag new`: writes a short scenario about the user's workload, on a preset or on a small
+//! store of its own.
 
-use std::fs::File;
-use std::io::{ErrorKind, Write};
 use std::path::Path;
 
-use super::args::NewArgs;
-use super::failure::CliError;
-use super::list::presets::find;
-use super::output::{display_path, print_message, print_scenario};
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_scenario::{Preset, compositions};
+
+use crate::args::NewArgs;
+use crate::failure::CliError;
+use crate::folder::create_new;
+use crate::output::{display_path, print_message, print_scenario};
+use crate::source::find_preset;
 
 /// The scenario, with a name in braces for each value that depends on the store.
 const TEMPLATE: &str = include_str!("new.toml");
@@ -163,7 +163,7 @@ pub(super) fn new(args: &NewArgs) -> Result<(), CliError> {
     let Some(path) = &args.file else {
         return print_scenario(&text);
     };
-    create(path, &text)?;
+    create_new(path, &text)?;
     print_message(&format!(
         "created {0}; run it with: edgelag run {0}",
         display_path(path)
@@ -181,7 +181,7 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
         )));
     }
 
-    let preset = find(name.strip_prefix("preset:").unwrap_or(name))?;
+    let preset = find_preset(name.strip_prefix("preset:").unwrap_or(name))?;
     if compositions().iter().any(|other| other.name == preset.name) {
         return Err(CliError::user(format!(
             "`{0}` has several stores with clients of their own, so it cannot run another \
@@ -192,26 +192,11 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
     Ok(preset)
 }
 
-/// Writes a new file. An existing one is a user error.
-pub(super) fn create(path: &Path, text: &str) -> Result<(), CliError> {
-    File::create_new(path)
-        .and_then(|mut file| file.write_all(text.as_bytes()))
-        .map_err(|error| {
-            let path = display_path(path);
-            match error.kind() {
-                ErrorKind::AlreadyExists => CliError::user(format!(
-                    "{path} already exists\n  = help: choose another file name"
-                )),
-                _ => CliError::io(format!("writing {path}"), &error),
-            }
-        })
-}
-
 /// Writes the JSON Schema that the first line of the scenario refers to, unless the file exists.
 fn add_schema(scenario: &Path) -> Result<(), CliError> {
     let path = scenario.with_file_name("scenario.schema.json");
     if path.symlink_metadata().is_err() {
-        create(&path, edgelag_scenario::SCHEMA)?;
+        create_new(&path, edgelag_scenario::SCHEMA)?;
         print_message(&format!(
             "created {}, the JSON Schema for editor support",
             display_path(&path)

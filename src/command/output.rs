@@ -1,16 +1,15 @@
-//! Standard output and standard error.
+//! Prints on standard output and standard error. Each kind of text has a function, which escapes
+//! it and breaks its lines as that kind allows.
 
-use std::cmp::Ordering;
-use std::fmt::Display;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 
-use super::escape::{escape_hidden, escape_json};
-use super::failure::CliError;
-use super::terminal;
 pub use edgelag_core::base::words::pluralize;
-use edgelag_core::case::Case;
 use edgelag_scenario::text::escape;
+
+use crate::escape::{escape_hidden, escape_json};
+use crate::failure::CliError;
+use crate::terminal;
 
 /// Prints text for people. Lines are broken only for a terminal, so that other programs can search
 /// them.
@@ -25,7 +24,7 @@ pub fn print(text: &str) -> Result<(), CliError> {
     }
 }
 
-/// Prints results or an explanation.
+/// Prints results or an explanation. Their lines are broken even without a terminal.
 pub(crate) fn print_results(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
@@ -56,7 +55,7 @@ pub fn print_json(text: &str) -> Result<(), CliError> {
     print_bytes(escape_json(text).as_bytes())
 }
 
-/// Writes to standard output.
+/// Writes to standard output without escaping anything.
 ///
 /// # Errors
 /// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
@@ -83,22 +82,4 @@ pub fn display_path(path: &Path) -> String {
 /// Prints a message on standard error; failures are ignored.
 pub fn print_message(text: &str) {
     terminal::write_message(&format!("{}\n", escape_hidden(text)));
-}
-
-/// The value that all cases share, or the range of their values: `5`, or `3 to 8`.
-pub(super) fn format_range<T: PartialOrd + Display>(values: impl Iterator<Item = T>) -> String {
-    let mut values: Vec<T> = values.collect();
-    values.sort_by(|a, b| a.partial_cmp(b).unwrap_or(Ordering::Equal));
-    values.dedup();
-    match &values[..] {
-        [] => String::new(),
-        [only] => only.to_string(),
-        [least, .., most] => format!("{least} to {most}"),
-    }
-}
-
-/// The number of locations of cases: `5 locations`, or `3 to 8 locations`.
-pub(super) fn count_locations<'c>(cases: impl Iterator<Item = &'c Case>) -> String {
-    let count = format_range(cases.map(|case| case.locations.len()));
-    format!("{count} location{}", if count == "1" { "" } else { "s" })
 }

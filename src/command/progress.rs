@@ -30,6 +30,15 @@ const OTHER_LINES: usize = 4;
 /// More cases would not fit on the screen, and their trials are better left on the disk.
 const MAX_LIVE_CASES: usize = 20;
 
+/// How much of its progress a command shows.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ProgressDisplay {
+    /// A bar on a terminal outside CI, otherwise lines.
+    Bar,
+    Lines,
+    Nothing,
+}
+
 /// The progress of a run.
 pub(crate) struct Progress {
     bar: ProgressBar,
@@ -46,18 +55,18 @@ struct State {
 }
 
 impl Progress {
-    /// Starts at 0 of `trials`; prints nothing if `quiet`.
-    pub(crate) fn new(trials: u64, no_bar: bool, quiet: bool) -> Progress {
+    /// Starts at 0 of `trials`.
+    pub(crate) fn new(trials: u64, display: ProgressDisplay) -> Progress {
         let is_in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
-        let has_bar = !quiet && !no_bar && !is_in_ci && std::io::stderr().is_terminal();
+        let can_draw = !is_in_ci && std::io::stderr().is_terminal();
 
         let mut bar = ProgressBar::hidden();
         let mut log_interval = None;
-        if has_bar {
+        if display == ProgressDisplay::Bar && can_draw {
             bar = ProgressBar::new(STEPS as u64)
                 .with_style(bar_style())
                 .with_message(format!("{trials} trials"));
-        } else if !quiet {
+        } else if display != ProgressDisplay::Nothing {
             log_interval = Some(requested_log_interval().unwrap_or(LOG_INTERVAL));
         }
 

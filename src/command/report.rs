@@ -1,4 +1,4 @@
-//! `edgelag report`.
+//! `edgelag report`: makes results from saved trials, or the page from finished results.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -6,12 +6,13 @@ use std::process::ExitCode;
 
 use serde_json::Value;
 
-use super::args::{OutputArgs, ReportArgs};
-use super::failure::CliError;
-use super::folder::{Directory, MANIFEST, ResultsFolder};
-use super::output::{display_path, print};
-use super::run::merge::{has_saved_trials, merge};
 use edgelag_report::{PAGE, PageContent, ResultFile};
+
+use crate::args::{OutputArgs, ReportArgs};
+use crate::failure::CliError;
+use crate::folder::{Directory, MANIFEST, ResultsFolder};
+use crate::output::{display_path, print};
+use crate::run::merge::{has_saved_trials, merge};
 
 /// Writes the results of saved trials, or the page of finished results.
 pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
@@ -28,7 +29,7 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
 fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     // Check before the folder is locked; read again afterwards, when no other run can replace the
     // manifest.
-    manifest(&open(path)?)?;
+    read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
             "{} has no saved trials, so only its page can be made again\n  = help: give these \
@@ -38,7 +39,7 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     }
 
     let mut folder = ResultsFolder::open(path, false)?;
-    let manifest = manifest(folder.directory())?;
+    let manifest = read_manifest(folder.directory())?;
     let page = create_page(folder.directory(), &manifest)?;
     folder.put(&[page], |_| false, &manifest)?;
 
@@ -59,34 +60,35 @@ fn open(path: &Path) -> Result<Directory, CliError> {
 
 /// Creates the page of a manifest in this folder.
 pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
-    let invalid = |error| CliError::user(format!("in {}: {error}", display_path(directory.path())));
-    Ok((
-        PAGE.to_owned(),
-        PageContent::read(manifest).map_err(invalid)?.to_html(),
-    ))
+    let content = PageContent::read(manifest).map_err(|error| {
+        CliError::user(format!("in {}: {error}", display_path(directory.path())))
+    })?;
+    Ok((PAGE.to_owned(), content.to_html()))
 }
 
 /// Reads the manifest, with the page added to its list of files.
-fn manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
+fn read_manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
     let path = directory.path();
-    let bytes = directory
-        .read(MANIFEST)
-        .map_err(|error| match error.kind() {
-            ErrorKind::NotFound => not_results_folder(path, "run.json is missing"),
-            _ => CliError::io(
-                format!("reading {}", display_path(&path.join(MANIFEST))),
-                &error,
-            ),
-        })?;
-    let invalid =
-        |reason: &dyn std::fmt::Display| not_results_folder(path, &format!("run.json: {reason}"));
-    let mut manifest: Value = serde_json::from_slice(&bytes).map_err(|error| invalid(&error))?;
+    let bytes = match directory.read(MANIFEST) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            return Err(not_results_folder(path, "run.json is missing"));
+        }
+        read => read.map_err(CliError::on_path("reading", path.join(MANIFEST)))?,
+    };
+    with_page_listed(bytes)
+        .map_err(|reason| not_results_folder(path, &format!("run.json: {reason}")))
+}
+
+/// A manifest that already lists the page keeps its bytes. The error says why this is no manifest.
+fn with_page_listed(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
+    let mut manifest: Value = serde_json::from_slice(&bytes).map_err(|error| error.to_string())?;
     if manifest.get("edgelag").is_none() {
-        return Err(invalid(&"the version of edgelag is missing"));
+        return Err("the version of edgelag is missing".to_owned());
     }
     let Some(files) = manifest.get_mut("files").and_then(Value::as_array_mut) else {
-        return Err(invalid(&"the list of files is missing"));
+        return Err("the list of files is missing".to_owned());
     };
+
     if files.iter().any(|name| name == PAGE) {
         return Ok(bytes);
     }

@@ -3,13 +3,17 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::PathBuf;
 
 use clap::Parser;
 use rustix::io::Errno;
+use tempfile::TempDir;
 
-use super::Command;
-use super::failure::CliError;
-use super::folder::{FaultInjector, Step};
+use edgelag_report::PAGE;
+
+use crate::args::Command;
+use crate::failure::CliError;
+use crate::folder::{DiskFailure, FaultInjector, JOURNAL, Step};
 
 const SCENARIO: &str = r#"trials = 2
 horizon = "1s"
@@ -28,9 +32,13 @@ arrivals.poisson = "50/s"
 mix = { read = 0.8, write = 0.2 }
 "#;
 const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-const SOLVE: &str = "minimise = 'stale'\n";
+const OBJECTIVE: &str = "minimise = 'stale'\n";
 const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n";
 
+/// The steps fail with these errors in turn.
+const ERRORS: [Errno; 3] = [Errno::NOSPC, Errno::IO, Errno::DQUOT];
+
+/// The content of each file, by name.
 type FolderContents = BTreeMap<String, Vec<u8>>;
 
 #[derive(Parser)]
@@ -39,159 +47,178 @@ struct Args {
     command: Command,
 }
 
-/// A temporary folder with scenarios, results and shards.
-struct TestFolder(tempfile::TempDir);
+/// A temporary folder with scenarios, shards, and the results in `out`.
+struct TestFolder {
+    root: TempDir,
+}
 
 impl TestFolder {
-    fn new(name: &str) -> TestFolder {
-        let folder = TestFolder(tempfile::TempDir::with_prefix(name).unwrap());
-        let write = |name: &str, text: String| fs::write(folder.0.path().join(name), text).unwrap();
-        write("run.toml", SCENARIO.to_owned());
-        write("sweep.toml", format!("{SCENARIO}{SWEEP}"));
-        write("solve.toml", format!("{SOLVE}{SCENARIO}{SWEEP}"));
-        write("compare.toml", format!("{SCENARIO}{VARIANTS}"));
+    fn new() -> TestFolder {
+        let root = TempDir::new().unwrap();
+        for (name, text) in [
+            ("run.toml", SCENARIO.to_owned()),
+            ("sweep.toml", format!("{SCENARIO}{SWEEP}")),
+            ("search.toml", format!("{OBJECTIVE}{SCENARIO}{SWEEP}")),
+            ("variants.toml", format!("{SCENARIO}{VARIANTS}")),
+        ] {
+            fs::write(root.path().join(name), text).unwrap();
+        }
+
+        let folder = TestFolder { root };
+        fs::create_dir(folder.out()).unwrap();
         folder
+    }
+
+    fn out(&self) -> PathBuf {
+        self.root.path().join("out")
     }
 
     /// Runs a command in which `@` stands for the folder.
     fn run(&self, command: &str) -> Result<(), CliError> {
-        let command = command.replace('@', self.0.path().to_str().unwrap());
-        let args =
-            Args::try_parse_from(std::iter::once("edgelag").chain(command.split(' '))).unwrap();
+        let line = format!("edgelag {command}").replace('@', self.root.path().to_str().unwrap());
+        let args = Args::try_parse_from(line.split(' ')).unwrap();
         args.command.run().map(drop)
     }
 
     /// All result files, without the saved trials.
     fn results(&self) -> FolderContents {
-        let entries = fs::read_dir(self.0.path().join("out"))
-            .unwrap()
-            .map(|entry| entry.unwrap());
-        let files = entries.map(|entry| {
-            (
-                entry.file_name().into_string().unwrap(),
-                fs::read(entry.path()).unwrap(),
-            )
-        });
-        files.filter(|(name, _)| name != "trials.edgelag").collect()
+        let mut files = FolderContents::new();
+        for entry in fs::read_dir(self.out()).unwrap() {
+            let entry = entry.unwrap();
+            let name = entry.file_name().into_string().unwrap();
+            if name != JOURNAL {
+                files.insert(name, fs::read(entry.path()).unwrap());
+            }
+        }
+        files
     }
 
-    fn put(&self, files: &FolderContents) {
-        let out = self.0.path().join("out");
-        let _ = fs::remove_dir_all(&out);
-        fs::create_dir_all(&out).unwrap();
+    /// Leaves these files in `out`, and no others.
+    fn restore(&self, files: &FolderContents) {
+        fs::remove_dir_all(self.out()).unwrap();
+        fs::create_dir(self.out()).unwrap();
         for (name, bytes) in files {
-            fs::write(out.join(name), bytes).unwrap();
+            fs::write(self.out().join(name), bytes).unwrap();
         }
     }
 }
 
 /// Repeats a command, each time with the next step failing, until no step fails. Each time, the
-/// folder must hold either all old results or all new ones.
+/// folder must hold either all old results, which the commands `before` write, or all new ones.
 #[track_caller]
-fn assert_atomic(name: &str, before: &[&str], command: &str) {
-    let folder = TestFolder::new(name);
+fn assert_atomic(before: &[&str], command: &str) {
     // Another test may have left its disk in this thread.
-    FaultInjector::fail_at(usize::MAX, Errno::IO, false);
-    fs::create_dir_all(folder.0.path().join("out")).unwrap();
+    FaultInjector::install(None);
+    let folder = TestFolder::new();
     for command in before {
         folder.run(command).unwrap();
     }
+    let mut old = folder.results();
     // `report` must have something to change.
-    let old: FolderContents = folder
-        .results()
-        .into_iter()
-        .filter(|(name, _)| name != "report.html")
-        .collect();
-    folder.put(&old);
+    old.remove(PAGE);
+
+    folder.restore(&old);
     folder.run(command).unwrap();
     let new = folder.results();
     assert!(old != new, "{command} changes nothing");
-    let errors = [Errno::NOSPC, Errno::IO, Errno::DQUOT];
+
     for step in 0.. {
-        folder.put(&old);
-        let (error, is_short) = (errors[step % 3], step % 2 == 0);
-        let disk = FaultInjector::fail_at(step, error, is_short);
+        folder.restore(&old);
+        let error = ERRORS[step % ERRORS.len()];
+        let disk = FaultInjector::install(Some(DiskFailure {
+            step,
+            error,
+            writes_half: step % 2 == 0,
+        }));
         let result = folder.run(command);
+
         let steps = disk.steps();
-        if steps.len() <= step {
+        let Some(failed_step) = steps.get(step) else {
             result.unwrap();
-            for kind in [Step::Open, Step::Write, Step::Sync, Step::Rename] {
-                assert!(
-                    steps.contains(&kind),
-                    "{command} takes no step of the kind {kind:?}"
-                );
-            }
+            assert_has_every_kind(&steps, command);
             return;
-        }
-        let context = format!("{command}, step {step}: {:?}", steps[step]);
-        match result {
-            Err(CliError::Io(message)) => {
-                let reason = std::io::Error::from(error).to_string();
-                assert!(
-                    message.starts_with("error: ") && message.contains(&reason),
-                    "{context}: {message}"
-                );
-            }
-            other => panic!("{context}: {other:?}"),
-        }
+        };
+
+        let context = format!("{command}, step {step}: {failed_step:?}");
+        assert_reports(result, error, &context);
         let remaining = folder.results();
-        let names = remaining.keys().collect::<Vec<_>>();
         assert!(
             remaining == old || remaining == new,
-            "{context}: neither the old results nor the new ones: {names:?}"
+            "{context}: neither the old results nor the new ones: {:?}",
+            remaining.keys()
         );
     }
+}
+
+/// A command that bypassed the simulated disk would pass the test without any failure.
+#[track_caller]
+fn assert_has_every_kind(steps: &[Step], command: &str) {
+    for kind in [Step::Open, Step::Write, Step::Sync, Step::Rename] {
+        assert!(
+            steps.contains(&kind),
+            "{command} takes no step of the kind {kind:?}"
+        );
+    }
+}
+
+/// The command must end with an I/O error that gives the reason of the system.
+#[track_caller]
+fn assert_reports(result: Result<(), CliError>, error: Errno, context: &str) {
+    let message = match result {
+        Err(CliError::Io(message)) => message,
+        other => panic!("{context}: {other:?}"),
+    };
+    let reason = std::io::Error::from(error).to_string();
+    assert!(
+        message.starts_with("error: ") && message.contains(&reason),
+        "{context}: {message}"
+    );
 }
 
 const RUN: &str = "run @/run.toml -q -o @/out --threads 1";
 
 #[test]
-fn run_replaces_all_results_or_none() {
-    assert_atomic("run", &[RUN], &format!("{RUN} --seed 5"));
+fn a_run_replaces_all_results_or_none() {
+    assert_atomic(&[RUN], &format!("{RUN} --seed 5"));
 }
 
 #[test]
-fn compare_replaces_all_results_or_none() {
-    assert_atomic(
-        "compare",
-        &[RUN],
-        "run @/compare.toml -q -o @/out --threads 1",
-    );
+fn a_comparison_replaces_all_results_or_none() {
+    assert_atomic(&[RUN], "run @/variants.toml -q -o @/out --threads 1");
 }
 
 #[test]
-fn sweep_replaces_all_results_or_none() {
-    assert_atomic("sweep", &[RUN], "run @/sweep.toml -q -o @/out --threads 1");
+fn a_sweep_replaces_all_results_or_none() {
+    assert_atomic(&[RUN], "run @/sweep.toml -q -o @/out --threads 1");
 }
 
 #[test]
-fn solve_replaces_all_results_or_none() {
-    assert_atomic("solve", &[RUN], "run @/solve.toml -q -o @/out --threads 1");
+fn a_search_replaces_all_results_or_none() {
+    assert_atomic(&[RUN], "run @/search.toml -q -o @/out --threads 1");
 }
 
 #[test]
-fn merge_replaces_all_results_or_none() {
-    let shard =
-        |number| format!("run @/sweep.toml -q --shard {number}/2 -o @/shards/{number} --threads 1");
-    assert_atomic(
-        "merge",
-        &[RUN, &shard(1), &shard(2)],
-        "report @/shards -q -o @/out",
-    );
+fn merged_shards_replace_all_results_or_none() {
+    let before = [
+        RUN,
+        "run @/sweep.toml -q --shard 1/2 -o @/shards/1 --threads 1",
+        "run @/sweep.toml -q --shard 2/2 -o @/shards/2 --threads 1",
+    ];
+    assert_atomic(&before, "report @/shards -q -o @/out");
 }
 
 #[test]
 fn why_replaces_all_results_or_none() {
-    assert_atomic("why", &[RUN], "why @/out -q --no-progress");
+    assert_atomic(&[RUN], "why @/out -q --no-progress");
 }
 
 #[test]
 fn report_replaces_all_results_or_none() {
-    assert_atomic("report", &[RUN], "report @/out");
+    assert_atomic(&[RUN], "report @/out");
 }
 
 #[test]
 fn export_replaces_all_results_or_none() {
     let export = "history export @/run.toml --out @/out/history.csv";
-    assert_atomic("export", &[export], &format!("{export} --seed 5"));
+    assert_atomic(&[export], &format!("{export} --seed 5"));
 }

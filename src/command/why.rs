@@ -5,20 +5,18 @@ mod input;
 
 use std::process::ExitCode;
 
-use super::args::{Format, WhyArgs};
-use super::execution::{cores, on_threads};
-use super::failure::CliError;
-use super::output::{
+use crate::args::{Format, WhyArgs};
+use crate::execution::{cores, on_threads};
+use crate::failure::CliError;
+use crate::output::{
     display_path, pluralize, print_document, print_json, print_message, print_results,
 };
-use super::progress::Progress;
-use super::signals::Signals;
-use super::source::check_traces;
+use crate::progress::Progress;
+use crate::signals::Signals;
+use crate::source::check_traces;
 use destination::Destination;
-use edgelag_core::base::Span;
 use edgelag_experiment::why::{Ranking, RecordedTrial, RemedyPlan, WhyError, WhyQuery};
 use edgelag_report::why::{Why, without_stale_reads};
-use edgelag_scenario::text::parse_quantity;
 pub(super) use input::ExplainInput;
 
 /// Ranks the remedies for stale reads, and explains some stale reads of one trial.
@@ -113,7 +111,7 @@ fn with_help(error: &WhyError) -> CliError {
 
 /// Tests the remedies on all cores, with a progress bar; `None` after an interruption.
 fn rank(plan: &RemedyPlan, args: &WhyArgs, signals: &Signals) -> Result<Option<Ranking>, CliError> {
-    let progress = Progress::new(plan.total_trials(), args.no_progress, args.quiet);
+    let progress = Progress::new(plan.total_trials(), args.progress_display());
     let on_progress = |trials: f64| {
         progress.add(trials);
         signals.exit_code().is_none()
@@ -122,15 +120,4 @@ fn rank(plan: &RemedyPlan, args: &WhyArgs, signals: &Signals) -> Result<Option<R
     let ranking = on_threads(cores(), || plan.rank(&on_progress))?;
     progress.finish();
     Ok(ranking)
-}
-
-/// Parses a time of the command line.
-///
-/// # Errors
-/// The text is no duration. The message includes the help, on the same line.
-pub fn time(text: &str) -> Result<Span, String> {
-    parse_quantity(text).map_err(|problem| match problem.help {
-        Some(help) => format!("{}; {help}", problem.message),
-        None => problem.message,
-    })
 }

@@ -9,9 +9,9 @@
 //! ```
 //!
 //! The pipeline decides which trials count. Where they run and where they are kept is up to the
-//! [`TrialStore`]: in memory for the library; in a journal, shards or other machines for the command.
-//! Decisions are made between rounds and only from the trials that were asked for, so neither
-//! threads nor trials that a store happens to have influence the results.
+//! [`TrialStore`]: in memory for the library; in a journal, shards or other machines for the
+//! command. Decisions are made between rounds and only from the trials that were asked for, so
+//! neither threads nor trials that a store happens to have influence the results.
 
 mod allotment;
 mod findings;
@@ -23,7 +23,7 @@ use edgelag_experiment::{Plan, RunError};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_world::Execution;
 
-use crate::Error;
+use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};

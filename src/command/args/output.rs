@@ -7,6 +7,7 @@ use edgelag_report::HAS_PNG;
 
 use crate::failure::CliError;
 use crate::folder::ResultsFolder;
+use crate::progress::ProgressDisplay;
 
 const OUTPUT: &str = "Output";
 
@@ -50,7 +51,17 @@ impl OutputArgs {
         has_other_files || self.verbose || self.format != ResultFormat::Human
     }
 
-    /// Opens the results folder.
+    pub(crate) fn progress_display(&self) -> ProgressDisplay {
+        if self.quiet {
+            ProgressDisplay::Nothing
+        } else if self.no_progress {
+            ProgressDisplay::Lines
+        } else {
+            ProgressDisplay::Bar
+        }
+    }
+
+    /// Opens the results folder, unless the options ask for files that this build cannot write.
     pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
         if self.png && !HAS_PNG {
             let help = "cargo install --path . --features png";

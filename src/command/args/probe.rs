@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use crate::measure::probe::StoreCommand;
+use super::store_command::StoreCommand;
+use super::time::time;
 
 pub(super) const PROBE_EXAMPLES: &str = "Examples:
   edgelag probe --put 'redis-cli -p 7001 set {key} {value}' --get 'redis-cli -p 7002 get {key}'
@@ -18,11 +19,16 @@ Commands run without a shell. A write counts from its answer, so start the probe
 #[derive(Debug, ClapArgs)]
 pub struct ProbeArgs {
     /// Command that writes {value} to {key}
-    #[arg(long, value_name = "[LOCATION=]COMMAND", value_parser = put)]
+    #[arg(long, value_name = "[LOCATION=]COMMAND", value_parser = StoreCommand::parse_put)]
     pub(crate) put: StoreCommand,
     /// Command that prints the value of {key}, perhaps among other text; repeatable for several
     /// locations
-    #[arg(long, required = true, value_name = "[LOCATION=]COMMAND", value_parser = get)]
+    #[arg(
+        long,
+        required = true,
+        value_name = "[LOCATION=]COMMAND",
+        value_parser = StoreCommand::parse_get
+    )]
     pub(crate) get: Vec<StoreCommand>,
     /// Number of writes, at random times
     #[arg(
@@ -52,19 +58,10 @@ pub struct ProbeArgs {
     pub(crate) out: PathBuf,
 }
 
-fn put(text: &str) -> Result<StoreCommand, String> {
-    StoreCommand::parse("writer", &["{key}", "{value}"], text)
-}
-
-fn get(text: &str) -> Result<StoreCommand, String> {
-    StoreCommand::parse("reader", &["{key}"], text)
-}
-
 fn interval(text: &str) -> Result<Duration, String> {
-    let interval = Duration::from_nanos(crate::time(text)?.as_nanos());
+    let interval = Duration::from_nanos(time(text)?.as_nanos());
     if interval < Duration::from_millis(1) {
-        Err("it must be at least 1ms".to_owned())
-    } else {
-        Ok(interval)
+        return Err("it must be at least 1ms".to_owned());
     }
+    Ok(interval)
 }

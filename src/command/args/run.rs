@@ -47,7 +47,13 @@ pub struct RunArgs {
     /// `auto/N` takes I from Slurm, Kubernetes, AWS Batch or HyperQueue, and writes into a
     /// subfolder of --out; with Slurm, `auto` also takes N [default folder:
     /// results/SCENARIO-shards/I-of-N]
-    #[arg(long, value_name = "I/N", conflicts_with = "until", help_heading = EXECUTION, hide_short_help = true)]
+    #[arg(
+        long,
+        value_name = "I/N",
+        conflicts_with = "until",
+        help_heading = EXECUTION,
+        hide_short_help = true
+    )]
     pub(crate) shard: Option<ShardArg>,
     /// Ask the caller for trials; for the Python module
     #[arg(long, hide = true)]

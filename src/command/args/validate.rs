@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 
 use super::calibrate::place;
-use super::{ExecutionArgs, OverrideArgs};
+use super::scenario::{ExecutionArgs, OverrideArgs};
 
 pub(super) const VALIDATE_EXAMPLES: &str = "Examples:
   edgelag validate my.toml latencies.csv

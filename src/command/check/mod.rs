@@ -1,7 +1,9 @@
-//! `edgelag check`.
+//! `edgelag check`: validates a scenario, and says what running it would take.
 
 mod pilot;
 
+use std::cmp::Ordering;
+use std::fmt::Display;
 use std::time::Duration;
 
 use indicatif::HumanDuration;
@@ -13,9 +15,7 @@ use edgelag_scenario::Scenario;
 use crate::args::{CheckArgs, ExecutionArgs};
 use crate::execution;
 use crate::failure::CliError;
-use crate::output::{
-    count_locations, format_range, pluralize, print, print_message, print_scenario,
-};
+use crate::output::{pluralize, print, print_message, print_scenario};
 use crate::source::{Loaded, Request};
 use pilot::{Forecast, estimate};
 
@@ -63,7 +63,7 @@ fn size_of_run(cases: &[Case]) -> String {
         format_range(cases.iter().map(|case| case.seed)),
         pluralize(cases.len(), "case"),
         pluralize(trials, "trial"),
-        count_locations(cases.iter()),
+        count_locations(cases),
         format_range(cases.iter().map(operations_per_second)),
     )
 }
@@ -88,4 +88,27 @@ fn operations_per_second(case: &Case) -> f64 {
         .map(Population::operations_per_second)
         .sum();
     format!("{rate:.2e}").parse().unwrap_or(rate)
+}
+
+/// The value that all cases share, or the range of their values: `5`, or `3 to 8`.
+fn format_range<T: PartialOrd + Display>(values: impl Iterator<Item = T>) -> String {
+    let mut values: Vec<T> = values.collect();
+    values.sort_by(|a, b| a.partial_cmp(b).unwrap_or(Ordering::Equal));
+    values.dedup();
+    match &values[..] {
+        [] => String::new(),
+        [only] => only.to_string(),
+        [least, .., most] => format!("{least} to {most}"),
+    }
+}
+
+/// The number of locations of cases: `5 locations`, or `3 to 8 locations`.
+fn count_locations(cases: &[Case]) -> String {
+    let count = format_range(cases.iter().map(|case| case.locations.len()));
+    let noun = if count == "1" {
+        "location"
+    } else {
+        "locations"
+    };
+    format!("{count} {noun}")
 }

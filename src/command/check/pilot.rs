@@ -15,6 +15,27 @@ use edgelag_experiment::Plan;
 use edgelag_memory::{allocated, max_allocated};
 use edgelag_world::{Execution, TrialError, run_trial};
 
+/// The most cases of a run that are tried.
+const MAX_CASES: usize = 6;
+/// The time for all short trials together.
+const TIME_BUDGET: Duration = Duration::from_millis(1_500);
+/// Each short trial of a case is this many times as long as the one before.
+const GROWTH: f64 = 3.0;
+/// The fewest short trials of a case, unless one has the full length. Three give two increases.
+const MIN_SHORT_TRIALS: usize = 3;
+/// The operations of the first short trial.
+const FIRST_OPERATIONS: f64 = 4_000.0;
+/// A trial that was stopped without any progress counts as having done this share.
+const MIN_SHARE: f64 = 1e-9;
+
+/// The memory that the allocator holds, relative to what is in use.
+const ALLOCATOR_OVERHEAD: f64 = 1.3;
+/// The results and files of a case, relative to the measurements of one trial; measured with sweeps
+/// of 40 and 200 cases.
+const RESULTS_PER_CASE: f64 = 0.2;
+/// The memory of the program itself.
+const PROGRAM_BYTES: f64 = 12e6;
+
 /// What a run needs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Forecast {
@@ -24,154 +45,168 @@ pub(super) struct Forecast {
     pub(super) bytes: f64,
 }
 
-/// Most cases of a run that are tried.
-const CASES: usize = 6;
-/// Time for all trials together.
-const TIME: Duration = Duration::from_millis(1_500);
-/// Each part of a trial is this many times as long as the one before.
-const GROWTH: f64 = 3.0;
-/// At least this many parts of a trial are tried, unless one is the whole trial.
-const LEAST_PARTS: usize = 3;
-/// Operations of the first part.
-const FIRST_OPERATIONS: f64 = 4_000.0;
-/// Memory that the allocator holds, relative to what is in use.
-const HELD: f64 = 1.3;
-/// The results and files of a case, relative to the measurements of one trial; measured with sweeps
-/// of 40 and 200 cases.
-const RESULTS: f64 = 0.2;
-/// The program itself, in bytes.
-const PROGRAM: f64 = 12e6;
-
 /// Estimates the needs of a plan on this number of threads. Tries some of its cases with short
-/// horizons, and extends their time and memory linearly.
+/// horizons, and extrapolates their time and memory.
 pub(super) fn estimate(plan: &Plan, threads: usize) -> Forecast {
-    let step = plan.cases.len().div_ceil(CASES).max(1);
-    let tried: Vec<&Case> = plan.cases.iter().step_by(step).collect();
-    let trials: usize = plan.cases.iter().map(|case| case.trials as usize).sum();
-    let needs = tried
+    let needs = try_some_cases(plan);
+    let tried = needs.len() as f64;
+    let mean_seconds = needs.iter().map(|trial| trial.seconds).sum::<f64>() / tried;
+    let mean_kept_bytes = needs.iter().map(|trial| trial.kept_bytes).sum::<f64>() / tried;
+    let peak_bytes = needs
         .iter()
-        .map(|case| TrialNeeds::of(case, plan.execution, TIME / tried.len() as u32));
-    let needs: Vec<TrialNeeds> = needs.collect();
-    let mean =
-        |value: fn(&TrialNeeds) -> f64| needs.iter().map(value).sum::<f64>() / needs.len() as f64;
-    let largest = needs.iter().map(|trial| trial.running).fold(0.0, f64::max);
-    let running = threads.min(trials) as f64;
-    let bytes = |kept: f64| {
-        PROGRAM + HELD * (allocated() as f64 + running * largest + mean(|trial| trial.kept) * kept)
-    };
+        .map(|trial| trial.peak_bytes)
+        .fold(0.0, f64::max);
+
+    let threads = threads as f64;
     let cases = plan.cases.len() as f64;
-    let held_trials = trials as f64 / cases * cases.min(threads as f64);
+    let trials: f64 = plan.cases.iter().map(|case| f64::from(case.trials)).sum();
+
+    let running_bytes = threads.min(trials) * peak_bytes;
+    let held_trials = trials / cases * cases.min(threads);
+    let kept_bytes = mean_kept_bytes * (held_trials + RESULTS_PER_CASE * cases);
+    let bytes_in_use = allocated() as f64 + running_bytes + kept_bytes;
+
     Forecast {
-        seconds: mean(|trial| trial.seconds) * trials as f64 / threads as f64,
-        bytes: bytes(held_trials + RESULTS * cases),
+        seconds: mean_seconds * trials / threads,
+        bytes: PROGRAM_BYTES + ALLOCATOR_OVERHEAD * bytes_in_use,
     }
 }
 
+/// The needs of one trial each of cases that are spread evenly over the plan.
+fn try_some_cases(plan: &Plan) -> Vec<TrialNeeds> {
+    let step = plan.cases.len().div_ceil(MAX_CASES).max(1);
+    let cases: Vec<&Case> = plan.cases.iter().step_by(step).collect();
+    cases
+        .iter()
+        .map(|case| TrialNeeds::of(case, plan.execution, TIME_BUDGET / cases.len() as u32))
+        .collect()
+}
+
 /// What one trial needs.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 struct TrialNeeds {
     seconds: f64,
-    /// Memory while it runs, in bytes.
-    running: f64,
-    /// Memory of its measurements, in bytes.
-    kept: f64,
+    /// The memory while it runs.
+    peak_bytes: f64,
+    /// The memory of its measurements, which outlive it.
+    kept_bytes: f64,
 }
 
 impl TrialNeeds {
-    /// Runs ever longer parts of the first trial within `time`, and extends them to the whole
-    /// trial.
-    fn of(case: &Case, execution: Execution, time: Duration) -> TrialNeeds {
-        let begun = Instant::now();
+    /// Runs ever longer versions of the first trial within `budget`, and extrapolates them to its
+    /// full length.
+    fn of(case: &Case, execution: Execution, budget: Duration) -> TrialNeeds {
+        let started = Instant::now();
+        let time_limit = budget.mul_f64(GROWTH);
         let mut share = (FIRST_OPERATIONS / case.operations().max(1.0)).min(1.0);
-        let mut parts = Vec::new();
+        let mut short_trials = Vec::new();
+
         loop {
-            let (needs, done) = TrialNeeds::measure(
-                &shortened(case, share),
-                execution,
-                GROWTH * time.as_secs_f64(),
-            );
-            if done < 1.0 {
-                let all = |value: f64| value / (share * done).max(1e-9);
-                return TrialNeeds {
-                    seconds: all(needs.seconds),
-                    running: all(needs.running),
-                    ..needs
-                };
+            let Attempt { needs, progress } =
+                Attempt::run(&shortened(case, share), execution, time_limit);
+            if progress < 1.0 {
+                return needs.scaled_from(share * progress);
             }
-            parts.push(needs);
-            let next = begun.elapsed() + Duration::from_secs_f64(GROWTH * needs.seconds);
-            if share >= 1.0 || parts.len() >= LEAST_PARTS && next > time {
+            short_trials.push(needs);
+
+            let end_of_next = started.elapsed() + Duration::from_secs_f64(GROWTH * needs.seconds);
+            let is_enough = short_trials.len() >= MIN_SHORT_TRIALS && end_of_next > budget;
+            if share >= 1.0 || is_enough {
                 return TrialNeeds {
-                    seconds: extended(&parts, share, |part| part.seconds),
-                    running: extended(&parts, share, |part| part.running),
+                    seconds: extrapolate(&short_trials, share, |trial| trial.seconds),
+                    peak_bytes: extrapolate(&short_trials, share, |trial| trial.peak_bytes),
                     // Histograms hardly grow after the first operations.
-                    kept: needs.kept,
+                    kept_bytes: needs.kept_bytes,
                 };
             }
             share = (GROWTH * share).min(1.0);
         }
     }
 
-    /// Runs the first trial for at most this many seconds. Also returns the share that was
-    /// simulated: few operations can cause endless events.
-    fn measure(case: &Case, execution: Execution, seconds: f64) -> (TrialNeeds, f64) {
-        let (begun, before, highest) = (Instant::now(), allocated(), max_allocated());
-        let (peak, progress) = (AtomicUsize::new(0), Mutex::new(0.0));
-        let on_progress = |part: f64| {
-            peak.fetch_max(allocated(), Ordering::Relaxed);
-            *progress.lock().unwrap_or_else(PoisonError::into_inner) += part;
-            begun.elapsed().as_secs_f64() < seconds
-        };
-        let observations = run_trial(case, 0, execution, 1, &on_progress);
-        let (seconds, kept) = (
-            begun.elapsed().as_secs_f64(),
-            allocated().saturating_sub(before),
-        );
-        let is_cancelled = matches!(observations, Err(TrialError::Cancelled));
-        drop(observations);
-        let done = if is_cancelled {
-            progress.into_inner().unwrap_or_default()
-        } else {
-            1.0
-        };
-        // The highest value of the process includes the end of the trial, but earlier trials may
-        // have needed more.
-        let own = Some(max_allocated()).filter(|&now| now > highest);
-        let peak = own
-            .unwrap_or_else(|| peak.into_inner())
-            .saturating_sub(before);
-        (
-            TrialNeeds {
-                seconds,
-                running: peak as f64,
-                kept: kept as f64,
-            },
-            done,
-        )
+    /// The needs of the whole trial, if these are those of a share of it and grow in proportion.
+    fn scaled_from(self, share: f64) -> TrialNeeds {
+        let share = share.max(MIN_SHARE);
+        TrialNeeds {
+            seconds: self.seconds / share,
+            peak_bytes: self.peak_bytes / share,
+            kept_bytes: self.kept_bytes,
+        }
     }
 }
 
-/// The value for the whole trial, given its parts, of which the last one is `share` of the trial.
-/// Each part is [`GROWTH`] times as long as the one before. Increases from part to part keep their
-/// ratio, which is at most that of a linear increase.
-fn extended(parts: &[TrialNeeds], share: f64, value: fn(&TrialNeeds) -> f64) -> f64 {
-    let [.., first, second, last] = parts else {
-        return parts.last().map_or(0.0, value);
+/// A trial that ran with a limit of time: even few operations can cause endless events.
+struct Attempt {
+    needs: TrialNeeds,
+    /// The share of the trial that was simulated; below 1 if the limit stopped it.
+    progress: f64,
+}
+
+impl Attempt {
+    fn run(case: &Case, execution: Execution, time_limit: Duration) -> Attempt {
+        let started = Instant::now();
+        let bytes_before = allocated();
+        let earlier_record = max_allocated();
+
+        let sampled_peak = AtomicUsize::new(0);
+        let simulated = Mutex::new(0.0);
+        let on_progress = |fraction: f64| {
+            sampled_peak.fetch_max(allocated(), Ordering::Relaxed);
+            *simulated.lock().unwrap_or_else(PoisonError::into_inner) += fraction;
+            started.elapsed() < time_limit
+        };
+        let observations = run_trial(case, 0, execution, 1, &on_progress);
+
+        // The observations are still alive here, so they count.
+        let seconds = started.elapsed().as_secs_f64();
+        let kept_bytes = allocated().saturating_sub(bytes_before);
+        let progress = match observations {
+            Err(TrialError::Cancelled) => simulated.into_inner().unwrap_or_default(),
+            _ => 1.0,
+        };
+
+        // The record of the process includes the end of the trial, which the samples miss. But it
+        // says nothing if an earlier trial has needed more.
+        let record = max_allocated();
+        let peak = if record > earlier_record {
+            record
+        } else {
+            sampled_peak.into_inner()
+        };
+
+        let needs = TrialNeeds {
+            seconds,
+            peak_bytes: peak.saturating_sub(bytes_before) as f64,
+            kept_bytes: kept_bytes as f64,
+        };
+        Attempt { needs, progress }
+    }
+}
+
+/// A value for the whole trial, given short ones of which the last has `share` of its length.
+///
+/// Each short trial is [`GROWTH`] times as long as the one before. The increases from one to the
+/// next keep their ratio, which is at most that of a linear increase.
+fn extrapolate(short_trials: &[TrialNeeds], share: f64, value: fn(&TrialNeeds) -> f64) -> f64 {
+    let [.., first, second, last] = short_trials else {
+        return short_trials.last().map_or(0.0, value);
     };
-    let (before, mut increase) = (
-        value(second) - value(first),
-        (value(last) - value(second)).max(0.0),
-    );
-    let ratio = if before > 0.0 {
-        (increase / before).clamp(0.0, GROWTH)
+
+    let earlier_increase = value(second) - value(first);
+    let mut increase = (value(last) - value(second)).max(0.0);
+    let ratio = if earlier_increase > 0.0 {
+        (increase / earlier_increase).clamp(0.0, GROWTH)
     } else {
         GROWTH
     };
-    let (mut total, mut reached) = (value(last), share);
+
+    let mut total = value(last);
+    let mut reached = share;
     while reached < 1.0 {
         increase *= ratio;
-        let step = ((1.0 - reached) / (reached * (GROWTH - 1.0))).min(1.0);
-        total += step * increase;
+        // The last step would pass the end of the trial, so only a part of it counts.
+        let step_length = reached * (GROWTH - 1.0);
+        let counted = ((1.0 - reached) / step_length).min(1.0);
+        total += counted * increase;
         reached *= GROWTH;
     }
     total
@@ -179,15 +214,14 @@ fn extended(parts: &[TrialNeeds], share: f64, value: fn(&TrialNeeds) -> f64) -> 
 
 /// The case with this share of its time, before and after zero.
 fn shortened(case: &Case, share: f64) -> Case {
-    let part = |span: Span| Span::from_nanos_f64(share * span.as_nanos() as f64);
-    let mut shortened = Case {
-        uncertainty: Uncertainty::default(),
-        ..case.clone()
-    };
-    shortened.warmup = Time::ZERO + part(case.warmup.since(Time::ZERO));
-    shortened.horizon = Time::ZERO + part(case.horizon.since(Time::ZERO));
-    for namespace in &mut shortened.namespaces {
-        namespace.begins = Time::ZERO.earlier_by(part(Time::ZERO.since(namespace.begins)));
+    let shorten = |span: Span| Span::from_nanos_f64(share * span.as_nanos() as f64);
+
+    let mut short = case.clone();
+    short.uncertainty = Uncertainty::default();
+    short.warmup = Time::ZERO + shorten(case.warmup.since(Time::ZERO));
+    short.horizon = Time::ZERO + shorten(case.horizon.since(Time::ZERO));
+    for namespace in &mut short.namespaces {
+        namespace.begins = Time::ZERO.earlier_by(shorten(Time::ZERO.since(namespace.begins)));
     }
-    shortened
+    short
 }

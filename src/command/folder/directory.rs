@@ -29,8 +29,15 @@ pub(crate) struct PlainFile {
     disk: FaultInjector,
 }
 
+/// What [`Directory::file_in_place`] does if there is no such file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum IfMissing {
+    Create,
+    Fail,
+}
+
 impl Directory {
-    /// Opens a folder.
+    /// Opens an existing folder. The empty path is the current one.
     pub(crate) fn open(path: &Path) -> Result<Directory> {
         let open_path = if path.as_os_str().is_empty() {
             Path::new(".")
@@ -71,9 +78,8 @@ impl Directory {
         for name in self.names()? {
             if self.kind(&name)?.is_some_and(|kind| kind.is_dir()) {
                 let handle = self.handle.open_dir_nofollow(&name)?;
-                let path = self.path.join(&name);
                 folders.push(Directory {
-                    path,
+                    path: self.path.join(&name),
                     handle: Arc::new(handle),
                     disk: self.disk.clone(),
                 });
@@ -85,10 +91,7 @@ impl Directory {
     /// The type of an entry; `None` if it does not exist.
     fn kind(&self, name: &str) -> Result<Option<FileType>> {
         if !is_plain(name) {
-            return Err(Error::new(
-                ErrorKind::InvalidInput,
-                "it is not a plain file name",
-            ));
+            return Err(refusal("it is not a plain file name"));
         }
         match self.handle.symlink_metadata(name) {
             Ok(metadata) => Ok(Some(metadata.file_type())),
@@ -97,77 +100,71 @@ impl Directory {
         }
     }
 
-    /// Whether a regular file with this name exists; an error if it is something else.
-    fn has_file(&self, name: &str) -> Result<bool> {
-        let problem = match self.kind(name)? {
-            None => return Ok(false),
-            Some(kind) if kind.is_file() => return Ok(true),
-            Some(kind) if kind.is_symlink() => "it is a symbolic link; links are not followed",
-            Some(kind) if kind.is_dir() => "it is a directory",
-            Some(_) => "it is not a regular file",
+    /// Refuses an entry that exists and is no regular file, before anything opens it.
+    fn check_kind(&self, name: &str) -> Result<()> {
+        let Some(kind) = self.kind(name)? else {
+            return Ok(());
         };
-        Err(Error::new(ErrorKind::InvalidInput, problem))
+
+        if kind.is_file() {
+            Ok(())
+        } else if kind.is_symlink() {
+            Err(refusal("it is a symbolic link; links are not followed"))
+        } else if kind.is_dir() {
+            Err(refusal("it is a directory"))
+        } else {
+            Err(refusal("it is not a regular file"))
+        }
     }
 
     /// Follows no link, and never blocks.
     fn open_file(&self, name: &str, options: &mut OpenOptions) -> Result<PlainFile> {
         self.disk.step(Step::Open)?;
-        let file = self
-            .handle
-            .open_with(
-                name,
-                options.read(true).follow(FollowSymlinks::No).nonblock(true),
-            )?
-            .into_std();
-        if file.metadata()?.is_file() {
-            Ok(PlainFile {
-                file,
-                disk: self.disk.clone(),
-            })
-        } else {
-            Err(Error::new(
-                ErrorKind::InvalidInput,
-                "it is not a regular file",
-            ))
+        options.read(true).follow(FollowSymlinks::No).nonblock(true);
+        let file = self.handle.open_with(name, options)?.into_std();
+
+        // The entry may have been replaced since its kind was checked.
+        if !file.metadata()?.is_file() {
+            return Err(refusal("it is not a regular file"));
         }
+        Ok(PlainFile {
+            file,
+            disk: self.disk.clone(),
+        })
     }
 
     /// Opens a file for reading.
     pub(crate) fn file(&self, name: &str) -> Result<PlainFile> {
-        self.has_file(name)?;
+        self.check_kind(name)?;
         self.open_file(name, &mut OpenOptions::new())
     }
 
-    /// Reads a whole file.
+    /// Reads a whole file of at most [`MAX_BYTES`].
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
+        let PlainFile { file, .. } = self.file(name)?;
         let mut bytes = Vec::new();
-        self.file(name)?
-            .file
-            .take(MAX_BYTES + 1)
-            .read_to_end(&mut bytes)?;
+        file.take(MAX_BYTES + 1).read_to_end(&mut bytes)?;
+
         if bytes.len() as u64 > MAX_BYTES {
-            Err(Error::other(format!(
+            return Err(Error::other(format!(
                 "it is larger than the limit of {} MiB",
                 MAX_BYTES >> 20
-            )))
-        } else {
-            Ok(bytes)
+            )));
         }
+        Ok(bytes)
     }
 
     /// Opens a file for reading and writing in place. Files with other hard links are rejected:
     /// they could belong to another folder.
-    pub(crate) fn file_in_place(&self, name: &str, create: bool) -> Result<PlainFile> {
-        self.has_file(name)?;
-        let file = self.open_file(name, OpenOptions::new().write(true).create(create))?;
+    pub(crate) fn file_in_place(&self, name: &str, if_missing: IfMissing) -> Result<PlainFile> {
+        self.check_kind(name)?;
+        let creates = if_missing == IfMissing::Create;
+        let file = self.open_file(name, OpenOptions::new().write(true).create(creates))?;
+
         if file.links()? > 1 {
-            Err(Error::new(
-                ErrorKind::InvalidInput,
-                "it has another hard link",
-            ))
-        } else {
-            Ok(file)
+            return Err(refusal("it has another hard link"));
         }
+        Ok(file)
     }
 
     /// Creates a file and replaces a leftover of an interrupted run.
@@ -182,13 +179,11 @@ impl Directory {
         self.handle.rename(from, &self.handle, to.as_ref())
     }
 
-    /// Renames a file if it exists; fails for a folder.
+    /// Renames a file if it exists, and returns whether it does. Fails for a folder.
     pub(super) fn rename_if_exists(&self, name: &str, to: &str) -> Result<bool> {
         match self.kind(name)? {
             None => Ok(false),
-            Some(kind) if kind.is_dir() => {
-                Err(Error::new(ErrorKind::IsADirectory, "it is a directory"))
-            }
+            Some(kind) if kind.is_dir() => Err(is_a_directory()),
             Some(_) => self.rename(name, to).map(|()| true),
         }
     }
@@ -229,6 +224,15 @@ impl Write for PlainFile {
     fn flush(&mut self) -> Result<()> {
         self.file.flush()
     }
+}
+
+/// The error for an entry that breaks a rule of the folder.
+fn refusal(reason: &str) -> Error {
+    Error::new(ErrorKind::InvalidInput, reason)
+}
+
+pub(super) fn is_a_directory() -> Error {
+    Error::new(ErrorKind::IsADirectory, "it is a directory")
 }
 
 /// Whether a name contains no path that leads out of the folder.

@@ -20,10 +20,14 @@ mod replacement;
 mod results;
 mod single_file;
 
-pub(crate) use directory::{Directory, PlainFile};
+pub(crate) use directory::{Directory, IfMissing, PlainFile};
 #[cfg(test)]
-pub(super) use fault_injection::{Step, tests::FaultInjector};
+pub(crate) use fault_injection::{
+    Step,
+    tests::{DiskFailure, FaultInjector},
+};
 pub(crate) use results::{
     EARLIER_JOURNAL, JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder,
 };
+pub(crate) use single_file::create_new;
 pub use single_file::write_named;

@@ -3,68 +3,79 @@
 
 use std::io::{Result, Write};
 
-use super::Directory;
-use edgelag_report::ResultFile;
+use super::directory::Directory;
 
-/// New files under temporary names, and the renames so far.
+/// A replacement in progress: [`stage`](Self::stage) all new files, [`displace`](Self::displace)
+/// the obsolete ones and [`install`](Self::install) the new ones; then `finish` or `undo` it.
 pub(super) struct Replacement<'d> {
     directory: &'d Directory,
-    /// Completely written files.
+    /// The final names of the files that have been created under temporary ones.
     staged: Vec<String>,
     /// The renames in order, to undo them.
-    renamed: Vec<(String, String)>,
+    renames: Vec<Rename>,
+}
+
+struct Rename {
+    from: String,
+    to: String,
 }
 
 impl Replacement<'_> {
-    /// Starts without files.
     pub(super) fn new(directory: &Directory) -> Replacement<'_> {
         Replacement {
             directory,
             staged: Vec::new(),
-            renamed: Vec::new(),
+            renames: Vec::new(),
         }
     }
 
     /// Writes a new file under a temporary name.
-    pub(super) fn stage(&mut self, (name, bytes): &ResultFile) -> Result<()> {
-        let unfinished_name = unfinished_name(name);
-        let mut file = self.directory.new_file(&unfinished_name)?;
-        self.staged.push(name.clone());
-        file.write_all(bytes)?;
+    pub(super) fn stage(&mut self, name: &str, content: &[u8]) -> Result<()> {
+        let mut file = self.directory.new_file(&unfinished_name(name))?;
+        self.staged.push(name.to_owned());
+        file.write_all(content)?;
         file.sync()
     }
 
-    /// Renames an old file to a temporary name.
+    /// Renames an old file to a temporary name, if it exists.
     pub(super) fn displace(&mut self, name: &str) -> Result<()> {
-        let replaced_name = replaced_name(name);
-        if self.directory.rename_if_exists(name, &replaced_name)? {
-            self.renamed.push((name.to_owned(), replaced_name));
+        let rename = Rename {
+            from: name.to_owned(),
+            to: replaced_name(name),
+        };
+        if self.directory.rename_if_exists(&rename.from, &rename.to)? {
+            self.renames.push(rename);
         }
         Ok(())
     }
 
-    /// Moves a new file to its final name.
+    /// Moves a staged file to its final name.
     pub(super) fn install(&mut self, name: &str) -> Result<()> {
         self.displace(name)?;
-        let unfinished_name = unfinished_name(name);
-        self.directory.rename(&unfinished_name, name)?;
-        self.renamed.push((unfinished_name, name.to_owned()));
+
+        let rename = Rename {
+            from: unfinished_name(name),
+            to: name.to_owned(),
+        };
+        self.directory.rename(&rename.from, &rename.to)?;
+        self.renames.push(rename);
         Ok(())
     }
 
-    /// Deletes the old files.
+    /// Deletes the old files. After an error it still tries the others, and returns the first.
     pub(super) fn finish(self) -> Result<()> {
-        let old = self
-            .renamed
-            .iter()
-            .filter(|(name, to)| *to == replaced_name(name));
-        old.map(|(_, to)| self.directory.remove(to))
-            .fold(Ok(()), Result::and)
+        let mut result = Ok(());
+        for Rename { from, to } in &self.renames {
+            if *to == replaced_name(from) {
+                result = result.and(self.directory.remove(to));
+            }
+        }
+        result
     }
 
-    /// Restores the old files. Errors are ignored.
+    /// Restores the old files as far as possible. The caller already has an error to report.
     pub(super) fn undo(self) {
-        for (from, to) in self.renamed.iter().rev() {
+        for Rename { from, to } in self.renames.iter().rev() {
             let _ = self.directory.rename(to, from);
         }
         for name in &self.staged {

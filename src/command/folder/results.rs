@@ -2,32 +2,25 @@
 
 use std::collections::BTreeSet;
 use std::fs::TryLockError;
-use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, Write};
+use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use itertools::Itertools;
 use serde_json::Value;
 
-use super::directory::is_plain;
-use super::replacement::{Replacement, replaced_name, unfinished_name};
-use super::{Directory, PlainFile};
-use crate::failure::CliError;
-use crate::output::display_path;
 use edgelag_report::{ResultFile, is_result};
 use edgelag_scenario::text::escape;
 
-/// A results folder that is locked by this run.
-pub(crate) struct ResultsFolder {
-    directory: Directory,
-    /// The open lock file; closing it releases the lock.
-    lock: PlainFile,
-    /// The manifest of an earlier finished run.
-    manifest: Option<Value>,
-    /// The files of earlier runs, finished or interrupted.
-    earlier_files: Vec<String>,
-}
+use super::directory::{Directory, IfMissing, PlainFile, is_plain};
+use super::replacement::{Replacement, replaced_name, unfinished_name};
+use crate::failure::CliError;
+use crate::output::display_path;
 
+/// The file that a run locks. It lists the files that the run is about to write.
 const LOCK: &str = ".edgelag.lock";
+/// The size limit of the lock file; all names that edgelag writes are shorter together.
+const MAX_LOCK_BYTES: u64 = 1 << 20;
+
 /// The file in which a run saves its finished trials.
 pub(crate) const JOURNAL: &str = "trials.edgelag";
 /// The temporary name of that file, until its header is written.
@@ -42,14 +35,24 @@ pub(crate) const MANIFEST: &str = "run.json";
 /// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
 /// from a file such as `...toml`, and must not lead out of `results`.
 pub(crate) fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
-    if is_plain(scenario) {
-        Ok(Path::new("results").join(scenario))
-    } else {
-        Err(CliError::user(format!(
+    if !is_plain(scenario) {
+        return Err(CliError::user(format!(
             "`{}` is not a valid folder name\n  = help: choose a results folder with --out",
             escape(scenario)
-        )))
+        )));
     }
+    Ok(Path::new("results").join(scenario))
+}
+
+/// A results folder that is locked by this run.
+pub(crate) struct ResultsFolder {
+    directory: Directory,
+    /// The open lock file; closing it releases the lock.
+    lock: PlainFile,
+    /// The manifest of an earlier finished run.
+    manifest: Option<Value>,
+    /// The files of earlier runs, finished or interrupted.
+    earlier_files: BTreeSet<String>,
 }
 
 impl ResultsFolder {
@@ -59,17 +62,19 @@ impl ResultsFolder {
         let open_error = &CliError::on_path("opening", path);
         let directory = Directory::create(path).map_err(open_error)?;
         let lock = directory
-            .file_in_place(LOCK, true)
+            .file_in_place(LOCK, IfMissing::Create)
             .map_err(CliError::on_path("opening", path.join(LOCK)))?;
         acquire_lock(&lock).map_err(open_error)?;
+
         let mut folder = ResultsFolder {
             directory,
             lock,
             manifest: None,
-            earlier_files: Vec::new(),
+            earlier_files: BTreeSet::new(),
         };
         // Read after locking: another run could be replacing the manifest.
         folder.read_earlier_run()?;
+
         if !force && folder.has_foreign_files().map_err(open_error)? {
             return Err(CliError::user(format!(
                 "{} contains files that are not results of edgelag\n  = help: choose another \
@@ -80,9 +85,13 @@ impl ResultsFolder {
         Ok(folder)
     }
 
-    /// The folder itself.
     pub(crate) fn directory(&self) -> &Directory {
         &self.directory
+    }
+
+    /// The manifest of an earlier finished run.
+    pub(crate) fn manifest(&self) -> Option<&Value> {
+        self.manifest.as_ref()
     }
 
     /// Tidies up before the folder is closed or the program ends.
@@ -91,61 +100,46 @@ impl ResultsFolder {
         let _ = self.directory.remove(LOCK);
     }
 
-    /// The manifest of an earlier finished run.
-    pub(crate) fn manifest(&self) -> Option<&Value> {
-        self.manifest.as_ref()
-    }
-
     /// Reads the manifest and the list of files of earlier runs: those in the manifest, and those
     /// that an interrupted run listed in the lock file. Both may be forged, so only names that
     /// edgelag writes are accepted.
     fn read_earlier_run(&mut self) -> Result<(), CliError> {
-        let read_error =
-            |name: &str| CliError::on_path("reading", self.directory.path().join(name));
-        let mut lock_text = String::new();
-        self.lock
-            .as_file()
-            .take(MAX_LOCK_BYTES)
-            .read_to_string(&mut lock_text)
-            .map_err(read_error(LOCK))?;
-        self.manifest = manifest_of(&self.directory).map_err(read_error(MANIFEST))?;
-        let listed = self
-            .manifest
-            .iter()
-            .filter_map(|manifest| manifest["files"].as_array())
-            .flatten();
-        let names = listed
-            .filter_map(Value::as_str)
-            .chain(lock_text.lines())
-            .filter(|name| is_result(name));
-        let manifest = self
-            .manifest
-            .iter()
-            .map(|_| MANIFEST)
-            .chain(lock_text.lines().filter(|name| *name == MANIFEST));
-        let names: BTreeSet<&str> = names.chain(manifest).collect();
+        let lock_text = self.read_lock().map_err(self.error("reading", LOCK))?;
+        let manifest = read_manifest(&self.directory).map_err(self.error("reading", MANIFEST))?;
+
+        let mut names: Vec<&str> = lock_text.lines().collect();
+        if let Some(manifest) = &manifest {
+            names.push(MANIFEST);
+            if let Some(files) = manifest["files"].as_array() {
+                names.extend(files.iter().filter_map(Value::as_str));
+            }
+        }
+        names.retain(|&name| name == MANIFEST || is_result(name));
+
         self.earlier_files = names.into_iter().map(str::to_owned).collect();
+        self.manifest = manifest;
         Ok(())
     }
 
-    /// Whether the folder contains files of which none belongs to an earlier run.
-    fn has_foreign_files(&self) -> IoResult<bool> {
+    /// Whether the folder has no finished results, and a file that no earlier run has left.
+    fn has_foreign_files(&self) -> io::Result<bool> {
         if self.manifest.is_some() {
             return Ok(false);
         }
         let names = self.directory.names()?;
-        let is_ours = |name: &String| {
-            let is_earlier_file = |known: &String| {
-                [known.clone(), unfinished_name(known), replaced_name(known)].contains(name)
-            };
-            name == LOCK
-                || JOURNAL_FILES.contains(&name.as_str())
-                || self.earlier_files.iter().any(is_earlier_file)
-        };
-        Ok(!names.iter().all(is_ours))
+        Ok(!names.iter().all(|name| self.is_ours(name)))
     }
 
-    /// Replaces the results of an earlier run.
+    fn is_ours(&self, name: &str) -> bool {
+        if name == LOCK || JOURNAL_FILES.contains(&name) {
+            return true;
+        }
+        self.earlier_files.iter().any(|earlier| {
+            name == earlier || name == unfinished_name(earlier) || name == replaced_name(earlier)
+        })
+    }
+
+    /// Replaces all results of earlier runs.
     pub(crate) fn replace(
         &mut self,
         files: &[ResultFile],
@@ -162,76 +156,93 @@ impl ResultsFolder {
         is_replaced: impl Fn(&str) -> bool,
         manifest: &[u8],
     ) -> Result<(), CliError> {
-        self.record_names(files)?;
-        let manifest = (MANIFEST.to_owned(), manifest.to_vec());
-        let new: Vec<&ResultFile> = files.iter().chain([&manifest]).collect();
-        let is_obsolete =
-            |name: &&String| is_replaced(name) && new.iter().all(|(other, _)| other != *name);
-        let write_error =
-            |name: &str| CliError::on_path("writing", self.directory.path().join(name));
+        self.list_in_lock(files)
+            .map_err(self.error("writing", LOCK))?;
+
+        let mut obsolete: Vec<&str> = self.earlier_files.iter().map(String::as_str).collect();
+        obsolete.retain(|&name| {
+            let is_rewritten = name == MANIFEST || files.iter().any(|(new, _)| new == name);
+            is_replaced(name) && !is_rewritten
+        });
+
         let mut replacement = Replacement::new(&self.directory);
-        let replace = |replacement: &mut Replacement| {
-            new.iter()
-                .try_for_each(|file| replacement.stage(file).map_err(write_error(&file.0)))?;
-            // The manifest is removed first and added last, so a folder with a manifest is complete
-            // even after a crash.
-            replacement
-                .displace(MANIFEST)
-                .map_err(write_error(MANIFEST))?;
-            for name in self.earlier_files.iter().filter(is_obsolete) {
-                replacement.displace(name).map_err(write_error(name))?;
-            }
-            new.iter()
-                .try_for_each(|(name, _)| replacement.install(name).map_err(write_error(name)))
-        };
-        match replace(&mut replacement) {
-            Ok(()) => replacement
-                .finish()
-                .and_then(|()| self.remove_leftovers())
-                .map_err(write_error(MANIFEST)),
-            Err(failure) => {
-                replacement.undo();
-                Err(failure)
-            }
+        if let Err(error) = self.exchange(&mut replacement, files, &obsolete, manifest) {
+            replacement.undo();
+            return Err(error);
         }
+
+        let write_error = &self.error("writing", MANIFEST);
+        replacement.finish().map_err(write_error)?;
+        self.remove_leftovers().map_err(write_error)
     }
 
-    /// Deletes the temporary files of interrupted runs.
-    fn remove_leftovers(&self) -> IoResult<()> {
-        let names = self
-            .earlier_files
-            .iter()
-            .flat_map(|name| [unfinished_name(name), replaced_name(name)]);
-        names
-            .map(|name| self.directory.remove(&name))
-            .fold(Ok(()), IoResult::and)
+    /// The steps of [`put`](Self::put) that can be undone. The manifest is removed first and added
+    /// last, so a folder with a manifest is complete even after a crash.
+    fn exchange(
+        &self,
+        replacement: &mut Replacement,
+        files: &[ResultFile],
+        obsolete: &[&str],
+        manifest: &[u8],
+    ) -> Result<(), CliError> {
+        let write_error = |name| self.error("writing", name);
+
+        for (name, content) in files {
+            replacement
+                .stage(name, content)
+                .map_err(write_error(name.as_str()))?;
+        }
+        replacement
+            .stage(MANIFEST, manifest)
+            .map_err(write_error(MANIFEST))?;
+
+        replacement
+            .displace(MANIFEST)
+            .map_err(write_error(MANIFEST))?;
+        for name in obsolete {
+            replacement.displace(name).map_err(write_error(name))?;
+        }
+
+        for (name, _) in files {
+            replacement.install(name).map_err(write_error(name))?;
+        }
+        replacement.install(MANIFEST).map_err(write_error(MANIFEST))
+    }
+
+    /// Deletes the temporary files of interrupted runs. After an error it still tries the others.
+    fn remove_leftovers(&self) -> io::Result<()> {
+        let mut result = Ok(());
+        for name in &self.earlier_files {
+            result = result.and(self.directory.remove(&unfinished_name(name)));
+            result = result.and(self.directory.remove(&replaced_name(name)));
+        }
+        result
+    }
+
+    fn read_lock(&self) -> io::Result<String> {
+        let mut text = String::new();
+        self.lock
+            .as_file()
+            .take(MAX_LOCK_BYTES)
+            .read_to_string(&mut text)?;
+        Ok(text)
     }
 
     /// Lists all files in the lock file, so that a later run can delete them after a crash.
-    fn record_names(&mut self, files: &[ResultFile]) -> Result<(), CliError> {
-        let new = files
-            .iter()
-            .map(|(name, _)| name.as_str())
-            .chain([MANIFEST]);
-        let names: BTreeSet<&str> = self
-            .earlier_files
-            .iter()
-            .map(String::as_str)
-            .chain(new)
-            .collect();
-        let text = names.iter().join("\n");
-        let emptied = self
-            .lock
-            .as_file()
-            .rewind()
-            .and_then(|()| self.lock.as_file().set_len(0));
-        let written = emptied
-            .and_then(|()| self.lock.write_all(text.as_bytes()))
-            .and_then(|()| self.lock.sync());
-        written.map_err(CliError::on_path(
-            "writing",
-            self.directory.path().join(LOCK),
-        ))
+    fn list_in_lock(&mut self, files: &[ResultFile]) -> io::Result<()> {
+        let mut names: BTreeSet<&str> = self.earlier_files.iter().map(String::as_str).collect();
+        names.extend(files.iter().map(|(name, _)| name.as_str()));
+        names.insert(MANIFEST);
+
+        self.lock.as_file().rewind()?;
+        self.lock.as_file().set_len(0)?;
+        self.lock.write_all(names.iter().join("\n").as_bytes())?;
+        self.lock.sync()
+    }
+
+    /// For `map_err`: the error of an action such as "writing" on a file of the folder.
+    fn error(&self, action: &'static str, name: &str) -> impl Fn(io::Error) -> CliError + use<> {
+        CliError::on_path(action, self.directory.path().join(name))
     }
 }
 
@@ -241,31 +252,31 @@ impl Drop for ResultsFolder {
     }
 }
 
-/// The size limit of the lock file in bytes; all names that edgelag writes are shorter together.
-const MAX_LOCK_BYTES: u64 = 1 << 20;
-
 /// Locks the file. Another run may hold the lock, or may just have deleted the file.
-fn acquire_lock(lock: &PlainFile) -> IoResult<()> {
-    let busy = || {
-        Error::new(
+fn acquire_lock(lock: &PlainFile) -> io::Result<()> {
+    let is_busy = match lock.as_file().try_lock() {
+        Ok(()) => lock.links()? == 0,
+        Err(TryLockError::WouldBlock) => true,
+        Err(TryLockError::Error(error)) => return Err(error),
+    };
+    if is_busy {
+        return Err(io::Error::new(
             ErrorKind::ResourceBusy,
             "another run is writing to this folder",
-        )
-    };
-    match lock.as_file().try_lock() {
-        Ok(()) if lock.links()? == 0 => Err(busy()),
-        Ok(()) => Ok(()),
-        Err(TryLockError::WouldBlock) => Err(busy()),
-        Err(TryLockError::Error(error)) => Err(error),
+        ));
     }
+    Ok(())
 }
 
-/// The manifest of an earlier run; `None` if no run has finished here.
-fn manifest_of(directory: &Directory) -> IoResult<Option<Value>> {
-    match directory.read(MANIFEST) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        bytes => Ok(serde_json::from_slice(&bytes?)
-            .ok()
-            .filter(|manifest: &Value| manifest.get("edgelag").is_some())),
+/// The manifest of an earlier run; `None` if there is no such file, or another program wrote it.
+fn read_manifest(directory: &Directory) -> io::Result<Option<Value>> {
+    let bytes = match directory.read(MANIFEST) {
+        Ok(bytes) => bytes,
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(error) => return Err(error),
+    };
+    match serde_json::from_slice::<Value>(&bytes) {
+        Ok(manifest) if manifest.get("edgelag").is_some() => Ok(Some(manifest)),
+        _ => Ok(None),
     }
 }

@@ -1,6 +1,7 @@
 //! `edgelag history`: the single operations of one trial, or of a real store.
 
-pub(crate) mod export;
+mod export;
+pub(crate) mod recording;
 mod verify;
 
 use std::process::ExitCode;

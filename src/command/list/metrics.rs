@@ -1,34 +1,29 @@
-//! `edgelag list metrics`.
+//! `edgelag list metrics`: the figures that goals can name, and the metrics of `summary.csv`.
 
-use std::fmt::Write;
+use edgelag_core::case::{Figure, METRICS};
 
 use crate::failure::CliError;
 use crate::output::print;
-use edgelag_core::case::{Figure, METRICS};
+
+const HOW_TO_USE: &str = "Use in a scenario: require = [\"stale_for < 5s\", \"failed < 0.1%\"]\n";
 
 pub(super) fn list() -> Result<(), CliError> {
-    let width = METRICS
-        .iter()
-        .map(|metric| metric.name.len())
-        .max()
-        .unwrap_or(0);
+    let name_lengths = METRICS.iter().map(|metric| metric.name.len());
+    let width = name_lengths.max().unwrap_or(0);
+
     let mut text = String::from("Figures\n");
     for figure in Figure::all_named() {
-        let _ = writeln!(text, "{:width$}  {}", figure.name(), figure.label());
+        text.push_str(&format!("{:width$}  {}\n", figure.name(), figure.label()));
     }
+
     text.push_str("\nMetrics of summary.csv\n");
     for metric in METRICS {
-        let _ = writeln!(
-            text,
-            "{:width$}  {} ({})",
+        text.push_str(&format!(
+            "{:width$}  {} ({})\n",
             metric.name,
             metric.meaning,
             metric.range()
-        );
+        ));
     }
-    let _ = writeln!(
-        text,
-        "\nUse in a scenario: require = [\"stale_for < 5s\", \"failed < 0.1%\"]"
-    );
-    print(&text)
+    print(&format!("{text}\n{HOW_TO_USE}"))
 }

@@ -2,7 +2,7 @@
 
 mod metrics;
 mod places;
-pub(crate) mod presets;
+mod presets;
 mod prices;
 
 use crate::args::ListCommand;

@@ -1,13 +1,9 @@
-//! `edgelag list places`.
+//! `edgelag list places`: a table of the built-in locations.
 
-use std::fmt::Write;
+use edgelag_core::model::topology::{self, BuiltInLocation, MetropolitanArea};
 
 use crate::failure::CliError;
 use crate::output::print;
-use edgelag_core::model::topology;
-use edgelag_core::model::topology::{BuiltInLocation, MetropolitanArea};
-
-const HEADING: [&str; 5] = ["CODE", "CC", "REGION", "PEOPLE", "CITY AND OTHER NAMES"];
 
 const NOTES: &str = "
 CC: country code. PEOPLE: urban agglomeration in 2020, United Nations, World Urbanization \
@@ -15,88 +11,114 @@ CC: country code. PEOPLE: urban agglomeration in 2020, United Nations, World Urb
 Use a code or a name, in upper or lower case: at = [\"FRA\", \"London\", \"NYC\"]
 ";
 
-/// Lists the built-in locations with a property that equals `filter`, or else those with a property
-/// that contains it, in upper or lower case.
+/// Prints the locations that match `filter` in upper or lower case; all without a filter.
 pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     let wanted = filter.unwrap_or_default().to_lowercase();
-    let matching = |matches: fn(&str, &str) -> bool| -> Vec<&BuiltInLocation> {
-        let is_match = |location: &&BuiltInLocation| {
-            properties(location)
-                .iter()
-                .any(|property| matches(&property.to_lowercase(), &wanted))
-        };
-        topology::all().filter(is_match).collect()
-    };
-    let equal = matching(|property, wanted| !wanted.is_empty() && property == wanted);
-    let found = if equal.is_empty() {
-        matching(|property, wanted| property.contains(wanted))
-    } else {
-        equal
-    };
+    let found = search(&wanted);
     if found.is_empty() {
-        let filter = wanted.escape_debug();
         let help = "search for a part of a code, a city, a country code (DE) or a region (Europe)";
         return Err(CliError::user(format!(
-            "no built-in location matches `{filter}`\n  = help: {help}"
+            "no built-in location matches `{}`\n  = help: {help}",
+            wanted.escape_debug()
         )));
     }
-    let rows: Vec<[String; 5]> = found.into_iter().map(row).collect();
-    let heading = HEADING.map(str::to_owned);
-    let lines = || std::iter::once(&heading).chain(&rows);
-    let width = |column: usize| {
-        lines()
-            .map(|row| row[column].chars().count())
-            .max()
-            .unwrap_or(0)
-    };
-    let [code_width, region_width, people_width] = [0, 2, 3].map(width);
-    let mut text = String::new();
-    for [code, country, region, people, names] in lines() {
-        let _ = writeln!(
-            text,
-            "{code:code_width$}  {country:2}  {region:region_width$}  {people:>people_width$}  \
-             {names}"
-        );
-    }
-    print(&(text + NOTES))
+
+    let mut rows = vec![PlaceRow::heading()];
+    rows.extend(found.into_iter().map(PlaceRow::of));
+    print(&(format_table(&rows) + NOTES))
 }
 
-fn row(location: &BuiltInLocation) -> [String; 5] {
-    let people = topology::metropolitan_area(location.name).map_or_else(String::new, population);
-    let names = names(location).join(", ");
-    [
-        location.name.to_owned(),
-        location.country.to_owned(),
-        location.region.name().to_owned(),
-        people,
-        names,
-    ]
+/// The locations with a property that equals `wanted`, or else those with one that contains it. So
+/// `de` finds Germany, and not also Denver.
+fn search(wanted: &str) -> Vec<&'static BuiltInLocation> {
+    let mut equal = Vec::new();
+    let mut containing = Vec::new();
+    for location in topology::all() {
+        let properties = properties(location);
+        if !wanted.is_empty() && properties.iter().any(|property| property == wanted) {
+            equal.push(location);
+        }
+        if properties.iter().any(|property| property.contains(wanted)) {
+            containing.push(location);
+        }
+    }
+
+    if equal.is_empty() { containing } else { equal }
+}
+
+/// The texts that a filter is compared with, in lower case.
+fn properties(location: &BuiltInLocation) -> Vec<String> {
+    let mut properties = vec![location.name, location.country, location.region.name()];
+    properties.extend(names(location));
+    properties.into_iter().map(str::to_lowercase).collect()
 }
 
 /// The city, and for the main location of an area the other names of the area.
 fn names(location: &BuiltInLocation) -> Vec<&'static str> {
-    let names = topology::names_of(location.name);
-    if names.len() > 1 {
-        names[1..].to_vec()
-    } else {
-        vec![location.city]
+    match &topology::names_of(location.name)[..] {
+        [_code, names @ ..] if !names.is_empty() => names.to_vec(),
+        _ => vec![location.city],
     }
 }
 
-/// The texts that a filter is compared with.
-fn properties(location: &BuiltInLocation) -> Vec<&'static str> {
-    [
-        &[location.name, location.country, location.region.name()],
-        &names(location)[..],
-    ]
-    .concat()
+/// The cells of a line of the table.
+struct PlaceRow {
+    code: &'static str,
+    country: &'static str,
+    region: &'static str,
+    people: String,
+    names: String,
+}
+
+impl PlaceRow {
+    fn heading() -> PlaceRow {
+        PlaceRow {
+            code: "CODE",
+            country: "CC",
+            region: "REGION",
+            people: "PEOPLE".to_owned(),
+            names: "CITY AND OTHER NAMES".to_owned(),
+        }
+    }
+
+    fn of(location: &BuiltInLocation) -> PlaceRow {
+        let area = topology::metropolitan_area(location.name);
+        PlaceRow {
+            code: location.name,
+            country: location.country,
+            region: location.region.name(),
+            people: area.map_or_else(String::new, format_population),
+            names: names(location).join(", "),
+        }
+    }
+}
+
+fn format_table(rows: &[PlaceRow]) -> String {
+    let code_width = column_width(rows, |row| row.code);
+    let region_width = column_width(rows, |row| row.region);
+    let people_width = column_width(rows, |row| &row.people);
+
+    let mut text = String::new();
+    for row in rows {
+        text.push_str(&format!(
+            "{:code_width$}  {:2}  {:region_width$}  {:>people_width$}  {}\n",
+            row.code, row.country, row.region, row.people, row.names
+        ));
+    }
+    text
+}
+
+fn column_width(rows: &[PlaceRow], cell: fn(&PlaceRow) -> &str) -> usize {
+    let widths = rows.iter().map(|row| cell(row).chars().count());
+    widths.max().unwrap_or(0)
 }
 
 /// Millions with one decimal, below that thousands.
-fn population(area: &MetropolitanArea) -> String {
+fn format_population(area: &MetropolitanArea) -> String {
     let mark = if area.is_estimated { "~" } else { "" };
-    match area.thousands {
-        thousands @ 1_000.. => format!("{mark}{:.1} M", f64::from(thousands) / 1e3),
-        thousands => format!("{mark}{thousands} k"),
+    if area.thousands >= 1_000 {
+        format!("{mark}{:.1} M", f64::from(area.thousands) / 1e3)
+    } else {
+        format!("{mark}{} k", area.thousands)
     }
 }

@@ -1,9 +1,10 @@
 //! `edgelag list presets`.
 
-use edgelag_scenario::{Preset, compositions, preset_named, presets, suggest_preset};
+use edgelag_scenario::{Preset, compositions, presets};
 
 use crate::failure::CliError;
 use crate::output::{print, print_scenario};
+use crate::source::find_preset;
 
 const HOW_TO_USE: &str = "\
 Print one: edgelag list presets NAME
@@ -27,16 +28,5 @@ fn lines(presets: &[Preset], width: usize) -> String {
 }
 
 pub(super) fn show(name: &str) -> Result<(), CliError> {
-    print_scenario(find(name)?.text)
-}
-
-/// Finds a preset by name.
-pub(crate) fn find(name: &str) -> Result<&'static Preset, CliError> {
-    preset_named(name).ok_or_else(|| {
-        let help = suggest_preset(name, "");
-        CliError::user(format!(
-            "unknown preset `{}`\n  = help: {help}",
-            name.escape_debug()
-        ))
-    })
+    print_scenario(find_preset(name)?.text)
 }

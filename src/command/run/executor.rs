@@ -48,11 +48,7 @@ pub(super) fn request(
     let mut missing: BTreeSet<TrialId> = trials.iter().copied().collect();
     while !missing.is_empty() {
         let requested = missing.len();
-        let list: String = missing
-            .iter()
-            .map(|id| format!(" {}:{}", id.case, id.trial))
-            .collect();
-        send(format!("{REQUEST}trials{list}\n").as_bytes())?;
+        send_trials(&missing)?;
 
         while let Some(answer) = read_answer()? {
             for (trial, entry) in trials_in(index, &answer)? {
@@ -76,6 +72,15 @@ pub(super) fn request(
         }
     }
     Ok(())
+}
+
+fn send_trials(trials: &BTreeSet<TrialId>) -> io::Result<()> {
+    let mut line = format!("{REQUEST}trials");
+    for id in trials {
+        line.push_str(&format!(" {}:{}", id.case, id.trial));
+    }
+    line.push('\n');
+    send(line.as_bytes())
 }
 
 /// The next output of a worker; `None` at the end of the round or of the input.

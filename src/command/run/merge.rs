@@ -27,10 +27,6 @@ const PARTIAL: u8 = 5;
 
 /// Whether a folder has saved trials, or is no results folder and has them in a subfolder.
 pub(crate) fn has_saved_trials(path: &Path) -> bool {
-    let contains = |folder: &Directory, name: &str| {
-        let names = folder.names().unwrap_or_default();
-        names.iter().any(|other| other == name)
-    };
     let Ok(folder) = Directory::open(path) else {
         return false;
     };
@@ -43,6 +39,12 @@ pub(crate) fn has_saved_trials(path: &Path) -> bool {
     }
     let subfolders = folder.folders().unwrap_or_default();
     subfolders.iter().any(|folder| contains(folder, JOURNAL))
+}
+
+/// A folder that cannot be listed counts as empty: the command reports the error when it reads.
+fn contains(folder: &Directory, name: &str) -> bool {
+    let names = folder.names().unwrap_or_default();
+    names.iter().any(|other| other == name)
 }
 
 /// Writes the results of the trials in these folders; they are partial if trials are missing.
@@ -166,21 +168,14 @@ fn open_all(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
 /// Opens the journal in a folder, or else those in its subfolders.
 fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
     let read_error = &CliError::on_path("reading", path);
-    let open =
-        |folder: &Directory| match Journal::open_to_read(folder, JOURNAL).map_err(read_error)? {
-            OpenedJournal::Trials(journal) => Ok(Some(*journal)),
-            OpenedJournal::Invalid => Err(invalid_journal(folder, "and run this shard again")),
-            OpenedJournal::Nothing => Ok(None),
-        };
-
     let folder = Directory::open(path).map_err(read_error)?;
-    if let Some(journal) = open(&folder)? {
+    if let Some(journal) = open_journal(&folder, path)? {
         return Ok(vec![journal]);
     }
 
     let mut journals = Vec::new();
     for subfolder in folder.folders().map_err(read_error)? {
-        journals.extend(open(&subfolder)?);
+        journals.extend(open_journal(&subfolder, path)?);
     }
     if journals.is_empty() {
         return Err(CliError::user(format!(
@@ -190,6 +185,17 @@ fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
         )));
     }
     Ok(journals)
+}
+
+/// The journal in `folder`, if it has one. I/O errors name `argument`, the path that the user gave.
+fn open_journal(folder: &Directory, argument: &Path) -> Result<Option<Journal>, CliError> {
+    let opened =
+        Journal::open_to_read(folder, JOURNAL).map_err(CliError::on_path("reading", argument))?;
+    match opened {
+        OpenedJournal::Trials(journal) => Ok(Some(*journal)),
+        OpenedJournal::Invalid => Err(invalid_journal(folder, "and run this shard again")),
+        OpenedJournal::Nothing => Ok(None),
+    }
 }
 
 fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
@@ -206,6 +212,7 @@ fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
     Ok(())
 }
 
+/// Why two journals cannot be combined; `None` if they can.
 fn difference(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
     let shard_count = |header: &JournalHeader| header.shard.map_or(1, |shard| shard.count);
 

@@ -1,7 +1,8 @@
 //! `edgelag run`, and the results of saved trials for `edgelag report`.
 //!
 //! The library's [`Pipeline`] decides which trials run, and computes the results. This module adds
-//! what the library must not touch: the folder, the journal of finished trials, signals and progress.
+//! what the library must not touch: the folder, the journal of finished trials, signals and
+//! progress.
 
 mod executor;
 mod journal;
@@ -160,11 +161,7 @@ fn start_progress(journal: &Journal, args: &RunArgs) -> Progress {
         .index()
         .trials()
         .filter(|&trial| !journal.has(trial));
-    Progress::new(
-        missing.count() as u64,
-        args.results.no_progress,
-        args.results.quiet,
-    )
+    Progress::new(missing.count() as u64, args.results.progress_display())
 }
 
 /// Runs all trials of a shard, also if there is an objective: only the merged shards can tell which

@@ -1,8 +1,8 @@
 //! Decides what becomes of the trials that an earlier run has left in the folder.
 //!
 //! Those of the same cases are used. Others are set aside, so that a changed scenario can run at
-//! once, and yet one mistaken command does not destroy hours of work: the earlier command finds them
-//! again. Shards are results, not leftovers, so they are never set aside.
+//! once, and yet one mistaken command does not destroy hours of work: the earlier command finds
+//! them again. Shards are results, not leftovers, so they are never set aside.
 
 use edgelag_scenario::text::escape;
 
@@ -91,8 +91,8 @@ fn difference(saved: &JournalHeader, requested: &JournalHeader) -> Option<String
 
 fn set_aside_note(journal: &Journal, difference: &str) -> String {
     format!(
-        "note: an interrupted run has left {} {difference}\n  = note: {} keeps them for `{}`, until \
-         others are set aside",
+        "note: an interrupted run has left {} {difference}\n  = note: {} keeps them for `{}`, \
+         until others are set aside",
         pluralize(journal.trial_count(), "trial"),
         display_path(&journal.folder().join(EARLIER_JOURNAL)),
         escape(&journal.header().command),

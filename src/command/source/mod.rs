@@ -22,6 +22,7 @@ use crate::terminal::message_width;
 
 pub use files::InputFile;
 pub use text::Source;
+pub(crate) use text::find_preset;
 
 /// A scenario and the name of its results.
 pub struct Loaded {

@@ -9,12 +9,11 @@ use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
 use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::text::escape;
-use edgelag_scenario::{is_scenario_file, load, presets};
+use edgelag_scenario::{Preset, is_scenario_file, load, preset_named, presets, suggest_preset};
 
 use super::files::{InputFile, open_input};
 use crate::failure::CliError;
 use crate::input::{self, IoFailureFlag};
-use crate::list::presets::find;
 use crate::output::display_path;
 
 /// The text of a scenario, before parsing.
@@ -53,7 +52,7 @@ impl Source {
             ));
         }
         if let Some(preset) = origin.strip_prefix("preset:") {
-            let text = find(preset)?.text;
+            let text = find_preset(preset)?.text;
             return Ok(Source::in_folder(
                 preset,
                 &origin,
@@ -178,6 +177,17 @@ impl Source {
     fn opened(&self) -> MutexGuard<'_, BTreeMap<String, InputFile>> {
         self.opened.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// The built-in scenario with this name. The error suggests similar ones.
+pub(crate) fn find_preset(name: &str) -> Result<&'static Preset, CliError> {
+    preset_named(name).ok_or_else(|| {
+        CliError::user(format!(
+            "unknown preset `{}`\n  = help: {}",
+            name.escape_debug(),
+            suggest_preset(name, "")
+        ))
+    })
 }
 
 fn read_error(path: &Path, error: &io::Error) -> CliError {

@@ -2,42 +2,44 @@
 
 use itertools::Itertools;
 
-use super::{visible_width, wrap_line};
+use super::lines::{start_line, visible_width, wrap_line};
 
-/// A line of TOML: a value, and the comment after it, which may be empty.
-struct Line<'t> {
-    code: &'t str,
-    comment: &'t str,
-}
+/// The indentation of the further lines of a list.
+const LIST_INDENT: usize = 4;
+/// What follows each item of a list, except the last.
+const ITEM_SEPARATOR: &str = ", ";
+/// The space between a value and its comment.
+const COMMENT_GAP: &str = "  ";
 
 /// Breaks comments and lists that are too wide. Tables and strings stay whole.
 pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
-    let wrap_if_wide = |line: &str| {
-        if visible_width(line) > width {
-            wrap_toml_line(line, width)
-        } else {
-            line.to_owned()
-        }
-    };
-    text.split('\n').map(wrap_if_wide).join("\n")
+    text.split('\n')
+        .map(|line| wrap_toml_line(line, width))
+        .join("\n")
 }
 
 fn wrap_toml_line(line: &str, width: usize) -> String {
-    let Line { code, comment } = split_comment(line);
+    if visible_width(line) <= width {
+        return line.to_owned();
+    }
+
+    let (code, comment) = split_comment(line);
     if code.is_empty() {
         return wrap_comment(comment, width);
     }
-    if !comment.is_empty() && visible_width(code) + 2 + visible_width(comment) <= width {
-        return format!("{code}  {comment}");
+    if comment.is_empty() {
+        return wrap_list(code, width);
     }
-    let mut lines: Vec<String> = Vec::new();
-    lines.extend((!comment.is_empty()).then(|| wrap_comment(comment, width)));
-    lines.push(if visible_width(code) > width {
+
+    // The comment moves closer to its value if that is enough, and otherwise above it.
+    if visible_width(code) + COMMENT_GAP.len() + visible_width(comment) <= width {
+        return format!("{code}{COMMENT_GAP}{comment}");
+    }
+    format!(
+        "{}\n{}",
+        wrap_comment(comment, width),
         wrap_list(code, width)
-    } else {
-        code.to_owned()
-    });
-    lines.join("\n")
+    )
 }
 
 /// Each line of the comment begins with `#`.
@@ -50,64 +52,81 @@ fn wrap_comment(comment: &str, width: usize) -> String {
         .join("\n")
 }
 
-/// Writes the items of a list over several lines. A table within the list stays on one line, as
-/// TOML requires.
+/// Writes the items of a list that is too wide over several lines.
 fn wrap_list(code: &str, width: usize) -> String {
-    let (mut wrapped, mut column, mut item_start) = (String::new(), 0, 0);
-    for end in item_ends(code).into_iter().chain([code.len()]) {
-        let item = &code[item_start..end];
+    if visible_width(code) <= width {
+        return code.to_owned();
+    }
+
+    let mut wrapped = String::new();
+    let mut column = 0;
+    for item in split_items(code) {
         if column > 0 && column + visible_width(item.trim_end()) > width {
-            wrapped.truncate(wrapped.trim_end().len());
-            wrapped.push_str("\n    ");
-            column = 4;
+            start_line(&mut wrapped, LIST_INDENT);
+            column = LIST_INDENT;
         }
         wrapped.push_str(item);
         column += visible_width(item);
-        item_start = end;
     }
     wrapped
 }
 
-/// The ends of the items of the lists in a line, each after its comma and space.
-fn item_ends(code: &str) -> Vec<usize> {
-    let (mut ends, mut open) = (Vec::new(), Vec::new());
-    for (at, c) in outside_strings(code) {
+/// Splits a line after each separator of a list. A table within a list stays in one piece, because
+/// TOML requires it to be on one line.
+fn split_items(code: &str) -> Vec<&str> {
+    let mut items = Vec::new();
+    let mut item_start = 0;
+    let mut open_brackets = Vec::new();
+
+    for (position, c) in outside_strings(code) {
         match c {
-            '[' | '{' => open.push(c),
-            ']' | '}' => drop(open.pop()),
-            ',' if !open.is_empty() && !open.contains(&'{') && code[at + 1..].starts_with(' ') => {
-                ends.push(at + 2);
+            '[' | '{' => open_brackets.push(c),
+            ']' | '}' => {
+                open_brackets.pop();
             }
             _ => {}
         }
+
+        let is_in_list = !open_brackets.is_empty() && !open_brackets.contains(&'{');
+        if is_in_list && code[position..].starts_with(ITEM_SEPARATOR) {
+            let item_end = position + ITEM_SEPARATOR.len();
+            items.push(&code[item_start..item_end]);
+            item_start = item_end;
+        }
     }
-    ends
+    items.push(&code[item_start..]);
+    items
 }
 
-fn split_comment(line: &str) -> Line<'_> {
-    let comment_start = outside_strings(line)
-        .find(|(_, c)| *c == '#')
-        .map_or(line.len(), |(at, _)| at);
-    Line {
-        code: line[..comment_start].trim_end(),
-        comment: &line[comment_start..],
+/// The code of a line, and the comment after it. Either may be empty.
+fn split_comment(line: &str) -> (&str, &str) {
+    for (position, c) in outside_strings(line) {
+        if c == '#' {
+            return (line[..position].trim_end(), &line[position..]);
+        }
     }
+    (line.trim_end(), "")
 }
 
 /// The characters of a line that are not in a string, with their positions.
-fn outside_strings(line: &str) -> impl Iterator<Item = (usize, char)> {
-    let (mut quote, mut is_escaped) = (None, false);
-    line.char_indices().filter(move |&(_, c)| {
-        let escapes_next = quote == Some('"') && c == '\\' && !is_escaped;
-        let was_escaped = std::mem::replace(&mut is_escaped, escapes_next);
-        match quote {
-            Some(open) if c == open && !was_escaped => quote = None,
+fn outside_strings(line: &str) -> Vec<(usize, char)> {
+    let mut outside = Vec::new();
+    let mut open_quote = None;
+
+    let mut characters = line.char_indices();
+    while let Some((position, c)) = characters.next() {
+        match open_quote {
+            None if c == '"' || c == '\'' => open_quote = Some(c),
+            None => outside.push((position, c)),
+            // Only strings in double quotes have escapes. The escaped character ends no string.
+            Some('"') if c == '\\' => {
+                characters.next();
+            }
+            Some(quote) if c == quote => open_quote = None,
             Some(_) => {}
-            None if c == '"' || c == '\'' => quote = Some(c),
-            None => return true,
         }
-        false
-    })
+    }
+    outside
 }
 
 #[cfg(test)]

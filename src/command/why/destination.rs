@@ -5,13 +5,12 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::input::ExplainInput;
-use crate::args::WhyArgs;
+use crate::args::{WhyArgs, time};
 use crate::failure::CliError;
 use crate::folder::{ResultsFolder, default_folder};
 use crate::output::display_path;
 use crate::report::create_page;
 use crate::source::rerun;
-use crate::why::time;
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
 use edgelag_report::why::{REMEDIES_TITLE, Why, is_ours};

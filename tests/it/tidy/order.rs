@@ -94,6 +94,53 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "bundle",
         ],
     ),
+    (
+        "api",
+        &[
+            "edits",
+            "error",
+            "estimate",
+            "goal_check",
+            "options",
+            "query",
+            "pipeline",
+            "document",
+            "results",
+            "run",
+            "why",
+        ],
+    ),
+    (
+        "command",
+        &[
+            // The terminal, the process and files.
+            "escape",
+            "terminal",
+            "failure",
+            "output",
+            "signals",
+            "progress",
+            "hosts",
+            "input",
+            "measurement_files",
+            "folder",
+            // What several commands share.
+            "args",
+            "execution",
+            "source",
+            // The commands.
+            "new",
+            "check",
+            "run",
+            "report",
+            "history",
+            "why",
+            "measure",
+            "list",
+            "renamed",
+            "tests",
+        ],
+    ),
 ];
 
 /// Files that define each other's types: a distribution may consist of distributions.

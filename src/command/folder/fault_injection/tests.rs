@@ -2,77 +2,90 @@
 
 use std::cell::RefCell;
 use std::io::{Error, Result};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use rustix::io::Errno;
 
 use super::Step;
 
-/// The planned failure and the steps so far.
+/// The failure of one step.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DiskFailure {
+    /// The number of the step, from 0.
+    pub(crate) step: usize,
+    pub(crate) error: Errno,
+    /// If the step is a write: whether half of its bytes are written before the failure.
+    pub(crate) writes_half: bool,
+}
+
 #[derive(Debug, Default)]
-struct Plan {
-    /// The number of the failing step, from 0.
-    failing_step: Option<usize>,
-    error: Option<rustix::io::Errno>,
-    /// Half of the bytes are written before the failure.
-    is_short: bool,
+struct DiskState {
+    failure: Option<DiskFailure>,
+    /// All steps so far.
     steps: Vec<Step>,
 }
 
 /// The disk of a thread. It applies to all folders that the thread opens and to their files,
 /// whichever thread uses them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct FaultInjector(Arc<Mutex<Plan>>);
+pub(crate) struct FaultInjector(Arc<Mutex<DiskState>>);
 
 thread_local! {
     static DISK: RefCell<FaultInjector> = RefCell::default();
 }
 
 impl FaultInjector {
-    pub(in crate::folder) fn of_this_thread() -> FaultInjector {
-        DISK.with_borrow(FaultInjector::clone)
-    }
-
-    /// Installs a disk for this thread on which the given step fails; a write fails after half of
-    /// its bytes if `is_short`.
-    pub(crate) fn fail_at(step: usize, error: rustix::io::Errno, is_short: bool) -> FaultInjector {
-        let plan = Plan {
-            failing_step: Some(step),
-            error: Some(error),
-            is_short,
-            steps: Vec::new(),
-        };
-        let disk = FaultInjector(Arc::new(Mutex::new(plan)));
+    /// Gives this thread a new disk, on which nothing fails except the given step.
+    pub(crate) fn install(failure: Option<DiskFailure>) -> FaultInjector {
+        let disk = FaultInjector::default();
+        disk.state().failure = failure;
         DISK.set(disk.clone());
         disk
     }
 
-    /// All steps so far.
+    pub(in crate::folder) fn of_this_thread() -> FaultInjector {
+        DISK.with_borrow(FaultInjector::clone)
+    }
+
+    /// All steps so far, also the one that failed.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        self.0.lock().unwrap().steps.clone()
+        self.state().steps.clone()
     }
 
     pub(in crate::folder) fn step(&self, step: Step) -> Result<()> {
-        let mut plan = self.0.lock().unwrap();
-        let at = plan.steps.len();
-        plan.steps.push(step);
-        match plan.error.filter(|_| plan.failing_step == Some(at)) {
-            Some(error) => Err(Error::from(error)),
-            None => Ok(()),
+        let mut state = self.state();
+        let number = state.steps.len();
+        state.steps.push(step);
+
+        match state.failure {
+            Some(failure) if failure.step == number => Err(Error::from(failure.error)),
+            _ => Ok(()),
         }
     }
 
     pub(in crate::folder) fn bytes_to_write(&self, bytes: usize) -> Result<usize> {
-        let is_half = {
-            let plan = self.0.lock().unwrap();
-            plan.is_short && plan.failing_step == Some(plan.steps.len()) && bytes > 1
-        };
-        if is_half {
-            let mut plan = self.0.lock().unwrap();
-            plan.steps.push(Step::Write);
-            plan.failing_step = plan.failing_step.map(|at| at + 1);
-            plan.is_short = false;
-            Ok(bytes / 2)
-        } else {
-            self.step(Step::Write).map(|()| bytes)
+        let is_cut_short = bytes > 1 && self.postpone_failure();
+        self.step(Step::Write)?;
+        Ok(if is_cut_short { bytes / 2 } else { bytes })
+    }
+
+    /// If the next step is to fail after half of its bytes, moves the failure to the step after it,
+    /// which writes the rest. Returns whether it has done so.
+    fn postpone_failure(&self) -> bool {
+        let mut state = self.state();
+        let next_step = state.steps.len();
+
+        match &mut state.failure {
+            Some(failure) if failure.writes_half && failure.step == next_step => {
+                failure.step += 1;
+                failure.writes_half = false;
+                true
+            }
+            _ => false,
         }
+    }
+
+    fn state(&self) -> MutexGuard<'_, DiskState> {
+        self.0.lock().unwrap()
     }
 }

@@ -109,11 +109,9 @@ impl JournalHeader {
             until: None,
         };
         let planned = PlannedCase::all_of(&loaded, &plan);
-        if !planned
-            .iter()
-            .map(|case| case.id)
-            .eq(self.cases.iter().map(|case| case.id))
-        {
+        let loaded_ids = planned.iter().map(|case| case.id);
+        let saved_ids = self.cases.iter().map(|case| case.id);
+        if !loaded_ids.eq(saved_ids) {
             return Err(CliError::user(format!(
                 "{origin} was written by another build of edgelag {}\n  = help: use the same \
                  program on all machines",
@@ -255,19 +253,20 @@ impl TrialIndex {
     /// The trial that a saved one is; `None` if it does not belong into the journal.
     pub(crate) fn find(&self, case: CaseId, trial: u32) -> Option<TrialId> {
         let case = *self.case_with_id.get(&case)?;
-        Some(TrialId { case, trial }).filter(|&trial| self.contains(trial))
+        let id = TrialId { case, trial };
+        self.contains(id).then_some(id)
     }
 
     /// Whether the run can have this trial, and it belongs to the shard.
     pub(crate) fn contains(&self, id: TrialId) -> bool {
-        let is_planned = self
-            .cases
-            .get(id.case)
-            .is_some_and(|case| id.trial < case.max_trials);
-        is_planned
-            && self
-                .shard
-                .is_none_or(|shard| self.shard_of(id) == shard.number)
+        let Some(case) = self.cases.get(id.case) else {
+            return false;
+        };
+        if id.trial >= case.max_trials {
+            return false;
+        }
+        self.shard
+            .is_none_or(|shard| self.shard_of(id) == shard.number)
     }
 
     /// All trials that belong into the journal.

@@ -14,7 +14,7 @@ use edgelag_core::observe::Observations;
 use edgelag_experiment::{TrialId, decode, encode, matches_case};
 
 use crate::failure::CliError;
-use crate::folder::{Directory, JOURNAL, PlainFile, UNFINISHED_JOURNAL};
+use crate::folder::{Directory, IfMissing, JOURNAL, PlainFile, UNFINISHED_JOURNAL};
 use crate::output::display_path;
 use entries::{EntryReader, frame};
 
@@ -73,7 +73,7 @@ impl Journal {
 
     /// Opens the journal of a folder to add trials.
     pub(super) fn open_to_write(folder: &Directory) -> io::Result<OpenedJournal> {
-        Journal::from_file(folder, folder.file_in_place(JOURNAL, false))
+        Journal::from_file(folder, folder.file_in_place(JOURNAL, IfMissing::Fail))
     }
 
     /// Opens the journal with this name to read it.
@@ -121,7 +121,6 @@ impl Journal {
         })))
     }
 
-    /// The path of the folder.
     pub(super) fn folder(&self) -> &Path {
         self.folder.path()
     }
@@ -130,7 +129,6 @@ impl Journal {
         self.folder().join(JOURNAL)
     }
 
-    /// Deletes the file.
     pub(super) fn remove(&self) -> io::Result<()> {
         self.folder.remove(JOURNAL)
     }
@@ -143,7 +141,7 @@ impl Journal {
         &self.index
     }
 
-    /// The saved trials.
+    /// The saved trials, ordered by case.
     pub(super) fn trials(&self) -> impl Iterator<Item = TrialId> {
         self.offsets.keys().copied()
     }

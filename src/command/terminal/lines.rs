@@ -1,57 +1,22 @@
-//! The width of the terminal, and the only place that breaks lines to fit it.
+//! Breaks lines of text for people, so that lists, tables and numbers stay readable.
 
-mod scenario_lines;
-
-use std::io::Write;
-
-use console::Term;
 use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
-pub(super) use scenario_lines::wrap_scenario;
-
-/// The width of results, in columns, if they do not go to a terminal.
-const DEFAULT_WIDTH: usize = 80;
-/// Text is not wrapped more narrowly than this.
-const MIN_WIDTH: usize = 40;
 /// A last column with less space is wrapped below the start of its line.
 const MIN_COLUMN_WIDTH: usize = 24;
+/// What separates the columns of a table.
+const COLUMN_GAP: &str = "  ";
+/// How far to the right of its start a sentence continues.
+const SENTENCE_INDENT: usize = 2;
 
-/// The width of results and explanations on standard output.
-pub(crate) fn results_width() -> usize {
-    output_width().unwrap_or(DEFAULT_WIDTH)
-}
+/// The marks before the text of list items and the lines of messages.
+const ITEM_MARKS: [&str; 3] = ["- ", "= help: ", "= note: "];
 
-/// The width of the terminal on standard output; `None` if the output goes elsewhere, where lines
-/// stay whole.
-pub(super) fn output_width() -> Option<usize> {
-    width_of(&Term::stdout())
-}
-
-/// The width of the terminal on standard error.
-pub(super) fn message_width() -> Option<usize> {
-    width_of(&Term::stderr())
-}
-
-/// Without a terminal, the environment variable `COLUMNS` can set a width, as for the help texts.
-#[allow(
-    clippy::disallowed_methods,
-    reason = "the width does not affect results"
-)]
-fn width_of(stream: &Term) -> Option<usize> {
-    let columns = stream
-        .size_checked()
-        .map(|(_, columns)| usize::from(columns));
-    let columns = columns.or_else(|| std::env::var("COLUMNS").ok()?.parse().ok());
-    columns.map(|columns| columns.max(MIN_WIDTH))
-}
-
-/// Writes escaped text, which may be coloured, to standard error. There is no other place to report
-/// a failure.
-pub fn write_message(text: &str) {
-    let wrapped = message_width().map(|width| wrap(text, width));
-    let _ = anstream::stderr().write_all(wrapped.as_deref().unwrap_or(text).as_bytes());
-}
+/// Words that stay on the line of the number before them.
+const UNITS: [&str; 15] = [
+    "s", "ms", "µs", "min", "h", "days", "%", "points", "/s", "USD", "B", "kB", "MB", "GB", "±",
+];
 
 /// Breaks lines that are too wide at their spaces. Longer words, such as paths, stay whole.
 pub fn wrap(text: &str, width: usize) -> String {
@@ -60,24 +25,20 @@ pub fn wrap(text: &str, width: usize) -> String {
         .join("\n")
 }
 
-fn wrap_line(line: &str, width: usize) -> String {
+pub(super) fn wrap_line(line: &str, width: usize) -> String {
     if visible_width(line) <= width {
         return line.to_owned();
     }
-    break_line(line, width, hanging_indent(&without_codes(line), width))
-}
+    let indent = hanging_indent(&without_codes(line), width);
 
-/// Breaks a line at its spaces. What continues is indented.
-fn break_line(line: &str, width: usize, indent: usize) -> String {
-    let (mut wrapped, mut column) = (String::new(), 0);
-    for (at, part) in unbroken_parts(line.trim_end()).into_iter().enumerate() {
+    let mut wrapped = String::new();
+    let mut column = 0;
+    for (index, part) in unbroken_parts(line.trim_end()).into_iter().enumerate() {
         let part_width = visible_width(part);
         if column > indent && column + 1 + part_width > width {
-            wrapped.truncate(wrapped.trim_end().len());
-            wrapped.push('\n');
-            wrapped.push_str(&" ".repeat(indent));
+            start_line(&mut wrapped, indent);
             column = indent;
-        } else if at > 0 {
+        } else if index > 0 {
             wrapped.push(' ');
             column += 1;
         }
@@ -87,62 +48,73 @@ fn break_line(line: &str, width: usize, indent: usize) -> String {
     wrapped
 }
 
+/// Ends the last line without trailing spaces, and begins an indented one.
+pub(super) fn start_line(text: &mut String, indent: usize) {
+    text.truncate(text.trim_end().len());
+    text.push('\n');
+    text.push_str(&" ".repeat(indent));
+}
+
 /// The words of a line. Code in backticks, and a number with its unit or interval, stay together.
 fn unbroken_parts(line: &str) -> Vec<&str> {
-    let (mut parts, mut start, mut end, mut previous) = (Vec::new(), 0, 0, "");
+    let mut parts = Vec::new();
+    let mut part_start = 0;
+    let mut word_start = 0;
+    let mut previous_word = "";
+
     for word in line.split(' ') {
-        let is_code = line[start..end].matches('`').count() % 2 == 1 && line[end..].contains('`');
-        if end > 0 && !is_code && !is_joined(previous, word) {
-            parts.push(&line[start..end - 1]);
-            start = end;
+        let has_open_backtick = line[part_start..word_start].matches('`').count() % 2 == 1;
+        let is_in_code = has_open_backtick && line[word_start..].contains('`');
+        if word_start > 0 && !is_in_code && !stay_together(previous_word, word) {
+            parts.push(&line[part_start..word_start - 1]);
+            part_start = word_start;
         }
-        end += word.len() + 1;
-        previous = word;
+        word_start += word.len() + 1;
+        previous_word = word;
     }
-    parts.push(&line[start..]);
+    parts.push(&line[part_start..]);
     parts
 }
 
-fn is_joined(word: &str, next: &str) -> bool {
-    const UNITS: [&str; 15] = [
-        "s", "ms", "µs", "min", "h", "days", "%", "points", "/s", "USD", "B", "kB", "MB", "GB", "±",
-    ];
+fn stay_together(word: &str, next: &str) -> bool {
+    let is_number = word.ends_with(|c: char| c.is_ascii_digit());
     let unit = next.trim_end_matches([',', ';', '.', ':', ')']);
-    word == "±" || (word.ends_with(|c: char| c.is_ascii_digit()) && UNITS.contains(&unit))
+    word == "±" || (is_number && UNITS.contains(&unit))
 }
 
 /// Where the rest of a line continues: below the last column of a table, below the text of a list
-/// item, or else two columns to the right of the start.
+/// item, or else a little to the right of the start.
 fn hanging_indent(line: &str, width: usize) -> usize {
     let content = line.trim_start();
     let start = line.len() - content.len();
-    let last_column = content.rfind("  ").map(|gap| start + gap + 2);
-    let last_column = last_column.map(|column| line[..column].width());
-    if let Some(column) = last_column.filter(|column| column + MIN_COLUMN_WIDTH <= width) {
-        return column;
+
+    if let Some(gap) = content.rfind(COLUMN_GAP) {
+        let last_column = line[..start + gap + COLUMN_GAP.len()].width();
+        if last_column + MIN_COLUMN_WIDTH <= width {
+            return last_column;
+        }
     }
-    start + item_mark(content).unwrap_or(2)
+    start + mark_length(content).unwrap_or(SENTENCE_INDENT)
 }
 
 /// The length of the mark before the text of a list item, a footnote or a help line.
-fn item_mark(text: &str) -> Option<usize> {
-    let is_number = |mark: &str| {
-        let digits = mark
-            .strip_suffix('.')
-            .or_else(|| mark.strip_prefix('[')?.strip_suffix(']'));
-        digits.is_some_and(|digits| digits.parse::<u32>().is_ok())
+fn mark_length(text: &str) -> Option<usize> {
+    if let Some(mark) = ITEM_MARKS.into_iter().find(|mark| text.starts_with(mark)) {
+        return Some(mark.len());
+    }
+
+    // A numbered item begins with `12.`, a footnote with `[3]`.
+    let first_word = text.split(' ').next()?;
+    let digits = match first_word.strip_suffix('.') {
+        Some(digits) => digits,
+        None => first_word.strip_prefix('[')?.strip_suffix(']')?,
     };
-    let first_word = text.split(' ').next().unwrap_or_default();
-    let known = ["- ", "= help: ", "= note: "]
-        .into_iter()
-        .find(|mark| text.starts_with(mark));
-    known
-        .map(str::len)
-        .or_else(|| is_number(first_word).then_some(first_word.len() + 1))
+    let is_number = digits.parse::<u32>().is_ok();
+    is_number.then_some(first_word.len() + 1)
 }
 
 /// The width on the screen, in columns.
-fn visible_width(text: &str) -> usize {
+pub(super) fn visible_width(text: &str) -> usize {
     without_codes(text).width()
 }
 

@@ -1,0 +1,66 @@
+//! The values of `--put` and `--get`: commands of the user that write or read a value.
+
+/// Stands for the key in a command.
+const KEY: &str = "{key}";
+/// Stands for the value in a command that writes.
+const VALUE: &str = "{value}";
+
+/// A command that writes or reads at a location. It runs without a shell.
+#[derive(Clone, Debug)]
+pub(crate) struct StoreCommand {
+    pub(crate) location: String,
+    /// The program and its arguments, with placeholders. There is at least one argument.
+    words: Vec<String>,
+}
+
+impl StoreCommand {
+    pub(super) fn parse_put(text: &str) -> Result<StoreCommand, String> {
+        StoreCommand::parse(text, "writer", &[KEY, VALUE])
+    }
+
+    pub(super) fn parse_get(text: &str) -> Result<StoreCommand, String> {
+        StoreCommand::parse(text, "reader", &[KEY])
+    }
+
+    /// The text can begin with the location, as in `SIN=curl …`.
+    fn parse(
+        text: &str,
+        default_location: &str,
+        placeholders: &[&str],
+    ) -> Result<StoreCommand, String> {
+        let (location, command) = match text.split_once('=') {
+            Some((name, command)) if is_location_name(name) => (name, command),
+            _ => (default_location, text),
+        };
+        let words = shlex::split(command).ok_or("a quotation mark is not closed")?;
+
+        for placeholder in placeholders {
+            let mut arguments = words.iter().skip(1);
+            if !arguments.any(|argument| argument.contains(placeholder)) {
+                return Err(format!("its arguments must contain {placeholder}"));
+            }
+        }
+        Ok(StoreCommand {
+            location: location.to_owned(),
+            words,
+        })
+    }
+
+    /// The first word, as the user wrote it.
+    pub(crate) fn program(&self) -> &str {
+        &self.words[0]
+    }
+
+    /// The program and its arguments, with the placeholders filled in.
+    pub(crate) fn words_for(&self, key: &str, value: &str) -> Vec<String> {
+        self.words
+            .iter()
+            .map(|word| word.replace(KEY, key).replace(VALUE, value))
+            .collect()
+    }
+}
+
+fn is_location_name(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
+    !name.is_empty() && name.chars().all(is_allowed)
+}

@@ -1,0 +1,90 @@
+//! Arguments of `edgelag why`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, ValueEnum, ValueHint};
+
+use super::scenario::OverrideArgs;
+use crate::progress::ProgressDisplay;
+
+#[derive(Debug, ClapArgs)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is a flag of the command line"
+)]
+pub struct WhyArgs {
+    /// A results folder, a scenario file, `preset:NAME`, or `-` for standard input
+    #[arg(value_name = "DIR|SCENARIO", value_hint = ValueHint::AnyPath)]
+    pub source: PathBuf,
+    #[command(flatten)]
+    pub edits: OverrideArgs,
+    /// Case of a sweep or variant of a comparison [default: the first with stale reads]
+    #[arg(long, value_name = "LABEL")]
+    pub case: Option<String>,
+    /// Number of the trial; the first one is 0
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub trial: u32,
+    /// Only reads of this namespace
+    #[arg(long, value_name = "NAME")]
+    pub namespace: Option<String>,
+    /// Only reads from this location
+    #[arg(long, value_name = "NAME")]
+    pub location: Option<String>,
+    /// Only reads of this key: its name in a trace, or its number, from 0
+    #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
+    pub key: Option<String>,
+    /// Start time of the read, in the trial (`322.5s`) or as written in the trace; if no read
+    /// started then, the nearest stale one is explained
+    #[arg(long, value_name = "TIME")]
+    pub at: Option<String>,
+    /// Select one typical stale read for each cause
+    #[arg(long, conflicts_with = "at")]
+    pub each_cause: bool,
+    /// Number of reads to explain: the most overdue one, a typical one, and one for each other
+    /// cause [default: 1, or all with --each-cause]
+    #[arg(
+        long,
+        value_name = "N",
+        conflicts_with = "at",
+        value_parser = clap::value_parser!(u32).range(1..)
+    )]
+    pub count: Option<u32>,
+    /// Test all remedies, even if this takes much longer than a run
+    #[arg(long)]
+    pub all_remedies: bool,
+    /// Output folder for why.csv and the diagrams [default: DIR, or results/SCENARIO]
+    #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Write into a folder that contains other files; replace only files with the same names
+    #[arg(long)]
+    pub force: bool,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
+    /// Hide the progress bar
+    #[arg(long)]
+    pub no_progress: bool,
+    /// Print no explanation and no progress
+    #[arg(short, long)]
+    pub quiet: bool,
+}
+
+impl WhyArgs {
+    pub(crate) fn progress_display(&self) -> ProgressDisplay {
+        if self.quiet {
+            ProgressDisplay::Nothing
+        } else if self.no_progress {
+            ProgressDisplay::Lines
+        } else {
+            ProgressDisplay::Bar
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub enum Format {
+    /// The explanations as text
+    Human,
+    /// The explanations as JSON
+    Json,
+}

@@ -1,0 +1,125 @@
+//! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
+
+mod measurement;
+mod process;
+
+use std::fs;
+use std::process::ExitCode;
+
+use edgelag_core::case::{MetricUnit, Stat};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::stats::Estimate;
+use edgelag_measurements::{History, Visibility, visibility};
+use edgelag_report::with_unit;
+
+use crate::args::ProbeArgs;
+use crate::failure::CliError;
+use crate::folder::{create_new, write_named};
+use crate::output::{display_path, print, print_message};
+use crate::signals::Signals;
+use measurement::{Probe, TimedOperation};
+
+/// Measures, writes all operations to a file, and prints a summary.
+pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
+    let write_error = &CliError::on_path("writing", &args.out);
+    // A wrong path is an error now, not after the measurement.
+    create_new(&args.out, "")?;
+    fs::remove_file(&args.out).map_err(write_error)?;
+
+    let signals = Signals::listen()?;
+    let mut probe = Probe::new(args, &signals);
+    probe.write_first_value()?;
+    if let Some(code) = signals.exit_code() {
+        return Ok(ExitCode::from(code));
+    }
+
+    print_message(&format!(
+        "measuring for {:?}; Ctrl-C ends it earlier",
+        probe.length
+    ));
+    let operations = probe.measure();
+    let csv = probe.to_csv(&operations);
+    write_named(&args.out, |out| out.write_all(csv.as_bytes())).map_err(write_error)?;
+
+    if signals.exit_code().is_none() {
+        warn_of_unsent_writes(&operations, args.writes);
+    }
+    print_summary(&csv)?;
+
+    let failed = operations
+        .iter()
+        .filter(|operation| operation.end.is_none())
+        .count();
+    print_message(&format!(
+        "created {}; failed operations: {failed}; {} remains in the store",
+        display_path(&args.out),
+        probe.key
+    ));
+    Ok(signals
+        .exit_code()
+        .map_or(ExitCode::SUCCESS, ExitCode::from))
+}
+
+/// Writes run one after the other, so slow ones can leave no time for the last.
+fn warn_of_unsent_writes(operations: &[TimedOperation], planned: u32) {
+    let sent = operations
+        .iter()
+        .filter(|operation| operation.kind == OpKind::Write)
+        .count();
+    if sent < planned as usize {
+        print_message(&format!(
+            "{sent} of {planned} writes sent: --put takes too long for --write-every"
+        ));
+    }
+}
+
+/// Judges the text of the file, so that `edgelag validate` later finds the same numbers in it.
+fn print_summary(csv: &str) -> Result<(), CliError> {
+    let history = History::read(csv).map_err(CliError::user)?;
+    let locations = visibility(&history).map_err(CliError::user)?;
+
+    let mut text = String::new();
+    for (location, reads) in &locations {
+        text.push_str(&summary_of(location, reads));
+    }
+    text.push_str("Intervals: 95 % confidence\n");
+    print(&text)
+}
+
+/// What the reads at a location show, for people.
+fn summary_of(location: &str, reads: &Visibility) -> String {
+    let stale = match reads.stale() {
+        Some(share) => with_unit(&share, MetricUnit::Number, Stat::Rate),
+        None => String::new(),
+    };
+    let latency = format_seconds(reads.latency(0.5));
+
+    let mut text = format!("{location}\n");
+    text.push_str(&format!("  stale reads        {stale}\n"));
+    text.push_str(&format!("  read p50           {latency}\n"));
+    for (percentile, share) in [("p50", 0.5), ("p95", 0.95), ("p99", 0.99)] {
+        let delay = format_delay(reads, share);
+        text.push_str(&format!("  write visible {percentile}  {delay}\n"));
+    }
+    text
+}
+
+/// The bounds of the time after which this share of the writes is visible.
+fn format_delay(reads: &Visibility, share: f64) -> String {
+    match reads.delay(share) {
+        (0.0, f64::INFINITY) => "needs more writes".to_owned(),
+        (0.0, high) => format!("< {}", format_seconds(high)),
+        (low, f64::INFINITY) => format!("> {}", format_seconds(low)),
+        (low, high) => format!("{} to {}", format_seconds(low), format_seconds(high)),
+    }
+}
+
+fn format_seconds(value: f64) -> String {
+    let exact = Estimate {
+        value,
+        interval: None,
+        trials: 1,
+        n: 1,
+    };
+    with_unit(&exact, MetricUnit::Seconds, Stat::Mean)
+}

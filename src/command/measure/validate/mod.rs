@@ -1,0 +1,160 @@
+//! `edgelag validate`: compares what a scenario predicts with what the user has measured.
+
+mod prediction;
+mod replay;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use edgelag_core::case::Case;
+use edgelag_experiment::{CaseTrials, Validated, overall_validation, predict, run};
+use edgelag_measurements::{Places, observations};
+use edgelag_report::{measured_name, validation, validation_chart, validation_json};
+use edgelag_scenario::Scenario;
+
+use crate::args::{CardFormat, ExecutionArgs, ValidateArgs};
+use crate::execution;
+use crate::failure::{CliError, exit_code};
+use crate::folder::write_named;
+use crate::measurement_files::{is_history, read_measurements};
+use crate::output::{print_document, print_json, print_message, print_results};
+use crate::progress::{Progress, ProgressDisplay};
+use crate::signals::Signals;
+use crate::source::{self, Loaded};
+use crate::terminal::results_width;
+use crate::why::ExplainInput;
+use prediction::{Locator, Prediction};
+use replay::Replay;
+
+/// Prints measured and predicted values side by side. The exit code says whether they agree.
+pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
+    let mut input = ExplainInput::read(&args.scenario, &args.edits)?;
+    let scenario = &input.loaded.scenario;
+    let case = only_case(scenario)?;
+    let places: Places = args.place.iter().cloned().collect();
+    let locator = Locator {
+        case,
+        places: &places,
+    };
+
+    let (histories, other_files): (Vec<PathBuf>, Vec<PathBuf>) = args
+        .files
+        .iter()
+        .cloned()
+        .partition(|path| is_history(path));
+    let (mut observations, notes) = observations(&read_measurements(&other_files)?, &places);
+    for observation in &mut observations {
+        // A value without a location is about all locations together.
+        if !observation.location.is_empty() {
+            observation.location = locator.locate(&observation.location)?;
+        }
+    }
+
+    let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
+    let progress = Progress::new(u64::from(case.trials), ProgressDisplay::Bar);
+    let mut predictions = Vec::new();
+    if !observations.is_empty() {
+        let outcomes = simulate(scenario, &args.execution_args, &signals, &progress)?;
+        if let Some(code) = signals.exit_code() {
+            return Ok(ExitCode::from(code));
+        }
+        source::check_traces(scenario)?;
+
+        let predict = predict(&outcomes[0]);
+        for measured in observations {
+            let predicted = predict(&measured);
+            predictions.push(Prediction {
+                measured,
+                predicted,
+            });
+        }
+    }
+
+    let mut replay = Replay {
+        scenario,
+        source: &mut input.sources[0],
+        edits: &args.edits,
+        locator: &locator,
+    };
+    for path in &histories {
+        predictions.extend(replay.predict(path)?);
+    }
+    progress.finish();
+
+    for note in &notes {
+        print_message(&format!("note: {note}"));
+    }
+    let values = compare(predictions)?;
+    write_card(args, &input.loaded, &values)?;
+    Ok(exit_code(overall_validation(&values)))
+}
+
+/// Measurements name neither a case nor a namespace, so there must be no choice.
+fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
+    match &scenario.cases[..] {
+        [case] if case.namespaces.len() == 1 => Ok(case),
+        _ => Err(CliError::user(
+            "`validate` needs a scenario with one namespace and without a sweep",
+        )),
+    }
+}
+
+/// Runs the trials of the scenario as it is written, until a signal arrives.
+fn simulate<'a>(
+    scenario: &'a Scenario,
+    args: &ExecutionArgs,
+    signals: &Signals,
+    progress: &Progress,
+) -> Result<Vec<CaseTrials<'a>>, CliError> {
+    let plan = execution::plan(args, scenario);
+    let threads = execution::threads(args);
+    let on_progress = |fraction| {
+        progress.add(fraction);
+        signals.exit_code().is_none()
+    };
+    run(plan.cases, threads, plan.execution, &on_progress).map_err(CliError::from_run)
+}
+
+/// Compares each measured value with its prediction, and prints a note for those that have none.
+fn compare(predictions: Vec<Prediction>) -> Result<Vec<Validated>, CliError> {
+    let mut values = Vec::new();
+    for prediction in predictions {
+        match prediction.predicted {
+            Some(predicted) => values.push(Validated::new(prediction.measured, predicted)),
+            None => print_message(&format!(
+                "note: the simulation does not predict {}",
+                measured_name(&prediction.measured)
+            )),
+        }
+    }
+
+    if values.is_empty() {
+        let help = "measure latencies of clients, hit ratios or shares of stale reads";
+        return Err(CliError::user(format!(
+            "the files have no value that the scenario predicts\n  = help: {help}"
+        )));
+    }
+    Ok(values)
+}
+
+/// Prints the comparison, and writes its chart if the arguments ask for one.
+fn write_card(args: &ValidateArgs, loaded: &Loaded, values: &[Validated]) -> Result<(), CliError> {
+    if let Some(path) = &args.chart
+        && let Some(chart) = validation_chart(&loaded.scenario.title, values)
+    {
+        write_named(path, |out| out.write_all(chart.as_bytes()))
+            .map_err(CliError::on_path("writing", path))?;
+    }
+
+    let title = match args.format {
+        CardFormat::Markdown if loaded.scenario.title.is_empty() => &loaded.name[..],
+        CardFormat::Markdown => &loaded.scenario.title,
+        _ => "",
+    };
+    let card = validation(title, values);
+    match args.format {
+        CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n")),
+        CardFormat::Json => print_json(&validation_json(values)),
+        CardFormat::Markdown => print_document(&card.to_markdown()),
+    }
+}

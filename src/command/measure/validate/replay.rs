@@ -1,0 +1,153 @@
+//! Predicts what the reads of a recorded history saw of its writes. The simulation repeats the
+//! operations, and the same rules judge both histories.
+
+use std::path::Path;
+
+use serde_json::json;
+
+use edgelag_core::stats::Estimate;
+use edgelag_measurements::{History, Observation, judged};
+use edgelag_report::WriteEnd;
+use edgelag_scenario::{Scenario, quoted};
+
+use super::prediction::{Locator, Prediction};
+use crate::args::{OverrideArgs, TrialArgs};
+use crate::failure::CliError;
+use crate::history::recording::{as_history, record};
+use crate::measurement_files::read_history;
+use crate::output::display_path;
+use crate::source::Source;
+
+const NANOS_PER_SECOND: u64 = 1_000_000_000;
+
+const FIRST_TRIAL: TrialArgs = TrialArgs {
+    case: None,
+    trial: 0,
+};
+
+/// A scenario whose clients are replaced by the operations of histories.
+pub(super) struct Replay<'a> {
+    /// It has one case with one namespace.
+    pub(super) scenario: &'a Scenario,
+    /// The text and the changes that `scenario` was loaded from.
+    pub(super) source: &'a mut Source,
+    pub(super) edits: &'a OverrideArgs,
+    pub(super) locator: &'a Locator<'a>,
+}
+
+impl Replay<'_> {
+    /// The values that the history in a file shows, each with its prediction.
+    pub(super) fn predict(&mut self, path: &Path) -> Result<Vec<Prediction>, CliError> {
+        let file = display_path(path);
+        let history = read_history(path)?;
+
+        let mut observations =
+            judged(&history).map_err(|problem| CliError::user(format!("{file}: {problem}")))?;
+        if observations.is_empty() {
+            return Err(CliError::user(format!(
+                "{file}: it has no successful reads"
+            )));
+        }
+        for observation in &mut observations {
+            observation.location = self.locator.locate(&observation.location)?;
+        }
+
+        let simulated = self.simulate(&history, &file)?;
+        let mut predictions = Vec::new();
+        for measured in observations {
+            let counterpart = simulated
+                .iter()
+                .find(|other| other.is_alike(&measured) && other.stat == measured.stat);
+            predictions.push(Prediction {
+                predicted: counterpart.map(|other| without_variation(other.estimate)),
+                measured,
+            });
+        }
+        Ok(predictions)
+    }
+
+    /// Runs the operations as a trace with the name `file`, and judges the simulated history.
+    fn simulate(&mut self, history: &History, file: &str) -> Result<Vec<Observation>, CliError> {
+        let trace = self.to_trace(history)?;
+        self.source.add_file(file.to_owned(), trace);
+
+        let mut edits = self.edits.clone();
+        edits.set.extend([
+            self.client_setting(file),
+            "warmup=0s".to_owned(),
+            format!("horizon={}s", self.horizon_in_seconds(history)),
+        ]);
+        // With a single trial, uncertain numbers have their middle values.
+        edits.trials = Some(1);
+        let scenario = self.source.load_changed(&edits)?;
+
+        let (case, trial) = record(&scenario, &FIRST_TRIAL)?;
+        let simulated = as_history(case, &trial, WriteEnd::Commit)?;
+        judged(&simulated).map_err(CliError::user)
+    }
+
+    fn to_trace(&self, history: &History) -> Result<String, CliError> {
+        let mut trace = "location,operation,key,time\n".to_owned();
+        for operation in &history.operations {
+            let location = self.locator.locate(history.location(operation))?;
+            let key = history.name(operation.key).replace('"', "\"\"");
+            trace.push_str(&format!(
+                "{location},{},\"{key}\",{}\n",
+                operation.kind.name(),
+                operation.start
+            ));
+        }
+        Ok(trace)
+    }
+
+    /// After the start of the last operation, and not before the horizon of the scenario, which may
+    /// have faults until then.
+    fn horizon_in_seconds(&self, history: &History) -> u64 {
+        let mut end = self.scenario.cases[0].horizon.as_nanos();
+        for operation in &history.operations {
+            end = end.max(operation.start.try_into().unwrap_or(0));
+        }
+        end / NANOS_PER_SECOND + 1
+    }
+
+    /// The assignment that replaces all clients by the trace in `file`.
+    fn client_setting(&self, file: &str) -> String {
+        let case = &self.scenario.cases[0];
+        let locations: Vec<&str> = case
+            .locations
+            .iter()
+            .map(|location| location.name.as_str())
+            .collect();
+
+        // Strings and lists of JSON are also TOML.
+        let mut keys = vec![
+            format!("at = {}", json!(locations)),
+            format!("namespace = {}", json!(case.namespaces[0].name)),
+            format!("trace = {{ file = {}, unit = \"ns\" }}", json!(file)),
+        ];
+        if let Some(access) = self.access_time() {
+            keys.push(format!("access = {access}"));
+        }
+        format!("client={{ history = {{ {} }} }}", keys.join(", "))
+    }
+
+    /// The first `access` of the scenario's clients, as TOML. The time until a read reaches its
+    /// location, such as the start of a command, makes it fresher.
+    fn access_time(&self) -> Option<String> {
+        let document = self.scenario.single_case(0, 0);
+        let populations = &self.scenario.cases[0].populations;
+        populations.iter().find_map(|clients| {
+            document.toml_at(&format!("client.{}.access", quoted(&clients.name)))
+        })
+    }
+}
+
+/// Both histories have the same operations, so their variation counts once, in the measured value.
+/// An interval without an upper end stays: it says that the value is only a lower bound.
+fn without_variation(estimate: Estimate) -> Estimate {
+    Estimate {
+        interval: estimate.interval.filter(|(_, high)| high.is_infinite()),
+        n: 0,
+        ..estimate
+    }
+}

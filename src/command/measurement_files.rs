@@ -1,0 +1,72 @@
+//! Reads files with the user's own measurements and histories. Each may be packed by gzip.
+
+use std::fmt::Display;
+use std::io::{self, ErrorKind, Read};
+use std::path::{Path, PathBuf};
+
+use edgelag_core::model::workload::TraceText;
+use edgelag_measurements::{History, Measured};
+
+use crate::failure::CliError;
+use crate::input;
+use crate::output::display_path;
+
+/// The first line of the histories that edgelag writes.
+pub(crate) const HISTORY_COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version";
+
+/// The size limit of a file after unpacking.
+const MAX_BYTES: u64 = 1 << 30;
+
+/// Reads measurements in any known format. Each comes with the name of its file.
+pub(crate) fn read_measurements(paths: &[PathBuf]) -> Result<Vec<(String, Measured)>, CliError> {
+    let mut files = Vec::new();
+    for path in paths {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let measured = edgelag_measurements::read(&contents(path)?, &name)
+            .map_err(|problem| unreadable(path, problem))?;
+        files.push((name.into_owned(), measured));
+    }
+    Ok(files)
+}
+
+/// Reads the operations of a file such as `edgelag probe` and `edgelag history export` write.
+pub(crate) fn read_history(path: &Path) -> Result<History, CliError> {
+    let Ok(text) = String::from_utf8(contents(path)?) else {
+        return Err(unreadable(path, "it is not text in UTF-8"));
+    };
+    History::read(&text).map_err(|problem| unreadable(path, problem))
+}
+
+/// Whether a file can be read, and begins like a history of edgelag.
+pub(crate) fn is_history(path: &Path) -> bool {
+    unpack(path).is_ok_and(|text| text.starts_with(HISTORY_COLUMNS.as_bytes()))
+}
+
+fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
+    unpack(path).map_err(|error| {
+        // A damaged archive is no failure of the disk.
+        if input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
+            CliError::io(format!("cannot read {}", display_path(path)), &error)
+        } else {
+            unreadable(path, error)
+        }
+    })
+}
+
+fn unpack(path: &Path) -> io::Result<Vec<u8>> {
+    let text = TraceText::of(Box::new(input::open(path)?))?;
+    let mut bytes = Vec::new();
+    text.take(MAX_BYTES + 1).read_to_end(&mut bytes)?;
+
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(io::Error::new(
+            ErrorKind::FileTooLarge,
+            "it has more than 1 GiB of text; a part of it is enough",
+        ));
+    }
+    Ok(bytes)
+}
+
+fn unreadable(path: &Path, problem: impl Display) -> CliError {
+    CliError::user(format!("cannot read {}: {problem}", display_path(path)))
+}
