@@ -296,7 +296,7 @@ fn the_answer_names_the_uncertain_input() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: --until cannot add trials to a scenario with uncertain numbers; set --trials
+error: --until: cannot add trials to a scenario with uncertain numbers; set --trials
 
 "#]]);
 }

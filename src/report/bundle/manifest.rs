@@ -54,7 +54,7 @@ impl Bundle<'_> {
             let chosen = decision.verdict.chosen();
             let labels = chosen
                 .iter()
-                .map(|&case| results.case_runs[case].label.as_str());
+                .map(|&case| decision.profiles[case].assessment.case.as_str());
             manifest["chosen"] = labels.collect();
         }
         if !self.warnings.is_empty() {

@@ -84,7 +84,9 @@ class Results:
         if name not in self._tables:
             table = read_table(self.files[f"{name}.csv"])
             if name == "sweep":
-                table._hint = ". results.sweep has only the key figures; results.summary has all estimates"
+                table._hint = (
+                    ". results.sweep has only the rows of all locations together; results.summary has all estimates"
+                )
             needs_keys = "sweep" in self.tables and "case" in table and name != "sweep"
             self._tables[name] = self._with_swept_keys(table) if needs_keys else table
         return self._tables[name]
@@ -102,7 +104,7 @@ class Results:
         return Table(columns[:after_case] + keys + columns[after_case:])
 
     def _stored_answer(self) -> dict[str, Any]:
-        return self.manifest.get("answer", {})
+        return dict(self.manifest.get("answer", {}))
 
     def _overview_rows(self) -> list[list[str]]:
         for table in self._stored_answer().get("tables", []):

@@ -106,7 +106,7 @@ class Commands(InFolder):
         with self.assertRaisesRegex(KeyError, "stale_rate"):
             results.summary.where(metric="stale")
         with self.assertRaisesRegex(KeyError, "results.summary has all"):
-            edgelag.run("plan.toml", set={"trials": 2}).sweep.where(metric="origin_requests")
+            edgelag.run("plan.toml", set={"trials": 2}).sweep.where(location="SIN")
 
     def test_warnings_point_to_the_call(self):
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial") as caught:
