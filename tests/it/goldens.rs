@@ -227,10 +227,7 @@ fn the_guide_shows_the_current_verdicts() {
         .exits(0)
         .says_nothing()
         .stdout();
-    // The title and the number of trials follow.
-    let end = printed[..printed.find("\nseed ").unwrap()]
-        .rfind("\n\n")
-        .unwrap();
+    let end = printed.find("\n\nUsers:").unwrap();
     let page = fs::read_to_string(root().join("docs/src/how-to/compare-policies.md")).unwrap();
     assert!(
         page.contains(&printed[..end]),
