@@ -4,7 +4,8 @@
 //! timeline would be too high, because it picks the slice with the most luck, and the more so the
 //! shorter the slices are. So periods of several lengths compete, up to the whole measured time,
 //! and the one with the highest lower confidence bound wins. A steady load then has its mean as its
-//! peak, and a shorter period wins only if it is busier beyond doubt.
+//! peak, and a shorter period wins only if it is busier beyond doubt. Incidents are few and known
+//! in advance, so they need less evidence.
 
 use super::incidents::CountedPhase;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
@@ -20,6 +21,10 @@ const PERIOD_SLICES: [usize; 3] = [10, 3, 1];
 /// A period's lower bound lies this many standard errors below its utilisation. With a steady load,
 /// one of the 170 shorter periods then wins in about 2 of 100 runs.
 const STANDARD_ERRORS: f64 = 5.0;
+
+/// The same for the time of an incident, which is not picked for its luck. The margin only keeps
+/// out incidents that last for a few requests.
+const STANDARD_ERRORS_OF_INCIDENTS: f64 = 2.0;
 
 /// The servers of a location in one trial.
 pub(super) struct ServerTrial<'a> {
@@ -105,31 +110,42 @@ impl BusyPeriod {
 
     /// A utilisation that the period reaches beyond doubt. `dispersion` is the variance of the busy
     /// time of an average server divided by its mean, in nanoseconds.
-    fn lower_bound(&self, dispersion: f64) -> f64 {
+    fn lower_bound(&self, standard_errors: f64, dispersion: f64) -> f64 {
         let busy: f64 = self.trials.iter().map(|&(busy, _)| busy).sum();
         let length: f64 = self.trials.iter().map(|&(_, length)| length as f64).sum();
         if length == 0.0 {
             return f64::NEG_INFINITY;
         }
 
-        (busy - STANDARD_ERRORS * (busy * dispersion).sqrt()) / length
+        (busy - standard_errors * (busy * dispersion).sqrt()) / length
+    }
+
+    fn utilisation(&self) -> f64 {
+        self.lower_bound(0.0, 0.0)
     }
 }
 
-/// Among the whole measured time, the times of incidents and runs of slices, the period with the
-/// highest lower bound. Incidents compete because they may be much shorter than a slice.
+/// Among the whole measured time and runs of slices, the period with the highest lower bound; or
+/// the time of an incident, if that is busier. Incidents may be much shorter than a slice.
 fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
     let dispersion = dispersion(trials);
-    let groups = trials.first().map_or(0, |trial| trial.tally.phases.len());
-    let incidents = (0..groups).map(|group| BusyPeriod::of_phase(trials, group, Stage::During));
 
     let mut busiest = BusyPeriod::whole(case, trials);
-    let mut highest_bound = busiest.lower_bound(dispersion);
-    for period in incidents.chain(runs_of_slices(case, trials)) {
-        let bound = period.lower_bound(dispersion);
+    let mut highest_bound = busiest.lower_bound(STANDARD_ERRORS, dispersion);
+    for period in runs_of_slices(case, trials) {
+        let bound = period.lower_bound(STANDARD_ERRORS, dispersion);
         if bound > highest_bound {
             highest_bound = bound;
             busiest = period;
+        }
+    }
+
+    let groups = trials.first().map_or(0, |trial| trial.tally.phases.len());
+    for group in 0..groups {
+        let during = BusyPeriod::of_phase(trials, group, Stage::During);
+        let bound = during.lower_bound(STANDARD_ERRORS_OF_INCIDENTS, dispersion);
+        if bound > highest_bound && during.utilisation() > busiest.utilisation() {
+            busiest = during;
         }
     }
     busiest
