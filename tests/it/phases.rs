@@ -249,6 +249,22 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
     assert_near(peak, 0.8, 0.06);
 }
 
+/// The usual load is 20/s × 35 ms = 0.7. The peak offers twice as much, but only for 48 reads of a
+/// trial, which is too few to stand out among all slices.
+#[test]
+fn a_peak_of_few_requests_is_the_peak_load() {
+    let steady = BURST.split("[client.sale]").next().unwrap();
+    let text = format!("{steady}[peak.sale]\nat = '60s'\nfor = '1.2s'\nfactor = 2");
+    let settings = [
+        "site.origin.service.replica_read=35ms",
+        "client.base.arrivals.poisson=20/s",
+    ];
+    let summary = summary(&text, &settings);
+
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+    assert_near(peak, 1.0, 0.1);
+}
+
 /// A read waits for the replica until the timeout of 5 s. So of the reads during the outage, only
 /// those of its last 5 s can be answered.
 #[test]
@@ -385,6 +401,20 @@ fn an_outage_until_the_end_lasts_at_least_that_long() {
         assert_eq!(longest.interval, Some((longest.value, f64::INFINITY)));
     }
     assert!(summary.get(&kv(), Measure::FAILED_AFTER).is_none());
+}
+
+/// The second outage lasts for an hour, of which the trials see less than of the first one.
+#[test]
+fn an_outage_that_has_hardly_begun_gives_a_lower_bound() {
+    let early = site_down("early", "a", 20, 10);
+    let late = site_down("late", "a", 95, 3600);
+    let summary = summary(&format!("{TWO_SITES}{early}{late}"), &[]);
+
+    for stat in [Stat::P50, Stat::Max] {
+        let longest = unanswered_for(&summary, Read, stat);
+        assert_near(longest, 10.0, 0.2);
+        assert!(longest.is_lower_bound(), "{longest:?}");
+    }
 }
 
 #[test]

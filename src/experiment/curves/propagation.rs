@@ -27,7 +27,8 @@ impl Propagation {
 
         let by_location = (0..case.locations.len()).map(|location| {
             let tallies = outcome.location_tallies(index, location)?;
-            let longest = anywhere.at(case, namespace, &tallies);
+            let reader = LocationIx::from_position(location);
+            let longest = anywhere.at(case, namespace, reader, &tallies);
             Some(longest.distribution(&per_trial(&tallies, |tally| &tally.stale_times)))
         });
 

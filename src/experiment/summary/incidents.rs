@@ -6,7 +6,7 @@ use super::failures::{NamespaceFailures, metric_of};
 use super::row::Row;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample, has_unfinished_fault, per_trial};
 use edgelag_core::base::{Failure, Span};
 use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Phase, Stage, Stat};
 use edgelag_core::model::workload::OpKind;
@@ -172,6 +172,10 @@ pub(super) fn add_unanswered_for(table: &mut ScopeTable, tallies: &[&NamespaceTa
 
 /// Adds the maximum and the median of the trials' longest times.
 fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<UnansweredTime>) {
+    for time in &mut trials {
+        time.is_open |= has_unfinished_fault(table.case(), time.length);
+    }
+
     let durations = per_trial(&trials, |time| {
         let seconds = time.length.as_secs_f64();
         if time.is_open {

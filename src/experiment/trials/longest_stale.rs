@@ -1,13 +1,12 @@
 //! The longest time for which an old value could be read, from all that the trials saw.
 
 use super::case_trials::per_trial;
+use super::too_short::{has_longer_ttl, has_unfinished_fault, is_clearly_longer};
+use edgelag_core::base::{LocationIx, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally, StaleTimes};
 use edgelag_core::stats::Redistribution;
-
-/// A time is clearly longer than another if it exceeds it by this factor.
-const CLEARLY_LONGER: f64 = 1.2;
 
 /// The maximum of `stale_for`.
 #[derive(Clone, Copy, Debug)]
@@ -15,6 +14,9 @@ pub(crate) struct LongestStale {
     pub(crate) nanos: u64,
     /// Whether the trials were too short to show the true maximum.
     pub(crate) is_lower_bound: bool,
+    /// Whether the observations themselves show that. Otherwise it follows from the scenario, and
+    /// the times of the followed writes are still a fair sample.
+    is_cut_short: bool,
 }
 
 impl LongestStale {
@@ -30,7 +32,8 @@ impl LongestStale {
             evidence.ended = evidence.ended.max(threshold);
         }
 
-        evidence.longest(evidence.is_cut_short(case))
+        let longest = evidence.longest(evidence.is_cut_short(case));
+        longest.held_against_scenario(case, namespace, &namespace.visibility.readers)
     }
 
     /// At one location, if `self` is the maximum at any location.
@@ -38,17 +41,35 @@ impl LongestStale {
         self,
         case: &Case,
         namespace: &Namespace,
+        location: LocationIx,
         tallies: &[&LocationTally],
     ) -> LongestStale {
         // A location has fewer observations, so by chance they may look as if they were cut short.
         let evidence = Evidence::new(namespace, tallies);
-        evidence.longest(self.is_lower_bound && evidence.is_cut_short(case))
+        let longest = evidence.longest(self.is_cut_short && evidence.is_cut_short(case));
+        longest.held_against_scenario(case, namespace, &[location])
+    }
+
+    /// Makes the time a lower bound if the scenario allows a longer one at any of the `readers`.
+    fn held_against_scenario(
+        mut self,
+        case: &Case,
+        namespace: &Namespace,
+        readers: &[LocationIx],
+    ) -> LongestStale {
+        let longest = Span::from_nanos(self.nanos);
+
+        self.is_lower_bound |= has_unfinished_fault(case, longest);
+        for &reader in readers {
+            self.is_lower_bound |= has_longer_ttl(case, namespace, reader, longest);
+        }
+        self
     }
 
     /// The distribution of the times of followed writes, if `self` is their maximum.
     pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> Redistribution {
         let distribution = Redistribution::new(&per_trial(trials, |times| &times.sample));
-        if self.is_lower_bound {
+        if self.is_cut_short {
             distribution
         } else {
             distribution.with_hidden_ending_at(self.nanos)
@@ -102,8 +123,8 @@ impl Evidence {
         outlasts_all_others || would_last_longer || is_read_to_the_end
     }
 
-    fn longest(&self, is_lower_bound: bool) -> LongestStale {
-        let nanos = if is_lower_bound {
+    fn longest(&self, is_cut_short: bool) -> LongestStale {
+        let nanos = if is_cut_short {
             self.seen()
         } else {
             self.seen().max(self.projected)
@@ -111,7 +132,8 @@ impl Evidence {
 
         LongestStale {
             nanos,
-            is_lower_bound,
+            is_lower_bound: is_cut_short,
+            is_cut_short,
         }
     }
 }
@@ -129,8 +151,4 @@ fn oldest_read(namespace: &Namespace, tally: &LocationTally) -> u64 {
         }
     }
     oldest
-}
-
-fn is_clearly_longer(nanos: u64, other: u64) -> bool {
-    nanos as f64 > CLEARLY_LONGER * other as f64
 }

@@ -6,6 +6,7 @@ mod longest_stale;
 mod plan;
 mod running;
 mod saved;
+mod too_short;
 
 pub use case_trials::CaseTrials;
 pub(crate) use case_trials::per_trial;
@@ -14,3 +15,4 @@ pub(crate) use longest_stale::LongestStale;
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
 pub use saved::{CaseId, decode, encode, matches_case};
+pub(crate) use too_short::has_unfinished_fault;

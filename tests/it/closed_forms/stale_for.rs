@@ -89,8 +89,10 @@ const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
 /// but that must not make the last writes take a day.
 #[test]
 fn percentiles_do_not_depend_on_the_horizon() {
-    for horizon in ["3min", "30min"] {
-        let found = StaleFor::of(&cached(horizon, SOFT_PURGE, WRITES));
+    // Short trials have few writes beyond the 99th percentile, so it takes more of them.
+    for (horizon, trials) in [("3min", "trials = 40"), ("30min", "trials = 10")] {
+        let found =
+            StaleFor::of(&cached(horizon, SOFT_PURGE, WRITES).replace("trials = 10", trials));
 
         assert_covers(found.overall(Stat::P50), 6.931);
         assert_covers(found.overall(Stat::P90), 23.026);
@@ -316,6 +318,47 @@ fn a_fault_that_lasts_until_the_horizon_gives_a_lower_bound() {
 
     assert_at_least(found.overall(Stat::Max), 39.5, 40.1);
     assert_up_to(found.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+}
+
+/// The partition lasts for an hour. Its first 3 s show less than the TTL does.
+#[test]
+fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
+    let text = cached("100s", "ttl = '30s'", WRITES);
+    let fault = "[fault.late]\nwhat.cut-off.at = 'FRA'\nat = '97s'\nfor = '1h'";
+    let found = StaleFor::of(&format!("{text}{fault}"));
+
+    assert_at_least(found.overall(Stat::Max), 28.0, 34.0);
+    assert_at_least(found.at(Some("FRA"), Stat::Max), 28.0, 34.0);
+}
+
+/// In both cases an old value can last for the whole TTL, but less than one write in a million
+/// leaves one behind.
+#[test]
+fn a_ttl_that_no_write_has_met_gives_a_lower_bound() {
+    let lossy = "ttl = '30s', purge = { lease = true, loss = 1e-7 }";
+    let rarely_lost = cached("40s", lossy, WRITES);
+    let rarely_cached = cached("40s", "ttl = '30s'", WRITES)
+        .replace("keys.count = 50", "keys.count = 1_000_000")
+        .replace("\"5/s\"", "\"0.02/s\"");
+
+    for text in [rarely_lost, rarely_cached] {
+        let found = StaleFor::of(&text);
+        assert_at_least(found.overall(Stat::Max), 0.0, 0.01);
+        assert_at_least(found.at(Some("FRA"), Stat::Max), 0.0, 0.01);
+        assert!(!found.overall(Stat::Mean).is_lower_bound());
+    }
+}
+
+/// No entry outlasts a write, so the TTL does not matter.
+#[test]
+fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
+    let purged = cached("40s", "ttl = '30s', purge.lease = true", WRITES);
+    let written_through = cached("40s", "ttl = '30s', write_through = 1", WRITES)
+        .replace("at = \"IAD\"", "at = \"FRA\"");
+
+    for text in [purged, written_through] {
+        assert_up_to(StaleFor::of(&text).overall(Stat::Max), 0.0, 0.01);
+    }
 }
 
 /// The only replica loses its disk at 20 s, with writes from the start on. Most keys are never

@@ -1,0 +1,79 @@
+//! What a scenario allows, but its trials may have been too short to show. The longest time that
+//! they did show is then only a lower bound.
+
+use edgelag_core::base::{LocationIx, Probability, Span};
+use edgelag_core::case::{Case, Namespace};
+use edgelag_core::model::cache::TierSpec;
+use edgelag_core::model::faults::Schedule;
+
+/// A time is clearly longer than another if it exceeds it by this factor.
+const CLEARLY_LONGER: f64 = 1.2;
+
+/// A cache gets its old value before the write commits, so a part of the TTL never counts. This is
+/// more than a commit usually takes.
+const TIME_TO_COMMIT: Span = Span::from_nanos(1_000_000_000);
+
+pub(super) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
+    nanos as f64 > CLEARLY_LONGER * other as f64
+}
+
+/// Whether a fault goes on after the horizon, and began too late to cause a longer time than
+/// `longest`. The trials cannot tell whether it would.
+pub(crate) fn has_unfinished_fault(case: &Case, longest: Span) -> bool {
+    case.faults.iter().any(|fault| {
+        let Schedule::At { from, until } = fault.schedule else {
+            return false;
+        };
+
+        let simulated = case.horizon.since(from);
+        (from..until).contains(&case.horizon)
+            && !is_clearly_longer(simulated.as_nanos(), longest.as_nanos())
+    })
+}
+
+/// Whether a cache of `reader` may keep an old value for clearly longer than `longest`. With many
+/// keys or few lost purges, it can happen that no write of the trials meets such an entry.
+pub(super) fn has_longer_ttl(
+    case: &Case,
+    namespace: &Namespace,
+    reader: LocationIx,
+    longest: Span,
+) -> bool {
+    let mut ttl = namespace.local_ttl();
+    if let Some(edge) = &namespace.edge
+        && !is_always_purged(edge)
+        && !is_always_written_through(case, namespace, edge, reader)
+    {
+        ttl = ttl.max(edge.ttl.mean);
+    }
+    if let Some(upper) = &namespace.upper
+        && !is_always_purged(&upper.rules)
+    {
+        ttl = ttl.max(upper.rules.ttl.mean);
+    }
+
+    is_clearly_longer(ttl.as_nanos(), (longest + TIME_TO_COMMIT).as_nanos())
+}
+
+fn is_always_purged(tier: &TierSpec) -> bool {
+    matches!(&tier.purge, Some(purge) if !purge.may_be_lost())
+}
+
+/// Whether each write stores its value in the only edge cache of `reader`.
+fn is_always_written_through(
+    case: &Case,
+    namespace: &Namespace,
+    edge: &TierSpec,
+    reader: LocationIx,
+) -> bool {
+    let is_written_elsewhere = case.populations.iter().any(|clients| {
+        case.namespaces[clients.namespace].name == namespace.name
+            && clients.writes_per_second() > 0.0
+            && clients.at != [reader]
+    });
+
+    edge.write_through == Probability::ONE
+        && edge.sub_caches == 1
+        && namespace.change_stream.is_none()
+        && !is_written_elsewhere
+}
