@@ -15,12 +15,11 @@ pub(super) fn everywhere(
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let all = per_trial(tallies, |tally| &tally.all);
-    let mut points = thresholds(namespace, tallies, sample);
-    points.extend(probes(namespace, &all, sample));
-    points.extend(by_age(
-        &per_trial(&all, |tally| tally.by_age.iter().collect()),
-        sample,
-    ));
+    let ages = per_trial(&all, |tally| tally.by_age.iter().collect());
+
+    let mut points = from_thresholds(namespace, tallies, sample);
+    points.extend(from_probes(namespace, &all, sample));
+    points.extend(from_reads(&ages, sample));
     points
 }
 
@@ -30,108 +29,128 @@ pub(super) fn of_location(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let mut points = probes(namespace, tallies, sample);
-    points.extend(by_age(
-        &per_trial(tallies, |tally| tally.by_age.pairs().collect()),
-        sample,
-    ));
+    let ages = per_trial(tallies, |tally| tally.by_age.pairs().collect());
+
+    let mut points = from_probes(namespace, tallies, sample);
+    points.extend(from_reads(&ages, sample));
     points
 }
 
-fn probes(
+/// Points at the configured delays: first for probes where the write was made, then for the others.
+fn from_probes(
     namespace: &Namespace,
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let mut points = Vec::new();
-    for (index, from) in ["own", "elsewhere"].into_iter().enumerate() {
-        for (at, delay) in namespace.visibility.delays.iter().enumerate() {
-            let probes = per_trial(tallies, |it| {
-                it.probes.get(at).map_or((0, 0), |of| counts(of[index]))
+    for (origin, from) in ["own", "elsewhere"].into_iter().enumerate() {
+        for (index, delay) in namespace.visibility.delays.iter().enumerate() {
+            let probes = per_trial(tallies, |tally| match tally.probes.get(index) {
+                Some(by_origin) => counts(by_origin[origin]),
+                None => (0, 0),
             });
-            points.extend(
-                sample
-                    .share(MetricName::FreshAtCommit, &probes)
-                    .map(|fresh| VisibilityPoint {
-                        source: "probe",
-                        from,
-                        at: delay.as_secs_f64(),
-                        fresh,
-                    }),
-            );
+            let Some(fresh) = sample.share(MetricName::FreshAtCommit, &probes) else {
+                continue;
+            };
+
+            points.push(VisibilityPoint {
+                source: "probe",
+                from,
+                at: delay.as_secs_f64(),
+                fresh,
+            });
         }
     }
     points
 }
 
-fn by_age(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<VisibilityPoint> {
+/// Points from the reads of clients. `ages` has, for each trial, the same bins: an age of the
+/// newest write in seconds, and the fresh reads at that age.
+fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<VisibilityPoint> {
+    let Some(bins) = ages.first() else {
+        return Vec::new();
+    };
+
     let mut points = Vec::new();
-    for bin in 0..ages.first().map_or(0, Vec::len) {
-        let reads: Vec<(u64, u64)> = ages.iter().map(|bins| counts(bins[bin].1)).collect();
-        points.extend(
-            sample
-                .share(MetricName::FreshAtCommit, &reads)
-                .map(|fresh| VisibilityPoint {
-                    source: "reads",
-                    from: "*",
-                    at: ages[0][bin].0,
-                    fresh,
-                }),
-        );
+    for (bin, &(age, _)) in bins.iter().enumerate() {
+        let mut reads = Vec::new();
+        for trial in ages {
+            let (_, fresh_reads) = trial[bin];
+            reads.push(counts(fresh_reads));
+        }
+        let Some(fresh) = sample.share(MetricName::FreshAtCommit, &reads) else {
+            continue;
+        };
+
+        points.push(VisibilityPoint {
+            source: "reads",
+            from: "*",
+            at: age,
+            fresh,
+        });
     }
     points
 }
 
-fn counts(fraction: Fraction) -> (u64, u64) {
-    (fraction.hits, fraction.of)
-}
-
 /// Points at the configured delays, with enough points between them for a curve.
-fn thresholds(
+fn from_thresholds(
     namespace: &Namespace,
     tallies: &[&NamespaceTally],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let thresholds = per_trial(tallies, |tally| &tally.thresholds);
-    let counts = |up_to: &dyn Fn(&Thresholds) -> u64| {
-        per_trial(&thresholds, |it| {
-            (it.at_once + up_to(it), it.at_once + it.later.count())
-        })
-    };
-    let later = per_trial(&thresholds, |thresholds| &thresholds.later);
-    let with_those_at_once = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
-        let at_once = tallies.iter().map(|tally| tally.thresholds.at_once);
-        (
-            nanos,
-            at_once
-                .zip(counts)
-                .map(|(at_once, (up_to, all))| (at_once + up_to, at_once + all))
-                .collect(),
-        )
-    };
-    let mut points: BTreeMap<u64, Vec<(u64, u64)>> = counts_on_grid(&later)
-        .into_iter()
-        .map(with_those_at_once)
-        .collect();
-    for (index, delay) in namespace.visibility.delays.iter().enumerate() {
-        points.insert(
-            delay.as_nanos(),
-            counts(&|thresholds| thresholds.later_within(index)),
-        );
-    }
-    points.insert(0, counts(&|_| 0));
     let sample = match namespace.visibility.isolated_writes {
         0 => *sample,
         isolated => sample.of_isolated_writes(isolated),
     };
-    let point = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
-        let fresh = sample.share(MetricName::FreshAtCommit, &counts)?;
-        Some(VisibilityPoint {
+
+    let mut points = Vec::new();
+    for (nanos, counts) in fresh_by_delay(namespace, &thresholds) {
+        let Some(fresh) = sample.share(MetricName::FreshAtCommit, &counts) else {
+            continue;
+        };
+        points.push(VisibilityPoint {
             source: "threshold",
             from: "*",
             at: nanos as f64 / 1e9,
             fresh,
-        })
-    };
-    points.into_iter().filter_map(point).collect()
+        });
+    }
+    points
+}
+
+/// For delays in nanoseconds: how many reads of each trial are fresh by then, and of how many.
+fn fresh_by_delay(
+    namespace: &Namespace,
+    thresholds: &[&Thresholds],
+) -> BTreeMap<u64, Vec<(u64, u64)>> {
+    let mut by_delay = BTreeMap::new();
+
+    let later = per_trial(thresholds, |trial| &trial.later);
+    for (nanos, mut counts) in counts_on_grid(&later) {
+        for ((fresh, all), trial) in counts.iter_mut().zip(thresholds) {
+            *fresh += trial.at_once;
+            *all += trial.at_once;
+        }
+        by_delay.insert(nanos, counts);
+    }
+
+    // These counts are exact, so they replace those of the histogram.
+    for (index, delay) in namespace.visibility.delays.iter().enumerate() {
+        let counts = per_trial(thresholds, |trial| {
+            (trial.at_once + trial.later_within(index), total(trial))
+        });
+        by_delay.insert(delay.as_nanos(), counts);
+    }
+    by_delay.insert(0, per_trial(thresholds, |trial| (trial.at_once, total(trial))));
+
+    by_delay
+}
+
+fn total(thresholds: &Thresholds) -> u64 {
+    thresholds.at_once + thresholds.later.count()
+}
+
+fn counts(fraction: Fraction) -> (u64, u64) {
+    (fraction.hits, fraction.of)
 }

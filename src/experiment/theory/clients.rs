@@ -1,64 +1,130 @@
 //! What formulas need to know about the clients and the keys of a namespace.
 
+use std::collections::BTreeSet;
+
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
-use edgelag_core::case::{Case, Population};
+use edgelag_core::case::{Case, Namespace, Population, ReadBack};
 use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::workload::OpKind;
 
-/// The clients of a namespace, if they start all operations as Poisson processes with constant
-/// rates and choose keys by the popularity of the namespace, and if nothing fails, waits or is
-/// retried. Otherwise `None`.
-pub(super) fn poisson_clients(case: &Case, at: NamespaceIx) -> Option<Vec<&Population>> {
-    let namespace = &case.namespaces[at];
-    let is_plain = namespace.quota.is_none()
+/// The clients of a namespace, known to start all operations as Poisson processes with constant
+/// rates, and to choose keys by the popularity of the namespace.
+pub(super) struct PoissonClients<'a> {
+    populations: Vec<&'a Population>,
+}
+
+/// The reads that start at one location.
+pub(super) struct Readers {
+    pub(super) location: LocationIx,
+    /// Per second.
+    pub(super) reads: f64,
+}
+
+impl<'a> PoissonClients<'a> {
+    /// `None` if the namespace has no clients or other ones, or if anything fails, waits or is
+    /// retried.
+    pub(super) fn of(case: &'a Case, index: NamespaceIx) -> Option<PoissonClients<'a>> {
+        if !is_undisturbed(&case.namespaces[index]) {
+            return None;
+        }
+
+        let populations: Vec<&Population> = case.clients(index).collect();
+        if populations.is_empty() || !populations.iter().copied().all(is_poisson) {
+            return None;
+        }
+        Some(PoissonClients { populations })
+    }
+
+    pub(super) fn populations(&self) -> &[&'a Population] {
+        &self.populations
+    }
+
+    /// Whether operations of this kind occur at all.
+    pub(super) fn issue(&self, kind: OpKind) -> bool {
+        self.rate(kind) > 0.0
+    }
+
+    /// Operations of this kind per second at all locations.
+    pub(super) fn rate(&self, kind: OpKind) -> f64 {
+        self.populations
+            .iter()
+            .flat_map(|population| &population.streams)
+            .map(|stream| stream.per_second * stream.mix.share(kind))
+            .sum()
+    }
+
+    /// Operations of this kind per second at one location.
+    pub(super) fn rate_at(&self, kind: OpKind, location: LocationIx) -> f64 {
+        self.populations
+            .iter()
+            .flat_map(|population| &population.streams)
+            .filter(|stream| stream.location == location)
+            .map(|stream| stream.per_second * stream.mix.share(kind))
+            .sum()
+    }
+
+    pub(super) fn locations(&self) -> BTreeSet<LocationIx> {
+        self.populations
+            .iter()
+            .flat_map(|population| population.at.iter().copied())
+            .collect()
+    }
+
+    /// The locations that have reads, in their order.
+    pub(super) fn readers(&self) -> Vec<Readers> {
+        let mut readers = Vec::new();
+        for location in self.locations() {
+            let reads = self.rate_at(OpKind::Read, location);
+            if reads > 0.0 {
+                readers.push(Readers { location, reads });
+            }
+        }
+        readers
+    }
+
+    /// How users check their own writes, for each population whose users do.
+    pub(super) fn read_backs(&self) -> Vec<&'a ReadBack> {
+        self.populations
+            .iter()
+            .filter_map(|population| population.sessions.as_ref()?.read_back.as_ref())
+            .collect()
+    }
+}
+
+fn is_undisturbed(namespace: &Namespace) -> bool {
+    namespace.quota.is_none()
         && namespace.timeout.is_none()
         && !namespace.has_faults
         && !namespace.may_fail
         && !namespace.catalogue.popularity().changes_with_time()
-        && matches!(namespace.conflicts, ConflictsSpec::Arrival);
-    let clients: Vec<&Population> = case.clients(at).collect();
-    (is_plain && !clients.is_empty() && clients.iter().all(|clients| is_poisson(clients)))
-        .then_some(clients)
+        && matches!(namespace.conflicts, ConflictsSpec::Arrival)
 }
 
-fn is_poisson(clients: &Population) -> bool {
-    let moves =
-        |sessions: &edgelag_core::case::UserSessions| sessions.route_change != Probability::ZERO;
-    clients.trace.is_none()
-        && clients.read_keys.is_none()
-        && clients.write_keys.is_none()
-        && clients.access_delay.is_none()
-        && clients.token.is_none()
-        && clients.timeout.is_none()
-        && clients.retries.is_none()
-        && clients.hedge.is_none()
-        && !clients.sessions.as_ref().is_some_and(moves)
-        && clients
-            .streams
-            .iter()
-            .all(|stream| stream.process.is_steady() && stream.is_regular())
+fn is_poisson(population: &Population) -> bool {
+    let sessions = population.sessions.as_ref();
+    let users_move = sessions.is_some_and(|sessions| sessions.route_change != Probability::ZERO);
+    let rates_are_constant = population
+        .streams
+        .iter()
+        .all(|stream| stream.process.is_steady() && stream.is_regular());
+
+    rates_are_constant
+        && !users_move
+        && population.trace.is_none()
+        && population.read_keys.is_none()
+        && population.write_keys.is_none()
+        && population.access_delay.is_none()
+        && population.token.is_none()
+        && population.timeout.is_none()
+        && population.retries.is_none()
+        && population.hedge.is_none()
 }
 
-/// Operations of this kind per second at a location.
-pub(super) fn rate_at(clients: &[&Population], kind: OpKind, location: LocationIx) -> f64 {
-    let streams = clients.iter().flat_map(|clients| &clients.streams);
-    let streams = streams.filter(|stream| stream.location == location);
-    streams
-        .map(|stream| stream.per_second * stream.mix.share(kind))
-        .sum()
-}
-
-/// Operations of this kind per second at all locations.
-pub(super) fn rate(clients: &[&Population], kind: OpKind) -> f64 {
-    let streams = clients.iter().flat_map(|clients| &clients.streams);
-    streams
-        .map(|stream| stream.per_second * stream.mix.share(kind))
-        .sum()
-}
-
-/// Keys with nearly the same popularity: their mean share of the operations, and their number.
+/// Keys with nearly the same popularity.
 pub(super) struct KeyClass {
+    /// The mean share of the operations that each of them gets.
     pub(super) share: f64,
+    /// Their number.
     pub(super) keys: f64,
 }
 
@@ -66,21 +132,30 @@ pub(super) struct KeyClass {
 /// mean is its square.
 const CLASS_WIDTH: f64 = 1e-3;
 
-/// All keys of a namespace. From key to key, popularity only decreases or only increases.
-pub(super) fn key_classes(case: &Case, at: NamespaceIx) -> Vec<KeyClass> {
-    let catalogue = &case.namespaces[at].catalogue;
-    let share = |key| catalogue.popularity().share(KeyId(key), Time::ZERO);
-    let (mut classes, mut ranges) = (Vec::new(), vec![(0, catalogue.count() as u32)]);
-    while let Some((first, end)) = ranges.pop() {
-        let (one, other) = (share(first), share(end - 1));
-        if one.max(other) <= one.min(other) * (1.0 + CLASS_WIDTH) {
+/// Divides all keys of a namespace into classes, by halving ranges of keys.
+///
+/// From key to key, popularity only decreases or only increases, so the two ends of a range bound
+/// all shares in it.
+pub(super) fn key_classes(namespace: &Namespace) -> Vec<KeyClass> {
+    let popularity = namespace.catalogue.popularity();
+    let all_keys = 0..namespace.catalogue.count() as u32;
+
+    let mut classes = Vec::new();
+    let mut ranges = vec![all_keys];
+    while let Some(keys) = ranges.pop() {
+        let first = popularity.share(KeyId(keys.start), Time::ZERO);
+        let last = popularity.share(KeyId(keys.end - 1), Time::ZERO);
+        let count = keys.end - keys.start;
+
+        if first.max(last) <= first.min(last) * (1.0 + CLASS_WIDTH) {
             classes.push(KeyClass {
-                share: f64::midpoint(one, other),
-                keys: f64::from(end - first),
+                share: f64::midpoint(first, last),
+                keys: f64::from(count),
             });
         } else {
-            let middle = first + (end - first) / 2;
-            ranges.extend([(first, middle), (middle, end)]);
+            let middle = keys.start + count / 2;
+            ranges.push(keys.start..middle);
+            ranges.push(middle..keys.end);
         }
     }
     classes

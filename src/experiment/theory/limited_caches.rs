@@ -3,10 +3,10 @@
 //! Each entry stays for the same time t after its last read (LRU) or after its fetch (FIFO). In a
 //! large cache, this time hardly varies. It follows from the number of entries that fit.
 
-use super::caches::{Cycle, Cycles, ReadBacks};
+use super::cycles::{Cycle, EdgeCaches};
 use super::{Expected, Formula};
-use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::math::exp;
+use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Measure};
 use edgelag_core::model::cache::{EvictionSpec, Limit};
 use edgelag_scenario::TURNOVERS;
@@ -27,100 +27,145 @@ const FIFO: Formula = Formula {
 /// In smaller caches, t varies too much.
 const MIN_ENTRIES: f64 = 100.0;
 
-/// The values of a namespace; `None` if the formulas do not describe it.
-pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
-    let cycles = Cycles::of(case, at)?;
-    let begins = cycles.namespace.begins;
-    let is_plain = matches!(cycles.read_back(), ReadBacks::None) && cycles.rules.purge.is_none();
-    if !is_plain || cycles.rules.ttl.mean < case.horizon.since(begins) {
+/// The hit ratio of a namespace; `None` if the formulas do not describe it.
+pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
+    let caches = EdgeCaches::of(case, index)?;
+    let begins = caches.namespace.begins;
+    let entries_expire = caches.tier.ttl.mean < case.horizon.since(begins);
+    if entries_expire || caches.tier.purge.is_some() || !caches.clients.read_backs().is_empty() {
         return None;
     }
-    let (mut reads, mut hits, mut formula) = (0.0, 0.0, LRU);
-    for (location, reads_here) in cycles.readers() {
-        let caches = case.limited_edge(location)?;
-        let rule = match caches.capacity.eviction {
-            EvictionSpec::Lru => Rule::Lru,
-            EvictionSpec::Fifo => Rule::Fifo,
-            _ => return None,
-        };
-        let is_simple = matches!(caches.capacity.limit, Limit::Entries(_))
-            && caches.capacity.admission.is_none();
-        if !is_simple || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
+
+    let warmup = case.warmup.since(begins).as_secs_f64();
+    let mut common_eviction = None;
+    let mut reads = 0.0;
+    let mut hits = 0.0;
+    for readers in caches.clients.readers() {
+        let Capacity { eviction, entries } = capacity_at(case, readers.location)?;
+        if common_eviction.is_some_and(|common| common != eviction) {
             return None;
         }
-        let keys = cycles.at(location, reads_here);
-        let stay = rule.stay(&keys, caches.entries * f64::from(caches.count))?;
-        if case.warmup.since(begins).as_secs_f64() < TURNOVERS * stay {
+        common_eviction = Some(eviction);
+
+        let cycles = caches.cycles_at(readers.location, readers.reads);
+        let stay = eviction.stay(&cycles, entries)?;
+        if warmup < TURNOVERS * stay {
             return None;
         }
-        let formula_here = if rule == Rule::Lru { LRU } else { FIFO };
-        if reads > 0.0 && formula != formula_here {
-            return None;
-        }
-        formula = formula_here;
-        reads += reads_here;
-        hits += keys
-            .iter()
-            .map(|(key, count)| count * key.reads * rule.held(key, stay)[0])
-            .sum::<f64>();
+
+        reads += readers.reads;
+        hits += eviction.hits_per_second(&cycles, stay);
     }
-    Some(vec![Expected::of(
-        case,
-        at,
-        Measure::EDGE_HITS,
-        hits / reads,
-        formula,
-    )])
+
+    let formula = common_eviction.map_or(LRU, Eviction::formula);
+    Some(Expected::of(caches.namespace, Measure::EDGE_HITS, hits / reads, formula))
 }
 
-/// Which entry is evicted.
+/// The limit of the caches at one location.
+struct Capacity {
+    eviction: Eviction,
+    /// How many fit into all of them together.
+    entries: f64,
+}
+
+/// `None` unless the caches are large, serve one namespace, count entries and admit all of them.
+fn capacity_at(case: &Case, location: LocationIx) -> Option<Capacity> {
+    let caches = case.limited_edge(location)?;
+    let eviction = match caches.capacity.eviction {
+        EvictionSpec::Lru => Eviction::Lru,
+        EvictionSpec::Fifo => Eviction::Fifo,
+        _ => return None,
+    };
+
+    let is_plain =
+        matches!(caches.capacity.limit, Limit::Entries(_)) && caches.capacity.admission.is_none();
+    if !is_plain || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
+        return None;
+    }
+
+    Some(Capacity {
+        eviction,
+        entries: caches.entries * f64::from(caches.count),
+    })
+}
+
+/// The policies that have a formula.
 #[derive(Clone, Copy, PartialEq)]
-enum Rule {
+enum Eviction {
     Lru,
     Fifo,
 }
 
-impl Rule {
-    /// The share of time in which a key has an entry if entries stay for `stay` seconds, and its
-    /// derivative.
-    fn held(self, key: &Cycle, stay: f64) -> [f64; 2] {
-        let (reads, during_fetch) = (key.reads, key.reads * (key.fetch[0] + key.fetch[1]));
+/// How often a key is in the cache, if entries stay for a given time.
+struct Occupancy {
+    /// The share of time in which it has an entry.
+    share: f64,
+    /// The derivative of `share` by the time for which entries stay.
+    slope: f64,
+}
+
+impl Eviction {
+    fn formula(self) -> Formula {
         match self {
-            Rule::Lru => {
+            Eviction::Lru => LRU,
+            Eviction::Fifo => FIFO,
+        }
+    }
+
+    fn hits_per_second(self, cycles: &[Cycle], stay: f64) -> f64 {
+        cycles
+            .iter()
+            .map(|cycle| cycle.count * cycle.reads * self.occupancy(cycle, stay).share)
+            .sum()
+    }
+
+    fn occupancy(self, cycle: &Cycle, stay: f64) -> Occupancy {
+        let reads = cycle.reads;
+        let reads_during_fetch = reads * cycle.fetch.duration();
+
+        match self {
+            Eviction::Lru => {
                 let unread = exp(-reads * stay);
-                let cycle = 1.0 + during_fetch * unread;
-                [
-                    (1.0 - unread) / cycle,
-                    reads * unread * (1.0 + during_fetch) / (cycle * cycle),
-                ]
+                let divisor = 1.0 + reads_during_fetch * unread;
+                Occupancy {
+                    share: (1.0 - unread) / divisor,
+                    slope: reads * unread * (1.0 + reads_during_fetch) / (divisor * divisor),
+                }
             }
-            Rule::Fifo => {
-                let cycle = 1.0 + during_fetch + reads * stay;
-                [
-                    reads * stay / cycle,
-                    reads * (1.0 + during_fetch) / (cycle * cycle),
-                ]
+            Eviction::Fifo => {
+                let divisor = 1.0 + reads_during_fetch + reads * stay;
+                Occupancy {
+                    share: reads * stay / divisor,
+                    slope: reads * (1.0 + reads_during_fetch) / (divisor * divisor),
+                }
             }
         }
     }
 
     /// The time for which entries stay if this number of them fits, in seconds, by Newton's method.
     /// `None` if all keys fit.
-    fn stay(self, keys: &[(Cycle, f64)], entries: f64) -> Option<f64> {
-        if entries >= keys.iter().map(|(_, count)| count).sum::<f64>() {
+    fn stay(self, cycles: &[Cycle], entries: f64) -> Option<f64> {
+        const MAX_STEPS: u32 = 100;
+        const RELATIVE_TOLERANCE: f64 = 1e-12;
+
+        let keys: f64 = cycles.iter().map(|cycle| cycle.count).sum();
+        if entries >= keys {
             return None;
         }
-        let reads: f64 = keys.iter().map(|(key, count)| count * key.reads).sum();
+
+        let reads: f64 = cycles.iter().map(|cycle| cycle.count * cycle.reads).sum();
         let mut stay = entries / reads;
-        for _ in 0..100 {
-            let (mut held, mut slope) = (0.0, 0.0);
-            for (key, count) in keys {
-                let [share, derivative] = self.held(key, stay);
-                held += count * share;
-                slope += count * derivative;
+        for _ in 0..MAX_STEPS {
+            let mut held = 0.0;
+            let mut slope = 0.0;
+            for cycle in cycles {
+                let occupancy = self.occupancy(cycle, stay);
+                held += cycle.count * occupancy.share;
+                slope += cycle.count * occupancy.slope;
             }
+
             let next = (stay + (entries - held) / slope).clamp(stay / 2.0, stay * 2.0);
-            if (next / stay - 1.0).abs() < 1e-12 {
+            if (next / stay - 1.0).abs() < RELATIVE_TOLERANCE {
                 return Some(next);
             }
             stay = next;

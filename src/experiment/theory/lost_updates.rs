@@ -1,10 +1,13 @@
 //! Updates of a single copy by clients that read, change and write back.
 
-use super::clients::{key_classes, poisson_clients, rate};
+use itertools::Itertools;
+
+use super::clients::{PoissonClients, key_classes};
 use super::{Expected, Formula};
 use edgelag_core::base::math::exp_m1;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Case, Measure, MetricName, Population};
+use edgelag_core::case::{Case, Measure, MetricName};
+use edgelag_core::dist::Dist;
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::Policy;
@@ -22,74 +25,62 @@ const OVERWRITTEN: Formula = Formula {
 };
 
 /// The values of a namespace; `None` if the formulas do not describe it.
-pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
-    let namespace = &case.namespaces[at];
-    let clients = poisson_clients(case, at)?;
-    let only_updates = [OpKind::Write, OpKind::Delete]
-        .iter()
-        .all(|&kind| rate(&clients, kind) == 0.0);
+pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
+    let namespace = &case.namespaces[index];
     let is_plain = matches!(namespace.policy, Policy::Single(_))
         && matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
         && namespace.edge.is_none()
         && namespace.local.is_none()
         && case.sites.is_empty();
-    let updates = rate(&clients, OpKind::Update);
-    if !(only_updates && is_plain && updates > 0.0) {
+    if !is_plain {
         return None;
     }
-    let duration = duration(case, &clients, namespace.placement.at[0])?.as_secs_f64();
-    let classes = key_classes(case, at);
-    let mean = |value: &dyn Fn(f64) -> f64| -> f64 {
-        classes
-            .iter()
-            .map(|class| class.keys * class.share * value(updates * class.share * duration))
-            .sum()
-    };
-    let overwritten = mean(&|during| -exp_m1(-during));
-    let value = |metric, value, formula| {
-        Expected::of(
-            case,
-            at,
-            Measure::rate(OpKind::Update, metric),
-            value,
-            formula,
-        )
-    };
+
+    let clients = PoissonClients::of(case, index)?;
+    let has_other_writes = clients.issue(OpKind::Write) || clients.issue(OpKind::Delete);
+    if has_other_writes || !clients.issue(OpKind::Update) {
+        return None;
+    }
+
+    let updates = clients.rate(OpKind::Update);
+    let duration = update_duration(case, &clients, namespace.placement.at[0])?.as_secs_f64();
+    let mut kept = 0.0;
+    let mut overwritten = 0.0;
+    for class in key_classes(namespace) {
+        let weight = class.keys * class.share;
+        let concurrent_updates = updates * class.share * duration;
+        kept += weight * (1.0 / (1.0 + concurrent_updates));
+        overwritten += weight * -exp_m1(-concurrent_updates);
+    }
+
+    let share = |metric| Measure::rate(OpKind::Update, metric);
     Some(vec![
-        value(
-            MetricName::IncrementsKept,
-            mean(&|during| 1.0 / (1.0 + during)),
-            KEPT,
-        ),
-        value(MetricName::OverwrittenUpdates, overwritten, OVERWRITTEN),
-        value(MetricName::LostUpdates, overwritten, OVERWRITTEN),
+        Expected::of(namespace, share(MetricName::IncrementsKept), kept, KEPT),
+        Expected::of(namespace, share(MetricName::OverwrittenUpdates), overwritten, OVERWRITTEN),
+        Expected::of(namespace, share(MetricName::LostUpdates), overwritten, OVERWRITTEN),
     ])
 }
 
 /// The time from the read to the write at the replica, if it is the same for all updates.
-fn duration(case: &Case, clients: &[&Population], replica: LocationIx) -> Option<Span> {
-    let of_clients = |clients: &&Population| -> Option<Vec<Span>> {
-        let think = clients
-            .think
-            .as_ref()
-            .map_or(Some(Span::ZERO), edgelag_core::dist::Dist::as_constant)?;
-        let round_trip = |&location: &LocationIx| {
-            let way = |leg| case.network.constant_delay(leg, location, replica);
-            if location == replica {
-                Some(think)
-            } else {
-                Some(think + way(Leg::Response)? + way(Leg::Request)?)
-            }
-        };
-        clients.at.iter().map(round_trip).collect()
-    };
-    let durations: Vec<Span> = clients
-        .iter()
-        .map(of_clients)
-        .collect::<Option<Vec<_>>>()?
-        .concat();
-    durations
-        .iter()
-        .all(|duration| *duration == durations[0])
-        .then(|| durations[0])
+fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Span> {
+    let mut durations = Vec::new();
+    for population in clients.populations() {
+        let think = population.think.as_ref();
+        let think = think.map_or(Some(Span::ZERO), Dist::as_constant)?;
+        for &location in &population.at {
+            durations.push(think + constant_round_trip(case, location, replica)?);
+        }
+    }
+    durations.into_iter().all_equal_value().ok()
+}
+
+/// `None` if the delays vary.
+fn constant_round_trip(case: &Case, client: LocationIx, replica: LocationIx) -> Option<Span> {
+    if client == replica {
+        return Some(Span::ZERO);
+    }
+
+    let response = case.network.constant_delay(Leg::Response, client, replica)?;
+    let request = case.network.constant_delay(Leg::Request, client, replica)?;
+    Some(response + request)
 }

@@ -3,6 +3,7 @@
 
 mod caches;
 mod clients;
+mod cycles;
 mod limited_caches;
 mod lost_updates;
 mod order_statistics;
@@ -12,16 +13,18 @@ mod quorums;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{Case, Measure};
+use edgelag_core::case::{Case, Measure, Namespace};
 
-/// A formula.
+const NANOS_PER_SECOND: f64 = 1e9;
+
+/// A closed form, as reports print it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Formula {
-    /// The expression.
+    /// The right-hand side, such as `λ / (cμ)`.
     pub expression: &'static str,
     /// The meaning of its symbols.
     pub symbols: &'static str,
-    /// Where it comes from.
+    /// The publication, or the idea of the derivation.
     pub source: &'static str,
 }
 
@@ -35,7 +38,7 @@ pub struct TheoryRow {
     /// The estimate minus the value of the formula, in standard errors; `None` if the error is
     /// unknown.
     pub deviation: Option<f64>,
-    /// The formula.
+    /// How `theory` was computed.
     pub formula: Formula,
 }
 
@@ -50,51 +53,48 @@ struct Expected {
 
 impl Expected {
     /// A value of a namespace over all locations.
-    fn of(
-        case: &Case,
-        at: NamespaceIx,
-        measure: Measure,
-        value: f64,
-        formula: Formula,
-    ) -> Expected {
+    fn of(namespace: &Namespace, measure: Measure, value: f64, formula: Formula) -> Expected {
         Expected {
-            scope: Scope::of_namespace(&case.namespaces[at].name),
+            scope: Scope::of_namespace(&namespace.name),
             measure,
             value,
             formula,
         }
     }
+
+    /// Pairs the value with its estimate; `None` if the summary has no such row.
+    fn beside_estimate(&self, summary: &CaseSummary) -> Option<TheoryRow> {
+        let row = summary.get(&self.scope, self.measure)?;
+        let difference = row.estimate.value - self.value;
+        let standard_error = row.variation.standard_error();
+
+        Some(TheoryRow {
+            simulated: row.clone(),
+            theory: self.value,
+            deviation: standard_error.map(|error| difference / error),
+            formula: self.formula,
+        })
+    }
 }
 
 /// The estimates of a case for which a formula is known.
 pub fn beside_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
-    // The value for the middle of uncertain numbers is not the mean over all futures.
+    // The value for the middle of uncertain numbers is not the mean over all their draws.
     if !case.uncertainty.inputs.is_empty() {
         return Vec::new();
     }
-    let namespaces = (0..case.namespaces.len()).map(NamespaceIx::from_position);
-    let expected = namespaces.flat_map(|at| {
-        let parts = [
-            caches::expected(case, at),
-            limited_caches::expected(case, at),
-            quorums::expected(case, at),
-            lost_updates::expected(case, at),
-        ];
-        parts.into_iter().flatten().flatten()
-    });
-    let expected = expected.chain(queues::expected(case).into_iter().flatten());
-    expected
-        .filter_map(|expected| beside(&expected, summary))
-        .collect()
-}
 
-fn beside(expected: &Expected, summary: &CaseSummary) -> Option<TheoryRow> {
-    let row = summary.get(&expected.scope, expected.measure)?;
-    let error = row.variation.standard_error();
-    Some(TheoryRow {
-        simulated: row.clone(),
-        theory: expected.value,
-        deviation: error.map(|error| (row.estimate.value - expected.value) / error),
-        formula: expected.formula,
-    })
+    let mut expected = Vec::new();
+    for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
+        expected.extend(caches::expected(case, index).unwrap_or_default());
+        expected.extend(limited_caches::expected(case, index));
+        expected.extend(quorums::expected(case, index).unwrap_or_default());
+        expected.extend(lost_updates::expected(case, index).unwrap_or_default());
+    }
+    expected.extend(queues::expected(case).unwrap_or_default());
+
+    expected
+        .iter()
+        .filter_map(|expected| expected.beside_estimate(summary))
+        .collect()
 }

@@ -1,10 +1,12 @@
 //! Servers with exponential service times and Poisson arrivals: M/M/c.
 
-use super::clients::{poisson_clients, rate};
-use super::{Expected, Formula};
+use itertools::Itertools;
+
+use super::clients::PoissonClients;
+use super::{Expected, Formula, NANOS_PER_SECOND};
 use crate::scope::Scope;
-use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::math::ln;
+use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Measure, MetricName, Stat};
 use edgelag_core::model::site::{ServiceKind, StationSpec};
 use edgelag_core::model::workload::OpKind;
@@ -35,87 +37,93 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     let [namespace] = &case.namespaces[..] else {
         return None;
     };
-    let clients = poisson_clients(case, NamespaceIx::from_position(0))?;
-    let replica = *namespace
-        .placement
-        .at
-        .first()
-        .filter(|_| namespace.placement.count() == 1)?;
-    let stations: Vec<(usize, &StationSpec)> = case
-        .sites
-        .iter()
-        .enumerate()
-        .filter_map(|(at, site)| Some((at, site.as_ref()?.station.as_ref()?)))
-        .collect();
-    let [(at, station)] = stations[..] else {
-        return None;
-    };
-    let has_bandwidth = case
-        .sites
-        .iter()
-        .flatten()
-        .any(|site| site.bandwidth.is_some());
     let has_caches = namespace.edge.is_some() || namespace.local.is_some();
-    if at != replica.index() || has_bandwidth || has_caches || station.queue.is_some() {
+    if has_caches || namespace.placement.count() != 1 {
         return None;
     }
-    // A read and a write of an update do not arrive independently of each other.
-    let operations = [
-        (OpKind::Read, Some(ServiceKind::ReplicaRead)),
-        (OpKind::Write, Some(ServiceKind::ReplicaWrite)),
-        (OpKind::Update, None),
-        (OpKind::Delete, None),
-        (OpKind::List, None),
-    ];
-    let mut means = Vec::new();
-    for (_, service) in operations
-        .into_iter()
-        .filter(|(kind, _)| rate(&clients, *kind) > 0.0)
-    {
-        means.push(station.service.of(service?)?.exponential_mean()? / 1e9);
-    }
-    let mean = *means
-        .first()
-        .filter(|first| means.iter().all(|mean| mean == *first))?;
+
+    let replica = namespace.placement.at[0];
+    let station = only_station(case, replica)?;
+    let clients = PoissonClients::of(case, NamespaceIx::from_position(0))?;
+    let service_time = mean_service_time(station, &clients)?;
     let arrivals: f64 = clients
+        .populations()
         .iter()
-        .map(|clients| clients.operations_per_second())
+        .map(|population| population.operations_per_second())
         .sum();
-    let (load, servers) = (arrivals * mean, f64::from(station.servers));
+
+    let load = arrivals * service_time;
+    let servers = f64::from(station.servers);
     if load >= servers {
         return None;
     }
-    let waits = probability_of_waiting(station.servers, load);
-    let spare = servers / mean - arrivals;
-    let value = |metric, stat, value, formula| Expected {
-        scope: Scope::ALL.at(&case.locations[at].name),
+
+    let waiting = probability_of_waiting(station.servers, load);
+    let spare_rate = servers / service_time - arrivals;
+    let mean_wait = waiting / spare_rate;
+    let p99_wait = (ln(waiting / 0.01) / spare_rate).max(0.0);
+    let queue_length = arrivals * waiting / spare_rate;
+
+    let at_replica = |metric, stat, value, formula| Expected {
+        scope: Scope::ALL.at(&case.locations[replica].name),
         measure: Measure::of_all_ops(metric, stat),
         value,
         formula,
     };
     Some(vec![
-        value(MetricName::Utilisation, Stat::Rate, load / servers, BUSY),
-        value(MetricName::QueueWait, Stat::Mean, waits / spare, MEAN_WAIT),
-        value(
-            MetricName::QueueWait,
-            Stat::P99,
-            (ln(waits / 0.01) / spare).max(0.0),
-            LONG_WAIT,
-        ),
-        value(
-            MetricName::QueueLength,
-            Stat::Mean,
-            arrivals * waits / spare,
-            WAITING,
-        ),
+        at_replica(MetricName::Utilisation, Stat::Rate, load / servers, BUSY),
+        at_replica(MetricName::QueueWait, Stat::Mean, mean_wait, MEAN_WAIT),
+        at_replica(MetricName::QueueWait, Stat::P99, p99_wait, LONG_WAIT),
+        at_replica(MetricName::QueueLength, Stat::Mean, queue_length, WAITING),
     ])
+}
+
+/// The servers at the replica, if their queue is unlimited and requests wait nowhere else.
+fn only_station(case: &Case, replica: LocationIx) -> Option<&StationSpec> {
+    let mut found = None;
+    for (position, site) in case.sites.iter().enumerate() {
+        let Some(site) = site else {
+            continue;
+        };
+        if site.bandwidth.is_some() {
+            return None;
+        }
+
+        if position == replica.index() {
+            found = site.station.as_ref();
+        } else if site.station.is_some() {
+            return None;
+        }
+    }
+    found.filter(|station| station.queue.is_none())
+}
+
+/// In seconds, if all operations of the clients have the same exponential service time.
+fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<f64> {
+    let mut means = Vec::new();
+    for kind in OpKind::ALL {
+        if !clients.issue(kind) {
+            continue;
+        }
+
+        let service = match kind {
+            OpKind::Read => ServiceKind::ReplicaRead,
+            OpKind::Write => ServiceKind::ReplicaWrite,
+            // The read and the write of an update do not arrive independently of each other.
+            OpKind::Update | OpKind::Delete | OpKind::List => return None,
+        };
+        means.push(station.service.of(service)?.exponential_mean()? / NANOS_PER_SECOND);
+    }
+    means.into_iter().all_equal_value().ok()
 }
 
 /// Erlang's C formula, from the recursion of his B formula.
 fn probability_of_waiting(servers: u32, load: f64) -> f64 {
-    let blocked = (1..=servers).fold(1.0, |blocked, servers| {
-        load * blocked / (f64::from(servers) + load * blocked)
-    });
-    let busy = load / f64::from(servers);
-    blocked / (1.0 - busy * (1.0 - blocked))
+    let mut blocked = 1.0;
+    for count in 1..=servers {
+        blocked = load * blocked / (f64::from(count) + load * blocked);
+    }
+
+    let utilisation = load / f64::from(servers);
+    blocked / (1.0 - utilisation * (1.0 - blocked))
 }
