@@ -21,7 +21,7 @@ pub use bundle::manifest::manifest_json;
 pub use charts::drawn::HAS_PNG;
 pub use contents::{Report, ResultFile};
 pub use files::columns::{Column, TABLES, TableFile};
-pub use files::history::{WriteEnd, write_history};
+pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{
     COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash,

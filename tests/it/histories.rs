@@ -7,7 +7,7 @@ mod verify;
 use std::collections::BTreeMap;
 
 use edgelag_core::case::Case;
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_world::{Execution, record_trial, run_trial};
 
 use crate::generator::part::{Part, fields, maybe, one_of, set};
@@ -38,7 +38,8 @@ pub(crate) fn histories(case: &Case) -> [Vec<Op>; 2] {
     let (_, history) = record_trial(case, 0).expect("nothing waits");
     [WriteEnd::Return, WriteEnd::Commit].map(|write_end| {
         let mut csv = Vec::new();
-        write_history(&mut csv, case, &history, write_end, true).expect("memory can be written");
+        write_history(&mut csv, case, &history, write_end, HistoryColumns::Judged)
+            .expect("memory can be written");
         parse(&csv)
     })
 }

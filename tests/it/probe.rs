@@ -1,7 +1,7 @@
 //! Judged histories of operations, and `edgelag probe`, which measures them at a store.
 
 use edgelag_measurements::{History, visibility};
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_world::record_trial;
 use snapbox::str;
 
@@ -53,8 +53,14 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
     let case = load(SMALL).cases.remove(0);
     let (_, history) = record_trial(&case, 0).expect("nothing waits");
     let mut csv = Vec::new();
-    write_history(&mut csv, &case, &history, WriteEnd::Commit, true)
-        .expect("memory can be written");
+    write_history(
+        &mut csv,
+        &case,
+        &history,
+        WriteEnd::Commit,
+        HistoryColumns::Judged,
+    )
+    .expect("memory can be written");
     let operations = parse(&csv);
     let judged = visibility(&History::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
     assert_eq!(judged.len(), 2);

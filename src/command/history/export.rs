@@ -2,7 +2,7 @@
 
 use std::io::{Write, stdout};
 
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 
 use super::recording::record;
 use crate::args::{ExportArgs, WriteEndArg};
@@ -20,7 +20,13 @@ pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
         WriteEndArg::Return => WriteEnd::Return,
         WriteEndArg::Commit => WriteEnd::Commit,
     };
-    let write = |out: &mut dyn Write| write_history(out, case, &trial, write_end, args.judged);
+    let columns = if args.judged {
+        HistoryColumns::Judged
+    } else {
+        HistoryColumns::Observed
+    };
+
+    let write = |out: &mut dyn Write| write_history(out, case, &trial, write_end, columns);
     match &args.out {
         Some(path) => write_named(path, write).map_err(CliError::on_path("writing", path)),
         None => printed(write(&mut stdout().lock())),

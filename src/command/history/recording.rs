@@ -3,7 +3,7 @@
 use edgelag_core::base::format_memory;
 use edgelag_core::case::Case;
 use edgelag_measurements::History;
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::nearest;
 use edgelag_world::{History as Trial, record_trial};
@@ -39,7 +39,8 @@ pub(crate) fn as_history(
     write_end: WriteEnd,
 ) -> Result<History, CliError> {
     let mut text = Vec::new();
-    write_history(&mut text, case, trial, write_end, false).map_err(CliError::user)?;
+    write_history(&mut text, case, trial, write_end, HistoryColumns::Observed)
+        .map_err(CliError::user)?;
     History::read(&String::from_utf8_lossy(&text)).map_err(CliError::user)
 }
 

@@ -107,41 +107,39 @@ pub(super) fn typical_and_slowest(outcome: &CaseTrials, namespace: usize) -> Vec
     let sample = outcome.trials[0].namespaces[namespace]
         .spread
         .by_time_taken();
-    let (Some(&slowest), Some(&typical)) = (
-        sample.last(),
-        sample.get(sample.len().saturating_sub(1) / 2),
-    ) else {
+    let Some(&slowest) = sample.last() else {
         return Vec::new();
     };
-    let points = [("typical", typical), ("slowest", slowest)];
+    let typical = sample[(sample.len() - 1) / 2];
+
+    let mut points = write_points(outcome, namespace, "typical", typical);
+    points.extend(write_points(outcome, namespace, "slowest", slowest));
     points
-        .into_iter()
-        .flat_map(|(pick, write)| write_points(outcome, namespace, pick, write))
-        .collect()
 }
 
-fn write_points<'a>(
-    outcome: &'a CaseTrials,
+/// For each location with readers, the time from which it serves a write.
+fn write_points(
+    outcome: &CaseTrials,
     namespace: usize,
     pick: &'static str,
-    write: &'a SpreadWrite,
-) -> impl Iterator<Item = SpreadPoint> + 'a {
+    write: &SpreadWrite,
+) -> Vec<SpreadPoint> {
     let case = outcome.case;
-    let name = |location: LocationIx| case.locations[location].name.clone();
-    let seconds = |at: Time| at.since(Time::ZERO).as_secs_f64();
     let readers = &case.namespaces[namespace].visibility.readers;
-    readers
-        .iter()
-        .zip(&write.since)
-        .map(move |(&reader, since)| SpreadPoint {
+
+    let mut points = Vec::new();
+    for (&reader, since) in readers.iter().zip(&write.since) {
+        points.push(SpreadPoint {
             pick,
             trial: outcome.numbers[0],
             key: case.key_name(NamespaceIx::from_position(namespace), write.key),
             version: write.version.number(),
-            from: name(write.from),
-            began: seconds(write.began),
-            committed: seconds(write.committed),
-            location: name(reader),
+            from: case.locations[write.from].name.clone(),
+            began: write.began.since(Time::ZERO).as_secs_f64(),
+            committed: write.committed.since(Time::ZERO).as_secs_f64(),
+            location: case.locations[reader].name.clone(),
             after: since.since(write.committed).as_secs_f64(),
-        })
+        });
+    }
+    points
 }

@@ -6,7 +6,7 @@ use super::VisibilityPoint;
 use super::grid::counts_on_grid;
 use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::case::{MetricName, Namespace};
-use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, Thresholds};
+use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, ProbeOrigin, Thresholds};
 
 /// For reads at all locations.
 pub(super) fn everywhere(
@@ -43,10 +43,13 @@ fn from_probes(
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let mut points = Vec::new();
-    for (origin, from) in ["own", "elsewhere"].into_iter().enumerate() {
+    for (origin, from) in [
+        (ProbeOrigin::Writer, "own"),
+        (ProbeOrigin::Elsewhere, "elsewhere"),
+    ] {
         for (index, delay) in namespace.visibility.delays.iter().enumerate() {
             let probes = per_trial(tallies, |tally| match tally.probes.get(index) {
-                Some(by_origin) => counts(by_origin[origin]),
+                Some(by_origin) => counts(by_origin[origin as usize]),
                 None => (0, 0),
             });
             let Some(fresh) = sample.share(MetricName::FreshAtCommit, &probes) else {
@@ -142,7 +145,10 @@ fn fresh_by_delay(
         });
         by_delay.insert(delay.as_nanos(), counts);
     }
-    by_delay.insert(0, per_trial(thresholds, |trial| (trial.at_once, total(trial))));
+    by_delay.insert(
+        0,
+        per_trial(thresholds, |trial| (trial.at_once, total(trial))),
+    );
 
     by_delay
 }

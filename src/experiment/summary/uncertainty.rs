@@ -24,8 +24,8 @@ pub struct Sensitivity {
 
 /// The estimates of a case. With uncertain inputs, a realisation with more traffic does not count
 /// more: each rate and mean is the mean of its values in the realisations, and percentiles are
-/// pooled with equal weights. Maxima, lower bounds and times until recovery, which may be infinite, are those of
-/// all trials together.
+/// pooled with equal weights. Maxima, lower bounds and times until recovery, which may be infinite,
+/// are those of all trials together.
 pub(super) fn mean_over_realisations(
     outcome: &CaseTrials,
     estimate: impl Fn(&CaseTrials) -> Vec<Row>,

@@ -82,12 +82,25 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
     }
 
     let behind = mean_over_reads(&cycles, Cycle::behind);
-    let fetches = cycles.iter().map(|cycle| cycle.count / cycle.length()).sum();
+    let fetches = cycles
+        .iter()
+        .map(|cycle| cycle.count / cycle.length())
+        .sum();
     vec![
         Expected::of(namespace, Measure::EDGE_HITS, hit_ratio, HITS),
         Expected::of(namespace, Measure::STALE_READS, stale_rate, STALE),
-        Expected::of(namespace, Measure::mean(OpKind::Read, MetricName::Behind), behind, BEHIND),
-        Expected::of(namespace, Measure::rate(OpKind::Read, MetricName::OriginRequests), fetches, FETCHES),
+        Expected::of(
+            namespace,
+            Measure::mean(OpKind::Read, MetricName::Behind),
+            behind,
+            BEHIND,
+        ),
+        Expected::of(
+            namespace,
+            Measure::rate(OpKind::Read, MetricName::OriginRequests),
+            fetches,
+            FETCHES,
+        ),
     ]
 }
 
@@ -127,5 +140,10 @@ fn stale_read_backs(caches: &EdgeCaches, read_back: &ReadBack) -> Option<Expecte
     }
 
     let measure = Measure::rate(OpKind::Read, MetricName::StaleReadBacks);
-    Some(Expected::of(caches.namespace, measure, stale / all, MISSED_OWN))
+    Some(Expected::of(
+        caches.namespace,
+        measure,
+        stale / all,
+        MISSED_OWN,
+    ))
 }

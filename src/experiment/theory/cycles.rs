@@ -200,7 +200,9 @@ impl<'a> EdgeCaches<'a> {
         let coordinator_answers = policy.coordinator_stores() && coordinator == replica;
         if !coordinator_answers {
             fetch.there += self.network.one_way(Leg::ReadRequest, coordinator, replica);
-            fetch.back += self.network.one_way(Leg::ReadResponse, coordinator, replica);
+            fetch.back += self
+                .network
+                .one_way(Leg::ReadResponse, coordinator, replica);
         }
         fetch
     }

@@ -41,7 +41,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let mut reads = 0.0;
     let mut hits = 0.0;
     for readers in caches.clients.readers() {
-        let Capacity { eviction, entries } = capacity_at(case, readers.location)?;
+        let EntryLimit { eviction, entries } = capacity_at(case, readers.location)?;
         if common_eviction.is_some_and(|common| common != eviction) {
             return None;
         }
@@ -58,18 +58,23 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     }
 
     let formula = common_eviction.map_or(LRU, Eviction::formula);
-    Some(Expected::of(caches.namespace, Measure::EDGE_HITS, hits / reads, formula))
+    Some(Expected::of(
+        caches.namespace,
+        Measure::EDGE_HITS,
+        hits / reads,
+        formula,
+    ))
 }
 
 /// The limit of the caches at one location.
-struct Capacity {
+struct EntryLimit {
     eviction: Eviction,
     /// How many fit into all of them together.
     entries: f64,
 }
 
 /// `None` unless the caches are large, serve one namespace, count entries and admit all of them.
-fn capacity_at(case: &Case, location: LocationIx) -> Option<Capacity> {
+fn capacity_at(case: &Case, location: LocationIx) -> Option<EntryLimit> {
     let caches = case.limited_edge(location)?;
     let eviction = match caches.capacity.eviction {
         EvictionSpec::Lru => Eviction::Lru,
@@ -83,7 +88,7 @@ fn capacity_at(case: &Case, location: LocationIx) -> Option<Capacity> {
         return None;
     }
 
-    Some(Capacity {
+    Some(EntryLimit {
         eviction,
         entries: caches.entries * f64::from(caches.count),
     })

@@ -56,8 +56,18 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
     let share = |metric| Measure::rate(OpKind::Update, metric);
     Some(vec![
         Expected::of(namespace, share(MetricName::IncrementsKept), kept, KEPT),
-        Expected::of(namespace, share(MetricName::OverwrittenUpdates), overwritten, OVERWRITTEN),
-        Expected::of(namespace, share(MetricName::LostUpdates), overwritten, OVERWRITTEN),
+        Expected::of(
+            namespace,
+            share(MetricName::OverwrittenUpdates),
+            overwritten,
+            OVERWRITTEN,
+        ),
+        Expected::of(
+            namespace,
+            share(MetricName::LostUpdates),
+            overwritten,
+            OVERWRITTEN,
+        ),
     ])
 }
 
@@ -80,7 +90,9 @@ fn constant_round_trip(case: &Case, client: LocationIx, replica: LocationIx) -> 
         return Some(Span::ZERO);
     }
 
-    let response = case.network.constant_delay(Leg::Response, client, replica)?;
+    let response = case
+        .network
+        .constant_delay(Leg::Response, client, replica)?;
     let request = case.network.constant_delay(Leg::Request, client, replica)?;
     Some(response + request)
 }

@@ -4,7 +4,9 @@
 use itertools::Itertools;
 
 use super::clients::PoissonClients;
-use super::order_statistics::{KthFastest, RoundTrip, binomial, integral, nearly_equal, nudged, power};
+use super::order_statistics::{
+    KthFastest, RoundTrip, binomial, integral, nearly_equal, nudged, power,
+};
 use super::{Expected, Formula, NANOS_PER_SECOND};
 use edgelag_core::base::math::{exp, ln};
 use edgelag_core::base::{LocationIx, NamespaceIx};
@@ -111,11 +113,19 @@ impl Quorums {
     }
 
     fn read_latency(&self) -> KthFastest {
-        KthFastest { k: self.sizes.r, n: self.sizes.n, round_trip: self.read }
+        KthFastest {
+            k: self.sizes.r,
+            n: self.sizes.n,
+            round_trip: self.read,
+        }
     }
 
     fn write_latency(&self) -> KthFastest {
-        KthFastest { k: self.sizes.w, n: self.sizes.n, round_trip: self.write }
+        KthFastest {
+            k: self.sizes.w,
+            n: self.sizes.n,
+            round_trip: self.write,
+        }
     }
 
     /// The rate at which a write reaches a copy: the w of the formulas.
@@ -135,7 +145,11 @@ impl Quorums {
             return 0.0;
         }
 
-        let commit = KthFastest { k: w, n: others, round_trip: self.write };
+        let commit = KthFastest {
+            k: w,
+            n: others,
+            round_trip: self.write,
+        };
         let rate_at_any = self.write_arrival_rate() * f64::from(r);
         let arrives_before_commit = rate_at_any
             * integral(self.write.upper_bound(), |time| {

@@ -1,6 +1,6 @@
 //! `run.json`: the description of a run, with everything that is needed to repeat it.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::Bundle;
 use crate::answer::Extent;
@@ -29,8 +29,9 @@ impl Bundle<'_> {
         } = self;
         let cases: Vec<Value> = results
             .runs_with_cases(asked)
-            .map(|(run, of_run)| case(run, of_run))
+            .map(|(run, case)| case_json(run, case))
             .collect();
+
         let mut manifest = json!({
             "edgelag": env!("CARGO_PKG_VERSION"),
             "scenario": self.name,
@@ -46,6 +47,7 @@ impl Bundle<'_> {
             "parts": parts,
             "files": files,
         });
+
         // A folder that only `why` has written describes no run.
         if !asked.is_empty() {
             let decision = self.decision();
@@ -64,8 +66,7 @@ impl Bundle<'_> {
             manifest["resolved"] = scenario.merged_toml.as_str().into();
         }
         if !scenario.variants.is_empty() {
-            let variant = |variant: &Variant| json!({ "name": variant.name, "resolved": variant.merged_toml });
-            manifest["variants"] = scenario.variants.iter().map(variant).collect();
+            manifest["variants"] = scenario.variants.iter().map(variant_json).collect();
         }
         if !self.inputs.is_empty() {
             manifest["inputs"] = json!(self.inputs);
@@ -73,6 +74,7 @@ impl Bundle<'_> {
         if results.checks().next().is_some() {
             manifest["goals"] = cases_by_status(results);
         }
+
         manifest_json(manifest, pictures)
     }
 }
@@ -84,29 +86,40 @@ const MAX_PICTURE_BYTES: usize = 8 << 20;
 /// The text of a manifest, with the pictures that its parts show at the end. Those in `new` replace
 /// those that it has.
 pub fn manifest_json(mut manifest: Value, new: &[ResultFile]) -> Vec<u8> {
-    let picture = |part: &Value| {
-        let name = part["picture"].as_str()?;
-        let new = new
-            .iter()
-            .find(|(file, svg)| file == name && svg.len() <= MAX_PICTURE_BYTES);
-        let new = new.map(|(_, svg)| String::from_utf8_lossy(svg).into());
-        Some((
-            name.to_owned(),
-            new.or_else(|| manifest["pictures"].get(name).cloned())?,
-        ))
-    };
-    let pictures = manifest["parts"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter_map(picture)
-        .collect();
+    let mut pictures = Map::new();
+    for part in manifest["parts"].as_array().into_iter().flatten() {
+        let Some(name) = part["picture"].as_str() else {
+            continue;
+        };
+
+        let stored = manifest["pictures"].get(name);
+        if let Some(svg) = picture_json(new, name).or_else(|| stored.cloned()) {
+            pictures.insert(name.to_owned(), svg);
+        }
+    }
+
     manifest["pictures"] = Value::Object(pictures);
     format!("{manifest:#}\n").into_bytes()
 }
 
-fn case(run: &CaseRun, case: &Case) -> Value {
-    let traces: Vec<Value> = case.populations.iter().filter_map(trace).collect();
+/// The text of the picture with this file name; `None` if it is missing or too large.
+fn picture_json(pictures: &[ResultFile], name: &str) -> Option<Value> {
+    let (_, svg) = pictures
+        .iter()
+        .find(|(file, svg)| file == name && svg.len() <= MAX_PICTURE_BYTES)?;
+    Some(String::from_utf8_lossy(svg).into())
+}
+
+fn variant_json(variant: &Variant) -> Value {
+    json!({ "name": variant.name, "resolved": variant.merged_toml })
+}
+
+fn case_json(run: &CaseRun, case: &Case) -> Value {
+    let namespaces: Vec<&String> = case
+        .namespaces
+        .iter()
+        .map(|namespace| &namespace.name)
+        .collect();
     let mut entry = json!({
         "case": case.label,
         "execution": run.execution.name(),
@@ -116,8 +129,9 @@ fn case(run: &CaseRun, case: &Case) -> Value {
         "trials_asked": case.trials,
         "fingerprint": format!("{:016x}", run.fingerprint),
         "locations": case.locations.len(),
-        "namespaces": case.namespaces.iter().map(|n| n.name.clone()).collect::<Vec<_>>(),
+        "namespaces": namespaces,
     });
+
     // What prevented that reads were computed when they began.
     let obstacles: Vec<String> = Obstacle::of_case(case)
         .iter()
@@ -126,14 +140,16 @@ fn case(run: &CaseRun, case: &Case) -> Value {
     if run.execution == Execution::Direct && !obstacles.is_empty() {
         entry["message_by_message"] = obstacles.into();
     }
+
+    let traces: Vec<Value> = case.populations.iter().filter_map(trace_json).collect();
     if !traces.is_empty() {
         entry["traces"] = traces.into();
     }
     entry
 }
 
-/// The trace that a population replays.
-fn trace(population: &Population) -> Option<Value> {
+/// `None` if the population replays no trace.
+fn trace_json(population: &Population) -> Option<Value> {
     let trace = population.trace.as_ref()?;
     let TraceCounts {
         rows,
@@ -145,6 +161,7 @@ fn trace(population: &Population) -> Option<Value> {
         fingerprint,
         ..
     } = trace.counts;
+
     let mut entry = json!({
         "client": population.name,
         "file": trace.file,

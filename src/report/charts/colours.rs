@@ -2,7 +2,7 @@
 
 use super::engine::Tint;
 use crate::contents::Report;
-use edgelag_experiment::Row;
+use edgelag_experiment::{Curves, Row};
 
 /// The systems with a colour of their own, each with its case and its namespace. The position
 /// determines the colour.
@@ -26,6 +26,11 @@ impl<'r> Colours<'r> {
             .iter()
             .position(|system| *system == (case, namespace));
         position.map_or(Tint::Other, Tint::System)
+    }
+
+    /// The colour of the system that these curves describe.
+    pub(super) fn of_curves(&self, curves: &Curves) -> Tint {
+        self.of(&curves.case, &curves.namespace)
     }
 
     /// The colour of a case in all namespaces: that of its first one.

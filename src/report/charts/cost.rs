@@ -1,5 +1,6 @@
 //! The chart of monthly costs by case.
 
+use indexmap::IndexMap;
 use itertools::Itertools;
 
 use super::colours::Colours;
@@ -13,33 +14,21 @@ use edgelag_experiment::Row;
 /// The total cost of each case. `None` for a single case or without prices.
 pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
     let totals: Vec<&Row> = report.summary.overall(Measure::MONTHLY_COST).collect();
-    let first = totals.first()?;
-    if totals.iter().all(|total| total.case == first.case) {
+    if totals.iter().map(|total| &total.case).all_equal() {
         return None;
     }
-    let group = |namespace: Option<&str>| {
-        let own = totals.iter().filter(|total| total.namespace() == namespace);
-        let rows = own.map(|total| dot(colours, &total.case, total)).collect();
-        DotGroup {
-            name: namespace_label(namespace).to_owned(),
-            rows,
-        }
-    };
-    let groups = totals
-        .iter()
-        .map(|total| total.namespace())
-        .unique()
-        .map(group)
-        .collect();
-    let panels = dots(
-        axis("USD per month", Scale::Linear, Unit::Number),
-        Order::AsGiven,
-        groups,
-    );
-    figure(
-        report,
-        "Monthly cost",
-        "A month has 30 days · line: 95 % interval over trials",
-        panels,
-    )
+
+    let mut groups = IndexMap::new();
+    for total in totals {
+        let group = groups.entry(total.namespace()).or_insert_with(|| DotGroup {
+            name: namespace_label(total.namespace()).to_owned(),
+            rows: Vec::new(),
+        });
+        group.rows.push(dot(colours, &total.case, total));
+    }
+
+    let value = axis("USD per month", Scale::Linear, Unit::Number);
+    let panels = dots(value, Order::AsGiven, groups.into_values().collect());
+    let note = "A month has 30 days · line: 95 % interval over trials";
+    figure(report, "Monthly cost", note, panels)
 }

@@ -1,5 +1,7 @@
 //! Random faults, which differ between trials: the share of trials affected at each time.
 
+use std::ops::Range;
+
 use itertools::Itertools;
 
 use crate::text::format::percent;
@@ -11,53 +13,60 @@ const MAX_NAMED: usize = 3;
 /// For each time slice, the share of the trials' time with at least one active fault.
 pub(super) fn shares(
     random_faults: &[&FaultInterval],
-    slices: &[(f64, f64)],
+    slices: &[Range<f64>],
     trials: u32,
 ) -> Vec<f64> {
-    let mut periods: Vec<(Option<u32>, f64, f64)> = random_faults
-        .iter()
-        .map(|fault| (fault.trial, fault.from, fault.to))
-        .collect();
-    periods.sort_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)));
-    // Overlapping faults of one trial count once.
-    let merged =
-        periods
-            .into_iter()
-            .fold(Vec::<(Option<u32>, f64, f64)>::new(), |mut merged, next| {
-                match merged.last_mut() {
-                    Some(last) if last.0 == next.0 && next.1 <= last.2 => {
-                        last.2 = last.2.max(next.2);
-                    }
-                    _ => merged.push(next),
-                }
-                merged
-            });
-    let share = |&(from, to): &(f64, f64)| {
-        let inside = merged
-            .iter()
-            .map(|&(_, begins, ends)| (ends.min(to) - begins.max(from)).max(0.0));
-        inside.sum::<f64>() / (f64::from(trials) * (to - from))
-    };
-    slices.iter().map(share).collect()
+    let periods = merge_overlapping(random_faults);
+
+    let mut shares = Vec::new();
+    for slice in slices {
+        let mut affected = 0.0;
+        for period in &periods {
+            affected += (period.to.min(slice.end) - period.from.max(slice.start)).max(0.0);
+        }
+        shares.push(affected / (f64::from(trials) * (slice.end - slice.start)));
+    }
+    shares
+}
+
+/// A time in which a trial has at least one active fault, in seconds.
+struct AffectedPeriod {
+    trial: Option<u32>,
+    from: f64,
+    to: f64,
+}
+
+fn merge_overlapping(faults: &[&FaultInterval]) -> Vec<AffectedPeriod> {
+    let mut faults = faults.to_vec();
+    faults.sort_by(|a, b| a.trial.cmp(&b.trial).then(a.from.total_cmp(&b.from)));
+
+    let mut periods: Vec<AffectedPeriod> = Vec::new();
+    for &FaultInterval {
+        trial, from, to, ..
+    } in faults
+    {
+        match periods.last_mut() {
+            Some(last) if last.trial == trial && from <= last.to => last.to = last.to.max(to),
+            _ => periods.push(AffectedPeriod { trial, from, to }),
+        }
+    }
+    periods
 }
 
 /// The legend for the shading; `max_share` is the share at the darkest shade.
 pub(super) fn shading_note(random_faults: &[&FaultInterval], max_share: f64) -> String {
-    let mut names: Vec<_> = random_faults
+    let labels: Vec<String> = random_faults
         .iter()
         .map(|fault| fault.label())
         .unique()
         .collect();
-    let more = names.len().saturating_sub(MAX_NAMED);
-    names.truncate(MAX_NAMED);
-    let more = if more > 0 {
-        format!(" and {more} more")
-    } else {
-        String::new()
-    };
-    let names = names.join(", ");
+
+    let mut names = labels.iter().take(MAX_NAMED).join(", ");
+    if labels.len() > MAX_NAMED {
+        names += &format!(" and {} more", labels.len() - MAX_NAMED);
+    }
     format!(
-        " · random faults ({names}{more}): shade = share of trials affected, up to {}",
+        " · random faults ({names}): shade = share of trials affected, up to {}",
         percent(max_share)
     )
 }
@@ -88,7 +97,7 @@ mod tests {
             period(3, 25.0, 99.0),
         ];
         let faults: Vec<&FaultInterval> = faults.iter().collect();
-        let slices = [(0.0, 10.0), (10.0, 20.0), (20.0, 30.0)];
+        let slices = [0.0..10.0, 10.0..20.0, 20.0..30.0];
         assert_eq!(
             shares(&faults, &slices, 4),
             [15.0 / 40.0, 2.0 / 40.0, 5.0 / 40.0]

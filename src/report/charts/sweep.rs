@@ -1,15 +1,19 @@
 //! Key figures against the swept parameter, with the limits of the goals.
 
-use indexmap::IndexMap;
+use std::cmp::Reverse;
+
+use indexmap::{IndexMap, IndexSet};
+use itertools::Itertools;
 
 use super::colours::Colours;
-use super::engine::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
+use super::engine::{Figure, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use super::{axis, curve, figure, lines};
 use crate::contents::Report;
 use crate::files::sweep::{cases, positions};
 use crate::text::format::capitalised;
 use edgelag_core::case::{self, SweepAxis};
 use edgelag_core::stats::Estimate;
+use edgelag_experiment::CurvePoint;
 
 /// The most panels that fit a page. The figures of goals come first.
 const MAX_PANELS: usize = 4;
@@ -41,25 +45,25 @@ struct CaseValue<'r> {
 /// One panel per metric. The swept parameter with the most numeric values is the x axis; each
 /// combination of the others is a curve. `None` if no parameter is numeric.
 pub(super) fn sweep(report: &Report, _: &Colours) -> Option<Figure> {
-    let x_axis = (0..report.axes.len())
-        .filter(|&at| report.axes[at].numbers.len() > 1)
-        .max_by_key(|&at| (report.axes[at].numbers.len(), std::cmp::Reverse(at)))?;
+    let (x_axis, swept) = report
+        .axes
+        .iter()
+        .enumerate()
+        .filter(|(_, axis)| axis.numbers.len() > 1)
+        .min_by_key(|(_, axis)| Reverse(axis.numbers.len()))?;
+
     let panels = panel_specs(report)
         .into_iter()
-        .filter_map(|spec| panel(report, x_axis, spec));
-    let panels: Vec<Panel> = panels.take(MAX_PANELS).collect();
-    let bounds = if report.checks().next().is_none() {
-        ""
-    } else {
-        " · dashed: limits of goals"
-    };
-    let title = format!("Effect of {}", short_path(&report.axes[x_axis].path));
-    figure(
-        report,
-        &title,
-        &format!("Band: 95 % interval over trials{bounds}"),
-        panels,
-    )
+        .filter_map(|spec| panel(report, x_axis, spec))
+        .take(MAX_PANELS)
+        .collect();
+
+    let title = format!("Effect of {}", short_path(&swept.path));
+    let mut note = "Band: 95 % interval over trials".to_owned();
+    if report.checks().next().is_some() {
+        note += " · dashed: limits of goals";
+    }
+    figure(report, &title, &note, panels)
 }
 
 /// The figures of the goals with their limits, then the default metrics.
@@ -128,63 +132,59 @@ fn scale_of(unit: case::Unit) -> (Scale, Unit) {
 }
 
 fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
-    let swept_axis = &report.axes[x_axis];
-    let mut series: Vec<Series> = Vec::new();
-    let cases = cases(report);
-    let has_one_namespace = spec
-        .values
-        .windows(2)
-        .all(|pair| pair[0].namespace == pair[1].namespace);
-    for row in &spec.values {
-        let Some(case) = cases.iter().position(|case| *case == row.case) else {
+    let (scale, unit) = scale_of(spec.unit);
+    let x = axis_of(&report.axes[x_axis]);
+    let y = axis(&spec.title, scale, unit);
+
+    let mut lines = lines(x, y, series(report, x_axis, &spec.values))?;
+    lines.reference_lines = spec.reference_lines;
+    Some(Panel::Lines(lines))
+}
+
+/// A curve for each namespace and each combination of the values of the other axes.
+fn series(report: &Report, x_axis: usize, values: &[CaseValue]) -> Vec<Series> {
+    let cases: IndexSet<&str> = cases(report).into_iter().collect();
+    let has_one_namespace = values.iter().map(|value| value.namespace).all_equal();
+
+    let mut by_name: IndexMap<String, Vec<CurvePoint>> = IndexMap::new();
+    for value in values {
+        let Some(case) = cases.get_index_of(value.case) else {
             continue;
         };
-        let at = positions(report.axes, case);
-        let x = swept_axis.numbers[at[x_axis]];
-        let mut parts: Vec<String> = report
-            .axes
-            .iter()
-            .zip(&at)
-            .enumerate()
-            .filter(|(other, _)| *other != x_axis)
-            .map(|(_, (axis, &at))| format!("{} {}", axis.name, axis.values[at]))
-            .collect();
-        parts.extend((!has_one_namespace).then(|| row.namespace.to_owned()));
-        let name = parts.join(" · ");
         // An infinite value means beyond the horizon; it cannot be drawn.
-        if row.estimate.value.is_infinite() {
+        let mut estimate = value.estimate;
+        if estimate.value.is_infinite() {
             continue;
         }
-        let band = row
-            .estimate
-            .interval
-            .filter(|(_, hi)| hi.is_finite())
-            .map(|(lo, hi)| (x, lo, hi));
-        let at = series
-            .iter()
-            .position(|series| series.name == name)
-            .unwrap_or(series.len());
-        if at == series.len() {
-            let tint = if at < Tint::SYSTEMS {
-                Tint::System(at)
-            } else {
-                Tint::Other
-            };
-            series.push(curve(name, tint, &[], Shape::Line));
+        estimate.interval = estimate.interval.filter(|(_, high)| high.is_finite());
+
+        let positions = positions(report.axes, case);
+        let mut name = Vec::new();
+        for (index, (axis, &position)) in report.axes.iter().zip(&positions).enumerate() {
+            if index != x_axis {
+                name.push(format!("{} {}", axis.name, axis.values[position]));
+            }
         }
-        series[at].points.push((x, row.estimate.value));
-        series[at].band.extend(band);
+        if !has_one_namespace {
+            name.push(value.namespace.to_owned());
+        }
+
+        let at = report.axes[x_axis].numbers[positions[x_axis]];
+        let points = by_name.entry(name.join(" · ")).or_default();
+        points.push(CurvePoint { at, estimate });
     }
-    for series in &mut series {
-        series.points.sort_by(|a, b| a.0.total_cmp(&b.0));
-        series.band.sort_by(|a, b| a.0.total_cmp(&b.0));
+
+    let mut series = Vec::new();
+    for (position, (name, mut points)) in by_name.into_iter().enumerate() {
+        points.sort_by(|a, b| a.at.total_cmp(&b.at));
+        let tint = if position < Tint::SYSTEMS {
+            Tint::System(position)
+        } else {
+            Tint::Other
+        };
+        series.push(curve(name, tint, &points, Shape::Line));
     }
-    let (scale, unit) = scale_of(spec.unit);
-    let lines = lines(axis_of(swept_axis), axis(&spec.title, scale, unit), series)?;
-    Some(Panel::Lines(Lines {
-        reference_lines: spec.reference_lines,
-        ..lines
-    }))
+    series
 }
 
 fn axis_of(swept: &SweepAxis) -> super::Axis {

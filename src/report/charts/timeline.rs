@@ -1,166 +1,191 @@
 //! Metrics over simulated time, with the warm-up and faults shaded.
 
+use std::ops::Range;
+
+use itertools::Itertools;
+
 use super::colours::Colours;
 use super::engine::{Figure, Lines, Panel, Scale, Shade, ShadedPeriod, Shape, Unit};
-use super::names::curve_name;
-use super::{axis, curve, figure, lines, name_or_default, random_faults};
+use super::names::{name_or_default, named_curves};
+use super::{axis, curve, figure, lines, random_faults};
 use crate::contents::Report;
-use edgelag_experiment::{CurvePoint, Map, TimelineMetric};
+use edgelag_experiment::{CurvePoint, FaultInterval, Map, TimelineMetric};
+
+/// The panel of one metric.
+struct MetricPanel {
+    metric: TimelineMetric,
+    title: &'static str,
+    scale: Scale,
+    unit: Unit,
+}
+
+const PANELS: [MetricPanel; 5] = [
+    MetricPanel {
+        metric: TimelineMetric::StaleRate,
+        title: "Stale reads",
+        scale: Scale::Linear,
+        unit: Unit::Share,
+    },
+    MetricPanel {
+        metric: TimelineMetric::ReadLatencyP99,
+        title: "Read latency, p99",
+        scale: Scale::Log,
+        unit: Unit::Seconds,
+    },
+    MetricPanel {
+        metric: TimelineMetric::HitRatio,
+        title: "Edge cache hit ratio",
+        scale: Scale::Linear,
+        unit: Unit::Share,
+    },
+    MetricPanel {
+        metric: TimelineMetric::Failures,
+        title: "Failed operations per second",
+        scale: Scale::Linear,
+        unit: Unit::Number,
+    },
+    MetricPanel {
+        metric: TimelineMetric::OriginRequests,
+        title: "Requests to the origin per second",
+        scale: Scale::Linear,
+        unit: Unit::Number,
+    },
+];
 
 pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {
-    let metrics = [
-        (
-            TimelineMetric::StaleRate,
-            "Stale reads",
-            Scale::Linear,
-            Unit::Share,
-        ),
-        (
-            TimelineMetric::ReadLatencyP99,
-            "Read latency, p99",
-            Scale::Log,
-            Unit::Seconds,
-        ),
-        (
-            TimelineMetric::HitRatio,
-            "Edge cache hit ratio",
-            Scale::Linear,
-            Unit::Share,
-        ),
-        (
-            TimelineMetric::Failures,
-            "Failed operations per second",
-            Scale::Linear,
-            Unit::Number,
-        ),
-        (
-            TimelineMetric::OriginRequests,
-            "Requests to the origin per second",
-            Scale::Linear,
-            Unit::Number,
-        ),
-    ];
-    let has = |metric: TimelineMetric| {
-        report
-            .curves
-            .iter()
-            .any(|curves| curves.timeline.iter().any(|point| point.metric == metric))
-    };
-    let is_shown = |metric: TimelineMetric| match metric {
+    let shading = Shading::of(report);
+
+    let mut panels = Vec::new();
+    for panel in &PANELS {
+        if is_shown(report, panel.metric)
+            && let Some(mut lines) = panel.draw(report, colours)
+        {
+            lines.shaded_periods.clone_from(&shading.periods);
+            panels.push(Panel::Lines(lines));
+        }
+    }
+
+    let note = format!(
+        "By start time of the operations, including warm-up · band: 95 % interval over trials{}",
+        shading.note
+    );
+    figure(report, "Metrics over simulated time", &note, panels)
+}
+
+fn is_shown(report: &Report, metric: TimelineMetric) -> bool {
+    match metric {
         // Failures are shown only in runs with incidents; only these record origin requests.
-        TimelineMetric::Failures => has(TimelineMetric::OriginRequests),
-        TimelineMetric::OriginRequests => has(TimelineMetric::HitRatio),
+        TimelineMetric::Failures => has_points(report, TimelineMetric::OriginRequests),
+        TimelineMetric::OriginRequests => has_points(report, TimelineMetric::HitRatio),
         _ => true,
-    };
-    let metrics = metrics.into_iter().filter(|(metric, ..)| is_shown(*metric));
-    let (shaded_periods, faults_note) = shaded_periods(report);
-    let panels = metrics.filter_map(|(metric, title, scale, unit)| {
-        let series = report.curves.iter().map(|curves| {
+    }
+}
+
+fn has_points(report: &Report, metric: TimelineMetric) -> bool {
+    let mut points = report.curves.iter().flat_map(|curves| &curves.timeline);
+    points.any(|point| point.metric == metric)
+}
+
+impl MetricPanel {
+    /// `None` if no system has the metric.
+    fn draw(&self, report: &Report, colours: &Colours) -> Option<Lines> {
+        let mut series = Vec::new();
+        for (name, curves) in named_curves(report) {
             let points: Vec<CurvePoint> = curves
                 .timeline
                 .iter()
-                .filter(|point| point.metric == metric)
+                .filter(|point| point.metric == self.metric)
                 .map(|point| CurvePoint {
                     at: f64::midpoint(point.from, point.to),
                     estimate: point.estimate,
                 })
                 .collect();
-            let name = name_or_default(curve_name(report, curves), "reads");
-            curve(
-                name,
-                colours.of(&curves.case, &curves.namespace),
-                &points,
-                Shape::Line,
-            )
-        });
+
+            let name = name_or_default(name, "reads");
+            series.push(curve(name, colours.of_curves(curves), &points, Shape::Line));
+        }
+
         let x = axis("Simulated time", Scale::Linear, Unit::Seconds);
-        lines(x, axis(title, scale, unit), series.collect()).map(|lines| {
-            Panel::Lines(Lines {
-                shaded_periods: shaded_periods.clone(),
-                ..lines
-            })
-        })
-    });
-    let note = format!(
-        "By start time of the operations, including warm-up · band: 95 % interval over trials\
-         {faults_note}"
-    );
-    figure(
-        report,
-        "Metrics over simulated time",
-        &note,
-        panels.collect(),
-    )
+        lines(x, axis(self.title, self.scale, self.unit), series)
+    }
 }
 
-/// The shaded periods (warm-up and faults) that all cases share, and the note on random faults.
-fn shaded_periods(report: &Report) -> (Vec<ShadedPeriod>, String) {
-    let Some(first) = report.maps.first() else {
-        return Default::default();
-    };
-    let all_maps = |of: &dyn Fn(&Map) -> bool| report.maps.iter().all(of);
-    let mut shaded_periods = Vec::new();
-    if first.measured_from > 0.0 && all_maps(&|map| map.measured_from == first.measured_from) {
-        let name = "warm-up".to_owned();
-        shaded_periods.push(ShadedPeriod {
-            from: 0.0,
-            to: first.measured_from,
-            name,
-            shade: Shade::WarmUp,
-        });
+/// The warm-up and the faults, as far as all cases share them.
+#[derive(Default)]
+struct Shading {
+    periods: Vec<ShadedPeriod>,
+    /// The legend of random faults; empty without any.
+    note: String,
+}
+
+impl Shading {
+    fn of(report: &Report) -> Shading {
+        let mut shading = Shading::default();
+        let Some(first) = report.maps.first() else {
+            return shading;
+        };
+
+        let have_same_warmup = report.maps.iter().map(|map| map.measured_from).all_equal();
+        if have_same_warmup && first.measured_from > 0.0 {
+            shading.periods.push(ShadedPeriod {
+                from: 0.0,
+                to: first.measured_from,
+                name: "warm-up".to_owned(),
+                shade: Shade::WarmUp,
+            });
+        }
+
+        if report.maps.iter().all(|map| have_same_faults(map, first)) {
+            shading.add_faults(first, &slices(report));
+        }
+        shading
     }
-    // Systems can have other names for the same place.
-    let periods = |map: &Map| {
-        map.faults
-            .iter()
-            .map(|it| (it.trial, it.kind, it.from, it.to))
-            .collect::<Vec<_>>()
-    };
-    if !all_maps(&|map| periods(map) == periods(first) && map.trials == first.trials) {
-        return (shaded_periods, String::new());
-    }
-    // With a single trial, its random faults are drawn like scheduled ones.
-    let (random, common): (Vec<_>, Vec<_>) = first
-        .faults
-        .iter()
-        .partition(|fault| fault.trial.is_some() && first.trials > 1);
-    shaded_periods.extend(common.iter().map(|fault| ShadedPeriod {
-        from: fault.from,
-        to: fault.to,
-        name: fault.label(),
-        shade: Shade::Fault(1.0),
-    }));
-    let slices = slices(report);
-    let shares = random_faults::shares(&random, &slices, first.trials);
-    let max_share = shares.iter().copied().fold(0.0, f64::max);
-    let affected_slices = slices
-        .iter()
-        .zip(&shares)
-        .filter(|(_, share)| **share > 0.0);
-    shaded_periods.extend(affected_slices.map(|(&(from, to), share)| ShadedPeriod {
-        from,
-        to,
-        name: String::new(),
-        shade: Shade::Fault(share / max_share),
-    }));
-    (
-        shaded_periods,
+
+    fn add_faults(&mut self, map: &Map, slices: &[Range<f64>]) {
+        let mut random = Vec::new();
+        for fault in &map.faults {
+            // With a single trial, its random faults are drawn like scheduled ones.
+            if fault.trial.is_some() && map.trials > 1 {
+                random.push(fault);
+                continue;
+            }
+            self.periods.push(ShadedPeriod {
+                from: fault.from,
+                to: fault.to,
+                name: fault.label(),
+                shade: Shade::Fault(1.0),
+            });
+        }
+
+        let shares = random_faults::shares(&random, slices, map.trials);
+        let max_share = shares.iter().copied().fold(0.0, f64::max);
+        for (slice, share) in slices.iter().zip(shares) {
+            if share > 0.0 {
+                self.periods.push(ShadedPeriod {
+                    from: slice.start,
+                    to: slice.end,
+                    name: String::new(),
+                    shade: Shade::Fault(share / max_share),
+                });
+            }
+        }
         if max_share > 0.0 {
-            random_faults::shading_note(&random, max_share)
-        } else {
-            String::new()
-        },
-    )
+            self.note = random_faults::shading_note(&random, max_share);
+        }
+    }
 }
 
-/// The time slices of the timeline.
-fn slices(report: &Report) -> Vec<(f64, f64)> {
-    let points = report
-        .curves
-        .first()
-        .into_iter()
-        .flat_map(|curves| &curves.timeline);
-    let mut slices: Vec<(f64, f64)> = points.map(|point| (point.from, point.to)).collect();
-    slices.dedup();
-    slices
+/// Locations are not compared, because systems can have other names for the same place.
+fn have_same_faults(a: &Map, b: &Map) -> bool {
+    let key = |fault: &FaultInterval| (fault.trial, fault.kind, fault.from, fault.to);
+    a.trials == b.trials && a.faults.iter().map(key).eq(b.faults.iter().map(key))
+}
+
+/// The time slices of the timeline, in seconds.
+fn slices(report: &Report) -> Vec<Range<f64>> {
+    let Some(curves) = report.curves.first() else {
+        return Vec::new();
+    };
+    let slices = curves.timeline.iter().map(|point| point.from..point.to);
+    slices.dedup().collect()
 }

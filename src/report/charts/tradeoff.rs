@@ -5,16 +5,16 @@ use edgelag_experiment::Curves;
 
 use super::colours::Colours;
 use super::engine::{Figure, Panel, PointRole, Scale, Scatter, ScatterPoint, Unit};
-use super::names::curve_name;
+use super::names::named_curves;
 use super::{axis, figure};
 use crate::contents::Report;
 use crate::text::format::seconds;
 
 /// One point for each case and namespace with reads; `None` for a single case.
 pub(super) fn tradeoff(report: &Report, colours: &Colours) -> Option<Figure> {
-    let all = report.curves.iter();
-    let points: Vec<ScatterPoint> = all
-        .filter_map(|curves| point(report, colours, curves))
+    let points: Vec<ScatterPoint> = named_curves(report)
+        .into_iter()
+        .filter_map(|(name, curves)| point(report, colours, name, curves))
         .collect();
     if points.len() < 2 || report.case_runs.len() < 2 {
         return None;
@@ -44,7 +44,12 @@ pub(super) fn tradeoff(report: &Report, colours: &Colours) -> Option<Figure> {
     )
 }
 
-fn point(report: &Report, colours: &Colours, curves: &Curves) -> Option<ScatterPoint> {
+fn point(
+    report: &Report,
+    colours: &Colours,
+    name: String,
+    curves: &Curves,
+) -> Option<ScatterPoint> {
     let estimate = |measure| {
         let row = report.summary.get(&curves.case, &curves.scope(), measure)?;
         Some(row.estimate)
@@ -53,14 +58,13 @@ fn point(report: &Report, colours: &Colours, curves: &Curves) -> Option<ScatterP
     let latency = estimate(Measure::READ_P99)?;
     let stale = estimate(Measure::STALE_READS)?;
 
-    let name = curve_name(report, curves);
     Some(ScatterPoint {
         name_in_list: format!("{name} {}", seconds(latency.value)),
         name,
         at: (latency.value, stale.value),
         intervals: [latency.interval, stale.interval],
         role: PointRole::Other,
-        tint: colours.of(&curves.case, &curves.namespace),
+        tint: colours.of_curves(curves),
     })
 }
 

@@ -1,12 +1,13 @@
 //! The tables of a results folder and their columns. Headers and the guide's reference are made
 //! from this list.
 
+use crate::text::format::csv_text;
 use edgelag_core::case::SweepAxis;
 
-/// A table.
+/// The description of a CSV file.
 #[derive(Clone, Copy, Debug)]
 pub struct TableFile {
-    /// The file's name.
+    /// Its name in the results folder, such as `summary.csv`.
     pub name: &'static str,
     /// The content of a row and the condition for writing the file, as sentences.
     pub about: &'static str,
@@ -421,20 +422,19 @@ pub static TABLES: &[TableFile] = &[
     },
 ];
 
-/// The header of a table.
+/// The names of the columns of the table with this file name; none if there is no such table.
 pub(crate) fn header(name: &str, axes: &[SweepAxis]) -> Vec<String> {
-    let table = TABLES.iter().find(|table| table.name == name);
-    let names = table
-        .into_iter()
-        .flat_map(TableFile::columns)
-        .flat_map(|column| {
-            if column.name == AXES[0].name {
-                axes.iter()
-                    .map(|axis| crate::text::format::csv_text(&axis.path))
-                    .collect()
-            } else {
-                vec![column.name.to_owned()]
-            }
-        });
-    names.collect()
+    let Some(table) = TABLES.iter().find(|table| table.name == name) else {
+        return Vec::new();
+    };
+
+    let mut names = Vec::new();
+    for column in table.columns() {
+        if column.name == AXES[0].name {
+            names.extend(axes.iter().map(|axis| csv_text(&axis.path)));
+        } else {
+            names.push(column.name.to_owned());
+        }
+    }
+    names
 }

@@ -1,25 +1,51 @@
-//! Writes tables as CSV.
+//! Writes tables as CSV: RFC 4180, UTF-8, `.` as decimal point.
 
 use super::columns::header;
 use crate::contents::ResultFile;
 use edgelag_core::case::SweepAxis;
 
-/// Writes a table of [`TABLES`](crate::TABLES).
-pub(crate) fn csv(name: &str, rows: impl Iterator<Item = Vec<String>>) -> ResultFile {
-    csv_by_axes(name, &[], rows)
+const CANNOT_FAIL: &str = "memory can be written, and each line has the columns of its table";
+
+/// A table of [`TABLES`](crate::TABLES) that is being written to memory.
+pub(super) struct CsvTable {
+    name: String,
+    writer: csv::Writer<Vec<u8>>,
 }
 
-/// Writes a table with a column for each axis of a sweep.
-pub(crate) fn csv_by_axes(
-    name: &str,
-    axes: &[SweepAxis],
-    rows: impl Iterator<Item = Vec<String>>,
-) -> ResultFile {
-    let mut writer = csv::Writer::from_writer(Vec::new());
-    let in_memory = "a table in memory can be written";
-    writer.write_record(header(name, axes)).expect(in_memory);
-    for row in rows {
-        writer.write_record(&row).expect(in_memory);
+impl CsvTable {
+    /// Starts the table with this file name, and writes its header.
+    pub(super) fn new(name: &str) -> CsvTable {
+        CsvTable::with_axes(name, &[])
     }
-    (name.to_owned(), writer.into_inner().expect(in_memory))
+
+    /// The same for a table with a column for each axis of a sweep.
+    pub(super) fn with_axes(name: &str, axes: &[SweepAxis]) -> CsvTable {
+        let mut table = CsvTable {
+            name: name.to_owned(),
+            writer: csv::Writer::from_writer(Vec::new()),
+        };
+        table.add(header(name, axes));
+        table
+    }
+
+    /// Appends a line, which must have a cell for each column.
+    pub(super) fn add(&mut self, cells: impl IntoIterator<Item = String>) {
+        self.writer.write_record(cells).expect(CANNOT_FAIL);
+    }
+
+    pub(super) fn finish(self) -> ResultFile {
+        (self.name, self.writer.into_inner().expect(CANNOT_FAIL))
+    }
+}
+
+/// Writes a whole table at once.
+pub(crate) fn csv(
+    name: &str,
+    lines: impl IntoIterator<Item = impl IntoIterator<Item = String>>,
+) -> ResultFile {
+    let mut table = CsvTable::new(name);
+    for line in lines {
+        table.add(line);
+    }
+    table.finish()
 }

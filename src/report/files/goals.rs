@@ -1,8 +1,9 @@
 //! `goals.csv`: how each case does against each goal, and its objective.
 
 use super::csv_table::csv;
+use super::line::Line;
 use crate::contents::{Report, ResultFile};
-use crate::text::format::{csv_interval, csv_number, csv_text};
+use crate::text::format::csv_number;
 use edgelag_core::case::{Objective, Selection};
 use edgelag_experiment::{Assessment, Check, FigureValue, Regret, regrets};
 
@@ -23,18 +24,18 @@ pub(super) fn table(report: &Report) -> Option<ResultFile> {
     let mut lines = Vec::new();
     for (assessment, regret) in report.assessments.iter().zip(regrets(&report.assessments)) {
         for check in &assessment.checks {
-            lines.push(GoalRow::of_check(assessment, check).cells(report, assessment));
+            lines.push(GoalRow::of_check(assessment, check).to_line(report, assessment));
         }
         if let Some(objective) = &assessment.objective_definition {
             let row = GoalRow::of_objective(assessment, objective, regret);
-            lines.push(row.cells(report, assessment));
+            lines.push(row.to_line(report, assessment));
         }
     }
 
     if lines.is_empty() {
         return None;
     }
-    Some(csv("goals.csv", lines.into_iter()))
+    Some(csv("goals.csv", lines))
 }
 
 impl<'r> GoalRow<'r> {
@@ -77,61 +78,40 @@ impl<'r> GoalRow<'r> {
         }
     }
 
-    fn cells(&self, report: &Report, assessment: &Assessment) -> Vec<String> {
+    fn to_line(&self, report: &Report, assessment: &Assessment) -> Line {
         let figure = self.selection.figure;
         let goal = self.check.map(|check| &check.goal);
         let estimate = self.value.map(|value| value.estimate);
 
-        let mut cells = vec![
-            csv_text(report.scenario),
-            csv_text(&assessment.case),
-            csv_text(self.text),
-            self.kind.to_owned(),
-            figure.name(),
-        ];
-        cells.extend(self.value.map(scope_cells).unwrap_or_default());
+        let key = Line::of_case(report.scenario, &assessment.case)
+            .name(self.text)
+            .plain(self.kind)
+            .plain(figure.name());
 
-        cells.push(number_cell(estimate.map(|estimate| estimate.value)));
-        cells.push(figure.unit().in_files().name().to_owned());
-        cells.extend(csv_interval(
-            estimate.and_then(|estimate| estimate.interval),
-            csv_number,
-        ));
-
-        cells.push(
-            goal.map(|goal| csv_text(goal.operator.symbol()))
-                .unwrap_or_default(),
-        );
-        cells.push(number_cell(goal.map(|goal| goal.limit)));
-        cells.push(self.status.to_owned());
-        cells.push(self.reason.unwrap_or_default().to_owned());
-
-        let trials_needed = self.check.and_then(Check::trials_needed);
-        cells.push(assessment.trials.to_string());
-        cells.push(
-            trials_needed
-                .map(|trials| trials.to_string())
-                .unwrap_or_default(),
-        );
-
-        cells.push(number_cell(self.regret.map(|regret| regret.meets_goals)));
-        cells.push(number_cell(self.regret.map(|regret| regret.is_best)));
-        cells.push(number_cell(self.regret.map(|regret| regret.mean)));
-        cells
+        with_scope(key, self.value)
+            .optional_number(estimate.map(|estimate| estimate.value))
+            .plain(figure.unit().in_files().name())
+            .interval(estimate.and_then(|estimate| estimate.interval), csv_number)
+            .name(goal.map_or("", |goal| goal.operator.symbol()))
+            .optional_number(goal.map(|goal| goal.limit))
+            .plain(self.status)
+            .optional(self.reason)
+            .plain(assessment.trials)
+            .optional(self.check.and_then(Check::trials_needed))
+            .optional_number(self.regret.map(|regret| regret.meets_goals))
+            .optional_number(self.regret.map(|regret| regret.is_best))
+            .optional_number(self.regret.map(|regret| regret.mean))
     }
 }
 
-/// The namespace, the location and the phase of a value.
-fn scope_cells(value: &FigureValue) -> [String; 3] {
-    let phase = value.phase.as_ref().map(ToString::to_string);
-    let names = [
-        value.namespace.as_deref(),
-        value.location.as_deref(),
-        phase.as_deref(),
-    ];
-    names.map(|name| csv_text(name.unwrap_or("*")))
-}
+/// Appends the namespace, the location and the phase of a value; empty cells without one.
+fn with_scope(line: Line, value: Option<&FigureValue>) -> Line {
+    let Some(value) = value else {
+        return line.name("").name("").name("");
+    };
 
-fn number_cell(number: Option<f64>) -> String {
-    number.map(csv_number).unwrap_or_default()
+    let phase = value.phase.as_ref().map(ToString::to_string);
+    line.name(value.namespace.as_deref().unwrap_or("*"))
+        .name(value.location.as_deref().unwrap_or("*"))
+        .name(phase.as_deref().unwrap_or("*"))
 }

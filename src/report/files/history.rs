@@ -6,7 +6,7 @@ use std::io::{Error, Result, Write};
 use itertools::Itertools;
 
 use super::columns::header;
-use crate::text::format::csv_text;
+use super::line::Line;
 use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_core::truth::{Guarantee, ViolatedGuarantees};
@@ -22,8 +22,19 @@ pub enum WriteEnd {
     Commit,
 }
 
-/// Writes the history of one trial: one line for each operation, ordered by start. `judged` adds
-/// the columns `behind`, `overdue_ns` and `broken` with the verdicts of edgelag.
+/// Which columns a history has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum HistoryColumns {
+    /// Only what clients observe.
+    Observed,
+    /// Also `behind`, `overdue_ns` and `broken`, with the verdicts of edgelag.
+    Judged,
+}
+
+/// The number of columns before the verdicts.
+const OBSERVED_COLUMNS: usize = 8;
+
+/// Writes the history of one trial: one line for each operation, ordered by start.
 ///
 /// # Errors
 /// If writing fails.
@@ -32,97 +43,105 @@ pub fn write_history(
     case: &Case,
     history: &History,
     write_end: WriteEnd,
-    judged: bool,
+    columns: HistoryColumns,
 ) -> Result<()> {
-    // Keep the kind of the error: the caller ignores a closed pipe.
-    let io_error = |error: csv::Error| match error.into_kind() {
-        csv::ErrorKind::Io(error) => error,
-        other => Error::other(format!("{other:?}")),
-    };
-    let mut writer = csv::Writer::from_writer(out);
-    let columns = header("history.csv", &[]);
-    writer
-        .write_record(&columns[..if judged { columns.len() } else { 8 }])
-        .map_err(io_error)?;
-    let violations = if judged {
-        history.violations()
-    } else {
-        vec![ViolatedGuarantees::default(); history.records.len()]
-    };
-    for (record, violated) in history.records.iter().zip(violations) {
-        let mut line = line(case, record, write_end);
-        if judged {
-            line.extend(verdict_cells(record, violated));
+    let mut names = header("history.csv", &[]);
+    let violations = match columns {
+        HistoryColumns::Judged => Some(history.violations()),
+        HistoryColumns::Observed => {
+            names.truncate(OBSERVED_COLUMNS);
+            None
         }
-        writer.write_record(&line).map_err(io_error)?;
+    };
+
+    let mut writer = csv::Writer::from_writer(out);
+    writer.write_record(names).map_err(io_error)?;
+    for (position, record) in history.records.iter().enumerate() {
+        let mut line = observed(case, record, write_end);
+        if let Some(violations) = &violations {
+            line = with_verdicts(line, record, violations[position]);
+        }
+        writer.write_record(line).map_err(io_error)?;
     }
     writer.flush()
 }
 
-fn line(case: &Case, record: &Record, write_end: WriteEnd) -> Vec<String> {
-    let &Record {
-        client,
-        namespace,
-        key,
-        kind,
-        begun,
-        version,
-        ..
-    } = record;
-    let population = &case.populations[client.population].name;
-    let home = &case.locations[client.home].name;
-    let (ended, status) = match (record.outcome, write_end) {
-        (Outcome::Write { committed }, WriteEnd::Commit) if committed != Time::NEVER => {
-            (committed, Status::Done)
-        }
-        _ => (record.ended, record.status()),
-    };
-    let ok = match status {
+/// Keeps the kind of the error, because the caller ignores a closed pipe.
+fn io_error(error: csv::Error) -> Error {
+    match error.into_kind() {
+        csv::ErrorKind::Io(error) => error,
+        other => Error::other(format!("{other:?}")),
+    }
+}
+
+fn observed(case: &Case, record: &Record, write_end: WriteEnd) -> Line {
+    let mut ended = record.ended;
+    let mut status = record.status();
+    if write_end == WriteEnd::Commit
+        && let Outcome::Write { committed } = record.outcome
+        && committed != Time::NEVER
+    {
+        ended = committed;
+        status = Status::Done;
+    }
+
+    let version = record.version.number();
+    // The initial value is written like "not found".
+    let has_value = !record.version.is_absent() && version > 0;
+    let has_version = status == Status::Done || version > 0;
+    let has_end = status != Status::Unknown;
+
+    Line::default()
+        .name(&client_name(case, record))
+        .plain(record.kind.name())
+        .name(&key_name(case, record))
+        .optional(has_value.then_some(version))
+        .plain(record.begun.signed_nanos())
+        .optional(has_end.then_some(ended.signed_nanos()))
+        .plain(status_name(status))
+        .optional(has_version.then_some(version))
+}
+
+/// `POPULATION/LOCATION/USER`.
+fn client_name(case: &Case, record: &Record) -> String {
+    let population = &case.populations[record.client.population].name;
+    let home = &case.locations[record.client.home].name;
+    format!("{population}/{home}/{}", record.client.number)
+}
+
+/// `NAMESPACE/KEY`.
+fn key_name(case: &Case, record: &Record) -> String {
+    let namespace = &case.namespaces[record.namespace].name;
+    let key = case.key_name(record.namespace, record.key);
+    format!("{namespace}/{key}")
+}
+
+/// The words of Jepsen's histories.
+fn status_name(status: Status) -> &'static str {
+    match status {
         Status::Done => "ok",
         Status::Failed => "fail",
         Status::Unknown => "info",
-    };
-    let has_version = status == Status::Done || version.number() > 0;
-    // The initial value is written like "not found".
-    let has_value = !version.is_absent() && version.number() > 0;
-    vec![
-        csv_text(&format!("{population}/{home}/{}", client.number)),
-        kind.name().to_owned(),
-        csv_text(&format!(
-            "{}/{}",
-            case.namespaces[namespace].name,
-            case.key_name(namespace, key)
-        )),
-        cell_if(has_value, version.number()),
-        begun.signed_nanos().to_string(),
-        cell_if(status != Status::Unknown, ended.signed_nanos()),
-        ok.to_owned(),
-        cell_if(has_version, version.number()),
-    ]
+    }
 }
 
-fn verdict_cells(record: &Record, violated: ViolatedGuarantees) -> [String; 3] {
-    let (behind, overdue) = match record.outcome {
-        Outcome::Write { .. } => Default::default(),
-        Outcome::Read { behind: 0, .. } => ("0".to_owned(), "0".to_owned()),
+fn with_verdicts(line: Line, record: &Record, violated: ViolatedGuarantees) -> Line {
+    let line = match record.outcome {
+        Outcome::Write { .. } => line.plain("").plain(""),
+        Outcome::Read { behind: 0, .. } => line.plain(0).plain(0),
         Outcome::Read {
             behind,
             first_missed,
-        } => (
-            behind.to_string(),
-            record.begun.since(first_missed).as_nanos().to_string(),
-        ),
+        } => {
+            let overdue = record.begun.since(first_missed);
+            line.plain(behind).plain(overdue.as_nanos())
+        }
     };
-    let names = Guarantee::ALL
-        .into_iter()
-        .filter(|&guarantee| violated.contains(guarantee));
-    [behind, overdue, names.map(Guarantee::name).join(" ")]
-}
 
-fn cell_if(is_known: bool, value: impl std::fmt::Display) -> String {
-    if is_known {
-        value.to_string()
-    } else {
-        String::new()
-    }
+    let broken = Guarantee::ALL
+        .into_iter()
+        .filter(|&guarantee| violated.contains(guarantee))
+        .map(Guarantee::name)
+        .join(" ");
+    line.plain(broken)
 }

@@ -1,10 +1,11 @@
 //! The tables of locations, links, faults and recoveries.
 
-use super::csv_table::csv;
+use super::csv_table::CsvTable;
+use super::line::Line;
 use crate::contents::{Report, ResultFile};
-use crate::text::format::{csv_estimate, csv_number, csv_text};
+use crate::text::format::csv_number;
 use edgelag_core::base::geography::Coordinates;
-use edgelag_experiment::{Map, MapLocation};
+use edgelag_experiment::Map;
 
 /// The tables of locations and links; with faults also those of faults and recoveries.
 pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
@@ -19,89 +20,74 @@ pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
 }
 
 fn locations(report: &Report) -> ResultFile {
-    let row = |location: &MapLocation| {
-        let degrees = |coordinate: fn(Coordinates) -> f64| {
-            location
-                .coordinates
-                .map_or_else(String::new, |coordinates| {
-                    csv_number(coordinate(coordinates))
-                })
-        };
-        vec![
-            csv_text(&location.name),
-            degrees(Coordinates::latitude_deg),
-            degrees(Coordinates::longitude_deg),
-            if location.is_region { "region" } else { "edge" }.to_owned(),
-            location.roles.join(" "),
-            location.upper.as_deref().map_or_else(String::new, csv_text),
-        ]
-    };
-    table(report, "locations.csv", |map| {
-        map.locations.iter().map(row).collect()
-    })
+    let mut table = CsvTable::new("locations.csv");
+    for map in &report.maps {
+        for location in &map.locations {
+            let line = key_of(report, map)
+                .name(&location.name)
+                .optional_number(location.coordinates.map(Coordinates::latitude_deg))
+                .optional_number(location.coordinates.map(Coordinates::longitude_deg))
+                .plain(if location.is_region { "region" } else { "edge" })
+                .plain(location.roles.join(" "))
+                .name(location.upper.as_deref().unwrap_or_default());
+            table.add(line);
+        }
+    }
+    table.finish()
 }
 
 fn links(report: &Report) -> ResultFile {
-    table(report, "links.csv", |map| {
-        let links = map.links.iter().map(|link| {
-            let usage = link.usage.name().to_owned();
-            vec![
-                csv_text(&link.from),
-                csv_text(&link.to),
-                usage,
-                csv_number(link.round_trip),
-            ]
-        });
-        links.collect()
-    })
+    let mut table = CsvTable::new("links.csv");
+    for map in &report.maps {
+        for link in &map.links {
+            let line = key_of(report, map)
+                .name(&link.from)
+                .name(&link.to)
+                .plain(link.usage.name())
+                .number(link.round_trip);
+            table.add(line);
+        }
+    }
+    table.finish()
 }
 
 fn faults(report: &Report) -> ResultFile {
-    table(report, "faults.csv", |map| {
-        let rows = map.faults.iter().map(|fault| {
-            let trial = fault
-                .trial
-                .map_or_else(|| "*".to_owned(), |trial| trial.to_string());
-            let [from, to] = [fault.from, fault.to].map(csv_number);
-            vec![
-                trial,
-                csv_text(&fault.location),
-                fault.kind.to_owned(),
-                from,
-                to,
-            ]
-        });
-        rows.collect()
-    })
+    let mut table = CsvTable::new("faults.csv");
+    for map in &report.maps {
+        for fault in &map.faults {
+            let trial = match fault.trial {
+                Some(number) => number.to_string(),
+                None => "*".to_owned(),
+            };
+            let line = key_of(report, map)
+                .plain(trial)
+                .name(&fault.location)
+                .plain(fault.kind)
+                .number(fault.from)
+                .number(fault.to);
+            table.add(line);
+        }
+    }
+    table.finish()
 }
 
 fn recoveries(report: &Report) -> ResultFile {
-    table(report, "recovery.csv", |map| {
-        let rows = map.recoveries.iter().map(|recovery| {
-            let mut row = vec![csv_text(&recovery.fault)];
-            row.extend(
-                [recovery.kind, recovery.metric.name(), recovery.stat.name()].map(str::to_owned),
-            );
-            [
-                row,
-                csv_estimate(&recovery.estimate, Some(recovery.metric.unit()), csv_number),
-            ]
-            .concat()
-        });
-        rows.collect()
-    })
+    let mut table = CsvTable::new("recovery.csv");
+    for map in &report.maps {
+        for recovery in &map.recoveries {
+            let line = key_of(report, map)
+                .name(&recovery.fault)
+                .plain(recovery.kind)
+                .plain(recovery.metric.name())
+                .plain(recovery.stat.name())
+                .estimate_with_unit(&recovery.estimate, recovery.metric.unit(), csv_number);
+            table.add(line);
+        }
+    }
+    table.finish()
 }
 
-/// The rows of all maps, each preceded by scenario, case and namespace.
-fn table(report: &Report, name: &str, rows: impl Fn(&Map) -> Vec<Vec<String>>) -> ResultFile {
-    let map_rows = |map: &Map| {
-        let key = [report.scenario, &map.case, &map.namespace]
-            .map(csv_text)
-            .to_vec();
-        rows(map)
-            .into_iter()
-            .map(move |row| [key.clone(), row].concat())
-            .collect::<Vec<_>>()
-    };
-    csv(name, report.maps.iter().flat_map(map_rows))
+/// The columns that say whose map this is.
+fn key_of(report: &Report, map: &Map) -> Line {
+    Line::of_case(report.scenario, &map.case).name(&map.namespace)
 }

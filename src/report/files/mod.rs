@@ -1,9 +1,11 @@
-//! Files for programs: the CSV tables with their columns, histories, and the manifest.
+//! Files for programs: the CSV tables with their columns, histories, and the inputs of a scenario.
 
 pub(crate) mod columns;
 pub(crate) mod csv_table;
+mod curves;
 mod goals;
 pub(crate) mod history;
+mod line;
 mod map;
 pub(crate) mod scenario_input;
 pub(crate) mod sweep;

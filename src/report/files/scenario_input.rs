@@ -15,7 +15,7 @@ pub struct ScenarioInput {
     pub variant: Option<String>,
     /// Its name in the scenario.
     pub name: String,
-    /// Its content.
+    /// What is needed to repeat the run with the same file.
     #[serde(flatten)]
     pub content: InputContent,
 }
@@ -24,7 +24,7 @@ pub struct ScenarioInput {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InputContent {
-    /// The text.
+    /// The whole text of a small file.
     Text(String),
     /// A file that is too large for `run.json`, or that is not text.
     File {
@@ -44,18 +44,20 @@ impl InputContent {
     /// # Errors
     /// The file cannot be read.
     pub fn of(path: &str, file: &SourceFile) -> io::Result<InputContent> {
-        if let Some(text) = file
-            .read_up_to(MAX_TEXT)?
-            .and_then(|bytes| String::from_utf8(bytes).ok())
+        if let Some(bytes) = file.read_up_to(MAX_TEXT)?
+            && let Ok(text) = String::from_utf8(bytes)
         {
-            Ok(InputContent::Text(text))
-        } else {
-            let sha256 = file.sha256_as_read().map_or_else(|| file.sha256(), Ok)?;
-            Ok(InputContent::File {
-                path: path.to_owned(),
-                sha256: hexadecimal(sha256),
-            })
+            return Ok(InputContent::Text(text));
         }
+
+        let sha256 = match file.sha256_as_read() {
+            Some(sha256) => sha256,
+            None => file.sha256()?,
+        };
+        Ok(InputContent::File {
+            path: path.to_owned(),
+            sha256: hexadecimal(sha256),
+        })
     }
 
     /// Whether a file has the stored hash; true for a stored text.

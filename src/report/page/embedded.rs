@@ -24,46 +24,49 @@ pub fn embedded(name: &str, bytes: &[u8]) -> Markup {
 /// other elements or attributes than those that edgelag draws: results folders may come from
 /// somebody else.
 pub(crate) fn svg_element(svg: &str) -> Option<Markup> {
+    let (_, after_first_end) = svg.split_once("</svg")?;
+    let is_one_picture = svg.starts_with("<svg ") && after_first_end.trim_end() == ">";
+    if !is_one_picture || !svg.split('<').skip(1).all(starts_with_harmless_tag) {
+        return None;
+    }
+
+    let without_namespace = svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1);
+    Some(PreEscaped(without_namespace))
+}
+
+/// Whether the text after a `<` begins with a tag that edgelag draws, without attributes that could
+/// run a script or load anything.
+fn starts_with_harmless_tag(text: &str) -> bool {
     const ELEMENTS: [&str; 8] = [
         "svg", "desc", "rect", "polyline", "polygon", "circle", "text", "title",
     ];
-    let is_known = |tag: &str| {
-        let name = tag.trim_start_matches('/').split([' ', '>']).next();
-        // Attributes are `name="value"`, and their values contain no brackets.
-        let parts: Vec<&str> = tag
-            .split_once('>')
-            .map_or(Vec::new(), |(tag, _)| tag.split('"').collect());
-        name.is_some_and(|name| ELEMENTS.contains(&name))
-            && parts.len() % 2 == 1
-            && !parts
-                .iter()
-                .step_by(2)
-                .any(|name| has_active_word(name.as_bytes()))
+
+    let Some((tag, _)) = text.split_once('>') else {
+        return false;
     };
-    let is_ours = svg.starts_with("<svg ")
-        && svg
-            .find("</svg")
-            .is_some_and(|end| svg[end..].trim_end() == "</svg>")
-        && svg.split('<').skip(1).all(is_known);
-    is_ours.then(|| PreEscaped(svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1)))
+    let name = tag.trim_start_matches('/').split(' ').next();
+    if !name.is_some_and(|name| ELEMENTS.contains(&name)) {
+        return false;
+    }
+
+    // Attributes are `name="value"`, and their values contain no brackets. So the quotes of a tag
+    // are paired, and every second piece between them lies outside the values.
+    let quotes_are_paired = tag.matches('"').count().is_multiple_of(2);
+    let mut outside_values = tag.split('"').step_by(2);
+    quotes_are_paired && !outside_values.any(has_active_word)
 }
 
-/// Whether a word begins with `on`, `sty` or `hr`, as the names of handlers, `style` and `href` do.
-fn has_active_word(mut text: &[u8]) -> bool {
-    let mut begins_word = true;
-    while let [first, rest @ ..] = text {
-        let words = (*first | 0x20, rest);
-        if begins_word
-            && matches!(
-                words,
-                (b'o', [b'n' | b'N', ..])
-                    | (b'h', [b'r' | b'R', ..])
-                    | (b's', [b't' | b'T', b'y' | b'Y', ..])
-            )
-        {
-            return true;
+/// Whether a word begins as the names of event handlers, `style` and `href` do.
+fn has_active_word(text: &str) -> bool {
+    const BEGINNINGS: [&str; 3] = ["on", "sty", "hr"];
+
+    for word in text.split(|character: char| !character.is_ascii_alphabetic()) {
+        for beginning in BEGINNINGS {
+            let start = word.get(..beginning.len());
+            if start.is_some_and(|start| start.eq_ignore_ascii_case(beginning)) {
+                return true;
+            }
         }
-        (begins_word, text) = (!first.is_ascii_alphabetic(), rest);
     }
     false
 }

@@ -14,7 +14,7 @@ use thiserror::Error;
 
 use crate::TABLES;
 use crate::answer::Answer;
-use crate::text::format::seconds;
+use crate::text::format::{NumberFormat, seconds};
 use crate::text::grid::Grid;
 use crate::text::part::Part;
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
@@ -32,7 +32,7 @@ const SCRIPT: &str = include_str!("charts.js");
 /// The source expressions that the Content Security Policy of the page permits for its style and
 /// its script. A page that shows it in a frame must permit them, too.
 pub fn page_sources() -> [String; 2] {
-    [STYLE, SCRIPT].map(csp_hash)
+    [csp_hash(STYLE), csp_hash(SCRIPT)]
 }
 
 /// An error in `run.json` that prevents the page from being generated.
@@ -60,7 +60,7 @@ pub struct PageContent {
     pictures: BTreeMap<String, String>,
 }
 
-/// A case of the run.
+/// How much of a case was simulated.
 #[derive(Debug, Deserialize)]
 struct CaseInfo {
     trials: u64,
@@ -83,59 +83,21 @@ impl PageContent {
         })
     }
 
-    /// The page.
+    /// The whole page in UTF-8, with its style, its script and its pictures.
     pub fn to_html(&self) -> Vec<u8> {
-        let heading = if self.title.is_empty() {
-            &self.scenario
-        } else {
-            &self.title
-        };
         let [style, script] = page_sources();
         let policy = format!(
             "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri \
              'none'; form-action 'none'"
         );
-        let (first, others) = match self.parts.split_first() {
-            Some((first, others)) if self.answer.is_none() => (Some(first), others),
-            _ => (None, &self.parts[..]),
-        };
+
         let document = html! {
             (DOCTYPE)
             html lang="en" {
-                (head(&format!("{heading} · edgelag"), &policy, STYLE))
+                (head(&format!("{} · edgelag", self.heading()), &policy, STYLE))
                 body {
-                    main {
-                        h1 dir="auto" { (heading) }
-                        @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
-                        @if let Some(stored) = &self.answer { (answer::answer(stored)) }
-                        @if let Some(first) = first { section #answer {
-                            @if !first.title.is_empty() { h2 dir="auto" { (first.title) } }
-                            (content(first, &self.pictures))
-                        } }
-                        @if !self.warnings.is_empty() {
-                            div .notice {
-                                b { "Read this before you trust the results" }
-                                ul {
-                                    @for text in &self.warnings {
-                                        li dir="auto" { (with_code(text)) }
-                                    }
-                                }
-                            }
-                        }
-                        @for part in others {
-                            details open[part.is_open] {
-                                summary { (part.title) }
-                                (content(part, &self.pictures))
-                            }
-                        }
-                        (self.run())
-                    }
-                    template { p .tools {
-                        button disabled { "Zoom out" }
-                        button { "Zoom in" }
-                        "Point for values. Click a colour to select it."
-                    } }
-                    div #pointed hidden dir="auto" {}
+                    (self.main())
+                    (chart_controls())
                     script { (PreEscaped(SCRIPT)) }
                 }
             }
@@ -143,32 +105,55 @@ impl PageContent {
         document.into_string().into_bytes()
     }
 
-    /// What was run, and the files with all numbers.
-    fn run(&self) -> Markup {
-        let range = |of: fn(&CaseInfo) -> f64, write: fn(f64) -> String| {
-            let values = || self.cases.iter().map(of);
-            let [least, most] = [
-                values().fold(f64::INFINITY, f64::min),
-                values().fold(0.0, f64::max),
-            ]
-            .map(write);
-            if least == most {
-                most
-            } else {
-                format!("{least} to {most}")
-            }
+    fn heading(&self) -> &str {
+        if self.title.is_empty() {
+            &self.scenario
+        } else {
+            &self.title
+        }
+    }
+
+    fn main(&self) -> Markup {
+        let mut parts = self.parts.iter();
+        let answer = match &self.answer {
+            Some(stored) => Some(answer::answer(stored)),
+            None => parts.next().map(|first| self.part_as_answer(first)),
         };
+
+        html! {
+            main {
+                h1 dir="auto" { (self.heading()) }
+                @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
+                @if let Some(answer) = answer { (answer) }
+                @if !self.warnings.is_empty() { (notice(&self.warnings)) }
+                @for part in parts {
+                    details open[part.is_open] {
+                        summary { (part.title) }
+                        (content(part, &self.pictures))
+                    }
+                }
+                (self.footer())
+            }
+        }
+    }
+
+    fn part_as_answer(&self, part: &Part) -> Markup {
+        html! {
+            section #answer {
+                @if !part.title.is_empty() { h2 dir="auto" { (part.title) } }
+                (content(part, &self.pictures))
+            }
+        }
+    }
+
+    /// What was run, and the files with all numbers.
+    fn footer(&self) -> Markup {
         html! {
             footer {
                 @if !self.cases.is_empty() {
                     p {
                         @if let Some(seed) = self.seed { "Seed " (seed) " · " }
-                        (range(|case| case.trials as f64, |count| count.to_string())) " trials of "
-                        (range(|case| case.horizon_s, seconds)) ", including "
-                        (range(|case| case.warmup_s, seconds))
-                        " of warm-up · "
-                        (range(|case| case.locations as f64, |count| count.to_string()))
-                        " locations"
+                        (self.extent_of_run())
                     }
                 }
                 p { "Repeat it: " code { (self.command) } }
@@ -184,6 +169,57 @@ impl PageContent {
                 }
             }
         }
+    }
+
+    /// `10 trials of 10 min, including 60 s of warm-up · 3 to 12 locations`.
+    fn extent_of_run(&self) -> String {
+        let count: NumberFormat = |count| count.to_string();
+        let trials = self.range_over_cases(|case| case.trials as f64, count);
+        let horizon = self.range_over_cases(|case| case.horizon_s, seconds);
+        let warmup = self.range_over_cases(|case| case.warmup_s, seconds);
+        let locations = self.range_over_cases(|case| case.locations as f64, count);
+
+        format!(
+            "{trials} trials of {horizon}, including {warmup} of warm-up · {locations} locations"
+        )
+    }
+
+    /// `3 to 12`, or a single value if the cases agree.
+    fn range_over_cases(&self, value: fn(&CaseInfo) -> f64, format: NumberFormat) -> String {
+        let values = self.cases.iter().map(value);
+        let least = format(values.clone().fold(f64::INFINITY, f64::min));
+        let most = format(values.fold(0.0, f64::max));
+
+        if least == most {
+            most
+        } else {
+            format!("{least} to {most}")
+        }
+    }
+}
+
+fn notice(warnings: &[String]) -> Markup {
+    html! {
+        div .notice {
+            b { "Read this before you trust the results" }
+            ul {
+                @for warning in warnings { li dir="auto" { (with_code(warning)) } }
+            }
+        }
+    }
+}
+
+/// What the script needs for charts: the buttons that it copies to each, and the tooltip.
+fn chart_controls() -> Markup {
+    html! {
+        template {
+            p .tools {
+                button disabled { "Zoom out" }
+                button { "Zoom in" }
+                "Point for values. Click a colour to select it."
+            }
+        }
+        div #pointed hidden dir="auto" {}
     }
 }
 
@@ -207,10 +243,10 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
     }
 }
 
-fn table(Grid { rows, .. }: &Grid) -> Markup {
-    let (headings, rows) = rows
-        .split_first()
-        .map_or((&[][..], &[][..]), |(first, rows)| (&first[..], rows));
+fn table(grid: &Grid) -> Markup {
+    let mut rows = grid.rows.iter();
+    let headings = rows.next().map(Vec::as_slice).unwrap_or_default();
+
     html! {
         div .scroll tabindex="0" role="region" aria-label="Table" {
             table {
@@ -233,8 +269,8 @@ fn table(Grid { rows, .. }: &Grid) -> Markup {
 /// A text whose parts in backticks are code.
 pub(crate) fn with_code(text: &str) -> Markup {
     html! {
-        @for (at, part) in text.split('`').enumerate() {
-            @if at % 2 == 1 { code { (part) } } @else { (part) }
+        @for (backticks_before, piece) in text.split('`').enumerate() {
+            @if backticks_before % 2 == 1 { code { (piece) } } @else { (piece) }
         }
     }
 }

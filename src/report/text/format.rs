@@ -5,88 +5,81 @@ use edgelag_core::base::words::format_trimmed;
 use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_core::stats::Estimate;
 
+/// Turns a value into text, with its unit if it has one.
+pub(crate) type NumberFormat = fn(f64) -> String;
+
 /// For CSV: nine significant digits, `.` as decimal point, no exponent, independent of the locale.
 pub(crate) fn csv_number(value: f64) -> String {
-    rounded(value, 9)
+    csv_rounded(value, 9)
 }
 
 /// For CSV: six significant digits, for large tables of less precise values.
 pub(crate) fn csv_number_short(value: f64) -> String {
-    rounded(value, 6)
+    csv_rounded(value, 6)
 }
 
-/// For CSV: the ends of an interval; empty cells without one.
-pub(crate) fn csv_interval(
-    interval: Option<(f64, f64)>,
-    format_value: fn(f64) -> String,
-) -> [String; 2] {
-    interval.map_or_else(Default::default, |(lo, hi)| [lo, hi].map(format_value))
+/// For CSV: seconds with nanosecond precision, for exact bounds of cumulative counts.
+pub(crate) fn csv_instant(seconds: f64) -> String {
+    ((seconds * 1e9).round() / 1e9).to_string()
 }
 
-/// For CSV: the value of an estimate, its unit, its interval, and the numbers of trials and items
-/// behind it.
-pub(crate) fn csv_estimate(
-    estimate: &Estimate,
-    unit: Option<MetricUnit>,
-    format: fn(f64) -> String,
-) -> Vec<String> {
-    let (value, [lo, hi]) = (
-        format(estimate.value),
-        csv_interval(estimate.interval, format),
-    );
-    let (trials, n) = (estimate.trials.to_string(), estimate.n.to_string());
-    match unit {
-        Some(unit) => vec![value, unit.name().to_owned(), lo, hi, trials, n],
-        None => vec![value, lo, hi, trials, n],
+/// For CSV: a name from the scenario, escaped so that spreadsheets do not run it as a formula.
+pub(crate) fn csv_text(name: &str) -> String {
+    if name.starts_with(['=', '+', '-', '@', '\t', '\r', '\'']) {
+        format!("'{name}")
+    } else {
+        name.to_owned()
     }
-}
-
-/// Seconds with nanosecond precision, for exact bounds of cumulative counts.
-pub(crate) fn instant(value: f64) -> String {
-    ((value * 1e9).round() / 1e9).to_string()
 }
 
 /// Rounds, but keeps enough digits that a share just below 1 does not become 1.
-fn rounded(value: f64, digits: usize) -> String {
+fn csv_rounded(value: f64, digits: usize) -> String {
+    const DIGITS_NEAR_ONE: usize = 12;
+
+    // Many values are small counts, which need no rounding.
     if value.abs() < 1e6 && value.fract() == 0.0 {
         return value.to_string();
     }
-    let round_to = |digits: usize| -> f64 {
-        format!("{value:.0$e}", digits - 1)
-            .parse()
-            .expect("a formatted float can be parsed")
-    };
-    let rounded = round_to(digits);
+
+    let mut rounded = round_to_significant(value, digits);
     if rounded == 1.0 {
-        round_to(12).to_string()
-    } else {
-        rounded.to_string()
+        rounded = round_to_significant(value, DIGITS_NEAR_ONE);
     }
+    rounded.to_string()
+}
+
+fn round_to_significant(value: f64, digits: usize) -> f64 {
+    let decimals = digits - 1;
+    format!("{value:.decimals$e}")
+        .parse()
+        .expect("a formatted float can be parsed")
 }
 
 /// A time with a suitable unit and three digits: `1.23 ms`.
 pub(crate) fn seconds(value: f64) -> String {
+    const MINUTE: f64 = 60.0;
+    const HOUR: f64 = 60.0 * MINUTE;
+    const DAY: f64 = 24.0 * HOUR;
+
     match value.abs() {
         0.0 => "0 s".to_owned(),
         f64::INFINITY => "beyond the horizon".to_owned(),
-        v if v < 1e-3 => format!("{} µs", short(value * 1e6)),
-        v if v < 1.0 => format!("{} ms", three_digits(value * 1e3)),
-        v if v < 120.0 => format!("{} s", three_digits(value)),
-        v if v < 7_200.0 => format!("{} min", three_digits(value / 60.0)),
-        v if v < 172_800.0 => format!("{} h", three_digits(value / 3_600.0)),
-        _ => format!("{} days", three_digits(value / 86_400.0)),
+        time if time < 1e-3 => format!("{} µs", short(value * 1e6)),
+        time if time < 1.0 => format!("{} ms", three_digits(value * 1e3)),
+        time if time < 2.0 * MINUTE => format!("{} s", three_digits(value)),
+        time if time < 2.0 * HOUR => format!("{} min", three_digits(value / MINUTE)),
+        time if time < 2.0 * DAY => format!("{} h", three_digits(value / HOUR)),
+        _ => format!("{} days", three_digits(value / DAY)),
     }
 }
 
 /// A share in percent with three digits; just below 100 %, with two digits of the difference.
-pub(crate) fn percent(value: f64) -> String {
-    match value {
-        v if v > 0.999 && v < 1.0 => {
-            let decimals = 1 - log10((1.0 - v) * 100.0).floor() as i32;
-            format!("{} %", format_trimmed(v * 100.0, decimals as usize))
-        }
-        v => format!("{} %", short(v * 100.0)),
+pub(crate) fn percent(share: f64) -> String {
+    if share > 0.999 && share < 1.0 {
+        let decimals = 1 - decimal_exponent((1.0 - share) * 100.0);
+        return format!("{} %", format_trimmed(share * 100.0, decimals as usize));
     }
+    format!("{} %", short(share * 100.0))
 }
 
 /// A difference of shares in percentage points with three digits.
@@ -98,13 +91,14 @@ pub(crate) fn percentage_points(value: f64) -> String {
 pub(crate) fn short(value: f64) -> String {
     match value.abs() {
         0.0 => "0".to_owned(),
-        v if v < 9.95e-5 => format!("{value:.1e}"),
-        v if v < 1e-3 => format_trimmed(value, 5),
+        // Larger values round to 0.0001, which needs no exponent.
+        size if size < 9.95e-5 => format!("{value:.1e}"),
+        size if size < 1e-3 => format_trimmed(value, 5),
         _ => three_digits(value),
     }
 }
 
-/// An amount of money.
+/// An amount of money: `1,250 USD`.
 pub(crate) fn dollars(value: f64) -> String {
     format!("{} USD", amount(value))
 }
@@ -118,16 +112,17 @@ pub(crate) fn amount(value: f64) -> String {
     }
 }
 
-/// Formats a whole number with thousands separators.
+/// Rounds to a whole number: `-151,609`.
 pub(crate) fn with_thousands_separators(value: f64) -> String {
+    let mut text = String::new();
+    if value < 0.0 {
+        text.push('-');
+    }
+
     let digits = format!("{:.0}", value.abs());
-    let mut text = if value < 0.0 {
-        "-".to_owned()
-    } else {
-        String::new()
-    };
-    for (at, digit) in digits.chars().enumerate() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
+    for (position, digit) in digits.chars().enumerate() {
+        let remaining = digits.len() - position;
+        if position > 0 && remaining.is_multiple_of(3) {
             text.push(',');
         }
         text.push(digit);
@@ -135,7 +130,7 @@ pub(crate) fn with_thousands_separators(value: f64) -> String {
     text
 }
 
-/// A rate per second with three digits.
+/// A rate with three digits: `21.8 /s`.
 pub(crate) fn per_second(value: f64) -> String {
     format!("{} /s", short(value))
 }
@@ -143,15 +138,26 @@ pub(crate) fn per_second(value: f64) -> String {
 /// A number of bytes with a suitable unit and three digits: `1.5 MB`.
 pub(crate) fn bytes(value: f64) -> String {
     match value {
-        v if v < 1e3 => format!("{} B", short(v)),
-        v if v < 1e6 => format!("{} kB", three_digits(v / 1e3)),
-        v if v < 1e9 => format!("{} MB", three_digits(v / 1e6)),
-        v => format!("{} GB", three_digits(v / 1e9)),
+        size if size < 1e3 => format!("{} B", short(value)),
+        size if size < 1e6 => format!("{} kB", three_digits(value / 1e3)),
+        size if size < 1e9 => format!("{} MB", three_digits(value / 1e6)),
+        _ => format!("{} GB", three_digits(value / 1e9)),
     }
 }
 
-/// The text format of a metric of `summary.csv`.
-pub(crate) fn formatter(unit: MetricUnit, stat: Stat) -> fn(f64) -> String {
+/// At least three significant digits, but at most six decimals.
+fn three_digits(value: f64) -> String {
+    let decimals = 2 - decimal_exponent(value.abs().max(1e-9));
+    format_trimmed(value, decimals.clamp(0, 6) as usize)
+}
+
+/// The power of ten of the first digit of a positive number: 2 for 345, −2 for 0.03.
+fn decimal_exponent(value: f64) -> i32 {
+    log10(value).floor() as i32
+}
+
+/// The format in which people read a statistic of a metric with this unit.
+pub(crate) fn formatter(unit: MetricUnit, stat: Stat) -> NumberFormat {
     match unit {
         MetricUnit::Seconds => seconds,
         MetricUnit::Number if stat == Stat::Rate => percent,
@@ -163,100 +169,96 @@ pub(crate) fn formatter(unit: MetricUnit, stat: Stat) -> fn(f64) -> String {
     }
 }
 
+/// An estimate with its interval, in the unit that fits, for people: `12.3 ± 0.4 ms`.
+pub fn with_unit(estimate: &Estimate, unit: MetricUnit, stat: Stat) -> String {
+    format_estimate(estimate, formatter(unit, stat))
+}
+
 /// A value with its confidence interval: the half-width if it is symmetric, otherwise both ends, or
 /// the single bound of a share of 0 or 1.
-pub(crate) fn format_estimate(estimate: &Estimate, format_value: fn(f64) -> String) -> String {
-    let value = format_value(estimate.value);
-    let Some((lo, hi)) = estimate.interval else {
-        return value;
+pub(crate) fn format_estimate(estimate: &Estimate, format_value: NumberFormat) -> String {
+    let value = estimate.value;
+    let text = format_value(value);
+    let Some((low, high)) = estimate.interval else {
+        return text;
     };
+
     if estimate.is_lower_bound() {
-        return format!("at least {value}");
+        return format!("at least {text}");
     }
-    if hi.is_infinite() {
-        return format!("{value} (> {})", format_value(lo));
+    if high.is_infinite() {
+        return format!("{text} (> {})", format_value(low));
     }
-    let rounding = 1e-12 * estimate.value.abs();
-    let ignore_rounding = |distance: f64| if distance > rounding { distance } else { 0.0 };
-    match (
-        ignore_rounding(estimate.value - lo),
-        ignore_rounding(hi - estimate.value),
-    ) {
-        (0.0, 0.0) => value,
-        (0.0, _) if estimate.value == 0.0 => format!("0 (< {})", format_value(hi)),
-        (_, 0.0) if estimate.value == 1.0 => {
-            format!("{value} (> {})", format_value(round_down_below_one(lo)))
-        }
-        (below, above) if !is_symmetric(estimate.value, (lo, hi), (below, above)) => {
-            format!("{value} ({} to {})", format_value(lo), format_value(hi))
-        }
-        (below, above) => {
-            join_with_common_unit(&value, &format_value(above.max(below)), |value, half| {
-                format!("{value} ± {half}")
-            })
-        }
+
+    let below = margin(value - low, value);
+    let above = margin(high - value, value);
+    if below == 0.0 && above == 0.0 {
+        return text;
+    }
+    if value == 0.0 && below == 0.0 {
+        return format!("0 (< {})", format_value(high));
+    }
+    if value == 1.0 && above == 0.0 {
+        return format!("{text} (> {})", format_value(round_down_below_one(low)));
+    }
+
+    // With `±`, the wider margin stands for both. They may differ a little, but it must not reach
+    // below 0 or above 1 if the interval does not.
+    let wider = below.max(above);
+    let is_symmetric = wider <= 1.5 * below.min(above);
+    let leaves_range = (low >= 0.0 && value < wider) || (high <= 1.0 && value + wider > 1.0);
+    if is_symmetric && !leaves_range {
+        plus_minus(&text, &format_value(wider))
+    } else {
+        format!("{text} ({} to {})", format_value(low), format_value(high))
     }
 }
 
-/// Whether `±` describes the interval. Its sides may differ a little, but the wider one on both
-/// sides must not reach below 0 or above 1 if the interval does not.
-fn is_symmetric(value: f64, (lo, hi): (f64, f64), (below, above): (f64, f64)) -> bool {
-    let (narrow, wide) = (below.min(above), below.max(above));
-    let leaves_range = (lo >= 0.0 && value < wide) || (hi <= 1.0 && value + wide > 1.0);
-    wide <= 1.5 * narrow && !leaves_range
+/// The distance from a value to an end of its interval; 0 if it is only an error of rounding.
+fn margin(distance: f64, value: f64) -> f64 {
+    const RELATIVE_ERROR: f64 = 1e-12;
+
+    if distance > RELATIVE_ERROR * value.abs() {
+        distance
+    } else {
+        0.0
+    }
 }
 
 /// A lower bound just below 1, rounded down to one digit of its distance from 1: 99.9916 % becomes
 /// 99.991 %.
 fn round_down_below_one(bound: f64) -> f64 {
+    /// Keeps a distance that already has one digit from being rounded up by its binary error.
+    const SLACK: f64 = 1e-6;
+
     let distance = 1.0 - bound;
-    if !(0.0..0.001).contains(&distance) || distance == 0.0 {
+    let is_just_below_one = distance > 0.0 && distance < 0.001;
+    if !is_just_below_one {
         return bound;
     }
-    let digit = power_of_ten(log10(distance).floor() as i32);
-    1.0 - (distance / digit - 1e-6).ceil() * digit
+
+    let step = power_of_ten(decimal_exponent(distance));
+    1.0 - (distance / step - SLACK).ceil() * step
 }
 
-/// Joins two quantities and omits the first unit if both have the same.
-fn join_with_common_unit(a: &str, b: &str, join: fn(&str, &str) -> String) -> String {
-    match (a.rsplit_once(' '), b.rsplit_once(' ')) {
-        (Some((a, unit)), Some((b, other))) if unit == other => format!("{} {unit}", join(a, b)),
-        _ => join(a, b),
+/// Writes a unit that both quantities have only once: `12 ± 1 ms`, but `1.2 s ± 30 ms`.
+fn plus_minus(value: &str, margin: &str) -> String {
+    if let Some((number, unit)) = value.rsplit_once(' ')
+        && let Some((_, unit_of_margin)) = margin.rsplit_once(' ')
+        && unit == unit_of_margin
+    {
+        return format!("{number} ± {margin}");
     }
+    format!("{value} ± {margin}")
 }
 
-fn three_digits(value: f64) -> String {
-    format_trimmed(
-        value,
-        (2 - log10(value.abs().max(1e-9)).floor() as i32).clamp(0, 6) as usize,
-    )
-}
-
-/// An estimate with its interval, in the unit that fits, for people.
-pub fn with_unit(estimate: &Estimate, unit: MetricUnit, stat: Stat) -> String {
-    format_estimate(estimate, formatter(unit, stat))
-}
-
-/// A name from the scenario, escaped so that spreadsheets do not run it as a formula.
-pub(crate) fn csv_text(name: &str) -> String {
-    if matches!(
-        name.as_bytes(),
-        [b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b'\'', ..]
-    ) {
-        format!("'{name}")
-    } else {
-        name.to_owned()
-    }
-}
-
-/// Two names as one; either may be empty.
+/// Two names as one: `strong · kv`. Either may be empty.
 pub(crate) fn join_names(name: &str, detail: &str) -> String {
-    let separator = if name.is_empty() || detail.is_empty() {
-        ""
+    if name.is_empty() || detail.is_empty() {
+        format!("{name}{detail}")
     } else {
-        " · "
-    };
-    format!("{name}{separator}{detail}")
+        format!("{name} · {detail}")
+    }
 }
 
 /// The text with a capital first letter.
@@ -340,19 +342,14 @@ mod tests {
             };
             let value = value.parse().expect("a value is a number");
             let interval = lo.parse().ok().zip(hi.parse().ok());
-            assert_eq!(
-                format_estimate(
-                    &Estimate {
-                        value,
-                        interval,
-                        trials: 2,
-                        n: 2
-                    },
-                    format_value
-                ),
-                text,
-                "{line}"
-            );
+            let estimate = Estimate {
+                value,
+                interval,
+                trials: 2,
+                n: 2,
+            };
+
+            assert_eq!(format_estimate(&estimate, format_value), text, "{line}");
         }
     }
 }

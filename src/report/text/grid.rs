@@ -1,5 +1,7 @@
 //! A small table for people: aligned columns for a terminal, or Markdown.
 
+use std::ops::Range;
+
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthStr;
@@ -49,122 +51,139 @@ impl Grid {
         }
     }
 
-    /// Whether the table fits a terminal of this width.
-    pub(crate) fn fits(&self, width: usize) -> bool {
-        total_width(&self.widths()) <= width
-    }
-
     /// All columns as text. Those that do not fit side by side follow below, again with the names
     /// of the rows.
     pub(crate) fn into_blocks(mut self, width: usize) -> String {
-        let longest = (width - GAP.len()) / 2;
-        let headings = self.rows.first_mut().into_iter().flatten();
-        headings.for_each(|heading| heading.text = shorten(&heading.text, longest));
-        let names = self.rows.iter_mut().filter_map(|row| row.first_mut());
-        names.for_each(|name| name.text = shorten(&name.text, longest));
+        self.shorten_labels((width - GAP.len()) / 2);
         if !self.fits(width) {
-            self = self.with_narrow_headings();
+            self.wrap_headings();
         }
-        let widths = self.widths();
-        let (mut blocks, mut first) = (Vec::new(), 1);
-        while first < widths.len() {
-            let fits =
-                |last: &usize| total_width(&widths[first..=*last]) + widths[0] + GAP.len() <= width;
-            let count = (first..widths.len()).take_while(fits).count().max(1);
-            let part = |row: &Vec<Cell>| [&row[..1], &row[first..first + count]].concat();
-            blocks.push(
-                Grid {
-                    rows: self.rows.iter().map(part).collect(),
-                    ..self
-                }
-                .to_text(),
-            );
-            first += count;
+
+        let widths = self.column_widths();
+        let mut blocks = Vec::new();
+        let mut start = 1;
+        while start < widths.len() {
+            let end = end_of_block(&widths, start, width);
+            blocks.push(self.names_and_columns(start..end).to_text());
+            start = end;
         }
         blocks.join("\n\n")
     }
 
-    /// Writes headings that are wider than their column on two lines, except that of the names.
-    pub(crate) fn with_narrow_headings(mut self) -> Grid {
-        let Some((headings, rows)) = self.rows.split_first() else {
-            return self;
-        };
-        let split = |(at, heading): (usize, &Cell)| {
-            let widest = rows
-                .iter()
-                .map(|row| row[at].text.width())
-                .max()
-                .unwrap_or(0);
-            let is_wide = at > 0 && heading.text.width() > widest;
-            let (upper, lower) = heading.text.rsplit_once(' ').filter(|_| is_wide)?;
-            Some([upper, lower].map(Cell::from))
-        };
-        let split_headings = headings.iter().enumerate().map(|(at, heading)| {
-            split((at, heading)).unwrap_or_else(|| [Cell::default(), heading.clone()])
-        });
-        let (upper, lower): (Vec<Cell>, Vec<Cell>) =
-            split_headings.map(|[upper, lower]| (upper, lower)).unzip();
-        if upper.iter().all(|cell| cell.text.is_empty()) {
-            return self;
+    /// A Markdown table, with the names on the left and all other columns aligned to the right.
+    pub(crate) fn to_markdown(&self) -> String {
+        let mut lines = Vec::new();
+        for row in &self.rows {
+            let mut cells = row.iter().map(|cell| escape_markdown(&cell.text));
+            lines.push(format!("| {} |", cells.join(" | ")));
         }
-        self.rows.splice(..1, [upper, lower]);
-        Grid {
-            heading_rows: 2,
-            ..self
-        }
-    }
 
-    /// The width of each column.
-    fn widths(&self) -> Vec<usize> {
-        let columns = 0..self.rows.first().map_or(0, Vec::len);
-        columns
-            .map(|at| {
-                self.rows
-                    .iter()
-                    .map(|row| row[at].text.width())
-                    .max()
-                    .unwrap_or(0)
-            })
-            .collect()
+        let value_columns = self.column_count().saturating_sub(1);
+        let alignments = format!("|---|{}", "---:|".repeat(value_columns));
+        lines.insert(lines.len().min(1), alignments);
+        lines.join("\n")
     }
 
     /// Aligned columns, with a line below the header.
     fn to_text(&self) -> String {
-        let widths = self.widths();
-        let format_row = |row: &Vec<Cell>| {
-            let mut cells = Vec::new();
-            for (Cell { text }, width) in row.iter().zip(&widths) {
-                let padding = " ".repeat(width - text.width());
-                if cells.is_empty() {
-                    cells.push(format!("{text}{padding}"));
-                } else {
-                    cells.push(format!("{padding}{text}"));
-                }
-            }
-            cells.join(GAP).trim_end().to_owned()
-        };
-        let mut lines: Vec<String> = self.rows.iter().map(format_row).collect();
-        lines.insert(
-            self.heading_rows.min(lines.len()),
-            "─".repeat(total_width(&widths)),
-        );
+        let widths = self.column_widths();
+        let mut lines: Vec<String> = self.rows.iter().map(|row| aligned(row, &widths)).collect();
+
+        let rule = "─".repeat(total_width(&widths));
+        lines.insert(lines.len().min(self.heading_rows), rule);
         lines.join("\n")
     }
 
-    /// A Markdown table.
-    pub(crate) fn to_markdown(&self) -> String {
-        let format_row = |row: &Vec<Cell>| {
-            let mut cells = row.iter().map(|cell| escape_markdown(&cell.text));
-            format!("| {} |", cells.join(" | "))
-        };
-        let mut lines: Vec<String> = self.rows.iter().map(format_row).collect();
-        let columns = self.rows.first().map_or(0, Vec::len);
-        lines.insert(
-            1.min(lines.len()),
-            format!("|---|{}", "---:|".repeat(columns.saturating_sub(1))),
-        );
-        lines.join("\n")
+    fn fits(&self, width: usize) -> bool {
+        total_width(&self.column_widths()) <= width
     }
+
+    fn column_count(&self) -> usize {
+        self.rows.first().map_or(0, Vec::len)
+    }
+
+    fn column_widths(&self) -> Vec<usize> {
+        (0..self.column_count())
+            .map(|column| column_width(&self.rows, column))
+            .collect()
+    }
+
+    /// Shortens the headings and the names of the rows, but never a value.
+    fn shorten_labels(&mut self, max_length: usize) {
+        for heading in self.rows.first_mut().into_iter().flatten() {
+            heading.text = shorten(&heading.text, max_length);
+        }
+        for name in self.rows.iter_mut().filter_map(|row| row.first_mut()) {
+            name.text = shorten(&name.text, max_length);
+        }
+    }
+
+    /// Writes headings that are wider than their column on two lines, except that of the names.
+    fn wrap_headings(&mut self) {
+        let Some((headings, body)) = self.rows.split_first() else {
+            return;
+        };
+
+        let mut upper = vec![Cell::default(); headings.len()];
+        let mut lower = headings.clone();
+        for (column, heading) in headings.iter().enumerate().skip(1) {
+            if heading.text.width() > column_width(body, column)
+                && let Some((beginning, last_word)) = heading.text.rsplit_once(' ')
+            {
+                upper[column] = beginning.into();
+                lower[column] = last_word.into();
+            }
+        }
+
+        if upper.iter().any(|cell| !cell.text.is_empty()) {
+            self.rows[0] = lower;
+            self.rows.insert(0, upper);
+            self.heading_rows = 2;
+        }
+    }
+
+    /// A table with only the names of the rows and these columns.
+    fn names_and_columns(&self, columns: Range<usize>) -> Grid {
+        let rows = self.rows.iter();
+        Grid {
+            rows: rows
+                .map(|row| [&row[..1], &row[columns.clone()]].concat())
+                .collect(),
+            heading_rows: self.heading_rows,
+        }
+    }
+}
+
+/// The first column after `start` that no longer fits beside the names of the rows. A block has at
+/// least one column, however wide.
+fn end_of_block(widths: &[usize], start: usize, max_width: usize) -> usize {
+    let names = widths[0] + GAP.len();
+
+    let mut end = start + 1;
+    while end < widths.len() && names + total_width(&widths[start..=end]) <= max_width {
+        end += 1;
+    }
+    end
+}
+
+/// A row with its name on the left, and its values aligned to the right.
+fn aligned(row: &[Cell], widths: &[usize]) -> String {
+    let mut line = String::new();
+    for (column, (Cell { text }, width)) in row.iter().zip(widths).enumerate() {
+        // The padding of `format!` counts characters, not their width on the screen.
+        let padding = " ".repeat(width - text.width());
+        if column == 0 {
+            line += &format!("{text}{padding}");
+        } else {
+            line += &format!("{GAP}{padding}{text}");
+        }
+    }
+    line.trim_end().to_owned()
+}
+
+fn column_width(rows: &[Vec<Cell>], column: usize) -> usize {
+    let widths = rows.iter().map(|row| row[column].text.width());
+    widths.max().unwrap_or(0)
 }
 
 /// The width of columns with gaps between them.
@@ -172,26 +191,31 @@ fn total_width(columns: &[usize]) -> usize {
     columns.iter().sum::<usize>() + GAP.len() * columns.len().saturating_sub(1)
 }
 
-/// The beginning and the end of a longer name.
+/// Replaces the middle of a name with `…` if it has more than `max_length` characters.
 pub(crate) fn shorten(name: &str, max_length: usize) -> String {
     let length = name.chars().count();
     if length <= max_length {
         return name.to_owned();
     }
+
     let half = max_length / 2;
-    let beginning = name.chars().take(half);
-    beginning
-        .chain(['…'])
-        .chain(name.chars().skip(length - half + 1))
-        .collect()
+    let beginning: String = name.chars().take(half).collect();
+    let end: String = name.chars().skip(length - half + 1).collect();
+    format!("{beginning}…{end}")
 }
 
 /// Escapes the characters that Markdown and HTML interpret.
 pub(crate) fn escape_markdown(text: &str) -> String {
-    let is_special = |c: char| "\\`*_[]<>|#~&".contains(c);
-    text.chars()
-        .flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c]))
-        .collect()
+    const SPECIAL: &str = "\\`*_[]<>|#~&";
+
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        if SPECIAL.contains(character) {
+            escaped.push('\\');
+        }
+        escaped.push(character);
+    }
+    escaped
 }
 
 #[cfg(test)]

@@ -1,5 +1,9 @@
 //! Quotes words for a command line.
 
+use itertools::Itertools;
+
+use edgelag_scenario::Scenario;
+
 /// Quotes a word if it contains characters that a shell interprets.
 ///
 /// # Panics
@@ -16,18 +20,17 @@ pub fn shell_quote(word: &str) -> String {
 }
 
 /// The options for the seed and the number of trials, where all cases have the same.
-pub fn seed_and_trials(scenario: &edgelag_scenario::Scenario) -> Vec<String> {
-    let common = |field: fn(&edgelag_core::case::Case) -> u64| {
-        let first = field(scenario.cases.first()?);
-        scenario
-            .cases
-            .iter()
-            .all(|case| field(case) == first)
-            .then_some(first)
-    };
-    let seed = common(|case| case.seed).map(|seed| format!("--seed {seed}"));
-    let trials = common(|case| u64::from(case.trials)).map(|trials| format!("--trials {trials}"));
-    seed.into_iter().chain(trials).collect()
+pub fn seed_and_trials(scenario: &Scenario) -> Vec<String> {
+    let cases = &scenario.cases;
+
+    let mut options = Vec::new();
+    if let Ok(seed) = cases.iter().map(|case| case.seed).all_equal_value() {
+        options.push(format!("--seed {seed}"));
+    }
+    if let Ok(trials) = cases.iter().map(|case| case.trials).all_equal_value() {
+        options.push(format!("--trials {trials}"));
+    }
+    options
 }
 
 #[cfg(test)]

@@ -2,51 +2,27 @@
 //! differences, and all values.
 
 mod causes;
+mod groups;
 
 use serde_json::json;
 
 use crate::charts::engine::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
 use crate::charts::{axis, lines};
 use crate::text::format::{format_estimate, formatter, percentage_points};
-use crate::text::grid::Grid;
+use crate::text::grid::{Cell, Grid};
 use crate::text::part::Part;
-use causes::differences;
-use edgelag_core::case::{MetricUnit, Stat};
+use edgelag_core::case::{MetricName, MetricUnit, Stat};
 use edgelag_core::dist::PercentileKey;
-use edgelag_experiment::{Conformity, Observation, Validated, overall_validation};
+use edgelag_experiment::{Conformity, Validated, overall_validation};
+pub use groups::measured_name;
+use groups::{Group, groups};
 
 /// The sentences and the table of a comparison with measurements.
 pub fn validation(title: &str, values: &[Validated]) -> Part {
-    let mut rows = vec![
-        ["", "measured", "predicted", "difference"]
-            .map(Into::into)
-            .to_vec(),
-    ];
-    rows.extend(values.iter().map(|value| {
-        let format = formatter(value.unit, Stat::Rate);
-        let (measured, predicted) = (value.measured.estimate, value.predicted);
-        let difference = match value.unit {
-            MetricUnit::Number => percentage_points(predicted.value - measured.value),
-            _ if measured.value == 0.0 => format(predicted.value),
-            _ if predicted.value > 10.0 * measured.value => {
-                format!("× {:.0}", predicted.value / measured.value)
-            }
-            // An integer has no negative zero.
-            _ => format!(
-                "{:+} %",
-                (100.0 * (predicted.value / measured.value - 1.0)).round() as i64
-            ),
-        };
-        let difference = format!("{difference} {}", value.verdict.symbol());
-        [
-            measured_name(&value.measured),
-            format_estimate(&measured, format),
-            format_estimate(&predicted, format),
-            difference,
-        ]
-        .map(Into::into)
-        .to_vec()
-    }));
+    let headings = ["", "measured", "predicted", "difference"];
+    let mut rows = vec![headings.into_iter().map(Cell::from).collect()];
+    rows.extend(values.iter().map(table_row));
+
     Part {
         title: title.to_owned(),
         lines: sentences(values),
@@ -58,128 +34,132 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
 /// The latencies as an SVG picture, predicted percentiles as lines and measured ones as dots;
 /// `None` without percentiles.
 pub fn validation_chart(title: &str, values: &[Validated]) -> Option<String> {
-    let share = |value: &Validated| match PercentileKey::parse(&value.measured.stat) {
-        Some(PercentileKey::At(share)) if value.measured.metric == "latency" => Some(share),
-        _ => None,
-    };
-    let groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
-    let series = groups
-        .take(Tint::SYSTEMS)
-        .enumerate()
-        .flat_map(|(at, group)| {
-            let Observation {
-                location,
-                operation,
-                ..
-            } = &group[0].measured;
-            let points = |value: fn(&Validated) -> f64| {
-                group
-                    .iter()
-                    .filter_map(|it| Some((value(it), share(it)?)))
-                    .collect::<Vec<_>>()
-            };
-            let of = |name: String, points, shape| Series {
-                name,
-                points,
-                band: Vec::new(),
-                shape,
-                tint: Tint::System(at),
-            };
-            [
-                of(
-                    format!("{location} {operation}"),
-                    points(|it| it.predicted.value),
-                    Shape::Line,
-                ),
-                of(
-                    String::new(),
-                    points(|it| it.measured.estimate.value),
-                    Shape::Points,
-                ),
-            ]
-        });
+    let mut series = Vec::new();
+    for (position, group) in groups(values).into_iter().take(Tint::SYSTEMS).enumerate() {
+        if group.is_of(MetricName::Latency) {
+            series.extend(predicted_and_measured(group, Tint::System(position)));
+        }
+    }
+
+    let x = axis("Latency", Scale::Log, Unit::Seconds);
     let y = axis(
         "Share of operations answered within this latency",
         Scale::Nines,
         Unit::Share,
     );
-    let panel = lines(
-        axis("Latency", Scale::Log, Unit::Seconds),
-        y,
-        series.collect(),
-    )?;
-    let (note, panels) = (
-        "lines: predicted · dots: measured".to_owned(),
-        vec![Panel::Lines(panel)],
-    );
+    let panel = lines(x, y, series)?;
+
     Some(engine::svg(&Figure {
         title: sentences(values).swap_remove(0),
         subtitle: title.to_owned(),
-        note,
-        panels,
+        note: "lines: predicted · dots: measured".to_owned(),
+        panels: vec![Panel::Lines(panel)],
     }))
 }
 
 /// The verdict, its sentences and all values as JSON.
 pub fn validation_json(values: &[Validated]) -> String {
-    let verdict = overall_validation(values);
-    format!(
-        "{:#}\n",
-        json!({ "verdict": verdict, "sentences": sentences(values), "values": values })
-    )
+    let document = json!({
+        "verdict": overall_validation(values),
+        "sentences": sentences(values),
+        "values": values,
+    });
+    format!("{document:#}\n")
 }
 
-/// `AMS read p50`, `SIN hit ratio`.
-pub fn measured_name(
-    Observation {
-        location,
-        operation,
-        metric,
-        stat,
-        ..
-    }: &Observation,
-) -> String {
-    let name = match *metric {
-        "latency" => format!("{location} {operation} {stat}"),
-        "stale_rate" => format!("{location} stale reads"),
-        "t_visibility" => format!("{location} write visible {stat}"),
-        _ => format!(
-            "{location} {} {}",
-            metric.replace('_', " "),
-            stat.replace("rate", "")
-        ),
-    };
-    name.trim().to_owned()
-}
-
+/// The verdict, followed by causes or advice.
 fn sentences(values: &[Validated]) -> Vec<String> {
+    let counts = agreement_counts(values);
+
+    match overall_validation(values) {
+        Conformity::Pass => vec![format!("The simulation fits your measurements: {counts}.")],
+        Conformity::Inconclusive => vec![
+            format!("Too few samples to tell whether the simulation fits: {counts}."),
+            "Measure for longer; if the predicted intervals are wide, add `--trials`.".to_owned(),
+        ],
+        Conformity::Fail => causes::differences(&groups(values)),
+    }
+}
+
+/// `5 values agree, too few samples for 2`.
+fn agreement_counts(values: &[Validated]) -> String {
     let count = |verdict| {
         values
             .iter()
             .filter(|value| value.verdict == verdict)
             .count()
     };
-    let (agree, unclear) = (count(Conformity::Pass), count(Conformity::Inconclusive));
-    let agree = if agree == 1 {
-        "1 value agrees".to_owned()
-    } else {
-        format!("{agree} values agree")
+
+    let mut text = match count(Conformity::Pass) {
+        1 => "1 value agrees".to_owned(),
+        agreeing => format!("{agreeing} values agree"),
     };
-    let rest = if unclear > 0 {
-        format!(", too few samples for {unclear}")
-    } else {
-        String::new()
-    };
-    match overall_validation(values) {
-        Conformity::Pass => {
-            vec![format!(
-                "The simulation fits your measurements: {agree}{rest}."
-            )]
-        }
-        Conformity::Inconclusive => vec![
-            format!("Too few samples to tell whether the simulation fits: {agree}{rest}."),
-            "Measure for longer; if the predicted intervals are wide, add `--trials`.".to_owned(),
-        ],
-        Conformity::Fail => differences(values),
+    let undecided = count(Conformity::Inconclusive);
+    if undecided > 0 {
+        text += &format!(", too few samples for {undecided}");
     }
+    text
+}
+
+fn table_row(value: &Validated) -> Vec<Cell> {
+    let format_value = formatter(value.unit, Stat::Rate);
+    vec![
+        measured_name(&value.measured).into(),
+        format_estimate(&value.measured.estimate, format_value).into(),
+        format_estimate(&value.predicted, format_value).into(),
+        format!("{} {}", difference(value), value.verdict.symbol()).into(),
+    ]
+}
+
+/// How far the prediction is from the measurement: `3 points`, `+12 %` or `× 40`.
+fn difference(value: &Validated) -> String {
+    /// Beyond this ratio, a factor is easier to read than a percentage.
+    const MAX_RATIO_IN_PERCENT: f64 = 10.0;
+
+    let measured = value.measured.estimate.value;
+    let predicted = value.predicted.value;
+    if value.unit == MetricUnit::Number {
+        return percentage_points(predicted - measured);
+    }
+    if measured == 0.0 {
+        return formatter(value.unit, Stat::Rate)(predicted);
+    }
+
+    let ratio = predicted / measured;
+    if predicted > MAX_RATIO_IN_PERCENT * measured {
+        return format!("× {ratio:.0}");
+    }
+
+    // An integer has no negative zero.
+    let percent = (100.0 * (ratio - 1.0)).round() as i64;
+    format!("{percent:+} %")
+}
+
+/// The two series of the percentiles of a latency.
+fn predicted_and_measured(group: Group, tint: Tint) -> [Series; 2] {
+    let mut predicted = Vec::new();
+    let mut measured = Vec::new();
+    for value in group.values {
+        if let Some(PercentileKey::At(share)) = PercentileKey::parse(&value.measured.stat) {
+            predicted.push((value.predicted.value, share));
+            measured.push((value.measured.estimate.value, share));
+        }
+    }
+
+    [
+        Series {
+            name: format!("{} {}", group.location(), group.operation()),
+            points: predicted,
+            band: Vec::new(),
+            shape: Shape::Line,
+            tint,
+        },
+        Series {
+            name: String::new(),
+            points: measured,
+            band: Vec::new(),
+            shape: Shape::Points,
+            tint,
+        },
+    ]
 }

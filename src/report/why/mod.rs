@@ -221,7 +221,7 @@ impl Why<'_> {
                 rows.push(of_all.cells(&case.label, "advice", &advice));
             }
         }
-        csv(TABLE, rows.into_iter())
+        csv(TABLE, rows)
     }
 }
 

@@ -7,7 +7,7 @@ mod command;
 use std::collections::BTreeSet;
 
 use edgelag_measurements::{Finding, History, verify};
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_world::record_trial;
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
@@ -323,7 +323,14 @@ fn touches(history: &str) -> bool {
 fn history_csv(sample: &Sample) -> String {
     let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
     let mut csv = Vec::new();
-    write_history(&mut csv, sample.case(), &history, WriteEnd::Return, true).unwrap();
+    write_history(
+        &mut csv,
+        sample.case(),
+        &history,
+        WriteEnd::Return,
+        HistoryColumns::Judged,
+    )
+    .unwrap();
     String::from_utf8(csv).unwrap()
 }
 

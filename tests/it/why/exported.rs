@@ -1,7 +1,7 @@
 //! Reads the output of `edgelag history export` without the program's own types.
 
 use edgelag_core::case::Case;
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_world::History;
 
 /// Offset in nanoseconds that makes all times positive.
@@ -24,7 +24,7 @@ pub(crate) struct Row {
 /// The rows of a history. Writes end with the answer to their client or with their commit.
 pub(crate) fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
     let mut bytes = Vec::new();
-    write_history(&mut bytes, case, history, write_end, true).unwrap();
+    write_history(&mut bytes, case, history, write_end, HistoryColumns::Judged).unwrap();
     let mut reader = csv::Reader::from_reader(&bytes[..]);
     let number = |text: &str| text.parse::<u64>().ok();
     let time = |text: &str| {

@@ -1,0 +1,155 @@
+//! The tables of curves: a line for each point of a distribution or a timeline.
+
+use super::csv_table::CsvTable;
+use super::line::Line;
+use crate::contents::{Report, ResultFile};
+use crate::text::format::{NumberFormat, csv_instant, csv_number, csv_number_short};
+use edgelag_experiment::{Curves, TimelinePoint};
+
+pub(super) fn latency_cdf(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("latency_cdf.csv");
+    for curves in all_curves(report) {
+        for (op, points) in &curves.latency {
+            for point in points {
+                let line = key_of(report, curves)
+                    .plain(op.name())
+                    .number(point.at)
+                    .estimate(&point.estimate, format_of(curves));
+                table.add(line);
+            }
+        }
+    }
+    table.finish()
+}
+
+pub(super) fn staleness_cdf(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("staleness_cdf.csv");
+    for curves in all_curves(report) {
+        for (measure, points) in [("overdue_s", &curves.overdue), ("behind", &curves.behind)] {
+            for point in points {
+                let line = key_of(report, curves)
+                    .plain(measure)
+                    .plain(csv_instant(point.at))
+                    .estimate(&point.estimate, format_of(curves));
+                table.add(line);
+            }
+        }
+    }
+    table.finish()
+}
+
+pub(super) fn visibility(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("visibility.csv");
+    for curves in all_curves(report) {
+        for point in &curves.visibility {
+            let line = key_of(report, curves)
+                .plain(point.source)
+                .plain(point.from)
+                .plain(csv_instant(point.at))
+                .estimate(&point.fresh, format_of(curves));
+            table.add(line);
+        }
+    }
+    table.finish()
+}
+
+pub(super) fn propagation(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("propagation.csv");
+    for curves in all_curves(report) {
+        for point in &curves.propagation {
+            let line = key_of(report, curves)
+                .plain(csv_instant(point.at))
+                .estimate(&point.estimate, format_of(curves));
+            table.add(line);
+        }
+    }
+    table.finish()
+}
+
+pub(super) fn causes(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("causes.csv");
+    for curves in all_curves(report) {
+        for point in &curves.causes {
+            let line = key_of(report, curves)
+                .plain(point.cause.name())
+                .plain(point.count)
+                .optional_number(point.of_stale.map(|share| share.value))
+                .estimate(&point.of_reads, format_of(curves));
+            table.add(line);
+        }
+    }
+    table.finish()
+}
+
+/// The timelines of namespaces, then those of servers.
+pub(super) fn timeline(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("timeline.csv");
+    for curves in all_curves(report) {
+        for point in &curves.timeline {
+            table.add(timeline_line(
+                key_of(report, curves),
+                point,
+                format_of(curves),
+            ));
+        }
+    }
+
+    for case in report.summary.cases() {
+        for servers in &case.server_timelines {
+            let key = Line::of_case(report.scenario, &case.label).scope(&servers.scope);
+            for point in &servers.points {
+                table.add(timeline_line(key.clone(), point, csv_number_short));
+            }
+        }
+    }
+    table.finish()
+}
+
+fn timeline_line(key: Line, point: &TimelinePoint, format: NumberFormat) -> Line {
+    key.number(point.from)
+        .number(point.to)
+        .plain(point.metric.name())
+        .estimate_with_unit(&point.estimate, point.metric.unit(), format)
+}
+
+pub(super) fn spread(report: &Report) -> ResultFile {
+    let mut table = CsvTable::new("spread.csv");
+    for curves in &report.curves {
+        for point in &curves.spread {
+            let line = Line::of_case(report.scenario, &curves.case)
+                .name(&curves.namespace)
+                .plain(point.pick)
+                .plain(point.trial)
+                .name(&point.key)
+                .plain(point.version)
+                .name(&point.from)
+                .number(point.began)
+                .number(point.committed)
+                .name(&point.location)
+                .number(point.after);
+            table.add(line);
+        }
+    }
+    table.finish()
+}
+
+/// All curves of each case and namespace: first over all locations, then for each location.
+fn all_curves<'a>(report: &'a Report) -> impl Iterator<Item = &'a Curves> {
+    report
+        .curves
+        .iter()
+        .flat_map(|curves| std::iter::once(curves).chain(&curves.locations))
+}
+
+/// The columns that say whose curves these are.
+fn key_of(report: &Report, curves: &Curves) -> Line {
+    Line::of_case(report.scenario, &curves.case).scope(&curves.scope())
+}
+
+/// The curves of single locations are many and less precise, so they get fewer digits.
+fn format_of(curves: &Curves) -> NumberFormat {
+    match curves.location {
+        Some(_) => csv_number_short,
+        None => csv_number,
+    }
+}

@@ -1,0 +1,102 @@
+//! Compared values, grouped by what they measure, and their names.
+
+use edgelag_core::case::MetricName;
+use edgelag_experiment::{Conformity, Observation, Validated};
+
+/// The values of one metric, at one location and for one operation. There is at least one, and
+/// percentiles are in ascending order.
+#[derive(Clone, Copy)]
+pub(super) struct Group<'v> {
+    pub(super) values: &'v [Validated],
+}
+
+/// The percentiles of a group.
+pub(super) struct ComparedPercentiles<'v> {
+    /// In ascending order.
+    pub(super) all: Vec<&'v Validated>,
+    pub(super) lowest: &'v Validated,
+    /// The lowest one if the median was not measured.
+    pub(super) median: &'v Validated,
+    pub(super) highest: &'v Validated,
+}
+
+/// Divides values in which those that belong together follow each other.
+pub(super) fn groups(values: &[Validated]) -> Vec<Group<'_>> {
+    values
+        .chunk_by(|a, b| a.measured.is_alike(&b.measured))
+        .map(|values| Group { values })
+        .collect()
+}
+
+impl<'v> Group<'v> {
+    /// Empty for all locations together.
+    pub(super) fn location(self) -> &'v str {
+        &self.first().location
+    }
+
+    pub(super) fn operation(self) -> &'static str {
+        self.first().operation
+    }
+
+    pub(super) fn is_of(self, metric: MetricName) -> bool {
+        self.first().metric == metric.name()
+    }
+
+    /// Whether any of its values differs from its prediction.
+    pub(super) fn differs(self) -> bool {
+        self.values
+            .iter()
+            .any(|value| value.verdict == Conformity::Fail)
+    }
+
+    /// The value of a statistic, such as `mean` or `p50`.
+    pub(super) fn stat(self, name: &str) -> Option<&'v Validated> {
+        self.values.iter().find(|value| value.measured.stat == name)
+    }
+
+    /// `None` if it has none.
+    pub(super) fn percentiles(self) -> Option<ComparedPercentiles<'v>> {
+        let all: Vec<&Validated> = self
+            .values
+            .iter()
+            .filter(|value| value.measured.stat.starts_with('p'))
+            .collect();
+        let lowest = *all.first()?;
+        let highest = *all.last()?;
+
+        Some(ComparedPercentiles {
+            all,
+            lowest,
+            median: self.stat("p50").unwrap_or(lowest),
+            highest,
+        })
+    }
+
+    /// `reads in AMS`, `AMS hit ratio`.
+    pub(super) fn name(self) -> String {
+        if !self.is_of(MetricName::Latency) {
+            return measured_name(self.first()).replace(" p50", "");
+        }
+
+        match self.location() {
+            "" => format!("{}s", self.operation()),
+            location => format!("{}s in {location}", self.operation()),
+        }
+    }
+
+    fn first(self) -> &'v Observation {
+        &self.values[0].measured
+    }
+}
+
+/// The name of a measured value in tables and messages: `AMS read p50`, `SIN hit ratio`.
+pub fn measured_name(measured: &Observation) -> String {
+    let stat = &measured.stat;
+    let what = match measured.metric {
+        "latency" => format!("{} {stat}", measured.operation),
+        "stale_rate" => "stale reads".to_owned(),
+        "t_visibility" => format!("write visible {stat}"),
+        metric => format!("{} {}", metric.replace('_', " "), stat.replace("rate", "")),
+    };
+    format!("{} {what}", measured.location).trim().to_owned()
+}
