@@ -389,7 +389,7 @@ fn explained_reads_are_as_described() {
         ),
         (
             6,
-            "MAA stored version 0 at @|committed at @|MAA began at @|overdue by 59.3 s",
+            "BOM stored version 0 at @|committed at @|BOM began at @|overdue by 57.2 s",
         ),
         (
             7,
