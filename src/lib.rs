@@ -5,7 +5,7 @@
 //! tables and the page that the command `edgelag` writes.
 //!
 //! ```
-//! use edgelag::{Metric, Mistake, Op, Options};
+//! use edgelag::{Metric, Op, Options};
 //!
 //! let scenario = r#"
 //!     horizon = "60s"
@@ -45,7 +45,7 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, NameKind, Op,
+    Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op,
     Operation, Options, Query, Remedy, ReplicationPolicy, Results, ScenarioError, Stat, Status,
     Story, WhyError, WhyQuery, run, why,
 };

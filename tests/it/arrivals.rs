@@ -189,12 +189,22 @@ fn settings_without_effect_on_rates_do_not_change_results() {
         "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 1 }",
         "arrivals.poisson = \"3/s\"\nday.hourly.weights = \
          [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]",
-        "arrivals.poisson = \"3/s\"\nflash.none = { key = 1, at = \"5s\", for = \"90s\", factor \
-         = 1 }",
         "arrivals.poisson = \"6/s\"\nweights.each = { SIN = 5, FRA = 5 }",
     ] {
         assert!(files(same) == plain, "{same}");
     }
+
+    // A flash crowd is an incident, so it adds rows. It changes none.
+    let with_crowd = files(
+        "arrivals.poisson = '3/s'\nflash.none = { key = 1, at = '5s', for = '90s', factor = 1 }",
+    );
+    for (plain, with_crowd) in plain.iter().zip(&with_crowd) {
+        let with_crowd = String::from_utf8_lossy(with_crowd);
+        for row in String::from_utf8_lossy(plain).lines() {
+            assert!(with_crowd.lines().any(|other| other == row), "{row}");
+        }
+    }
+
     assert!(
         files(
             "arrivals.poisson = \"3/s\"\n\

@@ -14,7 +14,7 @@ use edgelag_world::Execution;
 use serde_json::Value;
 use snapbox::str;
 
-use crate::edgelag::{Folder, Ran, SMALL};
+use crate::edgelag::{Folder, SMALL};
 use crate::lab;
 use crate::snapshot::assert_text;
 
@@ -474,17 +474,10 @@ note: not compared, because the other variant has no namespace of that name: `lo
 #[test]
 fn variants_are_cases_of_a_run() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
-    let ran: Ran = folder.edgelag("run q.toml").run().exits(0);
-    let note = "note: `run` does not compare the variants; to compare them: edgelag run q.toml\n";
-    assert_eq!(ran.stderr(), note);
-    assert!(
-        !folder
-            .names("results/q")
-            .contains(&"comparison.csv".to_owned())
-    );
-    let of_run = folder.text("results/q/summary.csv");
-    folder.edgelag("run q.toml").run().exits(0);
-    assert_eq!(folder.text("results/q/summary.csv"), of_run);
+    folder.edgelag("run q.toml").run().exits(0).says_nothing();
+    let files = folder.names("results/q");
+    assert!(files.contains(&"comparison.csv".to_owned()));
+
     let checked = folder
         .edgelag("check q.toml")
         .run()

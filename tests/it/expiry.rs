@@ -202,7 +202,7 @@ fn why_explains_a_value_that_was_served_after_its_expiry() {
         "version 1 instead of \"not found\", 1 version behind, overdue by 1.95 s",
         "Its value expired at 6.050 s.",
         "at 2.050 s, 4 s before the value expired",
-        "With caches that know when values expire: fresh, returned version 1 (\"not found\")",
+        "caches respect expiry 33 → 0 %",
         "The first later read of the key in FRA that returned \"not found\" or newer began at 13.000 s",
     ] {
         assert!(stdout.contains(sentence), "`{sentence}` is not in {stdout}");

@@ -312,15 +312,15 @@ fn regret_follows_from_the_best_case_of_each_future() {
 }
 
 /// Each read from the replica takes a round trip, whose law has 14 of the middles of 20 equal parts
-/// below 250 ms, and the mean 200 ms.
+/// below 250 ms. The p99 of the reads of all futures lies in the slowest future.
 #[test]
-fn a_case_that_meets_its_goal_on_average_may_miss_it_in_some_futures() {
+fn a_case_can_miss_a_goal_that_it_meets_in_most_futures() {
     let text = TTL
         .replace("\"0s\"", "{ low = '100ms', mid = '200ms', high = '300ms' }")
         .replace("1000s", "21s")
         .replace("trials = 16", "trials = 20");
     let cases = search(&["read.p99 <= 250ms"], &text);
 
-    assert_eq!(cases[0].status(), Status::Meets);
+    assert_eq!(cases[0].status(), Status::Misses);
     assert_eq!(regrets(&cases)[0].unwrap().meets_goals, 0.7);
 }

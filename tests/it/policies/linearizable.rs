@@ -97,13 +97,15 @@ fn other_policies_are_not() {
         .always(Feature::Sessions);
 
     for (name, policy) in policies {
-        let mut found = 0;
-        let cases = scenarios.clone().policies(&[policy]).check(40, |sample| {
-            let [returns, _] = histories(sample.case());
-            found += usize::from(!is_linearizable(&returns));
+        // With majorities, only few scenarios have a violation.
+        let mut has_violation = false;
+        scenarios.clone().policies(&[policy]).check(200, |sample| {
+            if !has_violation {
+                let [returns, _] = histories(sample.case());
+                has_violation = !is_linearizable(&returns);
+            }
         });
-        println!("{name}: {found} of {cases}");
-        assert!(found > 0, "{name}");
+        assert!(has_violation, "{name}");
     }
 }
 
