@@ -447,3 +447,23 @@ fn compositions_can_be_run_and_extended() {
             .exits(0);
     }
 }
+
+/// `why` loads the merged text, in which nothing is known to come from a preset. A service time
+/// that a system loses under the user's cities would be an error there.
+#[test]
+fn each_system_loads_again_from_its_merged_text() {
+    let workload = include_str!("answers/few-keys.toml");
+    let no_files = |_: &str| Err("there are no files".to_owned());
+
+    for preset in scenario::presets() {
+        if load(preset, &[]).cases[0].namespaces.len() > 1 {
+            continue;
+        }
+        let on = Setting::from_set(format!("compare.systems=[\"{}\"]", preset.name));
+        let on_system = scenario::load("s.toml", workload.as_bytes(), &[on], &no_files).unwrap();
+
+        if let Err(error) = on_system.single_case(0, 0).load_with(&[], &no_files) {
+            panic!("{}: {error}", preset.name);
+        }
+    }
+}
