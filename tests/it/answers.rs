@@ -213,3 +213,48 @@ fn lost_writes_come_first() {
         "{lines:#?}"
     );
 }
+
+const FEW_KEYS: &str = include_str!("answers/few-keys.toml");
+
+/// Stale reads grow with the TTL. The search sees that in a few paired trials, and leaves the
+/// longer TTLs with wide intervals.
+#[test]
+fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
+    let options = "--vary ttl=5s,6s,7s --minimise stale --trials 16";
+    let first = &verdict(&answer_to(FEW_KEYS, options, 0))[0];
+    assert!(first.starts_with("Least stale: TTL 5 s, "), "{first}");
+}
+
+/// Old values outlive a run of 3 s with both TTLs.
+#[test]
+fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
+    let options = "--vary ttl=30s,60s --horizon 3s --minimise stale_for";
+    let answer = answer_to(FEW_KEYS, options, 0);
+    assert!(!verdict(&answer)[0].contains("meet"), "{answer:#?}");
+
+    let answer = answer_to(FEW_KEYS, &format!("{options} --require failed<1%"), 0);
+    let mut warnings = answer.warnings.iter();
+    assert!(
+        warnings.any(|text| text.contains("could not be ranked")),
+        "{answer:#?}"
+    );
+}
+
+/// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
+#[test]
+fn a_forbidden_case_is_not_said_to_equal_the_others() {
+    let answer = answer_to(FEW_KEYS, "--on workers-kv,etcd --set ttl=15s", 0);
+    assert_eq!(verdict(&answer), ["Only etcd is allowed."]);
+}
+
+#[test]
+fn an_untested_goal_names_what_its_own_figure_lacks() {
+    for (goal, reason) in [
+        ("own_missed<1%", "reads a write back"),
+        ("lost_updates<1%", "updates a value"),
+        ("lost_writes==0", "destroys a disk"),
+    ] {
+        let lines = verdict(&answer_to(FEW_KEYS, &format!("--require {goal}"), 3));
+        assert!(lines[1].contains(reason), "{lines:#?}");
+    }
+}

@@ -29,7 +29,7 @@ pub enum Caveat {
         /// The best of the cases that have servers and meet the goals.
         best_checked: Vec<usize>,
     },
-    /// These cases meet the goals, but have no value of the objective.
+    /// These cases meet the goals, but their objective is unknown or only a lower bound.
     ObjectiveUnknown(Vec<usize>),
     /// Caches had not reached their long-run state.
     StillFilling {
@@ -65,8 +65,7 @@ pub(super) fn caveats(
     let mut caveats = Vec::new();
     caveats.extend(unchecked_load(profiles, verdict.chosen(), objective));
     if let Some(objective) = objective {
-        let mut unknown = with_status(profiles, Status::Meets);
-        unknown.retain(|&case| profiles[case].value(&objective.selection).is_none());
+        let unknown = unranked(profiles, verdict.chosen(), objective);
         if !unknown.is_empty() {
             caveats.push(Caveat::ObjectiveUnknown(unknown));
         }
@@ -108,6 +107,20 @@ pub(super) fn caveats(
 fn cases_where(profiles: &[Profile], condition: impl Fn(&Profile) -> bool) -> Vec<usize> {
     let cases = 0..profiles.len();
     cases.filter(|&case| condition(&profiles[case])).collect()
+}
+
+/// The cases that meet the goals and may be the best, because their objective is unknown or only a
+/// lower bound.
+fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Vec<usize> {
+    let ranking = Ranking::by_objective(objective);
+    let is_beaten = |profile: &Profile| {
+        let mut chosen = chosen.iter();
+        chosen.any(|&best| ranking.is_ahead(&profiles[best], profile))
+    };
+
+    let mut cases = with_status(profiles, Status::Meets);
+    cases.retain(|&case| !ranking.can_rank(&profiles[case]) && !is_beaten(&profiles[case]));
+    cases
 }
 
 fn unchecked_load(

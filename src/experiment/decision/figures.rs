@@ -75,6 +75,27 @@ impl FigureValue {
         }
     }
 
+    /// What the first `count` trials give, to first order and without an interval. `None` unless
+    /// they are some, but not all, of its trials.
+    pub(super) fn of_first_trials(&self, count: usize) -> Option<FigureValue> {
+        if count == 0 || count >= self.variation.deviations.len() {
+            return None;
+        }
+
+        let mut first = self.clone();
+        let deviations = &mut first.variation.deviations;
+        deviations.truncate(count);
+        let shift = deviations.iter().sum::<f64>() / count as f64;
+        for deviation in deviations {
+            *deviation -= shift;
+        }
+
+        first.estimate.value = (self.value() + shift).max(0.0);
+        first.estimate.trials = count as u32;
+        first.estimate.interval = None;
+        Some(first)
+    }
+
     /// The value with the highest `cost`; the first of equal ones.
     pub(super) fn worst(values: Vec<FigureValue>, cost: impl Fn(f64) -> f64) -> Option<Self> {
         // A lower bound may in truth exceed all other values.

@@ -61,6 +61,9 @@ impl Ranking {
     pub(super) fn best(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
         let mut entries = self.entries(profiles, among);
         entries.retain(|entry| !self.is_open_ended(entry.value));
+        if let Some(finalist) = self.finalist(&entries) {
+            entries.retain(|entry| !self.has_lost_early(entry.value, finalist));
+        }
         let (Some(leader), Some(surest)) = (self.leader(&entries), self.surest(&entries)) else {
             return Vec::new();
         };
@@ -109,6 +112,12 @@ impl Ranking {
         }
     }
 
+    /// Whether a case has a value that can be the best one.
+    pub(super) fn can_rank(&self, profile: &Profile) -> bool {
+        let value = profile.value(&self.selection);
+        value.is_some_and(|value| !self.is_open_ended(value))
+    }
+
     /// Whether two cases tie, and not merely because their intervals are wide.
     pub(super) fn are_close(&self, a: &Profile, b: &Profile) -> bool {
         let selection = &self.selection;
@@ -141,11 +150,26 @@ impl Ranking {
             return true;
         }
 
-        let are_close = a.value().max(b.value()) <= TIED_RATIO * a.value().min(b.value());
+        let are_close = are_within_tied_ratio(a, b);
         if a.estimate.interval.is_none() || b.estimate.interval.is_none() {
             return are_close;
         }
         !self.are_apart(a, b) && (are_close || !differ_in_pairs(a, b))
+    }
+
+    /// Whether `value` has fewer trials than `finalist`, and is worse in those that both have.
+    ///
+    /// The search stops such a case early. Its interval stays wide, and its few trials may be lucky
+    /// ones for all cases, so by itself it could tie with the winner or even beat it.
+    fn has_lost_early(&self, value: &FigureValue, finalist: &FigureValue) -> bool {
+        let Some(rival) = finalist.of_first_trials(value.variation.deviations.len()) else {
+            return false;
+        };
+
+        self.compare_values(&rival, value).is_lt()
+            && !self.read_alike(&rival, value)
+            && !are_within_tied_ratio(&rival, value)
+            && differ_in_pairs(&rival, value)
     }
 
     fn read_alike(&self, a: &FigureValue, b: &FigureValue) -> bool {
@@ -213,6 +237,15 @@ impl Ranking {
         values.min_by(|a, b| self.compare_values(a, b))
     }
 
+    /// The best of the values with the most trials.
+    fn finalist<'a>(&self, entries: &[Entry<'a>]) -> Option<&'a FigureValue> {
+        let values = entries.iter().map(|entry| entry.value);
+        values.min_by(|a, b| {
+            let by_trials = b.estimate.trials.cmp(&a.estimate.trials);
+            by_trials.then(self.compare_values(a, b))
+        })
+    }
+
     /// The value whose interval has the best bad end.
     fn surest<'a>(&self, entries: &[Entry<'a>]) -> Option<&'a FigureValue> {
         let bad_end = |value: &FigureValue| {
@@ -222,6 +255,10 @@ impl Ranking {
         let values = entries.iter().map(|entry| entry.value);
         values.min_by(|a, b| bad_end(a).total_cmp(&bad_end(b)))
     }
+}
+
+fn are_within_tied_ratio(a: &FigureValue, b: &FigureValue) -> bool {
+    a.value().max(b.value()) <= TIED_RATIO * a.value().min(b.value())
 }
 
 /// The interval, or the value alone if it has none.

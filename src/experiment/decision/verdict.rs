@@ -7,6 +7,7 @@ use super::choice::Choice;
 use super::differences::{Extremes, extremes, trends};
 use super::findings::CaseVerdict;
 use super::profile::{Incidents, Profile};
+use super::ranking::Ranking;
 
 /// What a run says first. Cases are positions in the list of profiles, in ascending order.
 #[derive(Clone, PartialEq, Debug)]
@@ -39,8 +40,8 @@ impl Verdict {
         }
 
         let can_optimise = objective.is_some_and(|objective| {
-            let has_value = |profile: &Profile| profile.value(&objective.selection).is_some();
-            profiles.iter().any(has_value)
+            let ranking = Ranking::by_objective(objective);
+            profiles.iter().any(|profile| ranking.can_rank(profile))
         });
         if has_goals || can_optimise {
             return Verdict::Choice(Choice::among(profiles, objective));

@@ -36,12 +36,28 @@ pub(super) fn trends(wording: &Wording, figures: &[Figure]) -> Vec<Statement> {
     lines
 }
 
+/// Cases that their systems do not allow are not compared, so nothing is claimed about them.
+fn no_difference(wording: &Wording) -> String {
+    let profiles = &wording.decision.profiles;
+    let mut allowed: Vec<usize> = (0..profiles.len()).collect();
+    allowed.retain(|&case| !profiles[case].assessment.is_forbidden());
+
+    let all = wording.names.count(profiles.len());
+    match allowed[..] {
+        [] => format!("None of the {all} is allowed."),
+        [only] => format!("Only {} is allowed.", wording.names.called(only)),
+        _ if allowed.len() == profiles.len() => format!("The {all} show no clear difference."),
+        _ => format!(
+            "The {} that are allowed show no clear difference.",
+            wording.names.count(allowed.len())
+        ),
+    }
+}
+
 /// The best and the worst cases in each figure that differs.
 pub(super) fn differences(wording: &Wording, all: &[Extremes]) -> Vec<Statement> {
     if all.is_empty() {
-        let cases = wording.names.count(wording.decision.profiles.len());
-        let text = format!("The {cases} show no clear difference.");
-        return vec![Statement::Sentence(text)];
+        return vec![Statement::Sentence(no_difference(wording))];
     }
 
     // The terminal puts a colon and two spaces after a label, and indents it below a period.

@@ -235,7 +235,7 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
         ),
         Some(Doubt::NoValue(missing)) => (
             format!("Undecided: the run cannot prove {goal}."),
-            why_missing(*missing).to_owned(),
+            why_missing(*missing, check.goal.selection.figure).to_owned(),
         ),
     }
 }
@@ -311,11 +311,19 @@ fn failure_words(failure: Failure) -> &'static str {
     }
 }
 
-fn why_missing(missing: Missing) -> &'static str {
+fn why_missing(missing: Missing, figure: Figure) -> &'static str {
     match missing {
         Missing::NotSimulated => "The scenario does not simulate this figure.",
         Missing::NoPrice => "No price is known.",
-        Missing::Untested => "This is untested: no user reads a write back.",
+        Missing::Untested => match figure {
+            Figure::OwnMissed => "This is untested: no user reads a write back.",
+            Figure::LostWrites => {
+                "This is untested: no fault destroys a disk or promotes a backup."
+            }
+            Figure::LostUpdates => "This is untested: no client updates a value.",
+            Figure::StaleFor(_) => "This is untested: no write was followed.",
+            _ => "This is untested: the workload never provokes it.",
+        },
         Missing::NoAnswers => "No operation was answered.",
         Missing::NotKnown => "edgelag does not simulate what this failover loses.",
     }
