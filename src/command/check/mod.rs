@@ -15,7 +15,7 @@ use edgelag_scenario::Scenario;
 use crate::args::{CheckArgs, ExecutionArgs};
 use crate::execution;
 use crate::failure::CliError;
-use crate::output::{pluralize, print, print_message, print_scenario};
+use crate::output::{pluralize, print, print_scenario};
 use crate::source::{Loaded, Request};
 use pilot::{Forecast, estimate};
 
@@ -30,18 +30,7 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         return print_scenario(&request.resolved()?);
     }
 
-    let Loaded {
-        name,
-        scenario,
-        warnings,
-        ..
-    } = request.load()?;
-    // Loading has printed only the warnings that the answer of a run would not repeat.
-    for warning in scenario.warnings() {
-        if !warnings.contains(&warning) {
-            print_message(&format!("warning: {warning}"));
-        }
-    }
+    let Loaded { name, scenario, .. } = request.load()?.with_remaining_warnings();
 
     let mut lines = vec![format!("{name}: valid")];
     if !scenario.title.is_empty() {

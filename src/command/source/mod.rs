@@ -54,6 +54,16 @@ impl Loaded {
         }
     }
 
+    /// Prints the other warnings, for commands that give no answer.
+    pub(crate) fn with_remaining_warnings(self) -> Loaded {
+        for warning in self.scenario.warnings() {
+            if !self.warnings.contains(&warning) {
+                print_message(&format!("warning: {warning}"));
+            }
+        }
+        self
+    }
+
     /// What `run.json` stores of the files that the scenario names.
     pub(crate) fn stored_inputs(&self) -> Result<Vec<ScenarioInput>, CliError> {
         self.files.iter().map(InputFile::for_manifest).collect()
@@ -79,13 +89,13 @@ pub(crate) fn load_variants(
     edits: &OverrideArgs,
     workloads: Workloads,
 ) -> Result<Loaded, CliError> {
-    load_several(sources, &edits.to_edits(), workloads)
+    load_several(sources, &edits.to_edits(), workloads).map(Loaded::with_remaining_warnings)
 }
 
 impl Source {
     /// Parses the scenario and applies settings.
     pub(crate) fn load(&self, edits: &OverrideArgs) -> Result<Loaded, CliError> {
-        load_one(self, &edits.to_edits())
+        load_one(self, &edits.to_edits()).map(Loaded::with_remaining_warnings)
     }
 
     /// The same for a scenario that edgelag has changed: its warnings say nothing to the user.
