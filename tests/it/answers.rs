@@ -3,7 +3,7 @@
 use edgelag_report::{Answer, Statement, TableCell, TableRow};
 use serde_json::Value;
 
-use crate::edgelag::{Folder, Ran};
+use crate::edgelag::{Folder, Ran, SMALL};
 
 /// The answer that `run.json` stores in the results folder `out`.
 pub(crate) fn stored_answer(folder: &Folder) -> Answer {
@@ -257,4 +257,48 @@ fn an_untested_goal_names_what_its_own_figure_lacks() {
         let lines = verdict(&answer_to(FEW_KEYS, &format!("--require {goal}"), 3));
         assert!(lines[1].contains(reason), "{lines:#?}");
     }
+}
+
+/// A user who waits for a timeout fails once, while an open loop would have asked many times.
+#[test]
+fn failures_of_users_who_wait_come_with_a_warning() {
+    let closed = SMALL.replace(
+        r#"arrivals.poisson = "20/s""#,
+        r#"arrivals.closed = { clients = 2, think = "100ms" }"#,
+    );
+    let fault = "[fault.down]\nwhat.site-down = { at = 'FRA' }\nat = '5s'\nfor = '10s'";
+    let has_warning = |scenario: &str| {
+        let warnings = answer_to(scenario, "", 0).warnings;
+        warnings.iter().any(|text| text.contains("waiting users"))
+    };
+
+    assert!(has_warning(&format!("{closed}{fault}")));
+    assert!(!has_warning(&format!("{SMALL}{fault}")));
+    assert!(!has_warning(&closed));
+}
+
+#[test]
+fn stale_lists_are_not_hidden_behind_the_reads() {
+    let scenario = "extends = 'preset:workers-kv'\nhorizon = '3min'\ntrials = 2\n\
+                    [client.users]\nreads = '10/s'\nwrites = '1/s'\nlists = '1/s'";
+    let warnings = answer_to(scenario, "", 0).warnings;
+
+    let is_about_lists = |text: &String| text.ends_with("% of the keys in lists are stale.");
+    assert!(warnings.iter().any(is_about_lists), "{warnings:#?}");
+}
+
+#[test]
+fn a_command_without_an_answer_warns_of_what_the_answer_would_say() {
+    let folder = Folder::with_small().file(
+        "s.toml",
+        format!("{SMALL}[site.slow]\nat = 'IAD'\nservers = 1\nservice.replica_write = '1s'"),
+    );
+    let warnings = |command: &str| -> Vec<String> {
+        let messages = folder.edgelag(command).run().exits(0).stderr();
+        let lines = messages.lines().filter(|line| line.starts_with("warning:"));
+        lines.map(str::to_owned).collect()
+    };
+
+    assert!(warnings("run s.toml").len() < warnings("check s.toml").len());
+    assert_eq!(warnings("why s.toml"), warnings("check s.toml"));
 }

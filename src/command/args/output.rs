@@ -39,7 +39,7 @@ pub struct OutputArgs {
     /// Print no results and no progress
     #[arg(short, long, help_heading = OUTPUT)]
     pub(crate) quiet: bool,
-    /// Also print causes, visibility, costs, differences and all metrics
+    /// Print every case and every figure
     #[arg(short, long, conflicts_with = "quiet", help_heading = OUTPUT)]
     pub(crate) verbose: bool,
 }

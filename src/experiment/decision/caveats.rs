@@ -11,11 +11,12 @@ use super::ranking::Ranking;
 use super::verdict::Verdict;
 
 /// The figures that are worth a warning, in groups that share a sentence.
-const TROUBLES: [&[Figure]; 4] = [
+const TROUBLES: [&[Figure]; 5] = [
     &[Figure::LostWrites],
     &[Figure::FailedAfter],
     &Profile::FAILED,
     &[Figure::Busy],
+    &[Profile::STALE_IN_LISTS],
 ];
 
 /// A fact that could change the reader's decision, and that the verdict does not state. Cases are
@@ -36,7 +37,10 @@ pub enum Caveat {
         /// The horizon with which they would.
         horizon: Span,
     },
-    /// The worst cases in losses, failures or saturation.
+    /// In these cases, users who wait during a fault start no further operations. Few operations
+    /// then fail, although the users are not served.
+    UsersWait(Vec<usize>),
+    /// The worst cases in losses, failures, saturation or stale lists.
     Trouble {
         /// Cases that are close to one another.
         cases: Vec<usize>,
@@ -71,6 +75,13 @@ pub(super) fn caveats(
         }
     }
     caveats.extend(still_filling(profiles, verdict.chosen()));
+
+    let waiting = cases_where(profiles, |profile| {
+        profile.has_closed_loop && profile.incidents.has_faults()
+    });
+    if !waiting.is_empty() {
+        caveats.push(Caveat::UsersWait(waiting));
+    }
     caveats.extend(troubles(profiles, verdict, &with_goals));
 
     let not_known = cases_where(profiles, |profile| {

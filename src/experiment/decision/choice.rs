@@ -102,7 +102,11 @@ impl Choice {
             && objective.is_some_and(maximises_load)
             && !best.is_empty()
         {
-            let next_load = ranking.worst(profiles, &better_misses);
+            let mut next_load = misses_with_next_offered_load(profiles, best[0]);
+            if next_load.is_empty() {
+                // The load of closed loops is only a result.
+                next_load = ranking.worst(profiles, &better_misses);
+            }
             return Choice::HighestLoad {
                 chosen: best,
                 first_miss: closest(profiles, &next_load),
@@ -190,6 +194,18 @@ pub(super) fn figures_with_goals(profiles: &[Profile]) -> Vec<Figure> {
 
 fn maximises_load(objective: &Objective) -> bool {
     objective.selection.figure == Figure::Load && !objective.minimise
+}
+
+/// Of the allowed cases that miss a goal with more traffic than `chosen`, those with the least.
+fn misses_with_next_offered_load(profiles: &[Profile], chosen: usize) -> Vec<usize> {
+    let load = |case: usize| profiles[case].offered_load;
+    let mut misses = with_status(profiles, Status::Misses);
+    misses.retain(|&case| load(case) > load(chosen) && !profiles[case].assessment.is_forbidden());
+
+    let loads = misses.iter().map(|&case| load(case));
+    let least = loads.fold(f64::INFINITY, f64::min);
+    misses.retain(|&case| load(case) <= least);
+    misses
 }
 
 /// The best of the candidates in the objective, or else the one furthest within its limits.

@@ -9,6 +9,8 @@ use super::ranking::{NOTICEABLE_SHARE, Ranking};
 const MAX_EXTREMES: usize = 4;
 /// The most figures that are followed from the first to the last value of a setting.
 const MAX_TRENDS: usize = 3;
+/// Old values that last fewer seconds are no drawback.
+const NOTICEABLE_STALENESS: f64 = 1.0;
 
 /// Figures on one subject. Only the first one that differs is worth a line.
 type Subject = &'static [Figure];
@@ -31,13 +33,14 @@ const DURING_INCIDENTS: [Subject; 5] = [
 ];
 
 /// The figures that can be the drawback of a case, the gravest first.
-const DRAWBACKS: [Figure; 9] = [
+const DRAWBACKS: [Figure; 10] = [
     Figure::LostWrites,
     Figure::FailedAfter,
     Figure::FailedReads,
     Figure::FailedWrites,
     Figure::OwnMissed,
     Figure::Stale,
+    Figure::MAX_STALENESS,
     Figure::READ_P99,
     Figure::WRITE_P99,
     Figure::Cost,
@@ -81,8 +84,14 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
     for figure in figures {
         let ranking = Ranking::by(figure);
         let worst = ranking.worst(profiles, &ranking.behind(profiles, &allowed));
+
+        // A case with a wide interval can tie with the best, although its value is the worst.
         let mut best = ranking.best(profiles, &allowed);
-        best.retain(|case| worst.binary_search(case).is_err());
+        best.retain(|&case| {
+            let is_better =
+                |&other: &usize| ranking.compare(&profiles[case], &profiles[other]).is_lt();
+            worst.iter().all(is_better)
+        });
         if best.is_empty() {
             continue;
         }
@@ -97,14 +106,17 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
         });
     }
 
-    // A drawback adds nothing if another line names the same cases as the worst in it.
-    for index in 0..all.len() {
+    // A drawback adds nothing if another line names the same cases as the worst in it, or if an
+    // earlier line has it.
+    for index in (0..all.len()).rev() {
         let Extremes { best, drawback, .. } = &all[index];
         let is_said = all.iter().any(|other| {
             let is_among_worst = |case| other.worst.binary_search(case).is_ok();
             Some(other.figure) == *drawback && best.iter().all(is_among_worst)
         });
-        if is_said {
+        let mut earlier = all[..index].iter();
+        let is_repeated = earlier.any(|other| other.best == *best && other.drawback == *drawback);
+        if is_said || is_repeated {
             all[index].drawback = None;
         }
     }
@@ -113,7 +125,7 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
 
 /// The gravest figure in which all of the `chosen` cases do badly, other than the `settled` ones.
 ///
-/// Losses, failures and stale reads are bad in themselves. Latency and cost are bad only if another
+/// Losses, failures and stale reads are bad in themselves. Times and cost are bad only if another
 /// case has clearly less.
 pub(super) fn drawback(
     profiles: &[Profile],
@@ -122,14 +134,21 @@ pub(super) fn drawback(
 ) -> Option<Figure> {
     let allowed = allowed(profiles);
     let is_drawback = |&figure: &Figure| {
-        let mut chosen = chosen.iter();
+        let are_above = |least: f64| {
+            chosen
+                .iter()
+                .all(|&case| profiles[case].number(figure) > least)
+        };
+        let are_behind = || {
+            let behind = Ranking::by(figure).behind(profiles, &allowed);
+            chosen.iter().all(|case| behind.binary_search(case).is_ok())
+        };
+
         match figure {
-            Figure::LostWrites => chosen.all(|&case| profiles[case].is_above_floor(figure)),
-            Figure::Read(_) | Figure::Write(_) | Figure::Cost => {
-                let behind = Ranking::by(figure).behind(profiles, &allowed);
-                chosen.all(|case| behind.binary_search(case).is_ok())
-            }
-            _ => chosen.all(|&case| profiles[case].number(figure) > NOTICEABLE_SHARE),
+            Figure::LostWrites => are_above(figure.floor()),
+            Figure::StaleFor(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
+            Figure::Read(_) | Figure::Write(_) | Figure::Cost => are_behind(),
+            _ => are_above(NOTICEABLE_SHARE),
         }
     };
 

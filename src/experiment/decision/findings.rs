@@ -1,6 +1,7 @@
 //! What there is to say about a single case, the gravest first.
 
 use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_core::truth::Cause;
 
 use super::checks::Status;
 use super::figures::Missing;
@@ -246,8 +247,10 @@ fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
         });
     }
 
+    // A lost write is missed until its key is written again, however long that takes.
+    let main_cause = profile.stale_cause.map(|main| main.cause);
     let mut figures = vec![Figure::Stale];
-    if profile.number(Figure::MAX_STALENESS) > 0.0 {
+    if profile.number(Figure::MAX_STALENESS) > 0.0 && main_cause != Some(Cause::LostWrite) {
         figures.push(Figure::MAX_STALENESS);
         figures.retain(|&figure| Some(figure) != said);
     }

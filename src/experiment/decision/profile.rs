@@ -2,7 +2,7 @@
 
 use edgelag_core::base::{Failure, Span};
 use edgelag_core::case::{
-    Case, Cities, Figure, MetricName, OpLabel, Period, Selection, Stat, Timing,
+    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Cause;
@@ -41,6 +41,11 @@ pub struct Profile {
     pub loses_to_clocks: bool,
     /// Whether users have sessions, but none reads a write back.
     pub(super) has_untested_sessions: bool,
+    /// Whether some users wait for an answer before their next operation.
+    pub(super) has_closed_loop: bool,
+    /// The operations per second that users start. [`Figure::Load`] has only those that are
+    /// answered, which can be fewer than with less traffic.
+    pub(super) offered_load: f64,
     /// The horizon that its caches need to fill, if they did not.
     pub(super) horizon_to_fill: Option<Span>,
     pub(super) readings: Vec<Reading>,
@@ -175,12 +180,16 @@ impl<C> MainCause<C> {
 impl Profile {
     /// The shares of reads and of writes that fail.
     pub(super) const FAILED: [Figure; 2] = [Figure::FailedReads, Figure::FailedWrites];
+    /// The share of the keys in lists that are stale. It is no part of the stale reads.
+    pub const STALE_IN_LISTS: Figure =
+        Figure::Other(Measure::rate(OpKind::List, MetricName::StaleRate));
 
     /// The listed figures of a case, and the `further` ones, such as those of goals.
     pub(crate) fn of_case(results: CaseResults, further: &[Selection]) -> Profile {
         let mut selections = further.to_vec();
         selections.extend(Figure::LISTED.map(Selection::of));
         selections.push(Figure::Load.into());
+        selections.push(Profile::STALE_IN_LISTS.into());
         Profile::new(results, None, selections)
     }
 
@@ -223,6 +232,7 @@ impl Profile {
 
         let lost = highest_share(summary, MetricName::LostWrites, namespace);
         let outranked = highest_share(summary, MetricName::OutrankedWrites, namespace);
+        let streams = case.populations.iter().flat_map(|users| &users.streams);
         let mut profile = Profile {
             position: results.position,
             namespace: namespace.map(str::to_owned),
@@ -234,6 +244,8 @@ impl Profile {
             write_failure: None,
             loses_to_clocks: outranked > lost,
             has_untested_sessions: false,
+            has_closed_loop: case.closed_loop_clients().next().is_some(),
+            offered_load: streams.map(|stream| stream.per_second).sum(),
             horizon_to_fill: horizon_to_fill_caches(case),
             readings,
         };

@@ -60,6 +60,8 @@ fn case() -> Profile {
         write_failure: None,
         loses_to_clocks: false,
         has_untested_sessions: false,
+        has_closed_loop: false,
+        offered_load: 0.0,
         horizon_to_fill: None,
         readings: Vec::new(),
     };
@@ -231,6 +233,22 @@ fn the_highest_load_comes_with_the_next_one() {
 }
 
 #[test]
+fn a_load_under_which_servers_collapse_is_a_higher_one() {
+    let loaded = |milliseconds, offered_load, answered| Profile {
+        offered_load,
+        ..judged(milliseconds).with(Figure::Load, answered)
+    };
+    let cases = vec![loaded(40.0, 200.0, 200.0), loaded(900.0, 300.0, 150.0)];
+
+    let expected = Choice::HighestLoad {
+        chosen: vec![0],
+        first_miss: Some(miss(1)),
+    };
+    let verdict = optimising(cases, Figure::Load).verdict;
+    assert_eq!(verdict, Verdict::Choice(expected));
+}
+
+#[test]
 fn if_none_meets_the_goal_the_closest_allowed_case_is_named() {
     let cases = vec![judged(300.0), judged(150.0), judged(50.0).forbidden()];
     let decision = Decision::about(cases, None, false);
@@ -261,6 +279,28 @@ fn the_only_case_that_meets_the_goal_comes_with_its_drawback() {
         optimising(cases, Figure::Stale).verdict,
         Verdict::Choice(Choice::Only(expected))
     );
+}
+
+#[test]
+fn the_fastest_case_says_once_that_its_old_values_last_long() {
+    let store = |latency, staleness| {
+        case()
+            .with(Figure::Stale, staleness / 1e4)
+            .with(Figure::MAX_STALENESS, staleness)
+            .with(Figure::READ_P99, latency)
+            .with(Figure::WRITE_P99, latency)
+    };
+    let drawbacks = |staleness| {
+        let cases = vec![store(0.1, staleness), store(0.2, 0.0)];
+        let Verdict::Differences(all) = Decision::about(cases, None, false).verdict else {
+            panic!("cases without goals are compared");
+        };
+        let drawbacks = all.iter().filter_map(|line| line.drawback);
+        drawbacks.collect::<Vec<_>>()
+    };
+
+    assert_eq!(drawbacks(60.0), [Figure::MAX_STALENESS]);
+    assert_eq!(drawbacks(0.5), []);
 }
 
 #[test]

@@ -87,12 +87,8 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
     if let Some(Miss { cases, goal }) = closest {
         let names = wording.names.group(cases, "or");
         let value = wording.labelled(&wording.profiles(cases), &goal.selection);
-        let default = if goal.is_default {
-            format!(" {}", goal_in_brackets(goal))
-        } else {
-            String::new()
-        };
-        lines.push(format!("Closest: {names}, with {value}{default}."));
+        let goal = goal_in_brackets(goal);
+        lines.push(format!("Closest: {names}, with {value} {goal}."));
     }
     lines
 }
@@ -118,11 +114,7 @@ fn highest_load(wording: &Wording, chosen: &[usize], first_miss: Option<&Miss>) 
         _ => wording.names.group(cases, "or"),
     };
     let clause = wording.clause(&wording.profiles(cases), &goal.selection);
-    if goal.is_default {
-        format!("{decision} At {load}, {clause}.")
-    } else {
-        format!("{decision} At {load}, {clause} {}.", goal_in_brackets(goal))
-    }
+    format!("{decision} At {load}, {clause} {}.", goal_in_brackets(goal))
 }
 
 /// `2 of 3 variants meet the goal`.
@@ -161,10 +153,13 @@ fn all_tied(wording: &Wording, meeting: &[usize], objective: &Objective) -> Stri
     format!("{share}, and tie with {value}.")
 }
 
+fn minimised_figure(wording: &Wording) -> Option<Figure> {
+    let objective = wording.decision.objective.as_ref()?;
+    objective.minimise.then_some(objective.selection.figure)
+}
+
 fn best(wording: &Wording, pick: &Pick) -> String {
-    let objective = wording.decision.objective.as_ref();
-    let minimised = objective.filter(|objective| objective.minimise);
-    let superlative = match minimised.map(|objective| objective.selection.figure) {
+    let superlative = match minimised_figure(wording) {
         Some(Figure::Cost) => "Cheapest",
         Some(Figure::Stale | Figure::StaleFor(_)) => "Least stale",
         Some(Figure::Read(_) | Figure::Write(_)) => "Fastest",
@@ -199,9 +194,25 @@ fn with_drawback_and_rival(wording: &Wording, decision: &str, pick: &Pick) -> Ve
 }
 
 fn rejection(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
+    let comparative = match minimised_figure(wording) {
+        Some(Figure::Cost) => "Cheaper",
+        Some(Figure::Stale | Figure::StaleFor(_)) => "Less stale",
+        Some(Figure::Read(_) | Figure::Write(_)) => "Faster",
+        _ => "Better",
+    };
+
+    // If other cases miss a goal too, the line has to say why it names just these.
+    let profiles = wording.decision.profiles.iter();
+    let all_misses = profiles.filter(|case| case.assessment.status() == Status::Misses);
+    let title = if all_misses.count() == cases.len() {
+        "Rejected".to_owned()
+    } else {
+        format!("{comparative}, but rejected")
+    };
+
     let clause = wording.clause(&wording.profiles(cases), &goal.selection);
     format!(
-        "Rejected: {}. {} {}.",
+        "{title}: {}. {} {}.",
         wording.names.group(cases, "and"),
         capitalised(&clause),
         goal_in_brackets(goal)

@@ -165,7 +165,7 @@ fn symbols(tables: &[Table], remarks: &[String]) -> Vec<String> {
 
     let prefixes = [
         (UNCERTAIN, "uncertain"),
-        (AT_LEAST, "at least (the run was too short)"),
+        (AT_LEAST, "at least (not over when the run ended)"),
         (NOT_SIMULATED, "not simulated"),
     ];
     for (prefix, meaning) in prefixes {

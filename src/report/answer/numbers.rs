@@ -6,7 +6,7 @@ use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded}
 
 /// What follows an amount of money.
 pub(super) const PER_MONTH: &str = " USD/month";
-/// Stands before a value that the run was too short to see in full.
+/// Stands before a time that was not over when the run ended.
 pub(super) const AT_LEAST: &str = "≥";
 /// Stands before a value whose interval is very wide.
 pub(super) const UNCERTAIN: &str = "~";

@@ -103,7 +103,9 @@ fn extremes(wording: &Wording, extremes: &Extremes, room: usize) -> Statement {
         let values = wording.values(&best_profiles, &figure.into());
         let longer = format!("{best}, but {} {values}", figure.label());
         let has_same_period = wording.period(&figure.into()) == wording.period(&selection);
-        if has_same_period && longer.width() + worst.width() <= room {
+
+        // The drawback matters more than a single line, so the worst case may move to the next.
+        if has_same_period && longer.width() <= room + " worst ".len() {
             best = longer;
         }
     }

@@ -1,4 +1,4 @@
-//! What was simulated: users, store, faults and trials. A figure means little without them.
+//! What was simulated: users, store, faults, prices and trials. A figure means little without them.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -6,8 +6,10 @@ use std::ops::Range;
 use edgelag_core::base::{LocationIx, Time};
 use edgelag_core::case::{Case, Figure, Incident, IncidentKind, Namespace, Stream, Timing};
 use edgelag_core::model::faults::FaultEffect;
+use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology;
+use edgelag_experiment::Verdict;
 use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
@@ -71,6 +73,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
 
     facts.push(Fact::new("Fault", in_all_cases(cases, faults)));
     facts.push(Fact::new("Peak", in_all_cases(cases, peaks)));
+    facts.push(Fact::new("Cost", unpriced_traffic(wording, cases)));
     facts.push(Fact::new("Run", trials(wording, cases)));
     facts.retain(|fact| !fact.text.is_empty());
     facts
@@ -363,6 +366,31 @@ fn list_or_count(places: &[String]) -> String {
     }
 }
 
+/// What the costs that are shown leave out; empty if all of them include traffic, even if it is
+/// free.
+fn unpriced_traffic(wording: &Wording, cases: &[&Case]) -> String {
+    let profiles = wording.decision.profiles.iter();
+    let priced: Vec<usize> = profiles
+        .positions(|profile| profile.value(Figure::Cost).is_some())
+        .collect();
+    let mut incomplete = priced.clone();
+    incomplete.retain(|&case| !cases[case].namespaces.iter().all(has_price_of_traffic));
+
+    let text = "without traffic to users";
+    if incomplete.is_empty() {
+        String::new()
+    } else if incomplete == priced {
+        text.to_owned()
+    } else {
+        format!("{text} for {}", wording.names.group(&incomplete, "and"))
+    }
+}
+
+fn has_price_of_traffic(namespace: &Namespace) -> bool {
+    let mut parts = namespace.price.iter().flat_map(|price| &price.parts);
+    parts.any(|(item, _)| matches!(item, CostItem::Egress | CostItem::OriginBytes))
+}
+
 fn trials(wording: &Wording, cases: &[&Case]) -> String {
     let counts = wording
         .decision
@@ -379,8 +407,12 @@ fn trials(wording: &Wording, cases: &[&Case]) -> String {
     let horizons = cases.iter().map(|case| case.horizon).minmax();
     let (shortest, longest) = horizons.into_option().unwrap_or((Time::ZERO, Time::ZERO));
     let shortest = exact_time(shortest.as_secs_f64());
-    format!(
-        "{count} of {}",
-        range(&shortest, &exact_time(longest.as_secs_f64()))
-    )
+    let length = range(&shortest, &exact_time(longest.as_secs_f64()));
+
+    let is_search = matches!(wording.decision.verdict, Verdict::Choice(_));
+    if is_search && cases.iter().all(|case| fewest < case.trials) {
+        format!("{count} of {length}; a case stops early if its result is clear")
+    } else {
+        format!("{count} of {length}")
+    }
 }

@@ -42,6 +42,11 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             "caches were still filling. Rerun with {}.",
             horizon_option(*horizon)
         ),
+        Caveat::UsersWait(cases) => format!(
+            "{}waiting users send less during {}, which hides failures.",
+            with(cases),
+            wording.incidents()
+        ),
         Caveat::Trouble { cases, figures } => {
             let trouble = wording.trouble(&wording.profiles(cases), figures);
             format!("{}{trouble}", with(cases))

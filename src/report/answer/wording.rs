@@ -139,6 +139,7 @@ impl<'a> Wording<'a> {
             Figure::Busy => format!("servers are {value} busy"),
             Figure::OwnMissed => format!("{value} of reads after a user's own write are stale"),
             Figure::Stale => format!("{value} of reads are stale"),
+            Profile::STALE_IN_LISTS => format!("{value} of the keys in lists are stale"),
             Figure::WentBack => {
                 format!("{value} of reads return an older value than the user saw before")
             }
@@ -151,7 +152,7 @@ impl<'a> Wording<'a> {
         format!("{clause}{}", whereabouts(profiles, selection))
     }
 
-    /// A sentence on losses, failures or saturation, without a capital. A sentence with the cause
+    /// A sentence on a figure that is trouble, without a capital. A sentence with the cause
     /// follows, if all cases have the same.
     pub(super) fn trouble(&self, profiles: &[&Profile], figures: &[Figure]) -> String {
         let values = |figure: Figure| self.values(profiles, &figure.into());
@@ -280,7 +281,7 @@ fn cause_of_trouble(profile: &Profile, figures: &[Figure]) -> String {
             Figure::LostWrites if profile.loses_to_clocks => {
                 return " Cause: wrong clocks.".to_owned();
             }
-            Figure::LostWrites => return " Cause: no other replica had them.".to_owned(),
+            Figure::LostWrites => return " Cause: a fault before they were copied.".to_owned(),
             Figure::FailedReads => failures.extend(profile.read_failure),
             Figure::FailedWrites => failures.extend(profile.write_failure),
             _ => {}

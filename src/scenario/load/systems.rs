@@ -90,8 +90,16 @@ fn combine_with_each_system<'f>(
 
     let replaced = remove_system(&mut workload);
     if !replaced.is_empty() {
-        let paths = replaced.join("`, `");
-        notes.push(format!("each system replaces `{paths}` of the scenario"));
+        let mut keys = Vec::new();
+        for key in replaced.iter().filter_map(|path| path.rsplit('.').next()) {
+            if !keys.contains(&key) {
+                keys.push(key);
+            }
+        }
+        notes.push(format!(
+            "each system replaces the store: {}",
+            keys.join(", ")
+        ));
     }
 
     let mut drafts: Vec<VariantDraft> = Vec::new();
