@@ -1,5 +1,7 @@
 //! The answers to scenarios that once led readers to a wrong conclusion.
 
+mod examples;
+
 use edgelag_report::{Answer, Statement, TableCell, TableRow};
 use serde_json::Value;
 

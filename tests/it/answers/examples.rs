@@ -1,0 +1,156 @@
+//! The whole output for one example of each kind of run.
+//!
+//! The snapshots show that a text has changed, not that its numbers are right. Read a changed one
+//! as a hurried new user would: the verdict has to agree with the table.
+
+use crate::edgelag::Folder;
+use crate::repository::root;
+use crate::snapshot::stored;
+
+/// The models that are not published scenarios.
+const MODELS: &str = "tests/it/answers/examples";
+
+/// Runs a scenario of a folder of the repository, and compares the output with the snapshot `name`.
+#[track_caller]
+fn assert_output(name: &str, folder: &str, arguments: &str, exit_code: i32) {
+    let (file, options) = arguments.split_once(' ').expect("there are options");
+    let results = Folder::empty();
+    results
+        .edgelag(&format!("run {options}"))
+        .arg(root().join(folder).join(file))
+        .run()
+        .exits(exit_code)
+        .stdout_eq(stored(&format!("answers/{name}")));
+}
+
+#[test]
+fn one_run() {
+    assert_output("one_run", "scenarios", "quickstart.toml --trials 10", 0);
+}
+
+#[test]
+#[ignore = "slow: 3 s"]
+fn one_run_with_a_goal() {
+    assert_output(
+        "one_run_with_a_goal",
+        MODELS,
+        "logout.toml --horizon 150s --trials 2 --require stale_for<5s",
+        1,
+    );
+}
+
+#[test]
+#[ignore = "slow: 8 s"]
+fn four_systems() {
+    assert_output(
+        "four_systems",
+        MODELS,
+        "four-systems.toml --trials 3 --on \
+         dynamodb-mrec,cassandra-local-quorum,cockroachdb,workers-kv",
+        0,
+    );
+}
+
+#[test]
+#[ignore = "slow: 7 s"]
+fn seventeen_systems() {
+    assert_output(
+        "seventeen_systems",
+        "scenarios",
+        "policies-side-by-side.toml --trials 5",
+        0,
+    );
+}
+
+#[test]
+#[ignore = "slow: 6 s"]
+fn the_cheapest_system() {
+    assert_output(
+        "the_cheapest_system",
+        MODELS,
+        "logout.toml --horizon 70s --trials 2 --on \
+         workers-kv,durable-objects,dynamodb-mrec,d1-replicas,elasticache-global,cdn-purge \
+         --require stale_for<5s --minimise cost",
+        0,
+    );
+}
+
+#[test]
+fn variants_with_a_goal() {
+    assert_output(
+        "variants_with_a_goal",
+        MODELS,
+        "own-write.toml --trials 5 --require own_missed==0",
+        0,
+    );
+}
+
+#[test]
+fn one_run_with_faults() {
+    assert_output("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0);
+}
+
+#[test]
+fn variants_with_a_fault() {
+    assert_output(
+        "variants_with_a_fault",
+        "scenarios",
+        "partition.toml --trials 5",
+        0,
+    );
+}
+
+#[test]
+#[ignore = "slow: 8 s"]
+fn one_setting_with_a_fault() {
+    assert_output(
+        "one_setting_with_a_fault",
+        MODELS,
+        "peak-region-down.toml --trials 2",
+        0,
+    );
+}
+
+#[test]
+fn one_setting() {
+    assert_output(
+        "one_setting",
+        "scenarios",
+        "cost-of-ttl.toml --trials 10",
+        0,
+    );
+}
+
+#[test]
+#[ignore = "slow: 20 s"]
+fn capacity() {
+    assert_output("capacity", "scenarios", "capacity-plan.toml --trials 20", 0);
+}
+
+#[test]
+#[ignore = "slow: 14 s"]
+fn too_few_trials() {
+    assert_output("too_few_trials", MODELS, "peak-steady.toml --trials 3", 3);
+}
+
+#[test]
+#[ignore = "slow: 10 s"]
+fn the_cheapest_pair() {
+    assert_output(
+        "the_cheapest_pair",
+        "scenarios",
+        "capacity-plan-cheapest.toml --trials 5",
+        0,
+    );
+}
+
+#[test]
+#[ignore = "slow: 8 s"]
+fn no_placement_meets_the_goal() {
+    assert_output(
+        "no_placement_meets_the_goal",
+        MODELS,
+        "regions.toml --trials 5",
+        1,
+    );
+}
