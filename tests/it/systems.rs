@@ -428,3 +428,31 @@ fn costs_of_a_reduced_load_come_with_advice() {
     };
     assert!(has_advice("client.people.arrivals.poisson=\"1/s\"") && !has_advice("horizon=\"9s\""));
 }
+
+/// It must not matter whether the file or a setting gives users their sessions.
+#[test]
+fn sessions_from_a_setting_get_the_token_of_the_system() {
+    let text = WORKLOAD.replace("sessions = { users = 5 }", "");
+    let settings = [
+        "compare.systems = ['etcd', 'cosmos-session']",
+        "client.people.sessions.users = 5",
+    ];
+    let scenario = load(&text, &settings).unwrap();
+
+    assert!(scenario.cases[0].populations[0].token.is_none());
+    assert!(scenario.cases[1].populations[0].token.is_some());
+}
+
+/// Spanner has the key `consensus.reads`.
+#[test]
+fn the_short_key_reads_is_the_rate_of_the_only_client() {
+    let settings = [
+        "compare.systems = ['etcd', 'spanner']",
+        "reads = '100/s'",
+        "writes = '2/s'",
+    ];
+    for case in load(WORKLOAD, &settings).unwrap().cases {
+        let reads = case.populations[0].reads_per_second();
+        assert!((reads - 100.0).abs() < 1e-9, "{reads}");
+    }
+}

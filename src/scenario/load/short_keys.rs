@@ -8,6 +8,7 @@ use edgelag_core::base::Problem;
 
 use super::sweep::{swept_paths, unquoted_keys};
 use super::{COMPARE, PLAY, SWEEP, VARIANTS};
+use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Document, Node, quoted};
 
@@ -33,6 +34,14 @@ pub(super) fn full_paths(written: &str, document: &Document) -> Result<Vec<Strin
     let Some(keys) = unquoted_keys(written).filter(|keys| !is_top_level(&keys[0])) else {
         return Ok(vec![written.to_owned()]);
     };
+
+    // Policies, quotas and prices have keys such as `reads`, too, but users mean their traffic.
+    if let [key] = &keys[..]
+        && TOTAL_RATE_KEYS.contains(&key.as_str())
+        && let Ok(client) = document.entries("client").exactly_one()
+    {
+        return Ok(vec![format!("client.{}.{key}", quoted(&client.key))]);
+    }
 
     let existing = existing_paths(document);
     for length in (1..=keys.len()).rev() {

@@ -35,11 +35,12 @@ pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
 /// Reduces a preset or a scenario to its system, so that `workload` can be layered over it.
 ///
 /// The single namespace of `base` is copied to each namespace of the workload, and the session
-/// token of `base` to each client with sessions. `name` is what `notes` call the system.
+/// token of `base` to each of `session_clients`. `name` is what `notes` call the system.
 pub(super) fn extract_system(
     mut base: Document,
     name: &str,
     workload: &Document,
+    session_clients: &[&Entry],
     notes: &mut Vec<String>,
 ) -> Result<Document, LoadError> {
     if base.get("fault").is_some() || any_namespace_has(&base, "outages") {
@@ -63,7 +64,7 @@ pub(super) fn extract_system(
         root.push(nested_entry("network", "legs", legs));
     }
     if let Some(token) = session_token(&base) {
-        root.push(clients_with_token(token, workload));
+        root.push(clients_with_token(token, session_clients));
     }
 
     base.replace_root(root);
@@ -124,14 +125,12 @@ fn session_token(system: &Document) -> Option<&Node> {
         .find_map(|client| client.node.get(TOKEN_KEY))
 }
 
-/// The table `client`, which gives the token to each client of the workload that has sessions.
-fn clients_with_token(token: &Node, workload: &Document) -> Entry {
+/// The table `client`, which gives the token to each of `session_clients`.
+fn clients_with_token(token: &Node, session_clients: &[&Entry]) -> Entry {
     let mut clients = Table::default();
-    for client in workload.entries("client") {
-        if client.node.get("sessions").is_some() {
-            let keys = Table::from_iter([entry(TOKEN_KEY, token.clone())]);
-            clients.push(table_entry(&client.key, keys, &client.key_place));
-        }
+    for client in session_clients {
+        let keys = Table::from_iter([entry(TOKEN_KEY, token.clone())]);
+        clients.push(table_entry(&client.key, keys, &client.key_place));
     }
     table_entry("client", clients, &token.place)
 }

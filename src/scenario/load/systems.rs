@@ -2,19 +2,23 @@
 //! locations, network and faults. Each system defines replicas, replication, caches, service times,
 //! limits and prices.
 
+use std::slice;
+
 use edgelag_core::base::{Problem, Spanned};
 use edgelag_core::model::replication::CustomPolicies;
 use serde::Deserialize;
 
 use super::base::{Chain, PRESET_PREFIX, is_scenario_file, keys_not_merged, read_base};
 use super::comparison::{VariantDraft, resolve_variants};
-use super::settings::{Setting, SettingKind};
+use super::settings::{MissingKey, Setting, SettingKind, apply_settings_with};
 use super::system_parts::{extract_system, remove_system};
 use super::varied_variants::{apply_fixed_settings, vary_variants};
 use super::workloads::any_namespace_has;
 use super::{COMPARE, Scenario, VARIANTS};
 use crate::spec::clients::TOTAL_RATE_KEYS;
-use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Node, Value, check_name};
+use crate::text::{
+    Diagnostic, Diagnostics, Document, Entry, Files, LoadError, Node, Value, check_name, quoted,
+};
 
 /// The systems to compare.
 #[derive(Debug, Deserialize)]
@@ -102,13 +106,14 @@ fn combine_with_each_system<'f>(
         ));
     }
 
+    let session_clients = clients_with_sessions(&workload, settings);
     let mut drafts: Vec<VariantDraft> = Vec::new();
     for (system, name) in systems.iter().zip(system_names(&systems)) {
         let fail = |problem| document.failure(Diagnostic::from_problem(problem, system.span()));
         check_system_name(&name, &drafts).map_err(fail)?;
 
         let base = read_system(system, &workload, files)?;
-        let base = extract_system(base, &name, &workload, notes)?;
+        let base = extract_system(base, &name, &workload, &session_clients, notes)?;
         let document = Document::layer(base, workload.clone(), &keys_not_merged());
 
         for setting in settings
@@ -126,6 +131,26 @@ fn combine_with_each_system<'f>(
         });
     }
     Ok(drafts)
+}
+
+/// The clients of a workload that will have sessions once the settings are applied.
+fn clients_with_sessions<'w>(workload: &'w Document, settings: &[Setting]) -> Vec<&'w Entry> {
+    let mut preview = workload.clone();
+    for setting in settings {
+        if setting.kind == SettingKind::Value {
+            // A setting may be meant for the systems. Its errors are reported when they get it.
+            let _ = apply_settings_with(&mut preview, slice::from_ref(setting), MissingKey::Skip);
+        }
+    }
+
+    let mut clients = Vec::new();
+    for client in workload.entries("client") {
+        let sessions = preview.get(&format!("client.{}.sessions", quoted(&client.key)));
+        if sessions.is_some() {
+            clients.push(client);
+        }
+    }
+    clients
 }
 
 /// Removes the table `compare`, and returns the presets and files that it lists.
