@@ -134,7 +134,10 @@ fn combine_with_each_system<'f>(
 }
 
 /// The clients of a workload that will have sessions once the settings are applied.
-fn clients_with_sessions<'w>(workload: &'w Document, settings: &[Setting]) -> Vec<&'w Entry> {
+pub(super) fn clients_with_sessions<'w>(
+    workload: &'w Document,
+    settings: &[Setting],
+) -> Vec<&'w Entry> {
     let mut preview = workload.clone();
     for setting in settings {
         if setting.kind == SettingKind::Value {

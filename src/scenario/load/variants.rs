@@ -9,6 +9,7 @@ use super::comparison::{VariantDraft, add_variant_help, resolve_variants};
 use super::misspelt_tables::TableNames;
 use super::settings::{Setting, SettingKind};
 use super::system_parts::extract_system;
+use super::systems::clients_with_sessions;
 use super::traffic_forms::{remove_replaced_traffic, remove_traffic_replaced_by};
 use super::varied_variants::{apply_fixed_settings, vary_variants};
 use super::workloads::{SYSTEM_KEYS, namespace_paths};
@@ -179,7 +180,8 @@ fn apply_variant(
     if let Some(extends) = edits.take("extends") {
         let chain = Chain::starting_at_key(format!("{VARIANTS}.{name}"));
         let base = read_base(&extends, scenario, files, chain)?;
-        let system = extract_system(base, name, scenario, warnings)?;
+        let session_clients = clients_with_sessions(scenario, &[]);
+        let system = extract_system(base, name, scenario, &session_clients, warnings)?;
         warnings.extend(overridden_system_warning(name, &extends, scenario, &system));
         document = merge_into_base(system, document);
     }

@@ -343,10 +343,14 @@ fn unusual_scenarios_are_accepted() {
         let ran = folder.edgelag("run small.toml -o out").run();
         assert_eq!(ran.code(), 0, "{case}: {}", ran.stderr());
         let summary = folder.text("out/summary.csv");
-        assert!(
-            !summary.contains("NaN") && !summary.contains("inf"),
-            "{case}: {summary}"
-        );
+        for row in summary.lines() {
+            // "At least" is an interval without an upper end.
+            let infinite_cells = usize::from(row.contains(",stale_for,"));
+            assert!(
+                !row.contains("NaN") && row.matches("inf").count() <= infinite_cells,
+                "{case}: {row}"
+            );
+        }
         if case.starts_with("BI011") || case == "CR LF" {
             assert_eq!(summary.as_bytes(), plain, "{case}");
         }

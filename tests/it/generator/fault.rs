@@ -153,7 +153,7 @@ fn rare_harms(context: &Context) -> [Part; 3] {
     let clock_error = one_of([
         set("ahead", context.long()),
         set("behind", context.long()),
-        set("drift_ppm", 100_000),
+        fields("ahead = '1s', drift_ppm = 100_000"),
     ]);
     let purge_loss = all([set("share", 0.7), maybe(50, set("to", context.city()))]);
     [
