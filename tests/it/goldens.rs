@@ -52,7 +52,7 @@ fn assert_reproduced(scenario: &str) {
             .extension()
             .is_some_and(|kind| kind == "svg")
         {
-            pictures::assert_clear_chart(&format!("{scenario}/{name}"), &text);
+            pictures::assert_clear_texts(&format!("{scenario}/{name}"), &text);
         }
 
         let is_in_guide = root()

@@ -153,24 +153,9 @@ fn defects(svg: &str) -> Vec<String> {
 
 /// Asserts that the texts of a picture have no [`defects`].
 #[track_caller]
-fn assert_clear_texts(name: &str, svg: &str) {
+pub(crate) fn assert_clear_texts(name: &str, svg: &str) {
     let defects = defects(svg);
     assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
-}
-
-/// Asserts that a chart of a report has clear texts, and that its title is a finding. A finding has
-/// a number, or a subject and its value, as in `Main cause: replica behind`. The kind of a chart
-/// has neither.
-#[track_caller]
-pub(crate) fn assert_clear_chart(name: &str, svg: &str) {
-    assert_clear_texts(name, svg);
-
-    let title = attribute(svg, "aria-label").expect("a chart has a title");
-    let has_number = title.split(' ').any(|word| word.parse::<f64>().is_ok());
-    assert!(
-        has_number || title.contains(": "),
-        "{name}: `{title}` is no finding"
-    );
 }
 
 /// `goldens` checks the charts of the published scenarios when it draws them. Those of real systems
