@@ -443,7 +443,7 @@ error: `swept` cannot be one side of a comparison: it has a `sweep` table
 19 | [sweep]
    | ^^^^^^^
    |
-   = help: set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}
+   = help: remove the sweep with --set sweep={}, and name its values with --vary KEY=A,B
 
 "#]]);
     folder

@@ -455,7 +455,7 @@ fn more_memory_than_is_allowed() {
 error: the run needs more memory than its limit of 1 MiB
   = help: use fewer --threads, reduce trials, keys or the horizon, or raise the limit: [limits] memory = "…GiB"
 interrupted[..]
-
+...
 "#]],
     );
 }

@@ -117,8 +117,8 @@ fn large_traces_work_with_shares() {
     assert_text(
         &error,
         str![[r#"
-error: t.csv has changed since the shards were run
-  = help: the file is too large to be stored with the shards: merge on the machine that ran them, or copy it to this path
+error: t.csv has changed since the trials were run
+  = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
 
 "#]],
     );
@@ -132,7 +132,7 @@ error: t.csv has changed since the shards were run
         &error,
         str![[r#"
 error: cannot read t.csv: No such file or directory (os error 2)
-  = help: the file is too large to be stored with the shards: merge on the machine that ran them, or copy it to this path
+  = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
 
 "#]],
     );
