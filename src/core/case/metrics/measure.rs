@@ -11,7 +11,7 @@ pub struct Measure {
     pub op: OpLabel,
     /// The metric, which also determines the unit.
     pub metric: MetricName,
-    /// One of [`Metric::stats`] or [`Metric::at_locations`].
+    /// One of the statistics that [`Metric::stats_at`] lists.
     pub stat: Stat,
 }
 
