@@ -13,8 +13,8 @@ use crate::run::{Progress, load};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// The tested remedies: first those that help, the one that leaves the fewest stale reads
-    /// first. Empty if no selected read is stale.
+    /// The tested remedies: first those that help, the best first. Empty if no selected read is
+    /// stale.
     pub remedies: Vec<Remedy>,
     /// What happened to each explained read.
     pub reads: Vec<Story>,

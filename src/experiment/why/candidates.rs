@@ -42,6 +42,11 @@ pub(super) fn candidates(
     let mut list = CandidateList::new(context, history, read);
 
     let is_from_cache = read.value_path.edge.is_some() || read.value_path.upper.is_some();
+    let mut clients = context.case.clients(list.namespace_index);
+    if clients.any(|clients| clients.read_backs_per_second() > 0.0) {
+        // The scenario asks about users' own writes, which is what tokens are for.
+        list.add_tokens();
+    }
     list.add_change_stream();
     list.add_local_cache();
     if is_from_cache && read.cause != Cause::ReplicaBehind {
@@ -51,7 +56,8 @@ pub(super) fn candidates(
         list.add_replication();
         list.add_shared_caches();
     }
-    list.add_clients();
+    list.add_tokens();
+    list.add_without_hedges();
     list.add_faults();
 
     let mut candidates = list.candidates;
@@ -157,25 +163,32 @@ impl<'a> CandidateList<'a> {
         }
     }
 
-    fn add_clients(&mut self) {
-        let when_behind = if self.namespace.capabilities.leader.is_some() {
-            "primary"
-        } else {
-            "wait"
-        };
+    fn add_tokens(&mut self) {
+        if self.namespace.capabilities.leader.is_some() {
+            self.add_token(Remedy::Token, "primary");
+        }
+        self.add_token(Remedy::WaitingToken, "wait");
+    }
 
+    fn add_token(&mut self, remedy: Remedy, when_behind: &str) {
         let mut tokens = Vec::new();
-        let mut without_hedges = Vec::new();
         for clients in self.context.case.clients(self.namespace_index) {
             let path = format!("client.{}", quoted(&clients.name));
             if clients.sessions.is_some() && clients.token.is_none() {
                 tokens.push(format!("{path}.token.when_behind={when_behind}"));
             }
+        }
+        self.add_with_full_keys(remedy, tokens);
+    }
+
+    fn add_without_hedges(&mut self) {
+        let mut without_hedges = Vec::new();
+        for clients in self.context.case.clients(self.namespace_index) {
             if clients.hedge.is_some() {
+                let path = format!("client.{}", quoted(&clients.name));
                 without_hedges.extend(self.scenario.assignment_to_remove(&path, "hedge"));
             }
         }
-        self.add_with_full_keys(Remedy::Token, tokens);
         self.add_with_full_keys(Remedy::NoHedge, without_hedges);
     }
 
@@ -512,7 +525,9 @@ impl CandidateList<'_> {
 
         if age > Span::ZERO {
             let setting = format!("replication.{policy}.bounds.age={}", toml_duration(age));
-            self.add(Remedy::Bounds(age), &setting);
+            let waits = self.toml_at(&format!("replication.{policy}.bounds.waits"));
+            let waits = waits.is_some_and(|who| !who.contains("nobody"));
+            self.add(Remedy::Bounds { age, waits }, &setting);
         }
     }
 

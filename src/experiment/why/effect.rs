@@ -2,7 +2,7 @@
 
 use crate::decision::figures::{FigureValue, Figures};
 use crate::trials::MAX_ANALYSES;
-use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_core::case::{Case, Figure, Period, Selection};
 use edgelag_core::stats::{Estimate, InterimAnalyses, interim_difference};
 
 /// A share of stale reads has changed if it is this much lower or higher, relative to its value.
@@ -10,6 +10,9 @@ const MIN_EFFECT: f64 = 0.05;
 
 /// Any other figure has changed if it is this much higher, relative to its value.
 const MIN_COST: f64 = 0.2;
+
+/// A maximum has no interval and varies much, so it must be this much lower, relative to its value.
+const MIN_EFFECT_ON_MAXIMUM: f64 = 1.0 / 3.0;
 
 /// The figures that a remedy may make worse, the gravest first.
 const COSTS: [Figure; 10] = [
@@ -29,7 +32,7 @@ edgelag_core::named! {
     /// What a remedy does to all reads, from best to worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
     pub enum Effect {
-        /// Clearly fewer reads are stale, of all reads or of those after a user's own write.
+        /// Clearly fewer reads are stale, or a figure that the scenario asks about is clearly lower.
         Helps = "helps",
         /// Operations fail that were answered without it, or its queues overflow.
         Fails = "fails",
@@ -51,6 +54,8 @@ pub struct FigureChange {
     pub after: Estimate,
     /// The confidence interval of `after` minus `before`; `None` if the trials give none.
     pub difference: Option<(f64, f64)>,
+    /// Whether the true value with the remedy may be higher, because the trials were too short.
+    pub is_after_lower_bound: bool,
 }
 
 impl FigureChange {
@@ -62,7 +67,12 @@ impl FigureChange {
         self.difference.is_some_and(|(low, _)| low > 0.0)
     }
 
-    fn is_clearly_lower(&self) -> bool {
+    pub(super) fn is_clearly_lower(&self) -> bool {
+        if self.figure.is_maximum() {
+            return !self.is_after_lower_bound
+                && -self.rise() > MIN_EFFECT_ON_MAXIMUM * self.before.value;
+        }
+
         let surely_falls = self.difference.is_some_and(|(_, high)| high < 0.0);
         surely_falls && -self.rise() > MIN_EFFECT * self.before.value
     }
@@ -87,6 +97,8 @@ impl FigureChange {
 /// The figures of one namespace without and with a remedy.
 pub(super) struct BeforeAndAfter<'a> {
     pub(super) namespace: &'a str,
+    /// See [`asked_figures`].
+    pub(super) asked: &'a [Figure],
     pub(super) before: Figures<'a>,
     pub(super) after: Figures<'a>,
 }
@@ -95,7 +107,7 @@ pub(super) struct BeforeAndAfter<'a> {
 pub(super) struct Judgement {
     pub(super) effect: Effect,
     pub(super) stale: Option<FigureChange>,
-    pub(super) own_missed: Option<FigureChange>,
+    pub(super) asked: Vec<FigureChange>,
     pub(super) costs: Vec<FigureChange>,
 }
 
@@ -104,7 +116,7 @@ impl Judgement {
     pub(super) const BREAKS_DOWN: Judgement = Judgement {
         effect: Effect::Fails,
         stale: None,
-        own_missed: None,
+        asked: Vec::new(),
         costs: Vec::new(),
     };
 }
@@ -114,9 +126,12 @@ impl BeforeAndAfter<'_> {
         let Some(stale) = self.change(Figure::Stale) else {
             return Judgement::BREAKS_DOWN;
         };
-        let own_missed = self
-            .change(Figure::OwnMissed)
-            .filter(FigureChange::is_clearly_lower);
+        let asked: Vec<FigureChange> = self
+            .asked
+            .iter()
+            .filter_map(|&figure| self.change(figure))
+            .filter(|change| change.before.value > 0.0)
+            .collect();
         let mut costs: Vec<FigureChange> = COSTS
             .into_iter()
             .filter_map(|figure| self.change(figure))
@@ -125,7 +140,7 @@ impl BeforeAndAfter<'_> {
 
         let mut effect = if stale.is_clearly_higher() {
             Effect::Harms
-        } else if stale.is_clearly_lower() || own_missed.is_some() {
+        } else if stale.is_clearly_lower() || asked.iter().any(FigureChange::is_clearly_lower) {
             Effect::Helps
         } else {
             Effect::Unclear
@@ -154,7 +169,7 @@ impl BeforeAndAfter<'_> {
         Judgement {
             effect,
             stale: Some(stale),
-            own_missed,
+            asked,
             costs,
         }
     }
@@ -170,8 +185,31 @@ impl BeforeAndAfter<'_> {
             before: before.estimate,
             after: after.estimate,
             difference: difference(&before, &after),
+            is_after_lower_bound: after.is_at_least,
         })
     }
+}
+
+/// The figures of staleness that a case asks about for a namespace: those of its goals and its
+/// objective, and that of its read-backs, which has no value if there are none.
+pub(super) fn asked_figures(case: &Case, namespace: &str) -> Vec<Figure> {
+    let goals = case.goals.iter().map(|goal| &goal.selection);
+    let objective = case.objective.iter().map(|objective| &objective.selection);
+
+    let mut figures = vec![Figure::OwnMissed];
+    for selection in goals.chain(objective) {
+        let figure = selection.figure;
+        let is_staleness = matches!(
+            figure,
+            Figure::Stale | Figure::StaleFor(_) | Figure::WentBack
+        );
+        let named = selection.namespace.as_deref();
+        if is_staleness && named.is_none_or(|name| name == namespace) && !figures.contains(&figure)
+        {
+            figures.push(figure);
+        }
+    }
+    figures
 }
 
 /// Selects a figure of a namespace. Namespaces share the servers.

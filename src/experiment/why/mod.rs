@@ -35,7 +35,7 @@ pub use missed_write::MissedWrite;
 pub use query::WhyQuery;
 pub use ranking::{Budget, Ranking, RemedyPlan, TestedRemedy};
 pub use recorded_trial::{Finding, RecordedTrial};
-pub use remedy::{Remedy, Timer};
+pub use remedy::{Caveat, Remedy, Timer};
 pub use routing::{Redirection, RedirectionReason, ServingLocation};
 pub use selection::{ReadSelector, Reason, SelectedRead, Selection, pick};
 pub use typical_read::{StaleKey, TypicalRead};

@@ -5,7 +5,9 @@
 //! used up.
 
 use super::candidates::{Candidate, candidates};
-use super::effect::{BeforeAndAfter, Effect, FigureChange, Judgement, is_constant, over_whole_run};
+use super::effect::{
+    BeforeAndAfter, Effect, FigureChange, Judgement, asked_figures, is_constant, over_whole_run,
+};
 use super::explanation::TrialContext;
 use super::facts::ReadHistory;
 use super::remedy::Remedy;
@@ -31,6 +33,10 @@ const PRECISION: f64 = 0.05;
 /// Shares below this part of the share without a remedy need not be more precise than one of that
 /// size: such a remedy removes nearly all stale reads either way.
 const NEARLY_NONE: f64 = 0.1;
+
+/// Remedies have about the same effect if what they leave of a figure differs by at most this part
+/// of its value without a remedy.
+const SAME_EFFECT: f64 = 0.05;
 
 /// What it costs to set up a trial and to keep its results, in events.
 const EVENTS_OF_SETUP: u64 = 10_000;
@@ -81,7 +87,9 @@ pub struct Ranking {
     pub stale: Option<Estimate>,
     /// The trials of the case, and of each remedy.
     pub trials: u32,
-    /// By effect, then settings before hypothetical remedies, then by the stale reads that remain.
+    /// By effect, then settings before hypothetical remedies, then by what remains of the figures
+    /// that the scenario asks about, or else of the stale reads. Among remedies with about the same
+    /// effect, those with fewer side effects come first.
     pub tested: Vec<TestedRemedy>,
     /// The number of remedies that customers of the service cannot apply.
     pub not_allowed: usize,
@@ -103,8 +111,9 @@ pub struct TestedRemedy {
     pub effect: Effect,
     /// The share of stale reads; `None` if no read is answered with it, or its queues overflow.
     pub stale: Option<FigureChange>,
-    /// The share of stale reads after a user's own write, if it clearly falls.
-    pub own_missed: Option<FigureChange>,
+    /// The figures of staleness that the scenario asks about, by its read-backs, its goals or its
+    /// objective, unless they are zero without a remedy.
+    pub asked: Vec<FigureChange>,
     /// The figures that clearly get worse, the gravest first.
     pub costs: Vec<FigureChange>,
 }
@@ -115,13 +124,33 @@ impl TestedRemedy {
         self.effect == Effect::Helps && !self.remedy.is_hypothetical()
     }
 
+    fn lowers_asked_figure(&self) -> bool {
+        self.asked.iter().any(FigureChange::is_clearly_lower)
+    }
+
+    /// The part that remains of the figures that are asked about, on average, if it lowers any of
+    /// them; otherwise the part that remains of the stale reads.
+    fn remaining_part(&self) -> f64 {
+        let part = |change: &FigureChange| change.after.value / change.before.value;
+        if self.lowers_asked_figure() {
+            return self.asked.iter().map(part).sum::<f64>() / self.asked.len() as f64;
+        }
+
+        let stale = self.stale.filter(|stale| stale.before.value > 0.0);
+        stale.as_ref().map_or(f64::INFINITY, part)
+    }
+
+    fn side_effect_count(&self) -> usize {
+        self.costs.len() + self.remedy.caveats().len()
+    }
+
     fn remaining_stale(&self) -> f64 {
         self.stale.map_or(f64::INFINITY, |stale| stale.after.value)
     }
 }
 
 impl Ranking {
-    /// The recommended remedy that leaves the fewest stale reads.
+    /// The first of the recommended remedies.
     pub fn best(&self) -> Option<&TestedRemedy> {
         self.tested.iter().find(|tested| tested.is_recommended())
     }
@@ -290,6 +319,7 @@ impl RemedyPlan {
         let judgement = match (baseline, with_remedy) {
             (Some(before), Some(after)) => BeforeAndAfter {
                 namespace: self.namespace_name(),
+                asked: &asked_figures(&self.baseline, self.namespace_name()),
                 before,
                 after,
             }
@@ -306,7 +336,7 @@ impl RemedyPlan {
             settings: planned.settings.clone(),
             effect: judgement.effect,
             stale: judgement.stale,
-            own_missed: judgement.own_missed,
+            asked: judgement.asked,
             costs: judgement.costs,
         }
     }
@@ -391,11 +421,28 @@ fn add_trials(arms: &mut [Arm], total: u32, on_progress: &OnProgress) -> Option<
 }
 
 fn sort_best_first(tested: &mut [TestedRemedy]) {
-    let group = |one: &TestedRemedy| (one.effect, one.remedy.is_hypothetical());
+    let group = |one: &TestedRemedy| {
+        let is_hypothetical = one.remedy.is_hypothetical();
+        (one.effect, is_hypothetical, !one.lowers_asked_figure())
+    };
     tested.sort_by(|a, b| {
         group(a)
             .cmp(&group(b))
+            .then(a.remaining_part().total_cmp(&b.remaining_part()))
             .then(a.remaining_stale().total_cmp(&b.remaining_stale()))
-            .then(a.costs.len().cmp(&b.costs.len()))
     });
+
+    // "About the same" is not transitive, so each remedy is compared with the best of those left.
+    let mut rest = tested;
+    while let [best, others @ ..] = &*rest {
+        let limit = best.remaining_part() + SAME_EFFECT;
+        let count = others
+            .iter()
+            .take_while(|other| group(other) == group(best) && other.remaining_part() <= limit)
+            .count();
+
+        let (alike, worse) = rest.split_at_mut(1 + count);
+        alike.sort_by_key(TestedRemedy::side_effect_count);
+        rest = worse;
+    }
 }

@@ -47,9 +47,16 @@ pub enum Remedy {
     /// Writes wait for all backups or stores.
     WaitForAll,
     /// A replica that lags by more than this time does not answer reads.
-    Bounds(Span),
-    /// Users carry a session token.
+    Bounds {
+        /// The greatest lag at which a replica answers.
+        age: Span,
+        /// Whether operations wait for such a replica. Otherwise the leader answers.
+        waits: bool,
+    },
+    /// Users carry a session token; the leader answers if a replica lacks its version.
     Token,
+    /// Users carry a session token; a read waits until the replica has its version.
+    WaitingToken,
     /// Keep the tombstones of deleted keys for the whole trial.
     LastingTombstones,
     /// A change from another namespace does not replace a newer value.
@@ -87,6 +94,18 @@ pub enum Timer {
     ChangeBatch,
 }
 
+/// A drawback that a remedy has by its nature. It often touches too few operations to move a
+/// percentile, so the trials may show no cost.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Caveat {
+    /// Some reads go to the leader instead of a replica that is behind.
+    LeaderAnswers,
+    /// Some operations wait for a replica that is behind.
+    Waits,
+    /// Most stores have no such setting, and an application cannot add it.
+    RarelyOffered,
+}
+
 /// Who decides about a remedy if a vendor runs the store.
 enum Owner {
     /// The application, whatever the store.
@@ -104,6 +123,17 @@ impl Remedy {
             self,
             Remedy::ReliablePurge | Remedy::NoLag | Remedy::NoChangeLag | Remedy::NoFault(_)
         )
+    }
+
+    /// Its drawbacks, whatever the trials show.
+    pub const fn caveats(&self) -> &'static [Caveat] {
+        match self {
+            Remedy::Bounds { waits: false, .. } => &[Caveat::LeaderAnswers, Caveat::RarelyOffered],
+            Remedy::Bounds { waits: true, .. } => &[Caveat::Waits, Caveat::RarelyOffered],
+            Remedy::Token => &[Caveat::LeaderAnswers],
+            Remedy::WaitingToken => &[Caveat::Waits],
+            _ => &[],
+        }
     }
 
     /// Whether those who use a namespace can apply it. All is allowed in a system that they run
@@ -150,8 +180,8 @@ impl Remedy {
             Remedy::Shorten(Timer::Pull | Timer::Snapshot | Timer::Gossip, _) => {
                 Owner::Customer(Adjustable::Interval)
             }
-            Remedy::Bounds(_) => Owner::Customer(Adjustable::Bounds),
-            Remedy::Token => Owner::Customer(Adjustable::Token),
+            Remedy::Bounds { .. } => Owner::Customer(Adjustable::Bounds),
+            Remedy::Token | Remedy::WaitingToken => Owner::Customer(Adjustable::Token),
 
             Remedy::WriteThrough
             | Remedy::KnownExpiry

@@ -154,7 +154,7 @@ fn remedy_entry(tested: &TestedRemedy) -> Value {
         "hypothetical": tested.remedy.is_hypothetical(),
         "settings": tested.settings,
         "stale": tested.stale.as_ref().map(change_entry),
-        "own_missed": tested.own_missed.as_ref().map(change_entry),
+        "asked": tested.asked.iter().map(change_entry).collect::<Vec<_>>(),
         "costs": tested.costs.iter().map(change_entry).collect::<Vec<_>>(),
     })
 }

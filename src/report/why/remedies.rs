@@ -13,7 +13,7 @@ use edgelag_core::base::words::pluralize;
 use edgelag_core::case::{Case, Figure, Namespace};
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
-use edgelag_experiment::why::{Effect, FigureChange, Ranking, Remedy, TestedRemedy, Timer};
+use edgelag_experiment::why::{Caveat, Effect, FigureChange, Ranking, Remedy, TestedRemedy, Timer};
 use edgelag_scenario::text::escape;
 
 /// The width of the table, in columns.
@@ -33,7 +33,7 @@ pub fn label(remedy: &Remedy) -> String {
         Remedy::SecondPurge(delay) => {
             return format!("second purge after {}", format_duration(*delay));
         }
-        Remedy::Bounds(age) => return format!("lag bounded to {}", format_duration(*age)),
+        Remedy::Bounds { age, .. } => return format!("lag bounded to {}", format_duration(*age)),
         Remedy::ReadQuorum(size) => return format!("R = {size}"),
         Remedy::WriteQuorum(size) => return format!("W = {size}"),
         Remedy::NoFault(name) => return format!("no fault `{}`", escape(name)),
@@ -55,6 +55,7 @@ pub fn label(remedy: &Remedy) -> String {
         Remedy::WaitForBackup => "wait for one backup",
         Remedy::WaitForAll => "wait for all replicas",
         Remedy::Token => "session token",
+        Remedy::WaitingToken => "session token that waits",
         Remedy::LastingTombstones => "keep tombstones",
         Remedy::CompareVersions => "compare versions",
         Remedy::NoHedge => "no hedged reads",
@@ -230,16 +231,35 @@ fn effect(tested: &TestedRemedy) -> String {
         .map_or_else(|| "unknown".to_owned(), format_change)
 }
 
-/// The other figures that clearly change.
+/// The other figures that the scenario asks about, those that clearly get worse, and the caveats.
 fn side_effects(tested: &TestedRemedy) -> Vec<String> {
     if tested.stale.is_none() && tested.effect == Effect::Fails {
         return vec!["no answers, or queues overflow".to_owned()];
     }
 
-    let changes = tested.own_missed.iter().chain(&tested.costs);
-    changes
-        .map(|change| format!("{} {}", change.figure.label(), format_change(change)))
-        .collect()
+    let mut notes = Vec::new();
+    for change in tested.asked.iter().chain(&tested.costs) {
+        // The share of stale reads has a column of its own.
+        if change.figure != Figure::Stale {
+            notes.push(format!(
+                "{} {}",
+                change.figure.label(),
+                format_change(change)
+            ));
+        }
+    }
+    for &caveat in tested.remedy.caveats() {
+        notes.push(caveat_text(caveat).to_owned());
+    }
+    notes
+}
+
+const fn caveat_text(caveat: Caveat) -> &'static str {
+    match caveat {
+        Caveat::LeaderAnswers => "some reads go to the primary",
+        Caveat::Waits => "some operations wait for a replica",
+        Caveat::RarelyOffered => "few stores have this setting",
+    }
 }
 
 /// The tested remedies that the table lacks, by their names only.
@@ -334,7 +354,10 @@ pub(super) fn advice(namespace: &Namespace, cause: Cause) -> Vec<String> {
 /// `4.0 → 3.4 %`; the first value keeps its unit only if the second has another.
 fn format_change(change: &FigureChange) -> String {
     let before = format_value(change.figure, &change.before);
-    let after = format_value(change.figure, &change.after);
+    let mut after = format_value(change.figure, &change.after);
+    if change.is_after_lower_bound {
+        after = format!("≥{}", after.trim_start_matches('~'));
+    }
 
     match (before.rsplit_once(' '), after.rsplit_once(' ')) {
         (Some((number, unit)), Some((_, other_unit))) if unit == other_unit => {

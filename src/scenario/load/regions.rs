@@ -43,7 +43,8 @@ struct Place {
 }
 
 /// Moves the replicas of all namespaces to the places in `list`, which are separated by commas.
-/// Returns a note on each namespace that does not get replicas in exactly these places.
+/// Returns a note on each namespace that does not get replicas in exactly these places, and on
+/// each that a vendor runs.
 pub(super) fn move_replicas(
     document: &mut Document,
     origin: &str,
@@ -140,6 +141,15 @@ impl Mover<'_> {
                 "the replicas of `{namespace}` cannot be moved: they are not listed by place"
             ));
             return Ok(Successors::new());
+        }
+
+        // Presets say that a vendor runs a store, but not whether its customers choose the regions.
+        let adjustable = format!("namespace.{namespace}.limits.adjustable");
+        if self.document.get(&adjustable).is_some() {
+            self.notes.push(format!(
+                "a vendor runs `{namespace}`: these regions are hypothetical unless its customers \
+                 can choose them"
+            ));
         }
 
         let mut places = self.places;

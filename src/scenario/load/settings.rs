@@ -5,7 +5,7 @@ use edgelag_core::base::Problem;
 use super::base::CHOICES;
 use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
-use super::short_keys::full_paths;
+use super::short_keys::{check_is_no_inner_key, full_paths};
 use super::sweep::is_swept;
 use super::traffic_forms::remove_traffic_replaced_by;
 use super::{COMPARE, VARIANTS, regions, vary};
@@ -190,15 +190,17 @@ pub(super) fn apply_settings_with(
             let error = Diagnostic::unlabelled(expected, 0..assignment.len());
             return Err(LoadError::in_text(origin, assignment, error));
         };
-        let mut paths = setting.paths(written, document).map_err(|problem| {
+        let fail = |problem| {
             let error = Diagnostic::from_problem(problem, 0..written.len());
             LoadError::in_text(origin, assignment, error)
-        })?;
+        };
+        let mut paths = setting.paths(written, document).map_err(fail)?;
         if paths.is_empty() {
             if missing_key == MissingKey::Skip {
                 applied.skipped.push(setting.clone());
                 continue;
             }
+            check_is_no_inner_key(written, document).map_err(fail)?;
             paths.push(written.to_owned());
         }
 

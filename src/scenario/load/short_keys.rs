@@ -3,6 +3,7 @@
 use indexmap::IndexSet;
 use itertools::Itertools;
 use serde::de::{self, Deserialize, Deserializer, Visitor};
+use serde_json::Value as Json;
 
 use edgelag_core::base::Problem;
 
@@ -62,6 +63,65 @@ pub(super) fn full_paths(written: &str, document: &Document) -> Result<Vec<Strin
         return Err(ambiguous(written.trim(), &paths));
     }
     Ok(Vec::new())
+}
+
+/// Checks a short key that the scenario does not have.
+///
+/// # Errors
+/// Tables of the scenario could have this key. The help lists the full paths.
+pub(super) fn check_is_no_inner_key(written: &str, document: &Document) -> Result<(), Problem> {
+    let Some(keys) = unquoted_keys(written) else {
+        return Ok(());
+    };
+    let schema: Json = serde_json::from_str(crate::SCHEMA).expect("the schema is valid JSON");
+
+    let mut paths = Vec::new();
+    for table in existing_paths(document) {
+        let is_table = document.table(&to_path(&table)).is_some();
+        if is_table && has_field(&schema, &table, &keys[0]) {
+            paths.push(format!("`{}`", to_path(&[table, keys.clone()].concat())));
+        }
+    }
+    if paths.is_empty() {
+        return Ok(());
+    }
+
+    let listed = paths.iter().take(MAX_LISTED).join(" or ");
+    let message = format!("the scenario has no key `{}` yet", to_path(&keys));
+    Err(Problem::new(message).help(format!("to add it, write it in full: {listed}")))
+}
+
+/// Whether the schema names `field` among the keys of the table at a path.
+fn has_field(root: &Json, table: &[String], field: &str) -> bool {
+    let mut schemas = alternatives(root, root);
+    for key in table {
+        let mut inner = Vec::new();
+        for schema in schemas {
+            let named = schema["properties"].get(key);
+            let of_key = named.unwrap_or(&schema["additionalProperties"]);
+            inner.extend(alternatives(root, of_key));
+        }
+        schemas = inner;
+    }
+    schemas
+        .iter()
+        .any(|schema| schema["properties"].get(field).is_some())
+}
+
+/// A schema, and all that it refers to for the same value.
+fn alternatives<'a>(root: &'a Json, schema: &'a Json) -> Vec<&'a Json> {
+    let mut all = vec![schema];
+    if let Some(reference) = schema["$ref"].as_str()
+        && let Some(target) = root.pointer(reference.trim_start_matches('#'))
+    {
+        all.extend(alternatives(root, target));
+    }
+    for keyword in ["allOf", "anyOf", "oneOf"] {
+        for part in schema[keyword].as_array().into_iter().flatten() {
+            all.extend(alternatives(root, part));
+        }
+    }
+    all
 }
 
 fn to_path(keys: &[String]) -> String {

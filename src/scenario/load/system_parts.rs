@@ -8,7 +8,7 @@ use crate::text::{Diagnostic, Document, Entry, LoadError, Node, SourceRange, Tab
 const LEGS: &str = "network.legs";
 
 /// Removes the system from a scenario, so that only its workload remains. Returns the paths of the
-/// removed values.
+/// removed values that the user wrote: nobody needs to be told that a system replaces a preset.
 pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
     let mut paths = vec!["site".to_owned(), LEGS.to_owned()];
     paths.extend(namespace_paths(document, &SYSTEM_KEYS));
@@ -25,11 +25,22 @@ pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
 
     let mut removed = Vec::new();
     for path in paths {
-        if document.take(&path).is_some() {
+        if let Some(node) = document.take(&path)
+            && !is_all_from_preset(&node, document)
+        {
             removed.push(path);
         }
     }
     removed
+}
+
+fn is_all_from_preset(node: &Node, document: &Document) -> bool {
+    match node.as_table() {
+        Some(table) if !table.is_empty() => table
+            .iter()
+            .all(|entry| is_all_from_preset(&entry.node, document)),
+        _ => document.is_from_preset(&node.place),
+    }
 }
 
 /// Reduces a preset or a scenario to its system, so that `workload` can be layered over it.
@@ -77,10 +88,10 @@ fn take_namespace(system: &mut Document) -> Result<Node, Diagnostic> {
     let [name] = &names[..] else {
         let count = names.len();
         let message = format!("a system needs exactly one namespace; this one has {count}");
-        return Err(Diagnostic::unlabelled(
-            message,
-            system.place_of("namespace"),
-        ));
+        let help = "only a single store can take another workload; leave this one out of the \
+                    list, and run it by itself";
+        let place = system.place_of("namespace");
+        return Err(Diagnostic::new_with_help(message, place, help));
     };
 
     let mut namespace = system

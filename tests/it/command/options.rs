@@ -147,6 +147,32 @@ fn a_key_that_no_system_has_is_an_error() {
     }
 }
 
+#[test]
+fn likely_mistakes_in_options_lead_to_the_right_form() {
+    let error =
+        |settings: &[Setting]| loaded("extends = \"preset:workers-kv\"", settings).unwrap_err();
+
+    let new_key = error(&[Setting::from_set("timeout=1s")]);
+    assert!(new_key.contains("`client.users.timeout`"), "{new_key}");
+
+    let varied_key = error(&[Setting::vary("ttl=30s,60s"), Setting::minimise("ttl")]);
+    assert!(varied_key.contains("`stale_for`"), "{varied_key}");
+}
+
+#[test]
+fn notes_name_what_the_user_wrote_and_what_a_vendor_decides() {
+    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    let scenario = on_preset("postgres-async", &[on.clone(), regions("SYD,GRU,JNB")]);
+    let notes = scenario.notes.join("\n");
+    assert!(!notes.contains("replaces"), "{notes}");
+    assert_eq!(notes.matches("hypothetical").count(), 1, "{notes}");
+
+    let text = "extends = 'preset:workers-kv'\nnamespace.kv.cache.edge.ttl = '90s'";
+    let notes = loaded(text, &[on]).unwrap().notes;
+    let note = "each system replaces `namespace.kv.cache` of the scenario".to_owned();
+    assert!(notes.contains(&note), "{notes:?}");
+}
+
 /// The law of `--regions`, for every preset and for one to five places: the result is valid, and
 /// either each place has a replica and all replicas are in the places' regions, or a note says what
 /// differs. The first place always has one.

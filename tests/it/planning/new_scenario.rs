@@ -34,6 +34,7 @@ trials = 5
 edges = ["San Francisco", "New York", "London", "Frankfurt", "Singapore", "Tokyo"]
 
 [namespace.kv]
+# The number of keys and their popularity decide the cache hits, and so the load of the store.
 keys = { count = 10000, size = "500B", popularity.zipf = 0.9 }
 
 [client.users]
@@ -42,6 +43,7 @@ namespace = "kv"
 reads = "500/s"  # in all cities together
 writes = "1/s"
 write_keys.popularity = "uniform"  # all keys are written equally often
+# timeout = "1s"  # without one, users wait, and slow reads do not count as failed
 # sessions = { users = 1_000, read_back.after = "100ms" }  # do users see their own writes?
 
 "##]]);
@@ -105,6 +107,12 @@ fn no_write_fails_on_workers_kv() {
 fn its_commented_sessions_work() {
     let text = new_scenario("--on postgres-async").replace("# sessions", "sessions");
     assert!(load(&text).cases[0].populations[0].read_backs_per_second() > 0.0);
+}
+
+#[test]
+fn its_commented_timeout_works() {
+    let text = new_scenario("").replace("# timeout", "timeout");
+    assert!(load(&text).cases[0].populations[0].timeout.is_some());
 }
 
 #[test]

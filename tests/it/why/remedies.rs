@@ -185,9 +185,14 @@ fn remedies_for_lagging_backups_have_their_costs() {
     remedies.assert_helps("lag bounded to 200 ms");
     remedies.assert_helps("session token");
     assert_eq!(
-        remedies.get("session token")["own_missed"]["after"]["value"],
+        remedies.get("session token")["asked"][0]["after"]["value"],
         0.0
     );
+
+    // The bound leaves fewer stale reads, but read-backs come within it and so still miss writes.
+    remedies.assert_helps("session token that waits");
+    let position = |name| remedies.names().iter().position(|&other| other == name);
+    assert!(position("session token") < position("lag bounded to 200 ms"));
 
     // Nobody can set a lag of zero, so it comes after all settings that help.
     assert_eq!(remedies.names().last(), Some(&"no replication lag"));
@@ -261,6 +266,23 @@ fn customers_of_a_service_get_only_what_they_can_set() {
     }
 }
 
+/// An old value stays in a cache for at most the TTL, so half the TTL halves the longest staleness.
+#[test]
+fn remedies_are_judged_by_the_figure_of_the_goal() {
+    let text = one_city(
+        "60s",
+        "keys.count = 5\ncache.edge.ttl = '4s'",
+        "50/s",
+        "1/s",
+    );
+    let remedies = Remedies::of(&format!("require = ['stale_for < 1s']\n{text}"));
+
+    let change = &remedies.get("TTL 2 s")["asked"][0];
+    assert_eq!(change["figure"], "stale_for");
+    let remaining = number(&change["after"]["value"]) / number(&change["before"]["value"]);
+    assert!((remaining - 0.5).abs() < 0.05, "{change}");
+}
+
 /// A token is invalid with quorums. It is named instead of being dropped.
 #[test]
 fn a_remedy_that_conflicts_with_the_scenario_is_named() {
@@ -268,7 +290,10 @@ fn a_remedy_that_conflicts_with_the_scenario_is_named() {
     let text = backups("sessions.users = 10").replace(policy, "quorum = { r = 1, w = 1 }");
 
     let remedies = Remedies::of(&text);
-    assert_eq!(remedies.0["invalid"], serde_json::json!(["session token"]));
+    assert_eq!(
+        remedies.0["invalid"],
+        serde_json::json!(["session token that waits"])
+    );
     assert!(remedies.remaining("R = 3") == 0.0 && remedies.remaining("W = 3") == 0.0);
 }
 

@@ -12,11 +12,11 @@ mod syntax;
 use std::collections::BTreeMap;
 
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
+use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange};
 use comparison::{parse_comparison, parse_limit};
 use edgelag_core::base::Spanned;
 use edgelag_core::case::{Case, Figure, Goal, Objective, Period, Precision, Unit};
-use names::label_error;
+use names::{is_known, label_error};
 use subject::{parse_subject, parse_whole_subject};
 use syntax::{GoalError, Scanner, collapse_spaces, remove_spaces};
 
@@ -130,6 +130,28 @@ fn complement(share: f64) -> f64 {
     ((1.0 - share) * STEPS).round() / STEPS
 }
 
+/// Refuses a key of the scenario as the objective, as in `--vary ttl=1s,9s --minimise ttl`.
+fn check_is_no_setting(text: &Spanned<String>, document: &Document) -> Result<(), Diagnostic> {
+    let name = text.get_ref().trim();
+    let last_key = name.rsplit('.').next().unwrap_or(name);
+    if is_known(name) || !has_value_named(document.root(), last_key) {
+        return Ok(());
+    }
+
+    let message = format!("`{}` is a setting, not a figure", name.escape_debug());
+    let help = "name a figure that follows it, such as `stale_for` for a TTL; or leave out the \
+                objective, and choose among the rows that meet the goals";
+    Err(Diagnostic::new_with_help(message, text.span(), help))
+}
+
+/// Whether a key with this name has a value other than a table, at any depth.
+fn has_value_named(node: &Node, key: &str) -> bool {
+    node.as_table().into_iter().flatten().any(|entry| {
+        let is_match = entry.key == key && entry.node.as_table().is_none();
+        is_match || has_value_named(&entry.node, key)
+    })
+}
+
 fn resolve_objective(
     file: &ScenarioFile,
     document: &Document,
@@ -147,6 +169,7 @@ fn resolve_objective(
             );
         }
     };
+    check_is_no_setting(text, document)?;
 
     let mut objective = parse_minimised(text.get_ref(), context)
         .map_err(|error| error.into_diagnostic(text, document))?;

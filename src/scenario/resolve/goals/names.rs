@@ -131,7 +131,7 @@ pub(super) fn label_error(text: &str) -> Option<GoalError> {
     Some(error.help(format!("write it as `{name}`")))
 }
 
-fn is_known(word: &str) -> bool {
+pub(super) fn is_known(word: &str) -> bool {
     let name = word.split('.').next().unwrap_or(word);
     !figures_named(name).is_empty() || Metric::from_name(name).is_some()
 }
