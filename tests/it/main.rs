@@ -143,8 +143,6 @@ mod serve;
 mod shares;
 /// Slow and failed sites.
 mod slow_and_down;
-/// The search for the best point of a sweep.
-mod solve;
 /// The steady state of caches at the start.
 mod start;
 /// Sweeps: stored trials, shares and resuming.

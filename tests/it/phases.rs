@@ -1,5 +1,5 @@
 //! Results before, during and after faults and peaks; the peak load; the longest time without an
-//! answer.
+//! answer. `goals::incidents` checks the figures that goals select from these results.
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{
@@ -16,7 +16,7 @@ use crate::generator::{Feature, Scenarios};
 use crate::lab::{load, load_with};
 
 /// One server with 5 ms per read gets 50 reads per second, and 400 for a minute.
-const BURST: &str = r#"
+pub(crate) const BURST: &str = r#"
 trials = 3
 horizon = "240s"
 [namespace.kv]
@@ -39,7 +39,7 @@ arrivals.bursts = { at = ["60s"], for = "60s", rate = "350/s" }
 "#;
 
 /// The only replica is down for one minute of two hours.
-const OUTAGE: &str = r#"
+pub(crate) const OUTAGE: &str = r#"
 trials = 3
 horizon = "2h"
 [namespace.kv]
@@ -140,9 +140,7 @@ fn a_burst_that_overloads_a_server_is_seen() {
     let site = Scope::ALL.at("IAD");
 
     let peak = estimate(&summary, &site, Measure::PEAK_UTILISATION);
-    assert_near(peak, 1.0, 0.001);
     assert!(peak.interval.is_some());
-    assert_near(estimate(&summary, &site, Measure::UTILISATION), 0.44, 0.01);
     let before = site.in_phase(Phase::of_all(Stage::Before));
     assert_near(
         estimate(&summary, &before, Measure::UTILISATION),
@@ -152,7 +150,6 @@ fn a_burst_that_overloads_a_server_is_seen() {
 
     let during = |metric| estimate(&summary, &kv_in(Stage::During), Measure::rate(Read, metric));
     assert_near(during(MetricName::Overloaded), 0.5, 0.015);
-    assert_near(during(MetricName::Availability), 0.5, 0.015);
     // The 100 reads in the queue at the end began during the burst.
     assert_near(during(MetricName::Operations), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
@@ -263,19 +260,6 @@ fn a_peak_of_few_requests_is_the_peak_load() {
 
     let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
     assert_near(peak, 1.0, 0.1);
-}
-
-/// A read waits for the replica until the timeout of 5 s. So of the reads during the outage, only
-/// those of its last 5 s can be answered.
-#[test]
-fn an_outage_is_not_diluted_by_the_horizon() {
-    let summary = summary(OUTAGE, &[]);
-    let availability = |scope| estimate(&summary, &scope, Measure::READ_AVAILABILITY);
-
-    assert_near(availability(kv()), 1.0 - 60.0 / 7200.0, 0.001);
-    assert_near(availability(kv_in(Stage::During)), 0.0, 5.0 / 60.0);
-    assert_near(availability(kv_in(Stage::Before)), 1.0, 0.001);
-    assert_near(unanswered_for(&summary, Read, Stat::Max), 60.0, 0.5);
 }
 
 /// By hand. `a` is down from 20 s to 40 s, and `b` from 30 s to 60 s. Both send 10 reads per

@@ -1,30 +1,20 @@
 //! Goals in scenarios with faults and peaks, which a long run must not dilute.
 
 use edgelag_core::case::{Figure, Phase, Stage};
-use edgelag_experiment::Status;
+use edgelag_experiment::{Check, Status};
 
 use super::assessed::{assess, check, requiring, value_of};
 use crate::lab;
+use crate::phases::{BURST, OUTAGE};
 
-/// The only replica is down for one minute of two hours.
-const OUTAGE: &str = r#"trials = 3
-horizon = "2h"
-[namespace.kv]
-keys.count = 100
-replicas = ["IAD"]
-replication.single = {}
-[client.users]
-at = "FRA"
-namespace = "kv"
-arrivals.poisson = "2/s"
-[fault.outage]
-what.site-down.at = "IAD"
-at = "1h"
-for = "60s"
-"#;
+#[track_caller]
+fn assert_between(check: &Check, least: f64, most: f64) {
+    let value = value_of(check).value();
+    assert!((least..=most).contains(&value), "{check:?}");
+}
 
-/// By hand: reads wait for the replica up to their timeout of 5 s, so those of 55 s fail. That is
-/// 92 % of the fault, and 0.76 % of the run.
+/// By hand: reads wait for the replica up to their timeout of 5 s, so at least those of 55 s fail.
+/// That is 92 % of the fault, and 0.76 % of the run.
 #[test]
 fn failures_are_those_during_the_fault() {
     let goals = [
@@ -38,21 +28,15 @@ fn failures_are_those_during_the_fault() {
 
     for check in &checks[..2] {
         assert_eq!(check.status, Status::Misses);
-        assert!(
-            (value_of(check).value() - 55.0 / 60.0).abs() < 0.03,
-            "{check:?}"
-        );
+        assert_between(check, 55.0 / 60.0, 0.946);
         assert_eq!(value_of(check).phase, Some(Phase::of_all(Stage::During)));
     }
+
     assert_eq!(checks[2].status, Status::Meets);
-    assert!((value_of(&checks[2]).value() - 55.0 / 7200.0).abs() < 0.0015);
+    assert_between(&checks[2], 0.0074, 0.0091);
 
     assert_eq!(checks[3].status, Status::Misses);
-    assert!(
-        (55.0..70.0).contains(&value_of(&checks[3]).value()),
-        "{:?}",
-        checks[3]
-    );
+    assert_between(&checks[3], 59.5, 60.5);
     assert_eq!(checks[4].status, Status::Meets);
 }
 
@@ -113,48 +97,26 @@ fn invalid_periods_are_refused() {
 /// 44 %.
 #[test]
 fn the_load_of_servers_is_that_of_the_peak() {
-    let text = r#"trials = 3
-horizon = "240s"
-[namespace.kv]
-keys.count = 100
-replicas = ["IAD"]
-replication.single = {}
-[site.origin]
-at = "IAD"
-servers = 1
-service.replica_read = "5ms"
-queue = 100
-[client.base]
-at = "IAD"
-namespace = "kv"
-arrivals.poisson = "50/s"
-[client.sale]
-at = "IAD"
-namespace = "kv"
-arrivals.bursts = { at = ["60s"], for = "60s", rate = "350/s" }
-"#;
     let goals = [
         "utilisation < 80%",
         "busy{during=sale} < 80%",
         "failed < 40%",
         "utilisation.rate < 80%",
     ];
-    let checks = assess(&goals, text).checks;
+    let checks = assess(&goals, BURST).checks;
 
     assert_eq!(
         checks.len(),
         goals.len(),
         "a goal for `busy` replaces the default one"
     );
-    for (check, expected) in checks.iter().zip([1.0, 1.0, 0.5, 0.44]) {
-        assert!(
-            (value_of(check).value() - expected).abs() < 0.02,
-            "{check:?}"
-        );
-    }
+    assert_between(&checks[0], 0.999, 1.001);
+    assert_between(&checks[1], 0.999, 1.001);
+    assert_between(&checks[2], 0.485, 0.515);
+    assert_between(&checks[3], 0.43, 0.45);
     assert_eq!(checks[0].goal.selection.figure, Figure::Busy);
     assert_eq!(checks[0].status, Status::Misses);
 
-    let by_default = assess(&["stale == 0"], text);
+    let by_default = assess(&["stale == 0"], BURST);
     assert_eq!(by_default.status(), Status::Misses);
 }

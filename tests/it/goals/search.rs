@@ -8,7 +8,9 @@ use edgelag_experiment::{
 use edgelag_world::Execution;
 
 use super::assessed::requiring;
+use crate::edgelag::Folder;
 use crate::lab;
+use crate::sweep::finish_after_kills;
 
 /// One key behind an edge cache with instant fetches, with λ = 2 reads/s and μ = 0.1 writes/s.
 /// There are λ/(1 + λT) fetches per second, and the stale share is λ(T − (1 − exp(−μT))/μ)/(1 +
@@ -103,6 +105,39 @@ fn only_the_best_case_gets_all_trials() {
 
     let fetches = cases[2].objective_value().unwrap().value();
     assert!((fetches / (2.0 / 9.0) - 1.0).abs() < 0.02, "{fetches}");
+}
+
+/// A folder in which `run s.toml` searches for the longest TTL that meets a goal.
+fn folder_with_search() -> Folder {
+    Folder::empty().file("s.toml", requiring(&["stale < 22%"], TTL))
+}
+
+/// The folder after a search that nothing has disturbed.
+fn undisturbed_search(threads: u32) -> Folder {
+    let folder = folder_with_search();
+    let command = format!("run s.toml --threads {threads}");
+    folder.edgelag(&command).run().exits(0);
+    folder
+}
+
+#[test]
+fn results_do_not_depend_on_threads() {
+    let with_one = undisturbed_search(1).results("results/s");
+    let with_three = undisturbed_search(3).results("results/s");
+    assert!(with_one == with_three, "the bytes differ");
+}
+
+/// Completed trials are kept, and the result is the same.
+#[test]
+fn an_interrupted_search_gives_the_same_results() {
+    let expected = undisturbed_search(2).results("results/s");
+
+    let folder = folder_with_search();
+    finish_after_kills(&folder, || folder.edgelag("run s.toml"), 8_000);
+    assert!(folder.results("results/s") == expected, "the bytes differ");
+
+    let names = folder.names("results/s");
+    assert!(!names.contains(&"trials.edgelag".to_owned()), "{names:?}");
 }
 
 /// Each operation of these variants takes one round trip, so `near` is surely the faster one.
