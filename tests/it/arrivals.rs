@@ -168,8 +168,17 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
     }
 }
 
-/// Settings without effect on the rate do not change any byte of the results: a flash crowd with
-/// factor 1, a day without a night, and equal weights with twice the rate for two locations.
+/// A table without the rows that contain one of these texts.
+fn without_rows(table: &str, texts: &[&str]) -> String {
+    table
+        .split_inclusive('\n')
+        .filter(|row| !texts.iter().any(|text| row.contains(text)))
+        .collect()
+}
+
+/// Settings without effect on the rate do not change any byte of the results: a day without a
+/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 adds
+/// the rows that each incident has, and nothing else.
 #[test]
 fn settings_without_effect_on_rates_do_not_change_results() {
     let files = |clients: &str| {
@@ -182,7 +191,7 @@ fn settings_without_effect_on_rates_do_not_change_results() {
             .run()
             .exits(0);
         ["summary.csv", "timeline.csv", "latency_cdf.csv"]
-            .map(|name| folder.bytes(&format!("out/{name}")))
+            .map(|name| folder.text(&format!("out/{name}")))
     };
     let plain = files("arrivals.poisson = \"3/s\"");
     for same in [
@@ -194,16 +203,16 @@ fn settings_without_effect_on_rates_do_not_change_results() {
         assert!(files(same) == plain, "{same}");
     }
 
-    // A flash crowd is an incident, so it adds rows. It changes none.
-    let with_crowd = files(
+    let [summary, timeline, latency_cdf] = files(
         "arrivals.poisson = '3/s'\nflash.none = { key = 1, at = '5s', for = '90s', factor = 1 }",
     );
-    for (plain, with_crowd) in plain.iter().zip(&with_crowd) {
-        let with_crowd = String::from_utf8_lossy(with_crowd);
-        for row in String::from_utf8_lossy(plain).lines() {
-            assert!(with_crowd.lines().any(|other| other == row), "{row}");
-        }
-    }
+    let of_incidents = [",before\n", ",during\n", ",after\n", ",unanswered_for,"];
+    let remainder = [
+        without_rows(&summary, &of_incidents),
+        without_rows(&timeline, &[",origin_requests,"]),
+        latency_cdf,
+    ];
+    assert!(remainder == plain);
 
     assert!(
         files(

@@ -343,14 +343,16 @@ fn unusual_scenarios_are_accepted() {
         let ran = folder.edgelag("run small.toml -o out").run();
         assert_eq!(ran.code(), 0, "{case}: {}", ran.stderr());
         let summary = folder.text("out/summary.csv");
-        for row in summary.lines() {
-            // "At least" is an interval without an upper end.
-            let infinite_cells = usize::from(row.contains(",stale_for,"));
-            assert!(
-                !row.contains("NaN") && row.matches("inf").count() <= infinite_cells,
-                "{case}: {row}"
-            );
+        assert!(!summary.contains("NaN"), "{case}: {summary}");
+
+        // Without reads no cache is filled, so no write meets the TTL. The maximum is then "at
+        // least 0 s", overall and in both cities: an interval without an upper end.
+        let unbounded_rows = if case == "nobody reads" { 3 } else { 0 };
+        for text in ["inf", ",stale_for,max,0,s,0,inf,"] {
+            let count = summary.matches(text).count();
+            assert_eq!(count, unbounded_rows, "{case}: {summary}");
         }
+
         if case.starts_with("BI011") || case == "CR LF" {
             assert_eq!(summary.as_bytes(), plain, "{case}");
         }

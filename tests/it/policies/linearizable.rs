@@ -69,16 +69,45 @@ fn majorities(context: &Context, read_repair: &str) -> Part {
         .overridden_by(set("replication.quorum.read_repair", read_repair))
 }
 
+/// The number of these scenarios, out of 40, whose history is not linearizable.
+fn count_violations(scenarios: &Scenarios, policy: Policy) -> usize {
+    let mut violations = 0;
+    scenarios.clone().policies(&[policy]).check(40, |sample| {
+        let [returns, _] = histories(sample.case());
+        violations += usize::from(!is_linearizable(&returns));
+    });
+    violations
+}
+
+/// With R + W > N, only a write in progress can be seen by one read and missed by the next. Few
+/// random scenarios have such reads, so these have one key, slow writes and random replicas.
+#[test]
+fn majorities_are_linearizable_only_with_blocking_read_repair() {
+    let slow_writes = fields("write_request.exponential.mean = '1s'");
+    let scenarios = Scenarios::simple()
+        .rates(1..=6)
+        .replicas(3..=5)
+        .mixes(&["read = 0.9, write = 0.1"])
+        .always(Feature::Sessions)
+        .replace("network.legs", slow_writes)
+        .replace("namespace.kv.keys", set("count", 1))
+        .replace(
+            "namespace.kv.replication.quorum.reads_to",
+            one_of(["random"]),
+        );
+
+    let without = count_violations(&scenarios, |context| majorities(context, "none"));
+    let late = count_violations(&scenarios, |context| majorities(context, "asynchronous"));
+    let blocking = count_violations(&scenarios, |context| majorities(context, "blocking"));
+
+    assert!(without >= 5 && late >= 5, "{without} and {late} of 40");
+    assert_eq!(blocking, 0);
+}
+
 /// Under each of these policies some read returns an older version than an earlier read.
 #[test]
 fn other_policies_are_not() {
-    let policies: [(&str, Policy); 7] = [
-        ("R + W > N without read repair", |context| {
-            majorities(context, "none")
-        }),
-        ("with asynchronous read repair", |context| {
-            majorities(context, "asynchronous")
-        }),
+    let policies: [(&str, Policy); 5] = [
         ("asynchronous backups", |context| {
             policy::primary_backup_with(context, &[Mode::Asynchronous], ReadFrom::Nearest)
         }),
@@ -97,15 +126,7 @@ fn other_policies_are_not() {
         .always(Feature::Sessions);
 
     for (name, policy) in policies {
-        // With majorities, only few scenarios have a violation.
-        let mut has_violation = false;
-        scenarios.clone().policies(&[policy]).check(200, |sample| {
-            if !has_violation {
-                let [returns, _] = histories(sample.case());
-                has_violation = !is_linearizable(&returns);
-            }
-        });
-        assert!(has_violation, "{name}");
+        assert!(count_violations(&scenarios, policy) > 0, "{name}");
     }
 }
 
