@@ -90,7 +90,7 @@ fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
 fn a_value_without_an_interval_does_not_tie_with_the_best() {
     let answer = answer_to(
         include_str!("answers/three-systems.toml"),
-        "--minimise stale_for",
+        "--minimise stale_for --horizon 130s",
         0,
     );
     let first = &verdict(&answer)[0];
@@ -148,15 +148,31 @@ fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
     assert!(verdict(&answer)[2].contains("untested"), "{answer:#?}");
 }
 
+/// Reads from Tokyo cross an ocean only with Cassandra. In the same regions they do with neither.
 #[test]
 fn systems_in_different_regions_are_said_to_be_so() {
-    let answer = answer_to(include_str!("answers/regions.toml"), "", 0);
+    let scenario = include_str!("answers/regions.toml");
+    let answer = answer_to(scenario, "", 0);
     let store = answer
         .simulated
         .iter()
         .find(|fact| fact.label == "Store")
         .unwrap();
     assert!(store.text.starts_with("the regions differ"), "{store:?}");
+
+    let slowest_reads = |answer: &Answer| {
+        let lines = verdict(answer);
+        let line = lines
+            .iter()
+            .find(|line| line.starts_with("Lowest read p99"));
+        let (_, worst) = line.unwrap().split_once("; worst").unwrap();
+        number_after(worst, "(")
+    };
+    assert!(slowest_reads(&answer) > 100.0, "{answer:#?}");
+
+    let answer = answer_to(scenario, "--regions IAD,FRA,NRT", 0);
+    assert!(slowest_reads(&answer) < 30.0, "{answer:#?}");
+    assert!(!answer.to_text(&[]).contains("regions differ"));
 }
 
 /// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
@@ -178,6 +194,12 @@ fn a_setting_that_the_system_forbids_meets_no_goal() {
             .starts_with("TTL 4 s is not allowed"),
         "{answer:#?}"
     );
+
+    // Nothing but the limit of the system rules it out.
+    let mut rows = answer.tables[0].rows.iter();
+    let forbidden = rows.find(|row| row.marked_name() == "! TTL 4 s");
+    let staleness = forbidden.unwrap().cells[0].marked_text();
+    assert!(number_after(&staleness, "") < 20.0, "{staleness}");
 }
 
 /// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between
@@ -192,12 +214,13 @@ fn the_closest_placement_is_judged_by_its_worst_city() {
         "{lines:#?}"
     );
     assert!(
-        lines[1].starts_with("Closest: Paris") && lines[1].contains(" ms in "),
+        lines[1].starts_with("Closest: Paris") && lines[1].contains(" ms in Sydney"),
         "{lines:#?}"
     );
 }
 
-/// By hand: the standby misses the writes of 60 s in a run of 200 s, some of which is warm-up.
+/// By hand: the standby misses the writes of 60 s in a run of 200 s, which are 30 %. Three
+/// standard deviations of 6,000 writes are 1.8 points.
 #[test]
 fn lost_writes_come_first() {
     let lines = verdict(&answer_to(
@@ -211,7 +234,7 @@ fn lost_writes_come_first() {
         "{lines:#?}"
     );
     assert!(
-        (28.0..42.0).contains(&number_after(&lines[0], "")),
+        (28.0..=32.0).contains(&number_after(&lines[0], "")),
         "{lines:#?}"
     );
 }

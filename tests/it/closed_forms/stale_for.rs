@@ -84,21 +84,61 @@ fn cached(horizon: &str, edge: &str, writers: &str) -> String {
 const SOFT_PURGE: &str = "ttl = '1h', stale_while_revalidate = '1d', purge.soft = true";
 const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
 
+/// The results of trials of 3 min, and of trials that are ten times as long.
+#[track_caller]
+fn short_and_long(edge: &str) -> [StaleFor; 2] {
+    // Short trials have few writes beyond the 99th percentile, so it takes more of them.
+    let short = cached("3min", edge, WRITES).replace("trials = 10", "trials = 40");
+    let long = cached("30min", edge, WRITES);
+    [StaleFor::of(&short), StaleFor::of(&long)]
+}
+
 /// The first read after a soft purge renews the entry, so the time is exponential with a mean of
 /// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the horizon,
 /// but that must not make the last writes take a day.
 #[test]
-fn percentiles_do_not_depend_on_the_horizon() {
-    // Short trials have few writes beyond the 99th percentile, so it takes more of them.
-    for (horizon, trials) in [("3min", "trials = 40"), ("30min", "trials = 10")] {
-        let found =
-            StaleFor::of(&cached(horizon, SOFT_PURGE, WRITES).replace("trials = 10", trials));
-
+fn a_soft_purge_lasts_until_the_next_read() {
+    for found in short_and_long(SOFT_PURGE) {
         assert_covers(found.overall(Stat::P50), 6.931);
         assert_covers(found.overall(Stat::P90), 23.026);
         assert_covers(found.overall(Stat::P99), 46.052);
         assert_at_least(found.overall(Stat::Max), 46.0, 200.0);
     }
+}
+
+/// Law: the intervals of both horizons overlap, whatever ends the old values. No percentile is only
+/// a lower bound, whose interval would overlap with too much.
+#[test]
+fn percentiles_do_not_depend_on_the_horizon() {
+    let lost_purges = "ttl = '30s', stale_while_revalidate = '1d', purge.loss = 0.5";
+
+    for edge in ["ttl = '10s'", SOFT_PURGE, lost_purges] {
+        let [short, long] = short_and_long(edge);
+
+        for stat in [Stat::P50, Stat::P90, Stat::P99] {
+            let (short_low, short_high) = short.overall(stat).interval.unwrap();
+            let (long_low, long_high) = long.overall(stat).interval.unwrap();
+
+            assert!(
+                short_high.is_finite() && long_high.is_finite(),
+                "{edge}: {stat}"
+            );
+            assert!(
+                short_low <= long_high && long_low <= short_high,
+                "{edge}: {stat} is {short_low} to {short_high}, or {long_low} to {long_high}"
+            );
+        }
+    }
+}
+
+/// The purges of this preset are soft, and many of its keys are not read again in a trial of a few
+/// minutes. That says nothing about the 25 h for which their entries could be served.
+#[test]
+fn entries_that_nobody_has_read_again_give_a_lower_bound() {
+    let found = StaleFor::of("extends = 'preset:cdn-shield-fastly'");
+
+    assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
+    assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);
 }
 
 /// A fifth of the purges is lost, and the next write of the key, once an hour, sends another one.
@@ -132,10 +172,13 @@ fn a_lost_purge_lasts_until_the_next_one() {
 fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
     for operation in ["write", "delete"] {
         let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
-        let found = StaleFor::of(&cached("1min", "ttl = '10s'", &writers));
 
-        assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
-        assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
+        for horizon in ["1min", "10min"] {
+            let found = StaleFor::of(&cached(horizon, "ttl = '10s'", &writers));
+
+            assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
+            assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
+        }
     }
 }
 
@@ -175,8 +218,7 @@ fn reads_alone_give_a_maximum() {
 /// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.
 #[test]
 fn the_place_of_a_read_back_counts() {
-    let found = StaleFor::of(
-        r#"
+    let text = r#"
         trials = 3
         horizon = "70s"
         network.rtt.constant = "1ms"
@@ -193,9 +235,10 @@ fn the_place_of_a_read_back_counts() {
         arrivals.poisson = "10/s"
         mix.write = 1
         sessions = { users = 10, read_back = { at = "r", after = "100ms" } }
-        "#,
-    );
+    "#;
+    assert_eq!(run(text).read("fresh_at_commit", "rate").value, 0.0);
 
+    let found = StaleFor::of(text);
     assert_up_to(found.overall(Stat::Max), 3.0005, 3.0005);
     assert_up_to(found.at(Some("r"), Stat::Max), 3.0005, 3.0005);
     assert!((found.overall(Stat::P50).value - 3.0005).abs() < 0.003);
