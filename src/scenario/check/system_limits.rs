@@ -1,8 +1,8 @@
 //! Finds the published limits of systems that a scenario exceeds.
 
 use crate::check::warnings::Warning;
-use edgelag_core::base::{Bytes, NamespaceIx, Rate};
-use edgelag_core::case::{Case, Namespace, Population};
+use edgelag_core::base::{Bytes, NamespaceIx, Rate, Span};
+use edgelag_core::case::{Adjustable, Case, Namespace, Population};
 
 /// A limit that a namespace exceeds.
 #[derive(Clone, PartialEq, Debug)]
@@ -66,6 +66,7 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     if let Some(minimum) = limits.min_ttl
         && let Some(edge) = &namespace.edge
         && edge.ttl.mean < minimum
+        && !is_offered_bypass(namespace, edge.ttl.mean)
     {
         let ttl = edge.ttl.mean;
         report(
@@ -75,6 +76,13 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     }
 
     exceeded
+}
+
+/// A TTL of zero stands for reads that bypass the caches, which a service may offer whatever its
+/// minimum TTL is.
+fn is_offered_bypass(namespace: &Namespace, ttl: Span) -> bool {
+    let adjustable = namespace.adjustable().unwrap_or_default();
+    ttl == Span::ZERO && adjustable.contains(&Adjustable::Bypass)
 }
 
 /// The writes per second to a namespace at the highest peak, or their mean if there is no peak.

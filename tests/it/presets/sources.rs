@@ -73,7 +73,9 @@ fn figures(text: &str) -> Vec<(usize, String)> {
         // Limits of systems name their source as data.
         let has_source = quantity.contains("source = \"")
             || line.starts_with("limits.") && text.contains("\nlimits.source = \"");
-        if asked && !has_source && quantity.bytes().any(|byte| byte.is_ascii_digit()) {
+        let is_figure = !has_source && quantity.bytes().any(|byte| byte.is_ascii_digit());
+        // A page of limits does not say what customers can choose, so that needs its own source.
+        if asked && (is_figure || value.contains("adjustable")) {
             found.push((number, format!("{above} {comment}")));
         }
         if open == 0 {
