@@ -213,7 +213,9 @@ impl<'a> CandidateList<'a> {
         self.add_purges();
         if !self.traces_set_ttls() {
             self.add_edge_ttls();
-            self.add_upper_ttls();
+            if !self.tiers_share_ttl() {
+                self.add_upper_ttls();
+            }
         }
         self.add_cache_rules();
 
@@ -319,6 +321,20 @@ impl<'a> CandidateList<'a> {
             .any(|trace| trace.counts.with_ttl > 0)
     }
 
+    /// Whether one setting governs the TTLs of both tiers: if they are equal, as for `--set ttl=…`,
+    /// or if the customers of a service choose a TTL, but have no say about its tiers.
+    fn tiers_share_ttl(&self) -> bool {
+        let adjustable = self.namespace.adjustable().unwrap_or_default();
+        if adjustable.contains(&Adjustable::Ttl) && !adjustable.contains(&Adjustable::Caching) {
+            return true;
+        }
+
+        match (self.edge(), self.upper()) {
+            (Some(edge), Some(upper)) => edge.rules.ttl.mean == upper.rules.ttl.mean,
+            _ => false,
+        }
+    }
+
     fn add_edge_ttls(&mut self) {
         let Some(edge) = self.edge() else { return };
         let current = edge.rules.ttl.mean;
@@ -329,7 +345,15 @@ impl<'a> CandidateList<'a> {
             if minimum < current {
                 ttl = ttl.max(minimum);
             }
-            self.add_all(Remedy::Shorten(Timer::EdgeTtl, ttl), &edge.with_ttl(ttl));
+
+            let mut settings = edge.with_ttl(ttl);
+            if let Some(upper) = self.upper()
+                && self.tiers_share_ttl()
+                && upper.rules.ttl.mean > ttl
+            {
+                settings.extend(upper.with_ttl(ttl));
+            }
+            self.add_all(Remedy::Shorten(Timer::EdgeTtl, ttl), &settings);
         }
 
         // Elsewhere, to do without caches is too obvious to be worth a test.
@@ -358,6 +382,10 @@ impl<'a> CandidateList<'a> {
             settings.extend(tier.with_ttl(Span::ZERO));
             if tier.rules.stale_while_revalidate > Span::ZERO {
                 settings.push(tier.setting("stale_while_revalidate=0s"));
+            }
+            // A read that joins an earlier fetch can still get an old value.
+            if tier.rules.coalesce {
+                settings.push(tier.setting("coalesce=false"));
             }
         }
         self.add_all(Remedy::BypassCaches, &settings);

@@ -78,7 +78,7 @@ pub enum Remedy {
 pub enum Timer {
     /// The TTL of the local caches.
     LocalTtl,
-    /// The TTL of the edge caches.
+    /// The TTL of the edge caches, and of the upper tier if one setting governs both.
     EdgeTtl,
     /// The TTL of "not found" in the edge caches.
     NegativeTtl,

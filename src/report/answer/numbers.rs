@@ -2,6 +2,7 @@
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Figure, Goal, Operator, Unit};
+use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
 
 /// What follows an amount of money.
@@ -9,7 +10,7 @@ pub(super) const PER_MONTH: &str = " USD/month";
 /// Stands before a time that was not over when the run ended.
 pub(super) const AT_LEAST: &str = "≥";
 /// Stands before a value whose interval is very wide.
-pub(super) const UNCERTAIN: &str = "~";
+pub(crate) const UNCERTAIN: &str = "~";
 /// Stands for a figure that the case does not simulate.
 pub(super) const NOT_SIMULATED: &str = "n/a";
 
@@ -60,13 +61,18 @@ pub(super) fn missing_text(missing: Missing) -> &'static str {
 
 /// Whether a value that matters is so unsure that a table without intervals has to mark it.
 pub(super) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
-    let Some((low, high)) = value.estimate.interval else {
+    !value.is_at_least && has_wide_interval(figure, &value.estimate)
+}
+
+/// Whether the interval is wider than ± 50 % of a value that is shown with digits of its own.
+pub(crate) fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
+    let Some((low, high)) = estimate.interval else {
         return false;
     };
-    let is_shown = value.value() > 0.0 && Rounded::of(figure, value.value(), 0).bound.is_none();
+    let is_shown = estimate.value > 0.0 && Rounded::of(figure, estimate.value, 0).bound.is_none();
     let half_width = (high - low) / 2.0;
 
-    is_shown && !value.is_at_least && high > figure.floor() && half_width > value.value() / 2.0
+    is_shown && high > figure.floor() && half_width > estimate.value / 2.0
 }
 
 /// The interval of a value, such as `24 to 26 %`; empty if it is unknown or within rounding.

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 use super::read_context::format_duration;
-use crate::answer::numbers::amount;
+use crate::answer::numbers::{UNCERTAIN, amount, has_wide_interval};
 use crate::shell_quote;
 use crate::text::format::capitalised;
 use edgelag_core::base::Span;
@@ -20,9 +20,6 @@ use edgelag_scenario::text::escape;
 const WIDTH: usize = 80;
 const INDENT: &str = "  ";
 const EFFECT_HEADING: &str = "stale reads";
-
-/// A value whose half-width is above this part of it is marked as rough.
-const ROUGH: f64 = 0.1;
 
 /// The remedy as a noun phrase.
 pub fn label(remedy: &Remedy) -> String {
@@ -79,8 +76,17 @@ const fn timer_name(timer: Timer) -> &'static str {
     }
 }
 
-/// How many reads are stale, and the best remedy or that there is none.
+/// The case, if there are several; how many reads are stale; and the best remedy or that there is
+/// none.
 pub(super) fn verdict(case: &Case, ranking: &Ranking) -> String {
+    let finding = share_and_best_remedy(case, ranking);
+    if case.label.is_empty() {
+        return finding;
+    }
+    format!("Case {}: {finding}", escape(&case.label))
+}
+
+fn share_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
     let mut reads = "all reads".to_owned();
     if case.namespaces.len() > 1 {
         reads += &format!(" of {}", escape(&case.namespaces[ranking.namespace].name));
@@ -88,7 +94,7 @@ pub(super) fn verdict(case: &Case, ranking: &Ranking) -> String {
     let Some(stale) = &ranking.stale else {
         return format!("The share of {reads} that are stale is unknown: the trials give none.");
     };
-    let share = format_value(Figure::Stale, stale).replace('~', "About ");
+    let share = format_value(Figure::Stale, stale).replace(UNCERTAIN, "About ");
 
     let nothing_is_allowed = ranking.not_allowed > 0
         && ranking.tested.is_empty()
@@ -314,8 +320,8 @@ pub(super) fn basis(ranking: &Ranking) -> Option<String> {
         "Each was simulated alone, in the same {} trials.",
         ranking.trials
     );
-    if table(ranking).contains('~') {
-        text += &format!(" ~: uncertain by over {:.0} %.", ROUGH * 100.0);
+    if table(ranking).contains(UNCERTAIN) {
+        text += &format!(" {UNCERTAIN} means uncertain.");
     }
     Some(text)
 }
@@ -356,7 +362,7 @@ fn format_change(change: &FigureChange) -> String {
     let before = format_value(change.figure, &change.before);
     let mut after = format_value(change.figure, &change.after);
     if change.is_after_lower_bound {
-        after = format!("≥{}", after.trim_start_matches('~'));
+        after = format!("≥{}", after.trim_start_matches(UNCERTAIN));
     }
 
     match (before.rsplit_once(' '), after.rsplit_once(' ')) {
@@ -369,13 +375,8 @@ fn format_change(change: &FigureChange) -> String {
 
 fn format_value(figure: Figure, estimate: &Estimate) -> String {
     let text = amount(figure, estimate.value);
-    let is_rough = estimate
-        .interval
-        .is_some_and(|(low, high)| (high - low) / 2.0 > ROUGH * estimate.value);
-
-    // That nothing or nearly nothing was seen is a fact of the trials, however wide the interval.
-    if is_rough && estimate.value > 0.0 && !text.starts_with('<') {
-        format!("~{text}")
+    if has_wide_interval(figure, estimate) {
+        format!("{UNCERTAIN}{text}")
     } else {
         text
     }

@@ -266,6 +266,60 @@ fn customers_of_a_service_get_only_what_they_can_set() {
     }
 }
 
+/// Ages count from the origin in both presets, so no value is stale for much longer than the TTL of
+/// the two tiers. Nobody can purge their caches.
+#[test]
+fn one_ttl_governs_both_tiers_of_a_service() {
+    for preset in ["workers-kv", "dns"] {
+        let remedies = Remedies::of(&format!(
+            "extends = 'preset:{preset}'\nhorizon = '2min'\nlocations.edges = ['IAD', 'FRA']\n\
+             require = ['stale_for < 10s']\nnamespace.kv.keys.count = 20\n\
+             client.users.mix = {{ read = 0.95, update = 0.05 }}"
+        ));
+        let names = remedies.names();
+        assert!(
+            names.iter().all(|name| name.starts_with("TTL")),
+            "{names:?}"
+        );
+
+        let shortest = remedies.get("TTL 30 s");
+        let settings = shortest["settings"].as_array().unwrap();
+        for tier in ["edge", "upper"] {
+            let setting = format!("namespace.kv.cache.{tier}.ttl=30s");
+            assert!(settings.contains(&setting.into()), "{settings:?}");
+        }
+        let longest = &shortest["asked"][0];
+        let remaining = number(&longest["after"]["value"]) / number(&longest["before"]["value"]);
+        assert!(remaining < 0.7, "{longest}");
+    }
+}
+
+/// Vercel documents that such a read reflects the latest write.
+#[test]
+fn no_read_is_stale_if_it_bypasses_the_caches() {
+    let remedies = Remedies::of(
+        "extends = 'preset:vercel-blob'\nhorizon = '20s'\nnamespace.kv.keys.count = 5\n\
+         client.users.mix = { read = 0.95, write = 0.05 }",
+    );
+    assert_eq!(remedies.names(), ["reads bypass the caches"]);
+    assert!(remedies.remaining("reads bypass the caches") == 0.0);
+}
+
+#[test]
+fn the_verdict_begins_with_its_case() {
+    let cache = "keys.count = 5\ncache.edge.ttl = '5s'";
+    let text = one_city("20s", cache, "50/s", "1/s");
+    let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['2s', '5s']";
+
+    let answer = Folder::empty()
+        .file("s.toml", format!("{text}{sweep}"))
+        .edgelag("why s.toml --case ttl=5s")
+        .run()
+        .exits(0)
+        .stdout();
+    assert!(answer.starts_with("Case ttl=5s: "), "{answer}");
+}
+
 /// An old value stays in a cache for at most the TTL, so half the TTL halves the longest staleness.
 #[test]
 fn remedies_are_judged_by_the_figure_of_the_goal() {
