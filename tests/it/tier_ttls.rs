@@ -92,22 +92,23 @@ fn joint_keys_must_be_names() {
 }
 
 /// The preset refreshes entries 10 s before they expire. The error must point at the TTL that the
-/// user has set, not into the preset.
+/// user has set, not into the preset. With the limits of the service, such a TTL is not allowed
+/// instead.
 #[test]
 fn a_short_ttl_is_reported_where_the_user_set_it() {
-    let extended = "extends = \"preset:workers-kv\"\n";
+    let extended = "extends = \"preset:workers-kv\"\nnamespace.kv.limits = 'off'\n";
     for (text, line) in [
         (
             format!("{extended}[namespace.kv.cache.edge]\nttl = \"5s\"\n"),
-            "case.toml:3:7",
+            "case.toml:4:7",
         ),
         (
             format!("{extended}[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"5s\", \"60s\"]\n"),
-            "case.toml:3:34",
+            "case.toml:4:34",
         ),
         (
             format!("{extended}[namespace.kv.cache.edge]\nrefresh_ahead = \"2min\"\n"),
-            "case.toml:3:17",
+            "case.toml:4:17",
         ),
     ] {
         let loaded = edgelag_scenario::load("case.toml", text.as_bytes(), &[], &|_| {

@@ -104,6 +104,9 @@ fn check_upper(upper: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
 }
 
 /// Reports tiers whose `refresh_ahead` is longer than their TTL.
+///
+/// The rules of a service only have to fit the TTLs that it accepts. With a shorter one, the fault
+/// is the TTL: the case runs, and is reported as beyond the limits of the system.
 pub(crate) fn check_refresh_ahead(
     file: &ScenarioFile,
     document: &Document,
@@ -111,9 +114,12 @@ pub(crate) fn check_refresh_ahead(
 ) {
     for (name, namespace) in &file.namespace {
         let CacheSpec { edge, upper, .. } = &namespace.cache;
+        let limits = namespace.limits.as_ref();
+        let min_ttl = limits.and_then(|limits| limits.min_ttl).unwrap_or_default();
+
         for (tier_name, tier) in [("edge", edge), ("upper", upper)] {
             if let Some(tier) = tier
-                && tier.get_ref().refresh_ahead > tier.get_ref().ttl.mean
+                && tier.get_ref().refresh_ahead > tier.get_ref().ttl.mean.max(min_ttl)
             {
                 let path = format!("namespace.{}.cache.{tier_name}", quoted(name.get_ref()));
                 errors.push(refresh_ahead_error(tier, &path, document));
@@ -132,7 +138,7 @@ fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document
 
     // The two values often come from different texts, such as a preset and a sweep. The error
     // points at the value that the user has written.
-    let (primary, secondary) = if is_in_preset(document, &place_of("ttl")) {
+    let (primary, secondary) = if document.is_in_preset(&place_of("ttl")) {
         (place_of("refresh_ahead"), place_of("ttl"))
     } else {
         (place_of("ttl"), place_of("refresh_ahead"))
@@ -147,11 +153,4 @@ fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document
     );
     let help = format!("set {path}.refresh_ahead to less than the TTL, or to \"0s\"");
     Diagnostic::new_with_help(message, primary, help).with_secondary(secondary, "")
-}
-
-fn is_in_preset(document: &Document, place: &SourceRange) -> bool {
-    document
-        .sources()
-        .locate(place)
-        .is_some_and(|located| located.name.starts_with("preset:"))
 }

@@ -15,6 +15,7 @@ use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
 use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Time};
 use edgelag_core::case::{Namespace, Population, UpperTier};
+use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::{
@@ -123,15 +124,15 @@ impl<'a> NamespaceContext<'a> {
         check_namespace(spec, &clients, &placement, &policy, errors);
 
         let local = spec.cache.local.value().copied();
-        let edge = spec.cache.edge.value();
+        let edge = spec.cache.edge.value().map(resolve_tier);
         let upper = self.build_upper_tier(locations.upper);
-        let edge_ttl = edge.map_or(Span::ZERO, |edge| edge.ttl.mean);
+        let edge_ttl = edge.as_ref().map_or(Span::ZERO, |edge| edge.ttl.mean);
 
         let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
             populations: self.namespace_populations().collect(),
             local_ttl: local.map_or(Span::ZERO, |local| local.ttl),
-            edge,
+            edge: edge.as_ref(),
             upper: upper.as_ref(),
             policy: &policy,
             may_fail,
@@ -157,7 +158,7 @@ impl<'a> NamespaceContext<'a> {
             capabilities: policy.capabilities(),
             policy,
             local,
-            edge: edge.cloned(),
+            edge,
             upper,
             serves_expired: spec.cache.serves_expired,
             list_ttl: spec.cache.lists.unwrap_or(edge_ttl),
@@ -236,7 +237,7 @@ impl<'a> NamespaceContext<'a> {
     /// Builds the upper tier, whose caches are at the locations `at`. Each location uses the
     /// nearest upper cache. Returns `None` if the namespace has no upper tier.
     fn build_upper_tier(&self, at: Vec<LocationIx>) -> Option<UpperTier> {
-        let rules = self.spec().cache.upper.value()?.clone();
+        let rules = resolve_tier(self.spec().cache.upper.value()?);
         let serving = self
             .all_locations()
             .map(|from| self.positions_by_distance(from, &at)[0] as u16)
@@ -344,6 +345,14 @@ impl<'a> NamespaceContext<'a> {
             || upper_may_reject
             || may_fail_at_clients
     }
+}
+
+/// The rules of a tier. A TTL below the minimum of a service may be shorter than its
+/// `refresh_ahead`; the refresh is then due as soon as an entry is stored.
+fn resolve_tier(spec: &TierSpec) -> TierSpec {
+    let mut rules = spec.clone();
+    rules.refresh_ahead = rules.refresh_ahead.min(rules.ttl.mean);
+    rules
 }
 
 #[cfg(test)]

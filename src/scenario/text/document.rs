@@ -101,6 +101,12 @@ impl Document {
         source.name.starts_with("preset:") && !is_top_layer
     }
 
+    /// Whether a place is in the text of a preset, be it a base or the scenario itself.
+    pub(crate) fn is_in_preset(&self, place: &SourceRange) -> bool {
+        let source = self.sources.locate(place);
+        source.is_some_and(|source| source.name.starts_with("preset:"))
+    }
+
     /// The question in the comment at the top of the scenario. If there is none, the question is
     /// inherited from the extended scenario.
     pub fn question(&self) -> Option<String> {
