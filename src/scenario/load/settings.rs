@@ -69,7 +69,7 @@ impl Setting {
     }
 
     /// The option `--vary`: a case for each value of `key=value,value,…`. It replaces an axis of the
-    /// scenario's sweep that varies the same key.
+    /// scenario's sweep that varies the same key. Two such settings must not vary the same key.
     pub fn vary(assignment: impl Into<String>) -> Setting {
         Setting {
             kind: SettingKind::Values,
@@ -166,6 +166,7 @@ pub(super) fn apply_settings_with(
     let names_before = TableNames::of(document);
 
     let mut applied = Applied::default();
+    let mut varied = vary::VariedKeys::default();
     let mut errors = Vec::new();
     for setting in settings {
         let Setting {
@@ -202,6 +203,10 @@ pub(super) fn apply_settings_with(
             }
             check_is_no_inner_key(written, document).map_err(fail)?;
             paths.push(written.to_owned());
+        }
+
+        if *kind == SettingKind::Values {
+            varied.add(&paths, assignment).map_err(fail)?;
         }
 
         remove_replaced_objective(document, written.trim());

@@ -39,7 +39,7 @@ fn is_all_from_preset(node: &Node, document: &Document) -> bool {
         Some(table) if !table.is_empty() => table
             .iter()
             .all(|entry| is_all_from_preset(&entry.node, document)),
-        _ => document.is_from_preset(&node.place),
+        _ => document.is_in_preset(&node.place),
     }
 }
 

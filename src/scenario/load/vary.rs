@@ -1,9 +1,49 @@
 //! `--vary KEY=A,B`: an axis of the sweep that is written on the command line.
 
+use edgelag_core::base::Problem;
+
 use super::SWEEP;
 use super::base::CHOICES;
 use super::sweep::{WrittenAxis, read_axes, unquoted_keys};
-use crate::text::{Diagnostics, Document, Entry, Node, SourceRange, Table, Value, quoted};
+use crate::text::{Diagnostics, Document, Entry, Node, SourceRange, Table, Value, escape, quoted};
+
+/// The keys that the options `--vary` have varied so far.
+#[derive(Default)]
+pub(super) struct VariedKeys<'s>(Vec<VariedKey<'s>>);
+
+struct VariedKey<'s> {
+    /// The full path, without quotes.
+    keys: Vec<String>,
+    /// The text of the option that varies it.
+    assignment: &'s str,
+}
+
+impl<'s> VariedKeys<'s> {
+    /// Records that the option `assignment` varies the keys at these full paths.
+    ///
+    /// # Errors
+    /// An earlier option varies one of them, and would be replaced.
+    pub(super) fn add(&mut self, paths: &[String], assignment: &'s str) -> Result<(), Problem> {
+        let earlier_count = self.0.len();
+        for path in paths {
+            // An invalid path is reported when it is applied.
+            let Some(keys) = unquoted_keys(path) else {
+                continue;
+            };
+
+            let earlier = &self.0[..earlier_count];
+            if let Some(first) = earlier.iter().find(|varied| varied.keys == keys) {
+                let message = format!("`{}` is varied twice", escape(path.trim()));
+                return Err(Problem::new(message).help(format!(
+                    "`--vary {}` varies it already; list all values in one option",
+                    escape(first.assignment)
+                )));
+            }
+            self.0.push(VariedKey { keys, assignment });
+        }
+        Ok(())
+    }
+}
 
 /// The keys that the sweep of the scenario changes together under the name `written`, if it has
 /// such an axis.

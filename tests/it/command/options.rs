@@ -127,6 +127,62 @@ fn varied_values_replace_those_of_the_file() {
 }
 
 #[test]
+fn a_key_cannot_be_varied_twice_however_it_is_written() {
+    let text = "extends = 'preset:workers-kv'";
+    let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
+    let spellings = ["ttl", "edge.ttl", "namespace.\"kv\".cache.edge.ttl"];
+
+    for first in spellings {
+        for second in spellings {
+            let first = format!("{first}=30s,60s");
+            let settings = [
+                Setting::vary(&first),
+                Setting::vary(format!("{second}=90s,2min")),
+                on.clone(),
+            ];
+            for settings in [&settings[..2], &settings[..]] {
+                let error = loaded(text, settings).unwrap_err();
+                assert!(error.contains("is varied twice"), "{error}");
+                assert!(error.contains("=30s,60s` varies it already"), "{error}");
+            }
+        }
+    }
+
+    let tiers = ["edge.ttl=30s,60s", "upper.ttl=30s,60s"].map(Setting::vary);
+    assert_eq!(on_preset("workers-kv", &tiers).cases.len(), 4);
+}
+
+/// Workers KV accepts no TTL below 30 s, and its preset refreshes entries 10 s before they expire.
+#[test]
+fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
+    let answer = Folder::empty()
+        .file("s.toml", SMALL)
+        .edgelag("run s.toml --on workers-kv --vary ttl=5s,30s,60s")
+        .run()
+        .exits(0)
+        .stdout();
+
+    let forbidden: Vec<&str> = answer
+        .lines()
+        .filter(|line| line.starts_with("! TTL"))
+        .collect();
+    assert_eq!(forbidden.len(), 1, "{answer}");
+    assert!(forbidden[0].starts_with("! TTL 5 s"), "{answer}");
+}
+
+/// Vercel Blob has a minimum TTL of 60 s, but its reads can bypass the cache.
+#[test]
+fn a_bypass_is_no_ttl_below_the_minimum() {
+    let is_allowed = |preset: &str, ttl: &str| {
+        let warnings = on_preset(preset, &[Setting::from_set(format!("ttl={ttl}"))]).warnings();
+        !warnings.join("\n").contains("beyond a limit")
+    };
+    assert!(is_allowed("vercel-blob", "0s"));
+    assert!(!is_allowed("vercel-blob", "1s"));
+    assert!(!is_allowed("workers-kv", "0s"));
+}
+
+#[test]
 fn a_system_without_the_varied_key_runs_once() {
     let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
     let scenario = on_preset("cdn-purge", &[Setting::vary("ttl=30s,60s"), on]);
@@ -169,8 +225,20 @@ fn notes_name_what_the_user_wrote_and_what_a_vendor_decides() {
 
     let text = "extends = 'preset:workers-kv'\nnamespace.kv.cache.edge.ttl = '90s'";
     let notes = loaded(text, &[on]).unwrap().notes;
-    let note = "each system replaces `namespace.kv.cache` of the scenario".to_owned();
+    let note = "each system replaces the store: cache".to_owned();
     assert!(notes.contains(&note), "{notes:?}");
+}
+
+#[test]
+fn nobody_is_told_that_systems_replace_a_preset() {
+    let folder = Folder::empty();
+    folder.edgelag("new s.toml --on workers-kv").run().exits(0);
+
+    for scenario in ["s.toml", "preset:workers-kv"] {
+        let command = format!("run {scenario} --on etcd,riak --horizon 1s --trials 1");
+        let messages = folder.edgelag(&command).run().exits(0).stderr();
+        assert!(!messages.contains("replaces"), "{messages}");
+    }
 }
 
 /// The law of `--regions`, for every preset and for one to five places: the result is valid, and
