@@ -23,10 +23,10 @@ pub use curves::{
 pub use decision::assessment::Assessment;
 pub use decision::caveats::Caveat;
 pub use decision::checks::{Check, Doubt, Status};
-pub use decision::choice::{Choice, Miss, Pick};
+pub use decision::choice::{Choice, Drawback, Miss, Pick};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
-pub use decision::differences::Extremes;
+pub use decision::differences::{Extremes, Trend};
 pub use decision::figures::{FigureValue, Figures, Missing};
 pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
 pub use decision::precision::is_precise;

@@ -15,7 +15,9 @@ mod verification;
 pub mod why;
 
 pub use answer::live_figures::live_figures;
-pub use answer::{Answer, Extent, Fact, Mark, Statement, Table, TableCell, TableColumn, TableRow};
+pub use answer::{
+    Answer, Extent, Fact, Leaders, Mark, Statement, Table, TableCell, TableColumn, TableRow,
+};
 pub use bundle::Bundle;
 pub use bundle::manifest::manifest_json;
 pub use charts::drawn::HAS_PNG;

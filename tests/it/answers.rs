@@ -114,10 +114,12 @@ fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
     );
     let answer = answer_to(&scenario, "", 0);
 
+    let lines = verdict(&answer);
     assert_eq!(
-        verdict(&answer),
-        ["2 of 3 systems meet the goal: DynamoDB eventual and CockroachDB."]
+        lines[0],
+        "2 of 3 systems meet the goal: DynamoDB eventual and CockroachDB."
     );
+    assert!(lines[3].starts_with("Rejected: Workers KV."), "{lines:#?}");
     let last = answer.tables[0].rows.last().unwrap();
     assert_eq!(last.marked_name(), "Workers KV");
     assert!(last.cells[0].marked_text().ends_with(" s ✗"), "{last:?}");
@@ -134,9 +136,8 @@ fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
 
     // A synchronous commit waits for a round trip to the furthest backup.
     let lines = verdict(&answer);
-    let writes = lines.iter().find(|line| line.starts_with("Lowest write p"));
     assert!(
-        writes.is_some_and(|line| line.contains("; worst synchronous (")),
+        lines[0].starts_with("Fewest stale reads: synchronous (0 %), but write p99 "),
         "{lines:#?}"
     );
 
@@ -161,12 +162,12 @@ fn systems_in_different_regions_are_said_to_be_so() {
     assert!(store.text.starts_with("the regions differ"), "{store:?}");
 
     let slowest_reads = |answer: &Answer| {
-        let lines = verdict(answer);
-        let line = lines
-            .iter()
-            .find(|line| line.starts_with("Lowest read p99"));
-        let (_, worst) = line.unwrap().split_once("; worst").unwrap();
-        number_after(worst, "(")
+        let table = &answer.tables[0];
+        let mut headings = table.columns.iter().map(|column| &column.heading);
+        let p99 = headings.position(|heading| heading == "read p99").unwrap();
+        let values = table.rows.iter().map(|row| &row.cells[p99].text);
+        let milliseconds = values.map(|text| number_after(text.trim_start_matches('~'), ""));
+        milliseconds.fold(0.0, f64::max)
     };
     assert!(slowest_reads(&answer) > 100.0, "{answer:#?}");
 
@@ -230,11 +231,11 @@ fn lost_writes_come_first() {
     ));
 
     assert!(
-        lines[0].contains(" % of acknowledged writes are lost."),
+        lines[0].ends_with(" % of the run's acknowledged writes."),
         "{lines:#?}"
     );
     assert!(
-        (28.0..=32.0).contains(&number_after(&lines[0], "")),
+        (28.0..=32.0).contains(&number_after(&lines[0], "Faults destroy ")),
         "{lines:#?}"
     );
 }

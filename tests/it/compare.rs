@@ -168,7 +168,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         .says_nothing();
     let output = ran.stdout();
     for line in [
-        "strict (0 %); worst weak (",
+        "strict (0 %), but read p99 80 ms; worst weak (",
         "Run:    4 trials of 22 s\n",
         "Report: results/q/report.html\n",
     ] {

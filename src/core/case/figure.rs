@@ -175,7 +175,7 @@ impl Figure {
     pub fn label(self) -> String {
         let label = match self {
             Figure::LostWrites => "lost writes",
-            Figure::FailedAfter => "failures after the fault",
+            Figure::FailedAfter => "failures afterwards",
             Figure::FailedReads => "failed reads",
             Figure::FailedWrites => "failed writes",
             Figure::UnansweredFor => "longest time without an answer",

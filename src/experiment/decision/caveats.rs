@@ -182,18 +182,19 @@ fn still_filling(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
 /// The worst case in each kind of trouble that has no goal. A case gets at most one caveat.
 fn troubles(profiles: &[Profile], verdict: &Verdict, with_goals: &[Figure]) -> Vec<Caveat> {
     let mut caveats = Vec::new();
+    let considered = Considered::among(profiles);
     let mut is_warned = vec![false; profiles.len()];
     for group in TROUBLES {
         let mut figures = group.to_vec();
         figures.retain(|figure| !with_goals.contains(figure));
-        let Some((case, gravest)) = worst_trouble(profiles, &figures) else {
+        let Some((case, gravest)) = worst_trouble(profiles, &figures, considered) else {
             continue;
         };
         if is_warned[case] || verdict.states(profiles, case, gravest) {
             continue;
         }
 
-        let affected = cases_where(profiles, |profile| is_trouble(profile, gravest, profiles));
+        let affected = cases_where(profiles, |profile| is_trouble(profile, gravest, considered));
         let cases = Ranking::by(gravest).worst(profiles, &affected);
         for &case in &cases {
             is_warned[case] = true;
@@ -210,12 +211,16 @@ fn troubles(profiles: &[Profile], verdict: &Verdict, with_goals: &[Figure]) -> V
 }
 
 /// The case and the figure with the highest value that is trouble.
-fn worst_trouble(profiles: &[Profile], figures: &[Figure]) -> Option<(usize, Figure)> {
+fn worst_trouble(
+    profiles: &[Profile],
+    figures: &[Figure],
+    considered: Considered,
+) -> Option<(usize, Figure)> {
     let mut highest = 0.0;
     let mut worst = None;
     for (case, profile) in profiles.iter().enumerate() {
         for &figure in figures {
-            if is_trouble(profile, figure, profiles) && profile.number(figure) > highest {
+            if is_trouble(profile, figure, considered) && profile.number(figure) > highest {
                 highest = profile.number(figure);
                 worst = Some((case, figure));
             }
@@ -224,10 +229,38 @@ fn worst_trouble(profiles: &[Profile], figures: &[Figure]) -> Option<(usize, Fig
     worst
 }
 
-/// A few failures are trouble only in a case that the reader might choose, or in the only one.
-fn is_trouble(profile: &Profile, figure: Figure, all: &[Profile]) -> bool {
-    let is_relevant = all.len() == 1 || profile.assessment.status() != Status::Misses;
+/// Whether a figure is worth a warning. What else is wrong with a rejected case does not matter as
+/// long as another one can be chosen.
+fn is_trouble(profile: &Profile, figure: Figure, considered: Considered) -> bool {
+    let is_candidate = profile.assessment.status() != Status::Misses;
     let has_few_failures = Profile::FAILED.contains(&figure) && profile.number(figure) > 0.0;
 
-    profile.is_above_floor(figure) || (has_few_failures && is_relevant)
+    match considered {
+        Considered::OnlyCase => profile.is_above_floor(figure) || has_few_failures,
+        Considered::Candidates => {
+            is_candidate && (profile.is_above_floor(figure) || has_few_failures)
+        }
+        Considered::AllRejected => profile.is_above_floor(figure),
+    }
+}
+
+/// The cases that a reader still has in mind after the verdict.
+#[derive(Clone, Copy)]
+enum Considered {
+    OnlyCase,
+    /// Those of several that meet the goals, or may meet them.
+    Candidates,
+    AllRejected,
+}
+
+impl Considered {
+    fn among(profiles: &[Profile]) -> Considered {
+        if profiles.len() == 1 {
+            Considered::OnlyCase
+        } else if with_status(profiles, Status::Misses).len() == profiles.len() {
+            Considered::AllRejected
+        } else {
+            Considered::Candidates
+        }
+    }
 }

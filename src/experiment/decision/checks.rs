@@ -146,10 +146,11 @@ fn judge(goal: &Goal, value: &FigureValue, case: &Case) -> Result<Status, Doubt>
         return Ok(Status::Misses);
     }
 
-    // `==` and maxima ask about what was observed. The default goal only guards against saturation,
-    // and must not demand trials that the user's own goals do not need.
-    let needs_no_interval =
-        goal.operator == Operator::Equal || goal.selection.figure.is_maximum() || goal.is_default;
+    // `==` and maxima ask about what was observed. A goal that edgelag has added must not make a
+    // single trial useless.
+    let needs_no_interval = goal.operator == Operator::Equal
+        || goal.selection.figure.is_maximum()
+        || (goal.is_default && value.estimate.interval.is_none());
     let interval_is_allowed = value
         .estimate
         .interval

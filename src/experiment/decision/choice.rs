@@ -6,6 +6,7 @@ use super::checks::Status;
 use super::differences::drawback;
 use super::profile::Profile;
 use super::ranking::Ranking;
+use super::shown::MAX_NAMED;
 
 /// The verdict on several cases with goals. The first variant that applies is taken. Cases are
 /// positions in the list of profiles, in ascending order.
@@ -27,7 +28,8 @@ pub enum Choice {
     HighestLoad {
         /// The cases with the highest load that meet the goals.
         chosen: Vec<usize>,
-        /// The next higher load; `None` if none was tested.
+        /// The next higher load, which misses a goal or is not proven to meet it; `None` if none
+        /// was tested.
         first_miss: Option<Miss>,
     },
     /// One case meets the goals, and all others miss them.
@@ -40,7 +42,9 @@ pub enum Choice {
         are_tied: bool,
         /// The cases that may meet the goals, too.
         undecided: Vec<usize>,
-        /// The closest of the better cases that miss a goal.
+        /// What speaks against each of the cases that meet the goals, if they are few.
+        drawbacks: Vec<Drawback>,
+        /// See [`Pick::rejected`].
         rejected: Option<Miss>,
     },
     /// The best in the objective among those that meet the goals.
@@ -54,8 +58,17 @@ pub struct Pick {
     pub chosen: Vec<usize>,
     /// The gravest figure without a goal in which they do badly.
     pub drawback: Option<Figure>,
-    /// The closest of the better cases that miss a goal.
+    /// The closest of the cases that miss a goal; one with a better objective, if there is any.
     pub rejected: Option<Miss>,
+}
+
+/// The gravest figure without a goal in which a case does badly.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Drawback {
+    /// The case.
+    pub case: usize,
+    /// The figure.
+    pub figure: Figure,
 }
 
 /// Cases that miss the same goal by the same amount.
@@ -82,6 +95,29 @@ impl Choice {
             (Some(ranking), Some(&best)) => ranking.is_ahead(&profiles[case], &profiles[best]),
             _ => meeting.is_empty(),
         };
+        let mut misses = with_status(profiles, Status::Misses);
+        misses.retain(|&case| !profiles[case].assessment.is_forbidden());
+        let better_misses: Vec<usize> = misses.iter().copied().filter(would_be_better).collect();
+
+        // A load that is proven to be safe answers the question, even if a higher one may be safe.
+        if let Some(ranking) = &ranking
+            && objective.is_some_and(maximises_load)
+            && !best.is_empty()
+        {
+            let mut next_load = unproven_with_next_offered_load(profiles, best[0]);
+            if next_load.is_empty() {
+                // The load of closed loops is only a result.
+                let mut higher = [&better_misses[..], &undecided[..]].concat();
+                higher.retain(would_be_better);
+                higher.sort_unstable();
+                next_load = ranking.worst(profiles, &higher);
+            }
+            return Choice::HighestLoad {
+                chosen: best,
+                first_miss: closest(profiles, &next_load),
+            };
+        }
+
         let candidates: Vec<usize> = undecided.iter().copied().filter(would_be_better).collect();
         if let Some(favourite) = favourite(profiles, &candidates, ranking.as_ref()) {
             return Choice::Undecided {
@@ -90,27 +126,9 @@ impl Choice {
             };
         }
 
-        let mut better_misses = with_status(profiles, Status::Misses);
-        better_misses.retain(|&case| !profiles[case].assessment.is_forbidden());
-        better_misses.retain(would_be_better);
-        let rejected = closest(profiles, &better_misses);
+        let rejected = closest(profiles, &better_misses).or_else(|| closest(profiles, &misses));
         if meeting.is_empty() {
             return Choice::NoneMeets { closest: rejected };
-        }
-
-        if let Some(ranking) = &ranking
-            && objective.is_some_and(maximises_load)
-            && !best.is_empty()
-        {
-            let mut next_load = misses_with_next_offered_load(profiles, best[0]);
-            if next_load.is_empty() {
-                // The load of closed loops is only a result.
-                next_load = ranking.worst(profiles, &better_misses);
-            }
-            return Choice::HighestLoad {
-                chosen: best,
-                first_miss: closest(profiles, &next_load),
-            };
         }
 
         let has_goals = profiles.iter().any(Profile::has_stated_goals);
@@ -126,6 +144,7 @@ impl Choice {
         let are_tied = best == meeting && meeting.len() > 1;
         if best.is_empty() || are_tied {
             return Choice::Several {
+                drawbacks: drawbacks_of_each(profiles, &meeting, &settled),
                 meeting,
                 are_tied,
                 undecided,
@@ -161,13 +180,30 @@ impl Choice {
         }
     }
 
-    /// The drawback of the chosen cases.
-    pub(super) fn drawback(&self) -> Option<Figure> {
+    /// Whether the verdict states this figure as the drawback of a case.
+    pub(super) fn has_drawback(&self, case: usize, figure: Figure) -> bool {
         match self {
-            Choice::Only(pick) | Choice::Best(pick) => pick.drawback,
-            _ => None,
+            Choice::Only(pick) | Choice::Best(pick) => {
+                pick.drawback == Some(figure) && pick.chosen.contains(&case)
+            }
+            Choice::Several { drawbacks, .. } => drawbacks.contains(&Drawback { case, figure }),
+            _ => false,
         }
     }
+}
+
+fn drawbacks_of_each(profiles: &[Profile], cases: &[usize], settled: &[Figure]) -> Vec<Drawback> {
+    if cases.len() > MAX_NAMED {
+        return Vec::new();
+    }
+
+    let mut drawbacks = Vec::new();
+    for &case in cases {
+        if let Some(figure) = drawback(profiles, &[case], settled) {
+            drawbacks.push(Drawback { case, figure });
+        }
+    }
+    drawbacks
 }
 
 pub(super) fn with_status(profiles: &[Profile], status: Status) -> Vec<usize> {
@@ -196,16 +232,22 @@ fn maximises_load(objective: &Objective) -> bool {
     objective.selection.figure == Figure::Load && !objective.minimise
 }
 
-/// Of the allowed cases that miss a goal with more traffic than `chosen`, those with the least.
-fn misses_with_next_offered_load(profiles: &[Profile], chosen: usize) -> Vec<usize> {
+/// Of the allowed cases that have more traffic than `chosen` and do not meet the goals for sure,
+/// those with the least.
+fn unproven_with_next_offered_load(profiles: &[Profile], chosen: usize) -> Vec<usize> {
     let load = |case: usize| profiles[case].offered_load;
-    let mut misses = with_status(profiles, Status::Misses);
-    misses.retain(|&case| load(case) > load(chosen) && !profiles[case].assessment.is_forbidden());
+    let mut higher: Vec<usize> = (0..profiles.len()).collect();
+    higher.retain(|&case| {
+        let assessment = &profiles[case].assessment;
+        load(case) > load(chosen)
+            && assessment.status() != Status::Meets
+            && !assessment.is_forbidden()
+    });
 
-    let loads = misses.iter().map(|&case| load(case));
+    let loads = higher.iter().map(|&case| load(case));
     let least = loads.fold(f64::INFINITY, f64::min);
-    misses.retain(|&case| load(case) <= least);
-    misses
+    higher.retain(|&case| load(case) <= least);
+    higher
 }
 
 /// The best of the candidates in the objective, or else the one furthest within its limits.

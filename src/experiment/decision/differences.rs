@@ -55,20 +55,58 @@ pub struct Extremes {
     pub best: Vec<usize>,
     /// The gravest figure in which all the best cases do badly.
     pub drawback: Option<Figure>,
-    /// The worst case and those that tie with it.
+    /// The worst case and those that tie with it. After the first figure, it is left out if there is
+    /// a drawback: whoever would choose the best case needs to know that more.
     pub worst: Vec<usize>,
     /// Whether some cases have no value, so that one of them might be better.
     pub has_unknown: bool,
 }
 
-/// The figures that differ between the first and the last case.
-pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Figure> {
+/// A figure that rises or falls from the first to the last value of a setting.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Trend {
+    /// The figure.
+    pub figure: Figure,
+    /// The last case up to which the figure stays where it began; 0 if it changes at once.
+    pub level_until: usize,
+}
+
+/// The figures that differ between the first and the last case, and lie between them in all others.
+pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Trend> {
     let mut subjects = subjects(incidents);
     subjects.push(&[Figure::Hits]);
 
-    let mut figures = differing(profiles, &[0, profiles.len() - 1], &subjects);
-    figures.truncate(MAX_TRENDS);
-    figures
+    let mut trends = Vec::new();
+    for figure in differing(profiles, &[0, profiles.len() - 1], &subjects) {
+        let ranking = Ranking::by(figure);
+        if has_turn(profiles, figure) {
+            continue;
+        }
+
+        let later = profiles[1..].iter();
+        let level = later.take_while(|profile| ranking.are_close(profile, &profiles[0]));
+        trends.push(Trend {
+            figure,
+            level_until: level.count(),
+        });
+    }
+    trends.truncate(MAX_TRENDS);
+    trends
+}
+
+/// Whether a case is clearly better, or clearly worse, than both the first and the last one.
+fn has_turn(profiles: &[Profile], figure: Figure) -> bool {
+    let ranking = Ranking::by(figure);
+    let first = profiles[0].value(figure);
+    let Some((first, last)) = first.zip(profiles[profiles.len() - 1].value(figure)) else {
+        return false;
+    };
+
+    let mut values = profiles.iter().filter_map(|profile| profile.value(figure));
+    values.any(|value| {
+        (ranking.is_worse(value, first) && ranking.is_worse(value, last))
+            || (ranking.is_worse(first, value) && ranking.is_worse(last, value))
+    })
 }
 
 /// The extremes of the gravest figures that differ between the cases that their systems allow.
@@ -80,10 +118,10 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
     }
     figures.truncate(MAX_EXTREMES);
 
-    let mut all = Vec::new();
+    let mut all: Vec<Extremes> = Vec::new();
     for figure in figures {
         let ranking = Ranking::by(figure);
-        let worst = ranking.worst(profiles, &ranking.behind(profiles, &allowed));
+        let mut worst = ranking.worst(profiles, &ranking.behind(profiles, &allowed));
 
         // A case with a wide interval can tie with the best, although its value is the worst.
         let mut best = ranking.best(profiles, &allowed);
@@ -96,29 +134,26 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
             continue;
         }
 
+        // An earlier line may have said it.
+        let mut drawback = drawback(profiles, &best, &[figure]);
+        if all
+            .iter()
+            .any(|line| line.best == best && line.drawback == drawback)
+        {
+            drawback = None;
+        }
+        if drawback.is_some() && !all.is_empty() {
+            worst.clear();
+        }
+
         let lacks_value = |&case: &usize| profiles[case].value(figure).is_none();
         all.push(Extremes {
             figure,
-            drawback: drawback(profiles, &best, &[figure]),
             best,
+            drawback,
             worst,
             has_unknown: allowed.iter().any(lacks_value),
         });
-    }
-
-    // A drawback adds nothing if another line names the same cases as the worst in it, or if an
-    // earlier line has it.
-    for index in (0..all.len()).rev() {
-        let Extremes { best, drawback, .. } = &all[index];
-        let is_said = all.iter().any(|other| {
-            let is_among_worst = |case| other.worst.binary_search(case).is_ok();
-            Some(other.figure) == *drawback && best.iter().all(is_among_worst)
-        });
-        let mut earlier = all[..index].iter();
-        let is_repeated = earlier.any(|other| other.best == *best && other.drawback == *drawback);
-        if is_said || is_repeated {
-            all[index].drawback = None;
-        }
     }
     all
 }

@@ -12,7 +12,7 @@ use super::rounding::RESOLUTION;
 use super::verdict::Verdict;
 
 /// A verdict names at most this many cases of a tie, and counts more.
-pub const MAX_NAMED: usize = 2;
+pub const MAX_NAMED: usize = 3;
 /// With goals, only the cases near the top matter, so a long table is cut early.
 const MAX_ROWS_WITH_GOALS: usize = 10;
 const MAX_ROWS: usize = 20;
@@ -104,7 +104,7 @@ impl Basis<'_> {
 
     fn subjects(&self) -> Vec<Selection> {
         let mut subjects: Vec<Selection> = match self.verdict {
-            Verdict::Trends(figures) => figures.iter().copied().map(Selection::of).collect(),
+            Verdict::Trends(all) => all.iter().map(|trend| trend.figure.into()).collect(),
             Verdict::Differences(all) => all.iter().map(|line| line.figure.into()).collect(),
             _ => Vec::new(),
         };

@@ -9,6 +9,7 @@ use super::caveats::Caveat;
 use super::checks::{Check, Status};
 use super::choice::{Choice, Miss, Pick};
 use super::conclusion::Decision;
+use super::differences::Trend;
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile, Reading};
 use super::verdict::Verdict;
@@ -233,6 +234,62 @@ fn the_highest_load_comes_with_the_next_one() {
 }
 
 #[test]
+fn a_load_that_is_not_proven_is_not_the_highest_safe_one() {
+    let loaded = |milliseconds, load| Profile {
+        offered_load: load,
+        ..judged(milliseconds).with(Figure::Load, load)
+    };
+    let cases = vec![
+        loaded(60.0, 100.0),
+        loaded(99.0, 200.0),
+        loaded(900.0, 300.0),
+    ];
+
+    let expected = Choice::HighestLoad {
+        chosen: vec![0],
+        first_miss: Some(miss(1)),
+    };
+    let verdict = optimising(cases, Figure::Load).verdict;
+    assert_eq!(verdict, Verdict::Choice(expected));
+}
+
+#[test]
+fn a_trend_says_where_it_begins_and_has_no_turn() {
+    let verdict = |seconds: &[f64]| {
+        let cases = seconds
+            .iter()
+            .map(|&p99| case().with(Figure::READ_P99, p99));
+        Decision::about(cases.collect(), None, true).verdict
+    };
+    let trend = |level_until| {
+        Verdict::Trends(vec![Trend {
+            figure: Figure::READ_P99,
+            level_until,
+        }])
+    };
+
+    assert_eq!(verdict(&[0.16, 0.1, 0.01]), trend(0));
+    assert_eq!(verdict(&[0.16, 0.16, 0.161, 0.01]), trend(2));
+    assert!(matches!(
+        verdict(&[0.16, 0.5, 0.01]),
+        Verdict::Differences(_)
+    ));
+}
+
+#[test]
+fn a_rejected_case_gets_no_warning_while_another_can_be_chosen() {
+    let failing = || judged(150.0).with(Figure::FailedWrites, 0.3);
+    let caveats = |other| Decision::about(vec![failing(), other], None, false).caveats;
+    let trouble = Caveat::Trouble {
+        cases: vec![0],
+        figures: vec![Figure::FailedWrites],
+    };
+
+    assert!(!caveats(judged(50.0)).contains(&trouble));
+    assert!(caveats(judged(200.0)).contains(&trouble));
+}
+
+#[test]
 fn a_load_under_which_servers_collapse_is_a_higher_one() {
     let loaded = |milliseconds, offered_load, answered| Profile {
         offered_load,
@@ -311,7 +368,8 @@ fn nothing_is_recommended_without_an_objective_or_if_all_tie() {
             meeting: vec![0, 2],
             are_tied,
             undecided: Vec::new(),
-            rejected: None,
+            drawbacks: Vec::new(),
+            rejected: Some(miss(1)),
         })
     };
 

@@ -4,7 +4,7 @@ use edgelag_core::case::{Figure, Objective};
 
 use super::checks::Status;
 use super::choice::Choice;
-use super::differences::{Extremes, extremes, trends};
+use super::differences::{Extremes, Trend, extremes, trends};
 use super::findings::CaseVerdict;
 use super::profile::{Incidents, Profile};
 use super::ranking::Ranking;
@@ -17,7 +17,7 @@ pub enum Verdict {
     /// What happens in the only case.
     OneCase(CaseVerdict),
     /// One number varies, and these figures differ between its first and its last value.
-    Trends(Vec<Figure>),
+    Trends(Vec<Trend>),
     /// The best and the worst cases in each figure that differs; empty if none does.
     Differences(Vec<Extremes>),
     /// Which cases meet the goals, and which is the best.
@@ -49,9 +49,9 @@ impl Verdict {
 
         let incidents = Incidents::of_all(profiles);
         if is_ordered {
-            let figures = trends(profiles, incidents);
-            if !figures.is_empty() {
-                return Verdict::Trends(figures);
+            let trends = trends(profiles, incidents);
+            if !trends.is_empty() {
+                return Verdict::Trends(trends);
             }
         }
         Verdict::Differences(extremes(profiles, incidents))
@@ -83,22 +83,19 @@ impl Verdict {
         match self {
             Verdict::NoResults => false,
             Verdict::OneCase(findings) => findings.figures(&profiles[case]).contains(&figure),
-            Verdict::Trends(figures) => {
+            Verdict::Trends(trends) => {
                 let is_at_end = case == 0 || case == profiles.len() - 1;
-                is_at_end && figures.contains(&figure)
+                is_at_end && trends.iter().any(|trend| trend.figure == figure)
             }
-            Verdict::Differences(all) => all
-                .iter()
-                .any(|extremes| extremes.figure == figure && extremes.worst.contains(&case)),
-            // Once the verdict has said what too much load does, more load needs no warning.
-            Verdict::Choice(Choice::HighestLoad { .. }) => {
-                profiles[case].assessment.status() == Status::Misses
-            }
+            Verdict::Differences(all) => all.iter().any(|line| {
+                let is_worst = line.figure == figure && line.worst.contains(&case);
+                is_worst || (line.drawback == Some(figure) && line.best.contains(&case))
+            }),
             Verdict::Choice(choice) => {
                 let is_miss = choice.miss().is_some_and(|miss| {
                     miss.goal.selection.figure == figure && miss.cases.contains(&case)
                 });
-                is_miss || (choice.drawback() == Some(figure) && choice.chosen().contains(&case))
+                is_miss || choice.has_drawback(case, figure)
             }
         }
     }

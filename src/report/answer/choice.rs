@@ -1,7 +1,7 @@
 //! The verdict on several cases with goals or an objective, in words.
 
 use edgelag_core::case::{Figure, Objective};
-use edgelag_experiment::{Choice, MAX_NAMED, Miss, Pick, Status};
+use edgelag_experiment::{Choice, Drawback, MAX_NAMED, Miss, Pick, Status};
 use unicode_width::UnicodeWidthStr;
 
 use super::statement::Statement;
@@ -28,6 +28,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             meeting,
             are_tied,
             undecided,
+            drawbacks,
             rejected,
         } => {
             let objective = wording.decision.objective.as_ref();
@@ -35,6 +36,10 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
                 Some(objective) if *are_tied => all_tied(wording, meeting, objective),
                 _ => all_meeting(wording, meeting),
             }];
+            for &Drawback { case, figure } in drawbacks {
+                let clause = wording.clause(&wording.profiles(&[case]), &figure.into());
+                lines.push(format!("With {}, {clause}.", wording.names.called(case)));
+            }
             if !undecided.is_empty() {
                 let names = wording.names.group(undecided, "and");
                 lines.push(format!("Not proven, but possible too: {names}."));
@@ -114,7 +119,11 @@ fn highest_load(wording: &Wording, chosen: &[usize], first_miss: Option<&Miss>) 
         _ => wording.names.group(cases, "or"),
     };
     let clause = wording.clause(&wording.profiles(cases), &goal.selection);
-    format!("{decision} At {load}, {clause} {}.", goal_in_brackets(goal))
+    let goal = goal_in_brackets(goal);
+    match wording.decision.profiles[cases[0]].assessment.status() {
+        Status::Undecided => format!("{decision} Not proven at {load}: {clause} {goal}."),
+        Status::Meets | Status::Misses => format!("{decision} At {load}, {clause} {goal}."),
+    }
 }
 
 /// `2 of 3 variants meet the goal`.
@@ -168,11 +177,12 @@ fn best(wording: &Wording, pick: &Pick) -> String {
 
     let chosen = with_objective(wording, &pick.chosen);
     let mut profiles = wording.decision.profiles.iter();
-    let are_all_eligible = profiles.all(|case| case.assessment.status() == Status::Meets);
-    if wording.stated_goals() == 0 && are_all_eligible {
-        format!("{superlative}: {chosen}")
-    } else {
+    if !wording.decision.goals.is_empty() {
         format!("{superlative} that meets {}: {chosen}", wording.the_goals())
+    } else if profiles.any(|case| case.assessment.is_forbidden()) {
+        format!("{superlative} that is allowed: {chosen}")
+    } else {
+        format!("{superlative}: {chosen}")
     }
 }
 
@@ -194,27 +204,20 @@ fn with_drawback_and_rival(wording: &Wording, decision: &str, pick: &Pick) -> Ve
 }
 
 fn rejection(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
-    let comparative = match minimised_figure(wording) {
-        Some(Figure::Cost) => "Cheaper",
-        Some(Figure::Stale | Figure::StaleFor(_)) => "Less stale",
-        Some(Figure::Read(_) | Figure::Write(_)) => "Faster",
-        _ => "Better",
-    };
-
-    // If other cases miss a goal too, the line has to say why it names just these.
-    let profiles = wording.decision.profiles.iter();
-    let all_misses = profiles.filter(|case| case.assessment.status() == Status::Misses);
-    let title = if all_misses.count() == cases.len() {
-        "Rejected".to_owned()
-    } else {
-        format!("{comparative}, but rejected")
-    };
-
+    let names = wording.names.group(cases, "and");
     let clause = wording.clause(&wording.profiles(cases), &goal.selection);
-    format!(
-        "{title}: {}. {} {}.",
-        wording.names.group(cases, "and"),
-        capitalised(&clause),
-        goal_in_brackets(goal)
-    )
+    let goal = goal_in_brackets(goal);
+
+    let profiles = &wording.decision.profiles;
+    let misses = profiles
+        .iter()
+        .filter(|case| case.assessment.status() == Status::Misses);
+    let misses = misses.count();
+    if misses == cases.len() {
+        return format!("Rejected: {names}. {} {goal}.", capitalised(&clause));
+    }
+
+    // Naming only some would let the reader think that the others pass.
+    let all = wording.names.count(profiles.len());
+    format!("Rejected: {misses} of {all}. With {names}, {clause} {goal}.")
 }

@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use names::Names;
 use numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
 pub use simulated::Fact;
-pub use statement::Statement;
+pub use statement::{Leaders, Statement};
 pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
 pub use tables::Extent;
 use wording::Wording;
@@ -139,7 +139,7 @@ fn verdict_in_words(wording: &Wording) -> Vec<Statement> {
             vec![Statement::Sentence(text.to_owned())]
         }
         Verdict::OneCase(findings) => one_case::verdict(wording, findings),
-        Verdict::Trends(figures) => several_cases::trends(wording, figures),
+        Verdict::Trends(all) => several_cases::trends(wording, all),
         Verdict::Differences(all) => several_cases::differences(wording, all),
         Verdict::Choice(choice) => choice::verdict(wording, choice),
     }

@@ -8,6 +8,7 @@ use edgelag_scenario::{Scenario, preset_named};
 use itertools::Itertools;
 
 use super::numbers::{number, with_separators};
+use super::text::list_with;
 use crate::text::names::city;
 
 /// The names of the cases of a decision, by their position in it.
@@ -147,15 +148,18 @@ impl Names {
             };
             return format!("{all}{}", self.count(cases.len()));
         }
-        if let &[first, second] = cases
-            && let Some(last) = self.last_setting_if_rest_is_equal(first, second)
-        {
-            let start = self.plain(first).trim_end_matches(last.after);
-            return format!("{start} or {}{}", last.value, last.after);
+        if let Some(settings) = self.last_settings_if_rest_is_equal(cases) {
+            let after = settings[0].after;
+            let mut parts = vec![self.plain(cases[0]).trim_end_matches(after).to_owned()];
+            parts.extend(settings[1..].iter().map(|setting| setting.value.clone()));
+            return format!("{}{after}", list_with(&parts, "or"));
         }
 
-        let mut names = cases.iter().map(|&case| self.called(case));
-        names.join(&format!(" {conjunction} "))
+        let names: Vec<String> = cases.iter().map(|&case| self.called(case)).collect();
+        if names.iter().any(|name| name.contains(", ")) {
+            return names.join(&format!(" {conjunction} "));
+        }
+        list_with(&names, conjunction)
     }
 
     /// The same as an entry of a list, without quotes.
@@ -169,13 +173,22 @@ impl Names {
         }
     }
 
-    fn last_setting_if_rest_is_equal(&self, first: usize, second: usize) -> Option<&SettingName> {
-        let (_, rest_of_first) = self.cases[first].settings.split_last()?;
-        let (last, rest) = self.cases[second].settings.split_last()?;
-        if self.kind != CaseKind::Setting || rest != rest_of_first {
+    /// The last setting of each case, if they differ in nothing else.
+    fn last_settings_if_rest_is_equal(&self, cases: &[usize]) -> Option<Vec<&SettingName>> {
+        if self.kind != CaseKind::Setting {
             return None;
         }
-        Some(last)
+        let (_, rest_of_first) = self.cases[*cases.first()?].settings.split_last()?;
+
+        let mut settings = Vec::new();
+        for &case in cases {
+            let (last, rest) = self.cases[case].settings.split_last()?;
+            if rest != rest_of_first {
+                return None;
+            }
+            settings.push(last);
+        }
+        Some(settings)
     }
 }
 

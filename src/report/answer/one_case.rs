@@ -51,7 +51,8 @@ fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String
     };
 
     match status {
-        Status::Meets if wording.stated_goals() > 1 => {
+        Status::Meets if wording.stated_goals() == 2 => vec!["Both goals are met.".to_owned()],
+        Status::Meets if wording.stated_goals() > 2 => {
             vec![format!("All {} goals are met.", wording.stated_goals())]
         }
         Status::Meets => {

@@ -1,17 +1,16 @@
 //! The verdict on several cases without goals, in words.
 
 use edgelag_core::case::{Figure, Selection};
-use edgelag_experiment::{Extremes, Incidents};
-use unicode_width::UnicodeWidthStr;
+use edgelag_experiment::{Extremes, Incidents, Trend};
+use indexmap::IndexMap;
 
 use super::numbers::PER_MONTH;
-use super::statement::Statement;
-use super::text::WIDTH;
+use super::statement::{Leaders, Statement};
 use super::wording::Wording;
 use crate::text::format::capitalised;
 
 /// How figures change from the first to the last value of a setting.
-pub(super) fn trends(wording: &Wording, figures: &[Figure]) -> Vec<Statement> {
+pub(super) fn trends(wording: &Wording, trends: &[Trend]) -> Vec<Statement> {
     let profiles = &wording.decision.profiles;
     let last = profiles.len() - 1;
     let mut lead = format!(
@@ -21,7 +20,11 @@ pub(super) fn trends(wording: &Wording, figures: &[Figure]) -> Vec<Statement> {
     );
 
     let mut lines = Vec::new();
-    for &figure in figures {
+    for &Trend {
+        figure,
+        level_until,
+    } in trends
+    {
         let (Some(from), Some(to)) = (profiles[0].value(figure), profiles[last].value(figure))
         else {
             continue;
@@ -29,8 +32,14 @@ pub(super) fn trends(wording: &Wording, figures: &[Figure]) -> Vec<Statement> {
         let change = wording.change(figure, from, to);
         let period = wording.period(&figure.into());
         let period = period.map_or_else(String::new, |period| format!(" {period}"));
+        let start = match level_until {
+            0 => String::new(),
+            _ => format!(", but only beyond {}", wording.names.called(level_until)),
+        };
 
-        lines.push(Statement::capitalised(&format!("{lead}{change}{period}.")));
+        lines.push(Statement::capitalised(&format!(
+            "{lead}{change}{period}{start}."
+        )));
         lead.clear();
     }
     lines
@@ -60,18 +69,14 @@ pub(super) fn differences(wording: &Wording, all: &[Extremes]) -> Vec<Statement>
         return vec![Statement::Sentence(no_difference(wording))];
     }
 
-    // The terminal puts a colon and two spaces after a label, and indents it below a period.
-    let label_width = all.iter().map(|line| label(line).width()).max();
-    let indent = if wording.decision.incidents == Incidents::None {
-        0
-    } else {
-        2
-    };
-    let taken = indent + label_width.unwrap_or(0) + ":  ; worst ".len();
-    let room = WIDTH.saturating_sub(taken);
-
-    let lines = all.iter().map(|line| extremes(wording, line, room));
-    lines.collect()
+    // Lines about one period stand together, below its heading.
+    let mut by_period: IndexMap<String, Vec<Statement>> = IndexMap::new();
+    for extremes in all {
+        let line = leaders(wording, extremes);
+        let lines = by_period.entry(line.period.clone()).or_default();
+        lines.push(Statement::Leaders(line));
+    }
+    by_period.into_values().flatten().collect()
 }
 
 fn label(extremes: &Extremes) -> String {
@@ -87,46 +92,44 @@ fn label(extremes: &Extremes) -> String {
     }
 }
 
-/// A line with as much as fits into `room` columns for the best and the worst together.
-fn extremes(wording: &Wording, extremes: &Extremes, room: usize) -> Statement {
-    let names = &wording.names;
+fn leaders(wording: &Wording, extremes: &Extremes) -> Leaders {
     let selection = Selection::of(extremes.figure);
-    let best_profiles = wording.profiles(&extremes.best);
-    let best_values = wording.values(&best_profiles, &selection);
-    let worst_values = wording.values(&wording.profiles(&extremes.worst), &selection);
-    let worst_values = worst_values.trim_end_matches(PER_MONTH);
-
-    let mut best = format!("{} ({best_values})", names.entry(&extremes.best));
-    let mut worst = format!("{} ({worst_values})", names.entry(&extremes.worst));
-
-    if let Some(figure) = extremes.drawback {
-        let values = wording.values(&best_profiles, &figure.into());
-        let longer = format!("{best}, but {} {values}", figure.label());
-        let has_same_period = wording.period(&figure.into()) == wording.period(&selection);
-
-        // The drawback matters more than a single line, so the worst case may move to the next.
-        if has_same_period && longer.width() <= room + " worst ".len() {
-            best = longer;
-        }
-    }
-
-    // A count is shorter than two names. If even that is too long, the line is broken anyway.
-    let counted = format!("{} ({worst_values})", names.count(extremes.worst.len()));
-    let is_too_long = best.width() + worst.width() > room;
-    if is_too_long && extremes.worst.len() > 1 && best.width() + counted.width() <= room {
-        worst = counted;
-    }
-
     let period = match wording.period(&selection) {
         Some(period) => capitalised(&period),
         None if wording.decision.incidents == Incidents::None => String::new(),
         None if extremes.figure == Figure::FailedAfter => format!("After {}", wording.incidents()),
         None => "Whole run".to_owned(),
     };
-    Statement::Extremes {
+
+    Leaders {
         period,
         label: label(extremes),
-        best,
-        worst,
+        names: wording.names.entry(&extremes.best),
+        value: wording.values(&wording.profiles(&extremes.best), &selection),
+        drawback: drawback(wording, extremes),
+        worst: worst(wording, extremes),
     }
+}
+
+/// Names its period if that is not the one of the line.
+fn drawback(wording: &Wording, extremes: &Extremes) -> Option<String> {
+    let figure = extremes.drawback?;
+    let values = wording.values(&wording.profiles(&extremes.best), &figure.into());
+    let period = match wording.period(&figure.into()) {
+        period if period == wording.period(&extremes.figure.into()) => String::new(),
+        Some(period) => format!(" {period}"),
+        None if figure == Figure::FailedAfter => String::new(),
+        None => " in the whole run".to_owned(),
+    };
+    Some(format!("{} {values}{period}", figure.label()))
+}
+
+fn worst(wording: &Wording, extremes: &Extremes) -> Option<String> {
+    if extremes.worst.is_empty() {
+        return None;
+    }
+
+    let values = wording.values(&wording.profiles(&extremes.worst), &extremes.figure.into());
+    let names = wording.names.entry(&extremes.worst);
+    Some(format!("{names} ({})", values.trim_end_matches(PER_MONTH)))
 }

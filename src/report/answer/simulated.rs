@@ -59,7 +59,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
         let text = "the regions differ, which affects latency; see --regions";
         facts.push(Fact::new("Store", text.to_owned()));
     } else {
-        facts.push(Fact::new("Store", common_to(cases, store).join("; ")));
+        facts.push(Fact::new("Store", common_store(cases)));
     }
     if extent == Extent::Everything && cases.len() > 1 {
         for (index, case) in cases.iter().enumerate() {
@@ -199,6 +199,18 @@ fn regions_differ(cases: &[&Case]) -> bool {
     !cases.iter().map(countries).all_equal()
 }
 
+/// What the stores of all cases have in common, even if they list their places in different orders.
+fn common_store(cases: &[&Case]) -> String {
+    let mut parts = common_to(cases, store);
+    let places = |case: &&Case| replica_locations(case).map(place).collect::<BTreeSet<_>>();
+    let of_first = store(cases[0]).remove(0);
+    if cases.iter().map(places).all_equal() && !parts.contains(&of_first) {
+        parts.insert(0, of_first);
+    }
+    parts.join("; ")
+}
+
+/// The places of the replicas first, then policy and caches.
 fn store(case: &Case) -> Vec<String> {
     let names: Vec<String> = replica_locations(case).map(place).unique().collect();
     let mut parts = vec![format!("in {}", list_or_count(&names))];
@@ -290,7 +302,16 @@ fn faults(case: &Case) -> Vec<String> {
 fn peaks(case: &Case) -> Vec<String> {
     let incidents = case.incidents();
     let peaks = incidents.iter().filter(|incident| incident.kind.is_peak());
-    let texts = peaks.map(|peak| format!("extra traffic {}", when(case, &peak.timing)));
+    let texts = peaks.map(|peak| {
+        let of_all_traffic = case.peaks.iter().find(|known| known.name == peak.name);
+        let size = match of_all_traffic {
+            Some(known) if peak.kind == IncidentKind::Peak => {
+                format!("{} times the traffic", number(known.factor))
+            }
+            _ => "extra traffic".to_owned(),
+        };
+        format!("{size} {}", when(case, &peak.timing))
+    });
     texts.unique().collect()
 }
 

@@ -6,7 +6,7 @@ use super::Answer;
 use super::simulated::Fact;
 use super::statement::Statement;
 use super::table::Table;
-use super::text::{WIDTH, fill, wrap};
+use super::text::{fill, hang, wrap};
 
 /// The room for the label of a fact, with its colon and a space.
 const LABEL_WIDTH: usize = 8;
@@ -53,7 +53,7 @@ fn fact_line(Fact { label, text }: &Fact) -> String {
 fn verdict_lines(verdict: &[Statement]) -> Vec<String> {
     let label_widths = verdict.iter().map(|statement| match statement {
         Statement::Sentence(_) => 0,
-        Statement::Extremes { label, .. } => label.width() + ":".len(),
+        Statement::Leaders(leaders) => leaders.label.width() + ":".len(),
     });
     let label_width = label_widths.max().unwrap_or(0);
 
@@ -62,26 +62,16 @@ fn verdict_lines(verdict: &[Statement]) -> Vec<String> {
     for statement in verdict {
         match statement {
             Statement::Sentence(text) => lines.extend(wrap(text, "")),
-            Statement::Extremes {
-                period,
-                label,
-                best,
-                worst,
-            } => {
-                if period != current_period {
-                    lines.push(period.clone());
-                    current_period = period;
+            Statement::Leaders(leaders) => {
+                if leaders.period != current_period {
+                    lines.push(leaders.period.clone());
+                    current_period = &leaders.period;
                 }
 
-                let indent = if period.is_empty() { "" } else { "  " };
-                let start = format!("{indent}{:<label_width$}  ", format!("{label}:"));
-                let line = format!("{start}{best}; worst {worst}");
-                if line.width() <= WIDTH {
-                    lines.push(line);
-                } else {
-                    lines.push(format!("{start}{best};"));
-                    lines.push(format!("{}worst {worst}", " ".repeat(start.width())));
-                }
+                let indent = if current_period.is_empty() { "" } else { "  " };
+                let label = format!("{}:", leaders.label);
+                let start = format!("{indent}{label:<label_width$}  ");
+                lines.extend(hang(&start, &leaders.clauses()));
             }
         }
     }

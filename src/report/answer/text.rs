@@ -12,10 +12,15 @@ const UNITS: [&str; 10] = ["%", "ms", "s", "min", "h", "days", "USD", "kB", "MB"
 
 /// `a`, `a and b`, or `a, b and c`.
 pub(super) fn list(items: &[String]) -> String {
+    list_with(items, "and")
+}
+
+/// The same with another conjunction, such as `or`.
+pub(super) fn list_with(items: &[String], conjunction: &str) -> String {
     match items {
         [] => String::new(),
         [only] => only.clone(),
-        [first @ .., last] => format!("{} and {last}", first.join(", ")),
+        [first @ .., last] => format!("{} {conjunction} {last}", first.join(", ")),
     }
 }
 
@@ -48,6 +53,24 @@ pub(super) fn wrap(text: &str, indent: &str) -> Vec<String> {
     } else {
         by_words
     }
+}
+
+/// Clauses after a `start`, with further lines indented by its width. A clause is broken only if it
+/// is longer than a line.
+pub(super) fn hang(start: &str, clauses: &[String]) -> Vec<String> {
+    let mut pieces = Vec::new();
+    for clause in clauses {
+        if start.width() + clause.width() <= WIDTH {
+            pieces.push(clause.clone());
+        } else {
+            pieces.extend(unbreakable_pieces(clause));
+        }
+    }
+
+    if let Some(first) = pieces.first_mut() {
+        first.insert_str(0, start);
+    }
+    fill(&pieces, " ", &" ".repeat(start.width()))
 }
 
 /// Puts as many pieces on each line as fit, with `separator` between them.

@@ -127,7 +127,7 @@ impl<'a> Wording<'a> {
     ) -> String {
         let value = self.values(profiles, selection);
         let clause = match selection.figure {
-            Figure::LostWrites => format!("{value} of acknowledged writes are lost"),
+            Figure::LostWrites => format!("{value} of the run's acknowledged writes are lost"),
             Figure::FailedAfter => {
                 format!(
                     "{value} of operations still fail after {}",
@@ -158,6 +158,10 @@ impl<'a> Wording<'a> {
         let values = |figure: Figure| self.values(profiles, &figure.into());
         let clause = match *figures {
             [Figure::Busy] => format!("servers are saturated ({} load)", values(Figure::Busy)),
+            [Figure::LostWrites] if !profiles.iter().any(|case| case.loses_to_clocks) => {
+                let share = values(Figure::LostWrites);
+                return format!("faults destroy {share} of the run's acknowledged writes.");
+            }
             [figure] => self.clause(profiles, &figure.into()),
             _ => format!(
                 "{}{} of reads and {} of writes fail",
@@ -191,12 +195,12 @@ impl<'a> Wording<'a> {
         format!("{} {verb}{ending} from {values}", figure.label())
     }
 
-    /// `the goal` or `the goals`.
+    /// `the goal` or `the goals`; `the default goal` if the user has stated none.
     pub(super) fn the_goals(&self) -> &'static str {
-        if self.stated_goals() > 1 {
-            "the goals"
-        } else {
-            "the goal"
+        match self.stated_goals() {
+            0 => "the default goal",
+            1 => "the goal",
+            _ => "the goals",
         }
     }
 
@@ -281,7 +285,6 @@ fn cause_of_trouble(profile: &Profile, figures: &[Figure]) -> String {
             Figure::LostWrites if profile.loses_to_clocks => {
                 return " Cause: wrong clocks.".to_owned();
             }
-            Figure::LostWrites => return " Cause: a fault before they were copied.".to_owned(),
             Figure::FailedReads => failures.extend(profile.read_failure),
             Figure::FailedWrites => failures.extend(profile.write_failure),
             _ => {}
