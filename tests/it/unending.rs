@@ -63,6 +63,42 @@ fn endless_events_do_not_stop_a_check() {
     );
 }
 
+/// By hand: the last minute has 3e9 operations in each trial, which no thread simulates in a
+/// minute. A peak that is ten times as long exceeds the limit of 2e10 operations.
+#[test]
+fn a_late_peak_counts_in_the_size_of_a_run() {
+    let text = r#"trials = 4
+horizon = "1h"
+[namespace.kv]
+keys.count = 100
+replicas = ["IAD"]
+replication.single = {}
+[client.users]
+at = "IAD"
+namespace = "kv"
+arrivals.poisson = "50/s"
+[peak.sale]
+at = "59min"
+for = "1min"
+factor = 1e6
+"#;
+    let folder = Folder::empty().file("s.toml", text);
+
+    let check = folder.edgelag("check s.toml --threads 1").run();
+    let said = check.exits(0).stdout();
+    assert!(
+        said.contains("to run it") && !said.contains("second"),
+        "{said}"
+    );
+
+    let longer = "check s.toml --set peak.sale.at=50min --set peak.sale.for=10min";
+    let said = folder.edgelag(longer).run().exits(2).stderr();
+    assert!(
+        said.contains("the run would have 1.2e11 operations"),
+        "{said}"
+    );
+}
+
 /// These scenarios only generate random numbers: reads of which one in 100,000 is a write, and
 /// reads of one key. Each asks at least ten times whether to continue. After the first refusal, it
 /// must end.

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Uncertainty};
+use edgelag_core::model::workload::ArrivalProcess;
 use edgelag_experiment::Plan;
 use edgelag_memory::{allocated, max_allocated};
 use edgelag_world::{Execution, TrialError, run_trial};
@@ -223,5 +224,25 @@ fn shortened(case: &Case, share: f64) -> Case {
     for namespace in &mut short.namespaces {
         namespace.begins = Time::ZERO.earlier_by(shorten(Time::ZERO.since(namespace.begins)));
     }
+    if share < 1.0 {
+        spread_peaks(&mut short, case.horizon);
+    }
     short
+}
+
+/// Spreads the operations of peaks, bursts and flash crowds evenly over time. A short trial would
+/// end before them, although they may be nearly all of the work. `horizon` is that of the full
+/// trial.
+fn spread_peaks(case: &mut Case, horizon: Time) {
+    for population in &mut case.populations {
+        for stream in &mut population.streams {
+            let is_peak = matches!(
+                stream.process,
+                ArrivalProcess::Peak { .. } | ArrivalProcess::Pulses { .. }
+            );
+            if is_peak {
+                stream.process = ArrivalProcess::Steady(stream.process.per_second(horizon));
+            }
+        }
+    }
 }
