@@ -35,6 +35,7 @@ pub use decision::regret::{Regret, regrets};
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
 pub use decision::search::{Search, SearchResult};
 pub use decision::shown::{MAX_NAMED, Shown};
+pub use decision::untested::Lack;
 pub use decision::verdict::Verdict;
 pub use edgelag_measurements::Observation;
 pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};

@@ -7,6 +7,7 @@ mod incidents;
 mod looks;
 mod names;
 mod search;
+mod untested;
 
 use std::collections::BTreeSet;
 

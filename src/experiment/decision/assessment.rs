@@ -24,6 +24,8 @@ pub struct Assessment {
     pub objective_definition: Option<Objective>,
     /// The published limits of its systems that the case exceeds.
     pub exceeded_limits: Vec<ExceededLimit>,
+    /// With uncertain inputs, each trial is one possible future. This many of them miss a goal.
+    pub missed_futures: u32,
     /// The values of the objective in all selected namespaces and cities.
     pub(super) objective_parts: Vec<FigureValue>,
     /// With uncertain inputs and an objective: its [`Objective::cost`] in each realisation, or
@@ -36,11 +38,16 @@ impl Assessment {
     pub(crate) fn of(outcome: &CaseTrials) -> Assessment {
         let mut assessment = Assessment::without_realisations(outcome);
 
-        if let Some(objective) = &outcome.case.objective {
-            assessment.realised_costs = outcome
-                .realisations()
-                .map(|trial| Assessment::without_realisations(&trial).realised_cost(objective))
-                .collect();
+        for trial in outcome.realisations() {
+            let future = Assessment::without_realisations(&trial);
+            if future.status() == Status::Misses {
+                assessment.missed_futures += 1;
+            }
+            if let Some(objective) = &outcome.case.objective {
+                assessment
+                    .realised_costs
+                    .push(future.realised_cost(objective));
+            }
         }
         assessment
     }
@@ -54,6 +61,7 @@ impl Assessment {
             objective: None,
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
+            missed_futures: 0,
             objective_parts: Vec::new(),
             realised_costs: Vec::new(),
         };

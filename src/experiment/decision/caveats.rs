@@ -23,6 +23,8 @@ const TROUBLES: [&[Figure]; 5] = [
 /// positions in the list of profiles.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Caveat {
+    /// These cases meet the goals over all futures of uncertain inputs together, but not in each.
+    MissesInFutures(Vec<usize>),
     /// The chosen cases have no servers, so they cannot be overloaded.
     LoadNotSimulated {
         /// The chosen cases; empty if no case has servers.
@@ -67,6 +69,7 @@ pub(super) fn caveats(
     let is_comparison = profiles.len() > 1;
 
     let mut caveats = Vec::new();
+    caveats.extend(misses_in_futures(profiles, verdict.chosen()));
     caveats.extend(unchecked_load(profiles, verdict.chosen(), objective));
     if let Some(objective) = objective {
         let unknown = unranked(profiles, verdict.chosen(), objective);
@@ -132,6 +135,20 @@ fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Ve
     let mut cases = with_status(profiles, Status::Meets);
     cases.retain(|&case| !ranking.can_rank(&profiles[case]) && !is_beaten(&profiles[case]));
     cases
+}
+
+/// Without a choice, the reader might take any case that meets the goals.
+fn misses_in_futures(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
+    let mut cases = chosen.to_vec();
+    if cases.is_empty() {
+        cases = with_status(profiles, Status::Meets);
+    }
+
+    cases.retain(|&case| profiles[case].assessment.missed_futures > 0);
+    if cases.is_empty() {
+        return None;
+    }
+    Some(Caveat::MissesInFutures(cases))
 }
 
 fn unchecked_load(

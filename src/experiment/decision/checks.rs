@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::figures::{FigureValue, Figures, Missing};
+use super::untested::{Lack, lack, time_needed};
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Goal, Operator};
 use edgelag_core::stats::additional_trials_needed;
@@ -34,11 +35,13 @@ pub enum Doubt {
         /// unknown, as after a single trial.
         trials: Option<u64>,
     },
-    /// The value is only a lower bound, because the run ended before the measured time did.
+    /// The run ended before the measured time did, or before its operations could test the goal.
     OutlastsRun {
         /// A horizon to try next.
         horizon: Span,
     },
+    /// The value is within the limit, but the run could not have shown otherwise.
+    Untested(Lack),
     /// The case has no such figure.
     NoValue(Missing),
 }
@@ -49,6 +52,7 @@ impl Doubt {
         match self {
             Doubt::TooFewSamples { .. } => "too_few_samples",
             Doubt::OutlastsRun { .. } => "outlasts_run",
+            Doubt::Untested(_) => Missing::Untested.name(),
             Doubt::NoValue(missing) => missing.name(),
         }
     }
@@ -73,17 +77,46 @@ pub struct Check {
 impl Check {
     /// Checks the goal in each namespace and city that it selects, and returns the worst result.
     pub(super) fn of(goal: &Goal, figures: &Figures) -> Check {
-        figures
-            .parts(&goal.selection)
+        let mut checks = Vec::new();
+        for part in figures.parts(&goal.selection) {
+            checks.push(Check::of_part(goal, part, figures));
+        }
+
+        // A namespace that is only read, or only written, leaves the goal to the others.
+        let applies = |check: &Check| {
+            !matches!(
+                check.doubt,
+                Some(Doubt::Untested(Lack::Writes | Lack::Reads))
+            )
+        };
+        if checks.iter().any(applies) {
+            checks.retain(applies);
+        }
+
+        checks
             .into_iter()
-            .map(|part| Check::of_part(goal, part, figures.case()))
             .max_by(Check::by_gravity)
             .expect("a selection has at least one part")
     }
 
-    fn of_part(goal: &Goal, value: Result<FigureValue, Missing>, case: &Case) -> Check {
+    fn of_part(goal: &Goal, value: Result<FigureValue, Missing>, figures: &Figures) -> Check {
+        // The default goal is only a guard, and asks nothing of the run.
+        if let Ok(value) = &value
+            && goal.allows(value.value())
+            && !goal.is_default
+            && let Some(lack) = lack(&goal.selection, value, figures)
+        {
+            return Check {
+                goal: goal.clone(),
+                value: Err(Missing::Untested),
+                status: Status::Undecided,
+                doubt: Some(Doubt::Untested(lack)),
+                used: f64::INFINITY,
+            };
+        }
+
         let finding = match &value {
-            Ok(value) => judge(goal, value, case),
+            Ok(value) => judge(goal, value, figures),
             Err(missing) => Err(Doubt::NoValue(*missing)),
         };
         let used = match &value {
@@ -104,7 +137,7 @@ impl Check {
     pub fn trials_needed(&self) -> Option<u64> {
         match self.doubt? {
             Doubt::TooFewSamples { trials } => trials,
-            Doubt::OutlastsRun { .. } | Doubt::NoValue(_) => None,
+            Doubt::OutlastsRun { .. } | Doubt::Untested(_) | Doubt::NoValue(_) => None,
         }
     }
 
@@ -132,18 +165,21 @@ impl Check {
 }
 
 /// Whether the value meets or misses the goal, or why that is open.
-fn judge(goal: &Goal, value: &FigureValue, case: &Case) -> Result<Status, Doubt> {
+fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, Doubt> {
     let is_allowed = goal.allows(value.value());
 
     // The true value lies anywhere above a lower bound.
-    if value.is_at_least && is_allowed != goal.allows(f64::INFINITY) {
-        let horizon = case.horizon.since(Time::ZERO).as_nanos();
-        return Err(Doubt::OutlastsRun {
-            horizon: Span::from_nanos(horizon.saturating_mul(HORIZON_FACTOR)),
-        });
+    if is_allowed != goal.allows(value.highest_possible()) {
+        if value.unseen > 0.0 {
+            return Err(Doubt::Untested(Lack::Operations));
+        }
+        return Err(outlasts_run(figures.case(), Span::ZERO));
     }
     if !is_allowed {
         return Ok(Status::Misses);
+    }
+    if let Some(needed) = time_needed(goal, value, figures) {
+        return Err(outlasts_run(figures.case(), needed));
     }
 
     // `==` and maxima ask about what was observed. A goal that edgelag has added must not make a
@@ -164,6 +200,14 @@ fn judge(goal: &Goal, value: &FigureValue, case: &Case) -> Result<Status, Doubt>
     Err(Doubt::TooFewSamples {
         trials: additional.map(|additional| additional.saturating_add(so_far)),
     })
+}
+
+/// Suggests a horizon that is well beyond the present one, and beyond the `needed` time.
+fn outlasts_run(case: &Case, needed: Span) -> Doubt {
+    let too_short = case.horizon.since(Time::ZERO).max(needed);
+    Doubt::OutlastsRun {
+        horizon: Span::from_nanos(too_short.as_nanos().saturating_mul(HORIZON_FACTOR)),
+    }
 }
 
 /// See [`Check::used`].

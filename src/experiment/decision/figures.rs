@@ -1,6 +1,7 @@
 //! The figures of a case, computed from the rows of its summary.
 
 use super::failover::may_lose_uncounted_writes;
+use super::unseen_time::unseen_seconds;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
@@ -11,6 +12,11 @@ use edgelag_core::case::{
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
 
+/// A time is shown as a lower bound if more than this share of it may have passed unseen.
+const NOTABLE_SHARE: f64 = 0.2;
+/// Nor is it unless that is more than this many seconds: any traffic has short pauses.
+const NOTABLE_SECONDS: f64 = 1.0;
+
 /// The value of a figure.
 #[derive(Clone, PartialEq, Debug)]
 pub struct FigureValue {
@@ -18,9 +24,12 @@ pub struct FigureValue {
     pub estimate: Estimate,
     /// The deviations of the trials from the value.
     pub variation: TrialVariation,
-    /// Whether the run ended before the measured time did. The interval then reaches from the value
-    /// to infinity.
+    /// Whether the value is only a lower bound: the run ended before the measured time did, and the
+    /// interval reaches to infinity, or much of the time may be `unseen`.
     pub is_at_least: bool,
+    /// The seconds by which a time without answers may be longer than the operations showed; 0 for
+    /// other figures.
+    pub unseen: f64,
     /// The namespace that has this value; `None` for servers, and for a sum over all namespaces.
     pub namespace: Option<String>,
     /// The code of the city or site that has this value; `None` for all together.
@@ -56,6 +65,7 @@ impl FigureValue {
             estimate,
             variation: sampled.variation,
             is_at_least: estimate.is_lower_bound(),
+            unseen: 0.0,
             namespace: scope.namespace().map(str::to_owned),
             location: scope.location().map(str::to_owned),
             phase: scope.phase().cloned(),
@@ -65,6 +75,14 @@ impl FigureValue {
     /// The point estimate.
     pub fn value(&self) -> f64 {
         self.estimate.value
+    }
+
+    /// The value with what the trials could not see of it; infinite if nothing bounds that.
+    pub(super) fn highest_possible(&self) -> f64 {
+        if self.is_at_least && self.unseen == 0.0 {
+            return f64::INFINITY;
+        }
+        self.value() + self.unseen
     }
 
     /// A copy of the estimate with its variation, as the functions of `stats` take it.
@@ -100,7 +118,11 @@ impl FigureValue {
     pub(super) fn worst(values: Vec<FigureValue>, cost: impl Fn(f64) -> f64) -> Option<Self> {
         // A lower bound may in truth exceed all other values.
         let higher_is_worse = cost(1.0) > cost(0.0);
-        let is_at_least = higher_is_worse && values.iter().any(|value| value.is_at_least);
+        let highest = values.iter().map(FigureValue::value).fold(0.0, f64::max);
+        let is_at_least = higher_is_worse
+            && values.iter().any(|value| {
+                value.is_at_least && value.highest_possible() >= (1.0 + NOTABLE_SHARE) * highest
+            });
 
         let mut worst = values
             .into_iter()
@@ -108,6 +130,7 @@ impl FigureValue {
             .max_by(|a, b| cost(a.value()).total_cmp(&cost(b.value())))?;
         if is_at_least {
             worst.is_at_least = true;
+            worst.unseen = 0.0;
             worst.estimate.interval = Some((worst.value(), f64::INFINITY));
         }
         Some(worst)
@@ -255,7 +278,7 @@ impl<'a> Figures<'a> {
         phases.into_iter().map(Some).collect()
     }
 
-    fn has_operations_in(&self, phase: &Phase) -> bool {
+    pub(super) fn has_operations_in(&self, phase: &Phase) -> bool {
         self.case.namespaces.iter().any(|namespace| {
             let scope = Scope::of_namespace(&namespace.name).in_phase(phase.clone());
             OpKind::ALL.into_iter().any(|kind| {
@@ -328,8 +351,30 @@ impl<'a> Figures<'a> {
                 }
                 parts
             }
+            _ if figure.main_measure().metric == MetricName::UnansweredFor => {
+                self.unanswered_times(figure, index, scope)
+            }
             _ => self.values_of_rows(figure, scope),
         }
+    }
+
+    /// The times without an answer, with what rare operations may have left unseen.
+    fn unanswered_times(
+        &self,
+        figure: Figure,
+        index: NamespaceIx,
+        scope: &Scope,
+    ) -> Vec<FigurePart> {
+        let mut parts = self.values_of_rows(figure, scope);
+        for (part, measure) in parts.iter_mut().zip(figure.measures()) {
+            if let Ok(time) = part
+                && !time.is_at_least
+            {
+                time.unseen = unseen_seconds(self.case, index, measure, time.estimate.trials);
+                time.is_at_least = time.unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * time.value());
+            }
+        }
+        parts
     }
 
     /// One part for each measure of the figure.
@@ -400,7 +445,7 @@ impl<'a> Figures<'a> {
             .is_some_and(|row| row.estimate.value == 0.0)
     }
 
-    fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {
+    pub(super) fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {
         self.summary.get(scope, measure)
     }
 }

@@ -20,4 +20,6 @@ pub(crate) mod search;
 pub(crate) mod shown;
 #[cfg(test)]
 mod tests;
+mod unseen_time;
+pub(crate) mod untested;
 pub(crate) mod verdict;

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
-use edgelag_core::base::LocationIx;
+use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
@@ -174,12 +174,13 @@ impl<'a> NamespaceTrials<'a> {
             return;
         }
 
+        let index = NamespaceIx::from_position(self.index);
         if let Some(location) = location {
             let reader = LocationIx::from_position(location);
             let longest = anywhere.at(case, self.namespace, reader, tallies);
-            time_stale::add_stale_for(table, tallies, longest, Resolution::Coarse);
+            time_stale::add_stale_for(table, index, tallies, longest, Resolution::Coarse);
         } else {
-            time_stale::add_stale_for(table, tallies, anywhere, Resolution::Fine);
+            time_stale::add_stale_for(table, index, tallies, anywhere, Resolution::Fine);
         }
     }
 }

@@ -3,18 +3,21 @@
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::{LongestStale, per_trial};
+use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
 use edgelag_core::stats::{Estimate, Histogram, Redistribution, Resolution};
+use edgelag_scenario::serves_expired_values;
 
 /// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
 const SAME_BUCKET: f64 = 1.01;
 
-/// Adds all statistics of `stale_for`, unless nothing was read or followed. `longest` is its
+/// Adds the known statistics of `stale_for`, unless nothing was read or followed. `longest` is its
 /// maximum in the scope of the table.
 pub(super) fn add_stale_for(
     table: &mut ScopeTable,
+    namespace: NamespaceIx,
     tallies: &[&LocationTally],
     longest: LongestStale,
     resolution: Resolution,
@@ -30,6 +33,9 @@ pub(super) fn add_stale_for(
         maximum = maximum.into_lower_bound();
     }
     table.add_observed(stale_for(Stat::Max), maximum);
+    if serves_expired_values(table.case(), namespace) {
+        return;
+    }
 
     let distribution = longest.distribution(&per_trial(tallies, |tally| &tally.stale_times));
     if distribution.has_hidden() {

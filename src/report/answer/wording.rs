@@ -4,7 +4,7 @@ use edgelag_core::base::Failure;
 use edgelag_core::case::{Cities, Figure, Goal, Period, Selection};
 use edgelag_core::truth::Cause;
 use edgelag_experiment::{
-    Check, Decision, Doubt, FigureValue, Incidents, MainCause, Missing, Profile,
+    Check, Decision, Doubt, FigureValue, Incidents, Lack, MainCause, Missing, Profile,
 };
 use edgelag_scenario::text::escape;
 use itertools::Itertools;
@@ -238,6 +238,10 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
             format!("Undecided: rerun with {}.", horizon_option(*horizon)),
             format!("The run is too short to prove {goal}."),
         ),
+        Some(Doubt::Untested(lack)) => (
+            format!("Undecided: the run cannot prove {goal}."),
+            format!("This is untested: {}.", lack_words(*lack)),
+        ),
         Some(Doubt::NoValue(missing)) => (
             format!("Undecided: the run cannot prove {goal}."),
             why_missing(*missing, check.goal.selection.figure).to_owned(),
@@ -312,6 +316,16 @@ fn failure_words(failure: Failure) -> &'static str {
         Failure::Conflict => "conflicts",
         Failure::Unavailable => "a location is down",
         Failure::Overloaded => "overload",
+    }
+}
+
+fn lack_words(lack: Lack) -> &'static str {
+    match lack {
+        Lack::Writes => "nothing is written between warm-up and horizon",
+        Lack::Reads => "nothing is read, so the caches stay empty",
+        Lack::Incident => "no measured operation meets a fault or a peak",
+        Lack::Timeout => "servers are saturated, but requests have no timeout",
+        Lack::Operations => "operations are too rare to show how long an outage lasts",
     }
 }
 

@@ -177,6 +177,15 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         ));
     }
 
+    if rows.metric.id == MetricName::StaleFor
+        && rows.stat != Stat::Max
+        && serves_expired_values(case, index)
+    {
+        return Some(format!(
+            "caches of `{name}` serve expired values, so `stale_for` has only a maximum"
+        ));
+    }
+
     // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
     if rows.metric.id == MetricName::Cost
         && let Some(OpLabel::Cost(item)) = rows.op
@@ -186,6 +195,20 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         return Some(format!("`{name}` has no price of {}", item.name()));
     }
     None
+}
+
+/// Whether values of a namespace expire, and its caches go on serving them. Only writes are
+/// followed, not expiries, so the distribution of `stale_for` is then unknown.
+pub fn serves_expired_values(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let has_caches =
+        namespace.local.is_some() || namespace.edge.is_some() || namespace.upper.is_some();
+
+    namespace.serves_expired
+        && has_caches
+        && case
+            .clients(index)
+            .any(|clients| clients.expiring_share() > 0.0)
 }
 
 /// Describes why a namespace has no such metric, for example "no edge caches". The text completes

@@ -92,8 +92,8 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         ("", "availability >= 99.9%", Status::Meets),
         (fault, "availability >= 99.9%", Status::Undecided),
         (fault, "availability > 20%", Status::Meets),
-        ("", "stale < 1%", Status::Meets),
-        (fault, "stale < 1%", Status::Meets),
+        ("", "stale < 1%", Status::Undecided),
+        (fault, "stale < 1%", Status::Undecided),
         (writers, "stale < 1%", Status::Undecided),
     ] {
         let found = check(goal, &format!("{reads}{more}")).status;
@@ -242,10 +242,10 @@ arrivals.poisson = "100/s"
 "#;
     let saturated = text.replace("100/s", "190/s");
 
-    let assessment = assess(&["stale == 0"], text);
+    let assessment = assess(&["read.p50 < 1s"], text);
     assert!(assessment.is_load_checked() && assessment.status() == Status::Meets);
 
-    let assessment = assess(&["stale == 0"], &saturated);
+    let assessment = assess(&["read.p50 < 1s"], &saturated);
     assert_eq!(assessment.status(), Status::Misses);
     assert!(assessment.tightest().unwrap().goal.is_default);
 

@@ -1,0 +1,76 @@
+//! How much of a time without answers can pass unseen. Only operations show it, so it may begin
+//! before the first one that gets no answer, and end after the last one.
+
+use edgelag_core::base::{LocationIx, NamespaceIx, Time};
+use edgelag_core::case::{Case, Incident, Measure, OpLabel, Stat, Timing};
+use edgelag_core::model::workload::OpKind;
+
+/// −ln 0.05, for a confidence of 95 %.
+const LOG_OF_RISK: f64 = 3.0;
+
+/// The seconds by which a measure of `unanswered_for` may be too short, with 95 % confidence.
+///
+/// With Poisson arrivals, the unseen parts at both ends of an outage are exponential. So in each of
+/// n trials, their sum exceeds x mean pauses with probability (1 + x)ⁿ exp(−nx). For c = −ln 0.05 /
+/// n and x = c + √(2c), that is below 5 %.
+pub(super) fn unseen_seconds(
+    case: &Case,
+    namespace: NamespaceIx,
+    measure: Measure,
+    trials: u32,
+) -> f64 {
+    // For a maximum, it is enough that one trial sees the whole time.
+    let chances = if measure.stat == Stat::Max { trials } else { 1 };
+    let exponent = LOG_OF_RISK / f64::from(chances.max(1));
+    let pauses = exponent + (2.0 * exponent).sqrt();
+
+    let mut unseen: f64 = 0.0;
+    for incident in case.incidents() {
+        // A fault may cut off only the clients at its own places.
+        let mut rate = operations_per_second(case, namespace, measure.op, None);
+        for &place in &incident.places {
+            let local_rate = operations_per_second(case, namespace, measure.op, Some(place));
+            if local_rate > 0.0 {
+                rate = rate.min(local_rate);
+            }
+        }
+
+        if rate > 0.0 {
+            unseen = unseen.max((pauses / rate).min(longest_seconds(case, &incident)));
+        }
+    }
+    unseen
+}
+
+/// The reads, or else the writes, that start at one location or, with `None`, at all together.
+fn operations_per_second(
+    case: &Case,
+    namespace: NamespaceIx,
+    op: OpLabel,
+    location: Option<LocationIx>,
+) -> f64 {
+    let mut rate = 0.0;
+    for clients in case.clients(namespace) {
+        for stream in &clients.streams {
+            if location.is_some_and(|location| location != stream.location) {
+                continue;
+            }
+            rate += if op == OpLabel::Op(OpKind::Read) {
+                stream.reads_per_second()
+            } else {
+                stream.writes_per_second()
+            };
+        }
+    }
+    rate
+}
+
+/// The longest time for which an incident can be active at a stretch.
+fn longest_seconds(case: &Case, incident: &Incident) -> f64 {
+    let Timing::Fixed(periods) = &incident.timing else {
+        return case.horizon.since(Time::ZERO).as_secs_f64();
+    };
+
+    let lengths = periods.iter().map(|period| period.end.since(period.start));
+    lengths.max().map_or(0.0, |length| length.as_secs_f64())
+}

@@ -1,0 +1,166 @@
+//! Values that are within their limit only because the run never put them to the test.
+
+use edgelag_core::base::Span;
+use edgelag_core::case::{
+    Figure, Goal, Measure, MetricName, Namespace, Operator, Period, Phase, Selection, Stage, Stat,
+    Timing,
+};
+use edgelag_core::model::workload::OpKind;
+
+use super::figures::{FigureValue, Figures};
+use crate::scope::Scope;
+
+/// What a run lacks to test a goal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Lack {
+    /// Nothing was written, so nothing could be stale.
+    Writes,
+    /// Nothing was read, so caches held no old values.
+    Reads,
+    /// There are faults or peaks, but no measured operation began during any of them.
+    Incident,
+    /// Servers are saturated, but requests wait for as long as it takes, so none can fail.
+    Timeout,
+    /// Operations are so rare that a time without answers may be longer than the limit unnoticed.
+    Operations,
+}
+
+/// What the run lacks to test a goal in the namespace of `value`; `None` if it tests the goal.
+pub(super) fn lack(selection: &Selection, value: &FigureValue, figures: &Figures) -> Option<Lack> {
+    let metric = selection.figure.main_measure().metric;
+
+    if let Some(namespace) = namespace_of(value, figures) {
+        let is_about_staleness = is_about_staleness(metric);
+        if is_about_staleness && max_staleness(namespace, figures).is_none() {
+            return Some(Lack::Writes);
+        }
+        if metric == MetricName::StaleFor && has_unread_caches(namespace, figures) {
+            return Some(Lack::Reads);
+        }
+        if is_about_failures(metric) && !namespace.may_fail && is_saturated(figures) {
+            return Some(Lack::Timeout);
+        }
+    }
+
+    if selection.period == Period::Usual
+        && is_about_incidents(selection.figure)
+        && misses_all_incidents(figures)
+    {
+        return Some(Lack::Incident);
+    }
+    None
+}
+
+/// If the measured time was too short to test a goal, a time that it has to exceed.
+pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
+    let case = figures.case();
+    let measured = case.horizon.since(case.warmup);
+    let namespace = namespace_of(value, figures)?;
+    let scope = Scope::of_namespace(&namespace.name);
+
+    // If most operations end after the horizon, none of them meets the effects of another.
+    let latencies = OpKind::ALL
+        .into_iter()
+        .filter_map(|kind| figures.row(&scope, Measure::latency(kind, Stat::P50)));
+    let slowest = latencies.map(|row| row.estimate.value).fold(0.0, f64::max);
+    if slowest > measured.as_secs_f64() {
+        return Some(Span::from_millis_f64(slowest * 1e3));
+    }
+
+    // That no read was stale says little while old values are still waiting to be read.
+    let forbids_stale_reads =
+        goal.selection.figure == Figure::Stale && goal.operator == Operator::Equal;
+    if forbids_stale_reads && max_staleness(namespace, figures)?.is_at_least {
+        return Some(measured);
+    }
+    None
+}
+
+fn namespace_of<'a>(value: &FigureValue, figures: &Figures<'a>) -> Option<&'a Namespace> {
+    let name = value.namespace.as_deref()?;
+    let mut namespaces = figures.case().namespaces.iter();
+    namespaces.find(|namespace| namespace.name == name)
+}
+
+/// `None` if nothing was written.
+fn max_staleness(namespace: &Namespace, figures: &Figures) -> Option<FigureValue> {
+    let selection = Selection::of(Figure::MAX_STALENESS).in_namespace(&namespace.name);
+    figures.get(selection).ok()
+}
+
+fn has_unread_caches(namespace: &Namespace, figures: &Figures) -> bool {
+    let has_caches =
+        namespace.local.is_some() || namespace.edge.is_some() || namespace.upper.is_some();
+
+    let scope = Scope::of_namespace(&namespace.name);
+    let is_read = [OpKind::Read, OpKind::Update].into_iter().any(|kind| {
+        let answered = Measure::rate(kind, MetricName::Operations);
+        figures.row(&scope, answered).is_some()
+    });
+    has_caches && !is_read
+}
+
+fn is_saturated(figures: &Figures) -> bool {
+    let busy = figures.get(Figure::Busy);
+    busy.is_ok_and(|busy| busy.value() > Figure::Busy.floor())
+}
+
+/// Random faults do not count: intervals allow for those that did not occur.
+fn misses_all_incidents(figures: &Figures) -> bool {
+    let incidents = figures.case().incidents();
+    let are_all_fixed = incidents
+        .iter()
+        .all(|incident| incident.timing != Timing::Random);
+
+    !incidents.is_empty()
+        && are_all_fixed
+        && !figures.has_operations_in(&Phase::of_all(Stage::During))
+}
+
+/// Whether the metric compares what operations see with what was written.
+fn is_about_staleness(metric: MetricName) -> bool {
+    matches!(
+        metric,
+        MetricName::StaleRate
+            | MetricName::HotKeysStaleRate
+            | MetricName::OtherKeysStaleRate
+            | MetricName::StaleFor
+            | MetricName::Behind
+            | MetricName::AheadRate
+            | MetricName::NewerThanRead
+            | MetricName::OlderThanRead
+            | MetricName::StaleReadBacks
+            | MetricName::RywViolations
+            | MetricName::MonotonicReadsViolations
+            | MetricName::MonotonicWritesViolations
+            | MetricName::WritesFollowReadsViolations
+    )
+}
+
+/// Whether the metric counts the failures that overload can cause.
+fn is_about_failures(metric: MetricName) -> bool {
+    matches!(
+        metric,
+        MetricName::Availability
+            | MetricName::FailedAfter
+            | MetricName::TimedOut
+            | MetricName::Overloaded
+    )
+}
+
+/// Whether a goal for this figure asks what faults and peaks do, if a case has any.
+fn is_about_incidents(figure: Figure) -> bool {
+    figure.is_taken_during_incidents()
+        || matches!(
+            figure.main_measure().metric,
+            MetricName::LostWrites
+                | MetricName::UnansweredFor
+                | MetricName::TimedOut
+                | MetricName::Overloaded
+                | MetricName::Unavailable
+                | MetricName::Throttled
+                | MetricName::Utilisation
+                | MetricName::StaleFor
+                | MetricName::StaleReadBacks
+        )
+}

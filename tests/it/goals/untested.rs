@@ -1,0 +1,171 @@
+//! A goal is not met by a run that could not have missed it.
+
+use edgelag_experiment::{Doubt, Lack, Missing, Status};
+
+use super::assessed::{EXACT, assess, check, requiring, value_of};
+use crate::edgelag::Folder;
+
+const MIX: &str = "mix = { read = 0.9, write = 0.1 }";
+
+fn with_cache(text: &str, ttl: &str) -> String {
+    let cache = format!("keys.count = 5\ncache.edge.ttl = '{ttl}'");
+    text.replace("keys.count = 5", &cache)
+}
+
+#[track_caller]
+fn assert_lacks(lack: Lack, goals: &[&str], text: &str) {
+    for check in assess(goals, text).checks {
+        if !check.goal.is_default {
+            let goal = &check.goal.text;
+            assert_eq!(check.doubt, Some(Doubt::Untested(lack)), "{goal}");
+            assert_eq!(check.value, Err(Missing::Untested), "{goal}");
+        }
+    }
+}
+
+#[test]
+fn staleness_needs_writes() {
+    let only_reads = with_cache(&EXACT.replace(MIX, ""), "5s");
+    let goals = ["stale == 0", "stale < 1%", "behind < 1", "ahead_rate == 0"];
+    assert_lacks(Lack::Writes, &goals, &only_reads);
+
+    for goal in ["stale_for < 9s", "own_missed == 0", "went_back == 0"] {
+        assert_eq!(check(goal, &only_reads).status, Status::Undecided, "{goal}");
+    }
+}
+
+#[test]
+fn a_namespace_that_is_only_read_leaves_the_goal_to_the_others() {
+    let constants = "[namespace.constants]\nkeys.count = 5\nreplicas = ['SIN']\n\
+                     replication.single = {}\n[client.readers]\nat = 'SIN'\n\
+                     namespace = 'constants'\narrivals.poisson = '5/s'\n";
+    let text = format!("{EXACT}{constants}");
+
+    assert_eq!(check("stale == 0", &text).status, Status::Meets);
+    assert_lacks(Lack::Writes, &["stale{namespace=constants} == 0"], &text);
+}
+
+/// With reads, old values would last for the TTL of 1 s.
+#[test]
+fn the_staleness_of_caches_needs_reads() {
+    let only_writes = with_cache(&EXACT.replace(MIX, "mix.write = 1"), "1s");
+    assert_lacks(Lack::Reads, &["stale_for < 500ms"], &only_writes);
+}
+
+/// Each operation takes 80 ms, so none ends within the measured millisecond.
+#[test]
+fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
+    let text = EXACT
+        .replace("warmup = \"1s\"", "warmup = '0s'")
+        .replace("41s", "1ms")
+        .replace("40/s", "50000/s");
+    let goals = [
+        "stale == 0",
+        "failed < 1%",
+        "stale_for < 1s",
+        "read.max < 1s",
+    ];
+
+    for check in assess(&goals, &text).checks {
+        let Some(Doubt::OutlastsRun { horizon }) = check.doubt else {
+            panic!("{check:?}");
+        };
+        assert!(horizon.as_secs_f64() > 0.08);
+    }
+}
+
+#[test]
+fn an_incident_in_the_warm_up_tests_nothing() {
+    let text = EXACT.replace("warmup = \"1s\"", "warmup = '20s'");
+    let goals = [
+        "failed < 5%",
+        "stale == 0",
+        "stale_for < 1s",
+        "unanswered_for < 9s",
+    ];
+
+    for incident in [
+        "[fault.early]\nwhat.site-down.at = 'IAD'",
+        "[peak.early]\nfactor = 4",
+    ] {
+        let early = format!("{text}{incident}\nat = '1s'\nfor = '2s'\n");
+        assert_lacks(Lack::Incident, &goals, &early);
+
+        let of_whole_run = check("failed{during=*} < 5%", &early);
+        assert_eq!(of_whole_run.status, Status::Meets);
+    }
+}
+
+/// By hand: 36 reads a second of 50 ms each are 1.8 times what the server can do, and those of 5 ms
+/// load it to 18 %.
+#[test]
+fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
+    let site = "[site.origin]\nat = 'IAD'\nservers = 1\nservice.replica_read";
+
+    let saturated = format!("{EXACT}{site} = '50ms'\n");
+    assert_lacks(Lack::Timeout, &["failed < 1%"], &saturated);
+
+    let idle = format!("{EXACT}{site} = '5ms'\n");
+    assert_eq!(assess(&["failed < 1%"], &idle).status(), Status::Meets);
+}
+
+/// The clients' own site is down for 30 s. With a confidence of 95 %, 5 of 100 seeds may meet a
+/// limit below that; 11 are three standard deviations more. Nor can rare operations hide more than
+/// the fault lasts.
+#[test]
+fn rare_operations_do_not_shorten_an_outage() {
+    let outage = "[fault.outage]\nwhat.site-down.at = 'SIN'\nat = '20s'\nfor = '30s'\n";
+    let goals = ["unanswered_for < 30s", "unanswered_for < 70s"];
+
+    for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {
+        let mut wrongly_met = 0;
+        for seed in 1..=100 {
+            let text = EXACT
+                .replace(MIX, "")
+                .replace("seed = 7", &format!("seed = {seed}"))
+                .replace("41s", "200s")
+                .replace("40/s", rate);
+            let checks = assess(&goals, &format!("{text}{outage}")).checks;
+
+            wrongly_met += usize::from(checks[0].status == Status::Meets);
+            assert_eq!(checks[1].status, Status::Meets, "{rate}, {seed}");
+            assert_eq!(value_of(&checks[1]).is_at_least, is_at_least);
+        }
+        assert!(wrongly_met <= 11, "{wrongly_met} at {rate}");
+    }
+}
+
+/// Each read takes a round trip, whose law has 14 of the middles of 20 equal parts below 250 ms.
+/// Its mean is about 200 ms.
+#[test]
+fn the_answer_says_in_how_many_futures_a_met_goal_is_missed() {
+    let text = EXACT
+        .replace(
+            "\"80ms\"",
+            "{ low = '100ms', mid = '200ms', high = '300ms' }",
+        )
+        .replace("trials = 3", "trials = 20");
+    let goals = ["read.mean <= 250ms"];
+
+    let assessment = assess(&goals, &text);
+    assert_eq!(assessment.status(), Status::Meets);
+    assert_eq!(assessment.missed_futures, 6);
+
+    let folder = Folder::empty().file("s.toml", requiring(&goals, &text));
+    let said = folder.edgelag("run s.toml").run().exits(0).stdout();
+    assert!(said.contains("missed in 6 of 20 futures"), "{said}");
+}
+
+/// Only writes are followed, so percentiles would leave out the values that expire in caches.
+#[test]
+fn caches_that_serve_expired_values_have_no_percentiles_of_staleness() {
+    let expiring = format!("{}expires = '50ms'\n", with_cache(EXACT, "1s"));
+    assert!(check("stale_for.p50 < 9s", &expiring).value.is_ok());
+
+    let served = expiring.replace("cache.edge", "cache.serves_expired = true\ncache.edge");
+    assert_eq!(check("stale_for < 9s", &served).status, Status::Meets);
+    assert_eq!(
+        check("stale_for.p50 < 9s", &served).value,
+        Err(Missing::NotSimulated)
+    );
+}
