@@ -88,6 +88,11 @@ impl Directory {
         Ok(folders)
     }
 
+    /// Whether there is an entry of any kind with this name.
+    pub(crate) fn contains(&self, name: &str) -> Result<bool> {
+        Ok(self.kind(name)?.is_some())
+    }
+
     /// The type of an entry; `None` if it does not exist.
     fn kind(&self, name: &str) -> Result<Option<FileType>> {
         if !is_plain(name) {

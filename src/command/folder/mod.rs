@@ -27,7 +27,8 @@ pub(crate) use fault_injection::{
     tests::{DiskFailure, FaultInjector},
 };
 pub(crate) use results::{
-    EARLIER_JOURNAL, JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder,
+    EARLIER_JOURNAL, JOURNAL, MANIFEST, ResultsFolder, SWAPPED_JOURNAL, UNFINISHED_JOURNAL,
+    default_folder,
 };
 pub(crate) use single_file::create_new;
 pub use single_file::write_named;

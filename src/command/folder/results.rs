@@ -27,8 +27,16 @@ pub(crate) const JOURNAL: &str = "trials.edgelag";
 pub(crate) const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
 /// The name of that file after a run of another scenario has set it aside.
 pub(crate) const EARLIER_JOURNAL: &str = "trials.earlier.edgelag";
+/// The name of the earlier file while it changes places with the current one. Unlike a temporary
+/// file, it is complete, and must survive a crash.
+pub(crate) const SWAPPED_JOURNAL: &str = "trials.swapped.edgelag";
 /// Files that an interrupted run may have left.
-const JOURNAL_FILES: [&str; 3] = [JOURNAL, UNFINISHED_JOURNAL, EARLIER_JOURNAL];
+const JOURNAL_FILES: [&str; 4] = [
+    JOURNAL,
+    UNFINISHED_JOURNAL,
+    EARLIER_JOURNAL,
+    SWAPPED_JOURNAL,
+];
 /// The manifest; a folder that contains it is a results folder.
 pub(crate) const MANIFEST: &str = "run.json";
 

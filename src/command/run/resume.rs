@@ -3,13 +3,18 @@
 //! Those of the same cases are used. Others are set aside, so that a changed scenario can run at
 //! once, and yet one mistaken command does not destroy hours of work: the earlier command finds
 //! them again. Shards are results, not leftovers, so they are never set aside.
+//!
+//! Files are only renamed, and each name that they get is one that the next run looks for. So a
+//! crash between any two steps loses no trial.
+
+use std::io;
 
 use edgelag_scenario::text::escape;
 
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
 use crate::args::Shard;
 use crate::failure::CliError;
-use crate::folder::{Directory, EARLIER_JOURNAL, JOURNAL, UNFINISHED_JOURNAL};
+use crate::folder::{Directory, EARLIER_JOURNAL, JOURNAL, SWAPPED_JOURNAL};
 use crate::output::{display_path, pluralize, print_message};
 
 /// What to do with a file that has the name of the journal, but is none.
@@ -26,7 +31,9 @@ pub(super) fn open_journal(
     foreign_file: ForeignFile,
 ) -> Result<Journal, CliError> {
     let io_error = &CliError::on_path("opening", folder.path().join(JOURNAL));
-    let mut leftover = None;
+    recover_from_swap(folder).map_err(io_error)?;
+
+    let mut leftover_note = None;
     match Journal::open_to_write(folder).map_err(io_error)? {
         OpenedJournal::Invalid if foreign_file == ForeignFile::Refuse => {
             return Err(invalid_journal(folder, "or replace it with --force"));
@@ -40,7 +47,7 @@ pub(super) fn open_journal(
                 return Err(other_shard(&journal, &header, &difference));
             }
             if journal.trial_count() > 0 {
-                leftover = Some(set_aside_note(&journal, &difference));
+                leftover_note = Some(set_aside_note(&journal, &difference));
             }
         }
     }
@@ -50,24 +57,45 @@ pub(super) fn open_journal(
         Journal::open_to_read(folder, EARLIER_JOURNAL).map_err(earlier_error)?,
         OpenedJournal::Trials(earlier) if difference(earlier.header(), &header).is_none()
     );
-    if resumes_earlier {
-        folder
-            .rename(EARLIER_JOURNAL, UNFINISHED_JOURNAL)
-            .map_err(io_error)?;
-    }
-    if let Some(note) = leftover {
-        folder.rename(JOURNAL, EARLIER_JOURNAL).map_err(io_error)?;
+
+    let renamed = match (&leftover_note, resumes_earlier) {
+        (Some(_), true) => swap_journals(folder),
+        (Some(_), false) => folder.rename(JOURNAL, EARLIER_JOURNAL),
+        (None, true) => folder.rename(EARLIER_JOURNAL, JOURNAL),
+        (None, false) => Ok(()),
+    };
+    renamed.map_err(io_error)?;
+    if let Some(note) = leftover_note {
         print_message(&note);
     }
-    if resumes_earlier {
-        folder
-            .rename(UNFINISHED_JOURNAL, JOURNAL)
-            .map_err(io_error)?;
-        if let OpenedJournal::Trials(journal) = Journal::open_to_write(folder).map_err(io_error)? {
-            return Ok(*journal);
-        }
+
+    if resumes_earlier
+        && let OpenedJournal::Trials(journal) = Journal::open_to_write(folder).map_err(io_error)?
+    {
+        return Ok(*journal);
     }
     Journal::create(folder, header).map_err(io_error)
+}
+
+/// Exchanges the journal and the earlier one. Between the steps, one of their two names is free.
+fn swap_journals(folder: &Directory) -> io::Result<()> {
+    folder.rename(EARLIER_JOURNAL, SWAPPED_JOURNAL)?;
+    folder.rename(JOURNAL, EARLIER_JOURNAL)?;
+    folder.rename(SWAPPED_JOURNAL, JOURNAL)
+}
+
+/// If a crash has interrupted [`swap_journals`], gives the file in between the name that is free.
+fn recover_from_swap(folder: &Directory) -> io::Result<()> {
+    if !folder.contains(SWAPPED_JOURNAL)? {
+        return Ok(());
+    }
+
+    for name in [JOURNAL, EARLIER_JOURNAL] {
+        if !folder.contains(name)? {
+            return folder.rename(SWAPPED_JOURNAL, name);
+        }
+    }
+    Ok(())
 }
 
 /// Why saved trials are of no use for the requested run; `None` if they are.

@@ -55,6 +55,46 @@ fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
     assert!(resumed.contains("resuming: "), "{resumed}");
 }
 
+/// Resuming a run that was set aside takes three renames if another run has left trials, too. The
+/// folder is put into the state after each of them, and both runs must find their trials.
+#[test]
+fn a_crash_while_saved_trials_change_places_loses_none() {
+    const CURRENT: &str = "out/trials.edgelag";
+    const EARLIER: &str = "out/trials.earlier.edgelag";
+    const SWAPPED: &str = "out/trials.swapped.edgelag";
+    const RENAMES: [(&str, &str); 3] = [(EARLIER, SWAPPED), (CURRENT, EARLIER), (SWAPPED, CURRENT)];
+
+    let folder = Folder::with_small();
+    let interrupt = |seed: u32| {
+        let run = format!(
+            "run small.toml -o out --trials 4000 --horizon 1000s --threads 1 --seed {seed}"
+        );
+        interrupted(|| folder.edgelag(&run), "-INT", RESUME)
+            .exits(130)
+            .stderr()
+    };
+    interrupt(1);
+    interrupt(2);
+
+    for steps in 1..=RENAMES.len() {
+        for (from, to) in &RENAMES[..steps] {
+            std::fs::rename(folder.at(from), folder.at(to)).unwrap();
+        }
+
+        for seed in [1, 2] {
+            let message = interrupt(seed);
+            assert!(
+                message.contains("resuming: "),
+                "after {steps} renames: {message}"
+            );
+        }
+        assert_eq!(
+            folder.names("out"),
+            ["trials.earlier.edgelag", "trials.edgelag"]
+        );
+    }
+}
+
 /// The precision is out of reach, so the cases that stay in the race get 16 times their trials. A TTL
 /// of 20 s is clearly worse than one of 0.5 s, so it is dropped earlier.
 #[test]
