@@ -1,5 +1,6 @@
 //! Computes results from saved trials: those of shards, or those of an interrupted run.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -31,27 +32,21 @@ pub(crate) fn has_saved_trials(path: &Path) -> bool {
         return false;
     };
 
-    if contains(&folder, JOURNAL) {
+    // A folder that cannot be read counts as empty: the command reports the error when it reads.
+    let has_journal = |folder: &Directory| folder.contains(JOURNAL).unwrap_or(false);
+    if has_journal(&folder) {
         return true;
     }
-    if contains(&folder, MANIFEST) {
+    if folder.contains(MANIFEST).unwrap_or(false) {
         return false;
     }
-    let subfolders = folder.folders().unwrap_or_default();
-    subfolders.iter().any(|folder| contains(folder, JOURNAL))
-}
-
-/// A folder that cannot be listed counts as empty: the command reports the error when it reads.
-fn contains(folder: &Directory, name: &str) -> bool {
-    let names = folder.names().unwrap_or_default();
-    names.iter().any(|other| other == name)
+    folder.folders().unwrap_or_default().iter().any(has_journal)
 }
 
 /// Writes the results of the trials in these folders; they are partial if trials are missing.
 pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, CliError> {
     let journals = open_all(folders)?;
     check_same_run(&journals)?;
-    check_copies(&journals)?;
 
     let first = &journals[0];
     let header = first.header();
@@ -59,18 +54,17 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
     let until = precision(header.until.as_deref(), &loaded.scenario)?;
     let pipeline = Pipeline::new(&loaded.scenario, Execution::Direct, until.as_ref(), cores())?;
 
-    let mut store = SavedTrials::new(&journals, &loaded.scenario.cases);
+    let mut store = SavedTrials::new(&journals, &loaded.scenario.cases)?;
     let allotment = pipeline.allot(&mut store)?;
-    let how_to_complete = how_to_complete(&pipeline.plan(), &store);
+    let how_to_complete = how_to_complete(first, &pipeline.plan(), &store);
     if allotment.trial_count() == 0 {
-        let which = if store.journal_of.is_empty() {
-            ""
+        // Variants count only the trials that all of them have.
+        let problem = if store.journal_of.is_empty() {
+            "no trial has finished"
         } else {
-            " in all variants"
+            "no trial has finished in all variants"
         };
-        return Err(CliError::user(format!(
-            "no trial has finished{which}\n{how_to_complete}"
-        )));
+        return Err(CliError::user(format!("{problem}\n{how_to_complete}")));
     }
 
     let folder = match (&args.out, header.shard) {
@@ -88,10 +82,11 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
     }
 
     let finished = allotment.trial_count();
-    let planned: u64 = header
+    let plan = pipeline.plan();
+    let planned: u64 = plan
         .cases
         .iter()
-        .map(|case| u64::from(case.max_trials))
+        .map(|case| u64::from(plan.max_trials(case)))
         .sum();
     print_message(&format!(
         "warning: the results are partial: {finished} of {planned} trials\n{how_to_complete}"
@@ -101,22 +96,26 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
 
 /// The trials of several journals. It runs none.
 struct SavedTrials<'a> {
-    journals: &'a [Journal],
     cases: &'a [Case],
     journal_of: BTreeMap<TrialId, &'a Journal>,
 }
 
 impl<'a> SavedTrials<'a> {
-    fn new(journals: &'a [Journal], cases: &'a [Case]) -> SavedTrials<'a> {
+    /// Fails if several journals have a trial and differ in it. Each copy is compared with the
+    /// first, because journals may lack any of their trials.
+    fn new(journals: &'a [Journal], cases: &'a [Case]) -> Result<SavedTrials<'a>, CliError> {
         let mut journal_of = BTreeMap::new();
         for journal in journals {
-            journal_of.extend(journal.trials().map(|trial| (trial, journal)));
+            for trial in journal.trials() {
+                match journal_of.entry(trial) {
+                    Entry::Vacant(entry) => {
+                        entry.insert(journal);
+                    }
+                    Entry::Occupied(entry) => check_same_trial(entry.get(), journal, trial)?,
+                }
+            }
         }
-        SavedTrials {
-            journals,
-            cases,
-            journal_of,
-        }
+        Ok(SavedTrials { cases, journal_of })
     }
 }
 
@@ -137,8 +136,7 @@ impl TrialStore for SavedTrials<'_> {
 }
 
 /// Says how to get the missing trials. Shards are listed as schedulers read them: `2,7`.
-fn how_to_complete(plan: &Plan, store: &SavedTrials) -> String {
-    let first = &store.journals[0];
+fn how_to_complete(first: &Journal, plan: &Plan, store: &SavedTrials) -> String {
     let Some(Shard { count, .. }) = first.header().shard else {
         return format!("  = help: resume the run: {}", first.header().command);
     };
@@ -169,13 +167,13 @@ fn open_all(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
 fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
     let read_error = &CliError::on_path("reading", path);
     let folder = Directory::open(path).map_err(read_error)?;
-    if let Some(journal) = open_journal(&folder, path)? {
+    if let Some(journal) = journal_in(&folder, path)? {
         return Ok(vec![journal]);
     }
 
     let mut journals = Vec::new();
     for subfolder in folder.folders().map_err(read_error)? {
-        journals.extend(open_journal(&subfolder, path)?);
+        journals.extend(journal_in(&subfolder, path)?);
     }
     if journals.is_empty() {
         return Err(CliError::user(format!(
@@ -188,7 +186,7 @@ fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
 }
 
 /// The journal in `folder`, if it has one. I/O errors name `argument`, the path that the user gave.
-fn open_journal(folder: &Directory, argument: &Path) -> Result<Option<Journal>, CliError> {
+fn journal_in(folder: &Directory, argument: &Path) -> Result<Option<Journal>, CliError> {
     let opened =
         Journal::open_to_read(folder, JOURNAL).map_err(CliError::on_path("reading", argument))?;
     match opened {
@@ -201,7 +199,7 @@ fn open_journal(folder: &Directory, argument: &Path) -> Result<Option<Journal>, 
 fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
     let first = &journals[0];
     for journal in &journals[1..] {
-        if let Some(difference) = difference(first.header(), journal.header()) {
+        if let Some(difference) = why_not_same_run(first.header(), journal.header()) {
             return Err(CliError::user(format!(
                 "{} and {} are not shards of the same run: {difference}",
                 display_path(&first.path()),
@@ -213,7 +211,7 @@ fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
 }
 
 /// Why two journals cannot be combined; `None` if they can.
-fn difference(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
+fn why_not_same_run(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
     let shard_count = |header: &JournalHeader| header.shard.map_or(1, |shard| shard.count);
 
     if a.version != b.version {
@@ -239,22 +237,15 @@ fn difference(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
     }
 }
 
-/// Checks that copies of a shard agree in the trials that both have.
-fn check_copies(journals: &[Journal]) -> Result<(), CliError> {
-    for (first, second) in journals.iter().tuple_windows() {
-        let read_error = &CliError::on_path("reading", second.path());
-        for id in first.trials().filter(|&trial| second.has(trial)) {
-            if first.content_of(id).map_err(read_error)?
-                != second.content_of(id).map_err(read_error)?
-            {
-                return Err(CliError::user(format!(
-                    "{} and {} contain the same shard, but differ in trial {}",
-                    display_path(&first.path()),
-                    display_path(&second.path()),
-                    id.trial
-                )));
-            }
-        }
+/// Checks that two copies of a shard agree in a trial that both have.
+fn check_same_trial(first: &Journal, second: &Journal, id: TrialId) -> Result<(), CliError> {
+    if first.content_of(id)? == second.content_of(id)? {
+        return Ok(());
     }
-    Ok(())
+    Err(CliError::user(format!(
+        "{} and {} contain the same shard, but differ in trial {}",
+        display_path(&first.path()),
+        display_path(&second.path()),
+        id.trial
+    )))
 }

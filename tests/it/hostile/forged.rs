@@ -206,3 +206,28 @@ fn trials_with_invalid_dimensions_are_refused() {
     }
     merge_with(&shard, 1, encode(case, trial, &honest)).exits(0);
 }
+
+/// Of three copies of a shard, the one in the middle lacks the trial in which the others differ.
+#[test]
+fn copies_of_a_shard_must_agree_whatever_lies_between_them() {
+    let (folder, entries) = shard();
+    let (case, trial, mut observations) = decode(&entries[1]).unwrap();
+    observations.fingerprint ^= 1;
+    let changed = [entries[0].clone(), encode(case, trial, &observations)];
+
+    for copy in ["copies/a", "copies/b", "copies/c"] {
+        fs::create_dir_all(folder.at(copy)).unwrap();
+    }
+    let folder = folder
+        .file("copies/a/trials.edgelag", joined(&entries))
+        .file("copies/b/trials.edgelag", joined(&entries[..1]))
+        .file("copies/c/trials.edgelag", joined(&changed));
+    let refused = folder.edgelag("report copies -q").run().exits(2);
+    assert_eq!(
+        refused.stderr(),
+        format!(
+            "error: copies/a/trials.edgelag and copies/c/trials.edgelag contain the same shard, \
+             but differ in trial {trial}\n"
+        )
+    );
+}

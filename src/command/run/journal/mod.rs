@@ -173,12 +173,10 @@ impl Journal {
 
     /// Reads a saved trial of this case.
     pub(super) fn read(&self, id: TrialId, case: &Case) -> Result<Observations, CliError> {
-        let read_error = CliError::on_path("reading", self.path());
-        let content = self.content_of(id).map_err(&read_error)?;
+        let content = self.content_of(id)?;
         let Some((_, _, observations)) = content.and_then(|content| decode(&content)) else {
-            return Err(read_error(io::Error::other(
-                "a saved trial is missing or damaged",
-            )));
+            let damage = io::Error::other("a saved trial is missing or damaged");
+            return Err(self.read_error(damage));
         };
 
         // Its checksum is valid, so this is no damage.
@@ -194,15 +192,23 @@ impl Journal {
     }
 
     /// Reads an encoded trial; `None` if it is not saved, or no longer intact.
-    pub(super) fn content_of(&self, trial: TrialId) -> io::Result<Option<Vec<u8>>> {
+    pub(super) fn content_of(&self, trial: TrialId) -> Result<Option<Vec<u8>>, CliError> {
         let Some(&offset) = self.offsets.get(&trial) else {
             return Ok(None);
         };
+        self.content_at(offset)
+            .map_err(|error| self.read_error(error))
+    }
 
+    fn content_at(&self, offset: u64) -> io::Result<Option<Vec<u8>>> {
         let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let length = file.as_file().metadata()?.len();
         let entry = EntryReader::new(BufReader::new(file.as_file()), length).entry_at(offset)?;
         Ok(entry.map(|entry| entry.content))
+    }
+
+    fn read_error(&self, error: io::Error) -> CliError {
+        CliError::on_path("reading", self.path())(error)
     }
 }
 
