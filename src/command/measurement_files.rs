@@ -39,7 +39,9 @@ pub(crate) fn read_history(path: &Path) -> Result<History, CliError> {
 
 /// Whether a file can be read, and begins like a history of edgelag.
 pub(crate) fn is_history(path: &Path) -> bool {
-    unpack(path).is_ok_and(|text| text.starts_with(HISTORY_COLUMNS.as_bytes()))
+    let mut start = [0; HISTORY_COLUMNS.len()];
+    let read = open_unpacked(path).and_then(|mut text| text.read_exact(&mut start));
+    read.is_ok() && start == HISTORY_COLUMNS.as_bytes()
 }
 
 fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
@@ -53,8 +55,12 @@ fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
     })
 }
 
+fn open_unpacked(path: &Path) -> io::Result<TraceText> {
+    TraceText::of(Box::new(input::open(path)?))
+}
+
 fn unpack(path: &Path) -> io::Result<Vec<u8>> {
-    let text = TraceText::of(Box::new(input::open(path)?))?;
+    let text = open_unpacked(path)?;
     let mut bytes = Vec::new();
     text.take(MAX_BYTES + 1).read_to_end(&mut bytes)?;
 

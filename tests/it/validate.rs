@@ -7,7 +7,7 @@ use edgelag_experiment::{Conformity, Validated};
 use edgelag_measurements::Observation;
 use snapbox::str;
 
-use crate::edgelag::{Folder, Ran};
+use crate::edgelag::{Folder, Ran, interrupted};
 use crate::snapshot::{assert_text, stored};
 
 /// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are
@@ -514,5 +514,30 @@ fn columns_have_counts_percentages_or_shares() {
             edgelag_measurements::observations(&[("a.csv".to_owned(), measured)], &BTreeMap::new());
         let values: Vec<f64> = found.iter().map(|found| found.estimate.value).collect();
         assert_eq!(values, [expected], "{text}");
+    }
+}
+
+/// Both kinds of prediction take many seconds: long trials for a table, and replays of histories.
+#[test]
+fn the_first_signal_ends_every_kind_of_prediction() {
+    let history = "client,op,key,value,start_ns,end_ns,ok,version\n\
+                   FRA,write,k,,1000,2000,ok,1\n\
+                   SIN,read,k,,3000,4000,ok,1\n";
+    let folder = Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file("table.csv", table(as_modelled, 1_000))
+        .file("history.csv", history);
+
+    for files in [
+        "table.csv".to_owned(),
+        vec!["history.csv"; 20_000].join(" "),
+    ] {
+        let validate = || {
+            let command = folder.edgelag(&format!("validate s.toml {files} --threads 1"));
+            command.set("horizon=1000000s").cpu_limit(20)
+        };
+        interrupted(validate, "-INT", "interrupted; nothing was compared")
+            .exits(130)
+            .prints_nothing();
     }
 }

@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use edgelag_core::case::Case;
-use edgelag_experiment::{CaseTrials, Validated, overall_validation, predict, run};
-use edgelag_measurements::{Places, observations};
+use edgelag_experiment::{Validated, overall_validation, predict, run};
+use edgelag_measurements::{Observation, Places, observations};
 use edgelag_report::{measured_name, validation, validation_chart, validation_json};
 use edgelag_scenario::Scenario;
 
@@ -52,34 +52,27 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
 
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
     let progress = Progress::new(u64::from(case.trials), ProgressDisplay::Bar);
-    let mut predictions = Vec::new();
-    if !observations.is_empty() {
-        let outcomes = simulate(scenario, &args.execution_args, &signals, &progress)?;
-        if let Some(code) = signals.exit_code() {
-            return Ok(ExitCode::from(code));
-        }
-        source::check_traces(scenario)?;
-
-        let predict = predict(&outcomes[0]);
-        for measured in observations {
-            let predicted = predict(&measured);
-            predictions.push(Prediction {
-                measured,
-                predicted,
-            });
-        }
-    }
-
     let mut replay = Replay {
         scenario,
         source: &mut input.sources[0],
         edits: &args.edits,
         locator: &locator,
     };
-    for path in &histories {
-        predictions.extend(replay.predict(path)?);
-    }
+
+    let predict_all = || -> Result<Vec<Prediction>, CliError> {
+        let mut predictions =
+            predict_values(scenario, observations, &args.execution_args, &progress)?;
+        for path in &histories {
+            predictions.extend(replay.predict(path)?);
+        }
+        Ok(predictions)
+    };
+    let predictions = signals.exit_on_signal_during(predict_all, || {
+        progress.finish();
+        print_message("interrupted; nothing was compared");
+    })?;
     progress.finish();
+    let predictions = predictions?;
 
     for note in &notes {
         print_message(&format!("note: {note}"));
@@ -99,20 +92,36 @@ fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
     }
 }
 
-/// Runs the trials of the scenario as it is written, until a signal arrives.
-fn simulate<'a>(
-    scenario: &'a Scenario,
+/// Predicts measured values by the trials of the scenario as it is written.
+fn predict_values(
+    scenario: &Scenario,
+    observations: Vec<Observation>,
     args: &ExecutionArgs,
-    signals: &Signals,
     progress: &Progress,
-) -> Result<Vec<CaseTrials<'a>>, CliError> {
+) -> Result<Vec<Prediction>, CliError> {
+    if observations.is_empty() {
+        return Ok(Vec::new());
+    }
+
     let plan = execution::plan(args, scenario);
     let threads = execution::threads(args);
     let on_progress = |fraction| {
         progress.add(fraction);
-        signals.exit_code().is_none()
+        true
     };
-    run(plan.cases, threads, plan.execution, &on_progress).map_err(CliError::from_run)
+    let outcomes =
+        run(plan.cases, threads, plan.execution, &on_progress).map_err(CliError::from_run)?;
+    source::check_traces(scenario)?;
+
+    let counterpart_of = predict(&outcomes[0]);
+    let mut predictions = Vec::new();
+    for measured in observations {
+        predictions.push(Prediction {
+            predicted: counterpart_of(&measured),
+            measured,
+        });
+    }
+    Ok(predictions)
 }
 
 /// Compares each measured value with its prediction, and prints a note for those that have none.
