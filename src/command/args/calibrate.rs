@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 
+use super::place::PlaceArg;
+
 pub(super) const CALIBRATE_EXAMPLES: &str = "\
 Examples:
   edgelag calibrate k6.csv -o measured.toml    for a scenario with extends = \"measured.toml\"
@@ -19,16 +21,9 @@ pub struct CalibrateArgs {
     #[arg(required = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) files: Vec<PathBuf>,
     /// The location that a name or an address in the files stands for; repeatable
-    #[arg(long, value_name = "NAME=LOCATION", value_parser = place)]
-    pub(crate) place: Vec<(String, String)>,
+    #[arg(long, value_name = "NAME=LOCATION")]
+    pub(crate) place: Vec<PlaceArg>,
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
-}
-
-pub(super) fn place(text: &str) -> Result<(String, String), String> {
-    let (name, location) = text
-        .split_once('=')
-        .ok_or("write NAME=LOCATION, such as 10.1.2.3=FRA")?;
-    Ok((name.to_owned(), location.to_owned()))
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::{Args as ClapArgs, ValueHint};
 
 use super::store_command::StoreCommand;
-use super::time::time;
+use super::time::interval;
 
 pub(super) const PROBE_EXAMPLES: &str = "Examples:
   edgelag probe --put 'redis-cli -p 7001 set {key} {value}' --get 'redis-cli -p 7002 get {key}'
@@ -56,12 +56,4 @@ pub struct ProbeArgs {
         value_hint = ValueHint::FilePath
     )]
     pub(crate) out: PathBuf,
-}
-
-fn interval(text: &str) -> Result<Duration, String> {
-    let interval = Duration::from_nanos(time(text)?.as_nanos());
-    if interval < Duration::from_millis(1) {
-        return Err("it must be at least 1ms".to_owned());
-    }
-    Ok(interval)
 }

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use thiserror::Error;
 
 /// The maximum number of shards.
 const MAX_SHARDS: u32 = 100_000;
@@ -38,17 +39,33 @@ pub struct ShardArg {
     pub(crate) is_automatic: bool,
 }
 
+/// Why the value of `--shard` names no shard.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum ShardError {
+    #[error("expected I/N with I from 1 to N, e.g. 3/20, or auto/N")]
+    Malformed,
+    #[error("this is no task of a job array: none of {} is set", index_variables())]
+    NoJobArray,
+    #[error("the scheduler does not give the number of tasks; add it, e.g. auto/20")]
+    UnknownCount,
+    /// The index and the count are the texts that were given; either may be no number.
+    #[error("{variable} is {index:?}; expected a number from 0 to the number of shards, {count:?}")]
+    InvalidTask {
+        variable: &'static str,
+        index: String,
+        count: String,
+    },
+}
+
 impl FromStr for ShardArg {
-    type Err = String;
+    type Err = ShardError;
 
-    fn from_str(text: &str) -> Result<ShardArg, String> {
-        const EXPECTED: &str = "expected I/N with I from 1 to N, e.g. 3/20, or auto/N";
-
+    fn from_str(text: &str) -> Result<ShardArg, ShardError> {
         let shard = match text.split_once('/') {
             None if text == "auto" => shard_of_task(None)?,
-            None => return Err(EXPECTED.to_owned()),
+            None => return Err(ShardError::Malformed),
             Some(("auto", count)) => shard_of_task(Some(count))?,
-            Some((number, count)) => Shard::parse(number, count).ok_or(EXPECTED)?,
+            Some((number, count)) => Shard::parse(number, count).ok_or(ShardError::Malformed)?,
         };
         Ok(ShardArg {
             shard,
@@ -84,31 +101,31 @@ const SCHEDULERS: [Scheduler; 4] = [
     },
 ];
 
+fn index_variables() -> String {
+    SCHEDULERS.map(|scheduler| scheduler.index).join(", ")
+}
+
 /// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks count
 /// from 0 or from 1.
-fn shard_of_task(given_count: Option<&str>) -> Result<Shard, String> {
+fn shard_of_task(given_count: Option<&str>) -> Result<Shard, ShardError> {
     let task = SCHEDULERS
         .iter()
         .find_map(|scheduler| Some((scheduler, variable(scheduler.index)?)));
-    let Some((scheduler, index)) = task else {
-        let names = SCHEDULERS.map(|scheduler| scheduler.index).join(", ");
-        return Err(format!(
-            "this is no task of a job array: none of {names} is set"
-        ));
-    };
+    let (scheduler, index) = task.ok_or(ShardError::NoJobArray)?;
 
     let count = match given_count {
         Some(count) => count.to_owned(),
         None => scheduler
             .count
             .and_then(variable)
-            .ok_or("the scheduler does not give the number of tasks; add it, e.g. auto/20")?,
+            .ok_or(ShardError::UnknownCount)?,
     };
 
     let number = if index == "0" { &count } else { &index };
-    Shard::parse(number, &count).ok_or_else(|| {
-        let name = scheduler.index;
-        format!("{name} is {index:?}; expected a number from 0 to the number of shards, {count:?}")
+    Shard::parse(number, &count).ok_or(ShardError::InvalidTask {
+        variable: scheduler.index,
+        index,
+        count,
     })
 }
 

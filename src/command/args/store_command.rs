@@ -1,5 +1,7 @@
 //! The values of `--put` and `--get`: commands of the user that write or read a value.
 
+use thiserror::Error;
+
 /// Stands for the key in a command.
 const KEY: &str = "{key}";
 /// Stands for the value in a command that writes.
@@ -13,12 +15,21 @@ pub(crate) struct StoreCommand {
     words: Vec<String>,
 }
 
+/// Why a text is no [`StoreCommand`].
+#[derive(Clone, Copy, Debug, Error)]
+pub(super) enum CommandError {
+    #[error("a quotation mark is not closed")]
+    OpenQuote,
+    #[error("its arguments must contain {placeholder}")]
+    MissingPlaceholder { placeholder: &'static str },
+}
+
 impl StoreCommand {
-    pub(super) fn parse_put(text: &str) -> Result<StoreCommand, String> {
+    pub(super) fn parse_put(text: &str) -> Result<StoreCommand, CommandError> {
         StoreCommand::parse(text, "writer", &[KEY, VALUE])
     }
 
-    pub(super) fn parse_get(text: &str) -> Result<StoreCommand, String> {
+    pub(super) fn parse_get(text: &str) -> Result<StoreCommand, CommandError> {
         StoreCommand::parse(text, "reader", &[KEY])
     }
 
@@ -26,18 +37,18 @@ impl StoreCommand {
     fn parse(
         text: &str,
         default_location: &str,
-        placeholders: &[&str],
-    ) -> Result<StoreCommand, String> {
+        placeholders: &[&'static str],
+    ) -> Result<StoreCommand, CommandError> {
         let (location, command) = match text.split_once('=') {
             Some((name, command)) if is_location_name(name) => (name, command),
             _ => (default_location, text),
         };
-        let words = shlex::split(command).ok_or("a quotation mark is not closed")?;
+        let words = shlex::split(command).ok_or(CommandError::OpenQuote)?;
 
-        for placeholder in placeholders {
+        for &placeholder in placeholders {
             let mut arguments = words.iter().skip(1);
             if !arguments.any(|argument| argument.contains(placeholder)) {
-                return Err(format!("its arguments must contain {placeholder}"));
+                return Err(CommandError::MissingPlaceholder { placeholder });
             }
         }
         Ok(StoreCommand {

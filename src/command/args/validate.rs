@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 
-use super::calibrate::place;
+use super::place::PlaceArg;
 use super::scenario::{ExecutionArgs, OverrideArgs};
 
 pub(super) const VALIDATE_EXAMPLES: &str = "Examples:
@@ -24,8 +24,8 @@ pub struct ValidateArgs {
     #[arg(required = true, value_name = "MEASURED", value_hint = ValueHint::FilePath)]
     pub(crate) files: Vec<PathBuf>,
     /// The location that a file, or a name or an address in it, stands for; repeatable
-    #[arg(long, value_name = "NAME=LOCATION", value_parser = place)]
-    pub(crate) place: Vec<(String, String)>,
+    #[arg(long, value_name = "NAME=LOCATION")]
+    pub(crate) place: Vec<PlaceArg>,
     #[command(flatten)]
     pub(crate) edits: OverrideArgs,
     #[command(flatten)]

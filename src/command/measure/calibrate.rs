@@ -1,8 +1,8 @@
 //! `edgelag calibrate`: turns the user's measurements into a part of a scenario.
 
-use edgelag_measurements::{Places, fragment, toml_string};
+use edgelag_measurements::{fragment, toml_string};
 
-use crate::args::CalibrateArgs;
+use crate::args::{CalibrateArgs, places};
 use crate::failure::CliError;
 use crate::folder::write_named;
 use crate::measurement_files::read_measurements;
@@ -11,8 +11,7 @@ use crate::output::{display_path, print_message, print_scenario};
 /// Prints the part of the scenario, or writes it to a file that scenarios can extend.
 pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     let measurements = read_measurements(&args.files)?;
-    let places: Places = args.place.iter().cloned().collect();
-    let text = fragment(&measurements, &places);
+    let text = fragment(&measurements, &places(&args.place));
 
     let Some(path) = &args.out else {
         return print_scenario(&text);

@@ -8,11 +8,11 @@ use std::process::ExitCode;
 
 use edgelag_core::case::Case;
 use edgelag_experiment::{Validated, overall_validation, predict, run};
-use edgelag_measurements::{Observation, Places, observations};
+use edgelag_measurements::{Observation, observations};
 use edgelag_report::{measured_name, validation, validation_chart, validation_json};
 use edgelag_scenario::Scenario;
 
-use crate::args::{CardFormat, ExecutionArgs, ValidateArgs};
+use crate::args::{CardFormat, ExecutionArgs, ValidateArgs, places};
 use crate::execution;
 use crate::failure::{CliError, exit_code};
 use crate::folder::write_named;
@@ -31,7 +31,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let mut input = ExplainInput::read(&args.scenario, &args.edits)?;
     let scenario = &input.loaded.scenario;
     let case = only_case(scenario)?;
-    let places: Places = args.place.iter().cloned().collect();
+    let places = places(&args.place);
     let locator = Locator {
         case,
         places: &places,
