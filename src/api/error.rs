@@ -48,8 +48,9 @@ pub enum Error {
         /// The whole message, with the case, the time and what helps.
         message: String,
     },
-    /// The progress function stopped the run before its first trial ended.
-    #[error("the run was stopped before its first trial ended")]
+    /// The progress function stopped a run before its first trial ended, or
+    /// [`why`](crate::why()) before the remedies were ranked.
+    #[error("the work was stopped before it had any result")]
     Stopped,
     /// No estimate matches a query.
     #[error("the results have no estimate of `{metric}`{}", no_estimate_reason(.unmet))]

@@ -1,12 +1,11 @@
 //! Ranks the remedies for stale reads, and explains some of these reads.
 
-use edgelag_core::base::parallel::Pool;
-use edgelag_experiment::RunError;
-use edgelag_experiment::why::{Effect, FigureChange, RecordedTrial, TestedRemedy, WhyQuery};
-use edgelag_report::why::{Story, Why, remedy_label, without_stale_reads};
+use edgelag_experiment::why::{Effect, FigureChange, TestedRemedy, WhyQuery};
+use edgelag_report::why::{Story, remedy_label};
 
 use crate::error::Error;
 use crate::options::Options;
+use crate::pipeline::{Explained, Inquiry};
 use crate::run::{Progress, load};
 
 /// Why reads are stale, and what helps. It prints as `edgelag why` does.
@@ -89,39 +88,23 @@ pub struct Change {
 /// or the progress function stops the work.
 pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis, Error> {
     let scenario = load(text, options)?.scenario;
-    let trial = RecordedTrial::find(&scenario, query)?;
-
+    let inquiry = Inquiry::record(&scenario, options.scenario_name(), query)?;
     let files = |name: &str| options.file_named(name);
-    let trial_context = trial.context(&files);
-    let reads = trial.explain(&trial_context);
-    let mut why = Why {
-        scenario: options.scenario_name(),
-        trial_context,
-        reads: &reads,
-        remedies: None,
-    };
-    let Some(first_read) = reads.first() else {
-        let text = without_stale_reads(&scenario, query, &trial);
-        return Ok(Diagnosis::new(&why, text));
-    };
+    let mut explained = inquiry.explain(&files);
 
-    let plan = trial.plan_remedies(&trial_context, first_read);
-    let progress = Progress::of_trials(options, plan.total_trials() as f64);
-    let pool = Pool::new(options.thread_count()).map_err(RunError::from)?;
-    let ranking = pool.install(|| plan.rank(&|trials| progress.add(trials)));
-    let ranking = ranking.ok_or(Error::Stopped)?;
-
-    why.remedies = Some(&ranking);
-    Ok(Diagnosis::new(&why, why.to_text(&scenario.title, &trial)))
+    let progress = Progress::of_trials(options, explained.total_trials() as f64);
+    explained.rank_remedies(options.thread_count(), &|trials| progress.add(trials))?;
+    Ok(Diagnosis::new(&explained))
 }
 
 impl Diagnosis {
-    fn new(why: &Why, text: String) -> Diagnosis {
+    fn new(explained: &Explained) -> Diagnosis {
+        let why = explained.why();
         let tested = why.remedies.iter().flat_map(|ranking| &ranking.tested);
         Diagnosis {
             remedies: tested.map(Remedy::new).collect(),
             reads: why.reads.iter().map(|read| why.story(read)).collect(),
-            text,
+            text: explained.to_text(),
             json: why.to_json(),
         }
     }

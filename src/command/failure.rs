@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::{fmt, io};
 
+use edgelag_experiment::why::WhyError;
 use edgelag_experiment::{Conformity, RunError};
 use edgelag_scenario::text::escape;
 
@@ -72,7 +73,17 @@ impl From<edgelag_api::Error> for CliError {
             edgelag_api::Error::Precision { reason, .. } => {
                 CliError::user(format!("--until: {reason}"))
             }
+            edgelag_api::Error::Why(error) => error.into(),
             other => CliError::user(other),
+        }
+    }
+}
+
+impl From<WhyError> for CliError {
+    fn from(error: WhyError) -> CliError {
+        match error.help() {
+            Some(help) => CliError::user(format!("{error}\n  = help: {help}")),
+            None => CliError::user(error),
         }
     }
 }

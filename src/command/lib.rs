@@ -28,7 +28,7 @@ pub mod source;
 pub mod terminal;
 #[cfg(test)]
 mod tests;
-pub mod why;
+mod why;
 
 use std::process::ExitCode;
 

@@ -10,9 +10,14 @@ use edgelag_report::{PAGE, PageContent, ResultFile};
 
 use crate::args::{OutputArgs, ReportArgs};
 use crate::failure::CliError;
-use crate::folder::{Directory, MANIFEST, ResultsFolder};
+use crate::folder::{
+    Directory, ForeignFiles, MANIFEST, ManifestFile, ResultsFolder, not_results_folder,
+};
 use crate::output::{display_path, print};
 use crate::run::merge::{has_saved_trials, merge};
+
+/// The help if the argument is no results folder.
+const HELP: &str = "use a folder written by `edgelag run`, by default in results/";
 
 /// Writes the results of saved trials, or the page of finished results.
 pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
@@ -29,7 +34,7 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
 fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     // Check before the folder is locked; read again afterwards, when no other run can replace the
     // manifest.
-    read_manifest(&open(path)?)?;
+    manifest_with_page(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
             "{} has no saved trials, so only its page can be made again\n  = help: give these \
@@ -38,8 +43,8 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
         )));
     }
 
-    let mut folder = ResultsFolder::open(path, false)?;
-    let manifest = read_manifest(folder.directory())?;
+    let mut folder = ResultsFolder::open(path, ForeignFiles::Refuse)?;
+    let manifest = manifest_with_page(folder.directory())?;
     let page = create_page(folder.directory(), &manifest)?;
     folder.put(&[page], |_| false, &manifest)?;
 
@@ -52,7 +57,7 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
 fn open(path: &Path) -> Result<Directory, CliError> {
     Directory::open(path).map_err(|error| match error.kind() {
         ErrorKind::NotFound | ErrorKind::NotADirectory => {
-            not_results_folder(path, "it is not a folder")
+            not_results_folder(path, "it is not a folder", HELP)
         }
         _ => CliError::io(format!("opening {}", display_path(path)), &error),
     })
@@ -66,40 +71,20 @@ pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<Resu
     Ok((PAGE.to_owned(), content.to_html()))
 }
 
-/// Reads the manifest, with the page added to its list of files.
-fn read_manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
+/// Reads the manifest, with the page added to its list of files. One that already lists the page
+/// keeps its bytes.
+fn manifest_with_page(directory: &Directory) -> Result<Vec<u8>, CliError> {
     let path = directory.path();
-    let bytes = match directory.read(MANIFEST) {
-        Err(error) if error.kind() == ErrorKind::NotFound => {
-            return Err(not_results_folder(path, "run.json is missing"));
-        }
-        read => read.map_err(CliError::on_path("reading", path.join(MANIFEST)))?,
-    };
-    with_page_listed(bytes)
-        .map_err(|reason| not_results_folder(path, &format!("run.json: {reason}")))
-}
-
-/// A manifest that already lists the page keeps its bytes. The error says why this is no manifest.
-fn with_page_listed(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
-    let mut manifest: Value = serde_json::from_slice(&bytes).map_err(|error| error.to_string())?;
-    if manifest.get("edgelag").is_none() {
-        return Err("the version of edgelag is missing".to_owned());
-    }
-    let Some(files) = manifest.get_mut("files").and_then(Value::as_array_mut) else {
-        return Err("the list of files is missing".to_owned());
+    let ManifestFile { bytes, mut json } =
+        ManifestFile::read(directory).map_err(|error| error.for_user(path, HELP))?;
+    let Some(files) = json.get_mut("files").and_then(Value::as_array_mut) else {
+        let reason = format!("{MANIFEST}: the list of files is missing");
+        return Err(not_results_folder(path, reason, HELP));
     };
 
     if files.iter().any(|name| name == PAGE) {
         return Ok(bytes);
     }
     files.push(PAGE.into());
-    Ok(format!("{manifest:#}\n").into_bytes())
-}
-
-fn not_results_folder(path: &Path, reason: &str) -> CliError {
-    CliError::user(format!(
-        "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
-         `edgelag run`, by default in results/",
-        display_path(path)
-    ))
+    Ok(format!("{json:#}\n").into_bytes())
 }

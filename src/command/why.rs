@@ -1,79 +1,88 @@
 //! `edgelag why`.
 
 mod destination;
-mod input;
 
 use std::process::ExitCode;
 
+use edgelag_api::pipeline::{Explained, Inquiry};
+use edgelag_api::{Edits, Error, WhyQuery};
+use edgelag_experiment::why::RecordedTrial;
+
 use crate::args::{Format, WhyArgs};
-use crate::execution::{cores, on_threads};
+use crate::execution::cores;
 use crate::failure::CliError;
 use crate::output::{
     display_path, pluralize, print_document, print_json, print_message, print_results,
 };
 use crate::progress::Progress;
 use crate::signals::Signals;
-use crate::source::check_traces;
+use crate::source::{Subject, check_traces};
 use destination::Destination;
-use edgelag_experiment::why::{Ranking, RecordedTrial, RemedyPlan, WhyError, WhyQuery};
-use edgelag_report::why::{Why, without_stale_reads};
-pub(super) use input::ExplainInput;
 
 /// Ranks the remedies for stale reads, and explains some stale reads of one trial.
 ///
 /// # Errors
 /// The source cannot be read or is invalid, the arguments select something that it lacks, the trial
 /// fails, or the output cannot be written.
-pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
-    let input = ExplainInput::read(&args.source, &args.edits)?;
-    let scenario = &input.loaded.scenario;
+pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
+    let subject = Subject::read(&args.source, &args.edits)?;
+    let scenario = &subject.loaded.scenario;
 
     let query = query(args);
-    let trial = RecordedTrial::find(scenario, &query).map_err(|error| with_help(&error))?;
+    let inquiry = Inquiry::record(scenario, &subject.loaded.name, &query)?;
     check_traces(scenario)?;
-    input.check_fingerprint(trial.case, &args.edits, trial.fingerprint);
-
-    let files = |name: &str| input.open_file(trial.position, name);
-    let trial_context = trial.context(&files);
-    let reads = trial.explain(&trial_context);
-    let mut why = Why {
-        scenario: &input.loaded.name,
-        trial_context,
-        reads: &reads,
-        remedies: None,
-    };
-
-    let Some(first_read) = reads.first() else {
-        if args.format == Format::Json {
-            print_json(&why.to_json())?;
-        } else if !args.quiet {
-            print_results(&without_stale_reads(scenario, &query, &trial))?;
-        }
-        return Ok(ExitCode::SUCCESS);
-    };
-
-    let mut destination = Destination::open(args, &input)?;
-    let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
-    let plan = trial.plan_remedies(&trial_context, first_read);
-    let Some(ranking) = rank(&plan, args, &signals)? else {
-        destination.abandon();
-        print_message("interrupted; no results written");
-        return Ok(ExitCode::from(signals.exit_code().unwrap_or(1)));
-    };
-    why.remedies = Some(&ranking);
-
-    let file_count = destination.write(&why, &input, args)?;
-    if args.format == Format::Json {
-        print_json(&why.to_json())?;
-    } else if !args.quiet {
-        print_text(&format!(
-            "{}\n{} written to {}\n",
-            why.to_text(&scenario.title, &trial),
-            pluralize(file_count, "file"),
-            display_path(destination.path())
-        ))?;
+    if args.edits.to_edits() == Edits::default() {
+        warn_if_trial_differs(&subject, inquiry.trial());
     }
+
+    let files = |name: &str| subject.open_file(inquiry.trial().position, name);
+    let mut explained = inquiry.explain(&files);
+    if !explained.has_stale_reads() {
+        print_answer(&explained, "", args)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    let mut destination = Destination::open(args, &subject)?;
+    let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
+    match rank_remedies(&mut explained, args, &signals) {
+        Err(Error::Stopped) => {
+            destination.abandon();
+            print_message("interrupted; no results written");
+            return Ok(signals
+                .exit_code()
+                .map_or(ExitCode::FAILURE, ExitCode::from));
+        }
+        ranked => ranked?,
+    }
+
+    let file_count = destination.write(&explained.why(), &subject, args)?;
+    let footer = format!(
+        "\n{} written to {}\n",
+        pluralize(file_count, "file"),
+        display_path(destination.path())
+    );
+    print_answer(&explained, &footer, args)?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn warn_if_trial_differs(subject: &Subject, trial: &RecordedTrial) {
+    if let Some(run) = &subject.earlier_run
+        && run.contradicts(&trial.case.label, trial.fingerprint)
+    {
+        print_message(
+            "warning: the repeated trial differs from the one in the results folder; the \
+             explanation refers to the repeated trial\n  = help: run the scenario again",
+        );
+    }
+}
+
+/// Prints JSON, or the text for people and then `footer`.
+fn print_answer(explained: &Explained, footer: &str, args: &WhyArgs) -> Result<(), CliError> {
+    match args.format {
+        Format::Json => print_json(&explained.why().to_json()),
+        Format::Human if args.quiet => Ok(()),
+        Format::Human => print_text(&(explained.to_text() + footer)),
+    }
 }
 
 /// Breaks long lines, but not those with a setting, which are there to be copied.
@@ -102,22 +111,19 @@ fn query(args: &WhyArgs) -> WhyQuery {
     }
 }
 
-fn with_help(error: &WhyError) -> CliError {
-    match error.help() {
-        Some(help) => CliError::user(format!("{error}\n  = help: {help}")),
-        None => CliError::user(error.to_string()),
-    }
-}
-
-/// Tests the remedies on all cores, with a progress bar; `None` after an interruption.
-fn rank(plan: &RemedyPlan, args: &WhyArgs, signals: &Signals) -> Result<Option<Ranking>, CliError> {
-    let progress = Progress::new(plan.total_trials(), args.progress_display());
+/// Tests the remedies on all cores, with a progress bar, until a signal arrives.
+fn rank_remedies(
+    explained: &mut Explained,
+    args: &WhyArgs,
+    signals: &Signals,
+) -> Result<(), Error> {
+    let progress = Progress::new(explained.total_trials(), args.progress_display());
     let on_progress = |trials: f64| {
         progress.add(trials);
         signals.exit_code().is_none()
     };
 
-    let ranking = on_threads(cores(), || plan.rank(&on_progress))?;
+    let ranked = explained.rank_remedies(cores(), &on_progress);
     progress.finish();
-    Ok(ranking)
+    ranked
 }

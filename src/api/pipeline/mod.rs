@@ -12,9 +12,12 @@
 //! [`TrialStore`]: in memory for the library; in a journal, shards or other machines for the
 //! command. Decisions are made between rounds and only from the trials that were asked for, so
 //! neither threads nor trials that a store happens to have influence the results.
+//!
+//! [`Inquiry`] is the shared way to the answer of `why`.
 
 mod allotment;
 mod findings;
+mod inquiry;
 mod store;
 
 use edgelag_core::base::parallel::Pool;
@@ -27,6 +30,7 @@ use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};
+pub use inquiry::{Explained, Inquiry};
 pub use store::{MemoryStore, TrialStore};
 
 /// A scenario that is ready to run.

@@ -6,7 +6,7 @@ use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 use edgelag_report::HAS_PNG;
 
 use crate::failure::CliError;
-use crate::folder::ResultsFolder;
+use crate::folder::{ForeignFiles, ResultsFolder};
 use crate::progress::ProgressDisplay;
 
 const OUTPUT: &str = "Output";
@@ -69,7 +69,7 @@ impl OutputArgs {
                 "this edgelag draws no PNG charts\n  = help: {help}"
             )));
         }
-        ResultsFolder::open(folder, self.force)
+        ResultsFolder::open(folder, ForeignFiles::from_force(self.force))
     }
 }
 

@@ -16,6 +16,7 @@
 
 mod directory;
 mod fault_injection;
+mod manifest;
 mod replacement;
 mod results;
 mod single_file;
@@ -26,8 +27,9 @@ pub(crate) use fault_injection::{
     Step,
     tests::{DiskFailure, FaultInjector},
 };
+pub(crate) use manifest::{MANIFEST, ManifestError, ManifestFile, not_results_folder};
 pub(crate) use results::{
-    EARLIER_JOURNAL, JOURNAL, MANIFEST, ResultsFolder, SWAPPED_JOURNAL, UNFINISHED_JOURNAL,
+    EARLIER_JOURNAL, ForeignFiles, JOURNAL, ResultsFolder, SWAPPED_JOURNAL, UNFINISHED_JOURNAL,
     default_folder,
 };
 pub(crate) use single_file::create_new;

@@ -12,6 +12,7 @@ use edgelag_report::{ResultFile, is_result};
 use edgelag_scenario::text::escape;
 
 use super::directory::{Directory, IfMissing, PlainFile, is_plain};
+use super::manifest::{MANIFEST, ManifestError, ManifestFile};
 use super::replacement::{Replacement, replaced_name, unfinished_name};
 use crate::failure::CliError;
 use crate::output::display_path;
@@ -37,8 +38,6 @@ const JOURNAL_FILES: [&str; 4] = [
     EARLIER_JOURNAL,
     SWAPPED_JOURNAL,
 ];
-/// The manifest; a folder that contains it is a results folder.
-pub(crate) const MANIFEST: &str = "run.json";
 
 /// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
 /// from a file such as `...toml`, and must not lead out of `results`.
@@ -50,6 +49,25 @@ pub(crate) fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
         )));
     }
     Ok(Path::new("results").join(scenario))
+}
+
+/// What to do if a folder has files that edgelag has not written.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ForeignFiles {
+    Refuse,
+    /// Replace those that have the names of new files, and leave the others.
+    Replace,
+}
+
+impl ForeignFiles {
+    /// What the flag `--force` asks for.
+    pub(crate) fn from_force(force: bool) -> ForeignFiles {
+        if force {
+            ForeignFiles::Replace
+        } else {
+            ForeignFiles::Refuse
+        }
+    }
 }
 
 /// A results folder that is locked by this run.
@@ -64,9 +82,11 @@ pub(crate) struct ResultsFolder {
 }
 
 impl ResultsFolder {
-    /// Creates and locks the folder before the simulation starts. A folder with other files is
-    /// rejected unless `force` is set.
-    pub(crate) fn open(path: &Path, force: bool) -> Result<ResultsFolder, CliError> {
+    /// Creates and locks the folder before the simulation starts.
+    pub(crate) fn open(
+        path: &Path,
+        foreign_files: ForeignFiles,
+    ) -> Result<ResultsFolder, CliError> {
         let open_error = &CliError::on_path("opening", path);
         let directory = Directory::create(path).map_err(open_error)?;
         let lock = directory
@@ -83,7 +103,9 @@ impl ResultsFolder {
         // Read after locking: another run could be replacing the manifest.
         folder.read_earlier_run()?;
 
-        if !force && folder.has_foreign_files().map_err(open_error)? {
+        if foreign_files == ForeignFiles::Refuse
+            && folder.has_foreign_files().map_err(open_error)?
+        {
             return Err(CliError::user(format!(
                 "{} contains files that are not results of edgelag\n  = help: choose another \
                  folder with --out, or replace files of the same names there with --force",
@@ -113,7 +135,8 @@ impl ResultsFolder {
     /// edgelag writes are accepted.
     fn read_earlier_run(&mut self) -> Result<(), CliError> {
         let lock_text = self.read_lock().map_err(self.error("reading", LOCK))?;
-        let manifest = read_manifest(&self.directory).map_err(self.error("reading", MANIFEST))?;
+        let manifest =
+            earlier_manifest(&self.directory).map_err(self.error("reading", MANIFEST))?;
 
         let mut names: Vec<&str> = lock_text.lines().collect();
         if let Some(manifest) = &manifest {
@@ -277,14 +300,10 @@ fn acquire_lock(lock: &PlainFile) -> io::Result<()> {
 }
 
 /// The manifest of an earlier run; `None` if there is no such file, or another program wrote it.
-fn read_manifest(directory: &Directory) -> io::Result<Option<Value>> {
-    let bytes = match directory.read(MANIFEST) {
-        Ok(bytes) => bytes,
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error),
-    };
-    match serde_json::from_slice::<Value>(&bytes) {
-        Ok(manifest) if manifest.get("edgelag").is_some() => Ok(Some(manifest)),
-        _ => Ok(None),
+fn earlier_manifest(directory: &Directory) -> io::Result<Option<Value>> {
+    match ManifestFile::read(directory) {
+        Ok(manifest) => Ok(Some(manifest.json)),
+        Err(ManifestError::Io(error)) => Err(error),
+        Err(_) => Ok(None),
     }
 }

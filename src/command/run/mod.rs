@@ -24,13 +24,13 @@ use edgelag_scenario::Scenario;
 use crate::args::{RunArgs, Shard, ShardArg};
 use crate::execution;
 use crate::failure::CliError;
-use crate::folder::default_folder;
+use crate::folder::{ForeignFiles, default_folder};
 use crate::output::{display_path, pluralize, print, print_message};
 use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
 use crate::source::{Loaded, Request, rerun};
-use journal::{Destination, Journal, PlannedCase, StoredText};
-use resume::{ForeignFile, open_journal};
+use journal::{Journal, PlannedCase, ReadOn, StoredText};
+use resume::open_journal;
 use trials::{Runner, Simulator, Stop};
 use writer::ResultsWriter;
 
@@ -57,12 +57,8 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         simulator = Simulator::Executor;
         executor::send_plan(&header)?;
     }
-    let foreign_file = if args.results.force {
-        ForeignFile::Replace
-    } else {
-        ForeignFile::Refuse
-    };
-    let journal = open_journal(writer.folder.directory(), header, foreign_file)?;
+    let foreign_files = ForeignFiles::from_force(args.results.force);
+    let journal = open_journal(writer.folder.directory(), header, foreign_files)?;
 
     let progress = start_progress(&journal, args);
     let mut runner = Runner {
@@ -114,15 +110,15 @@ fn header(
         command.push_str(&format!(" --until {}", rerun::quote(until)));
     }
 
-    let destination = if args.shard.is_some() || args.executor {
-        Destination::OtherMachines
+    let read_on = if args.shard.is_some() || args.executor {
+        ReadOn::OtherMachines
     } else {
-        Destination::ThisMachine
+        ReadOn::ThisMachine
     };
     let texts = request
         .sources
         .iter()
-        .map(|source| StoredText::of(source, destination));
+        .map(|source| StoredText::of(source, read_on));
 
     Ok(JournalHeader {
         version: env!("CARGO_PKG_VERSION").to_owned(),

@@ -14,28 +14,21 @@ use edgelag_scenario::text::escape;
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
 use crate::args::Shard;
 use crate::failure::CliError;
-use crate::folder::{Directory, EARLIER_JOURNAL, JOURNAL, SWAPPED_JOURNAL};
+use crate::folder::{Directory, EARLIER_JOURNAL, ForeignFiles, JOURNAL, SWAPPED_JOURNAL};
 use crate::output::{display_path, pluralize, print_message};
-
-/// What to do with a file that has the name of the journal, but is none.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ForeignFile {
-    Refuse,
-    Replace,
-}
 
 /// Opens the saved trials of the run that `header` describes, or creates an empty journal.
 pub(super) fn open_journal(
     folder: &Directory,
     header: JournalHeader,
-    foreign_file: ForeignFile,
+    foreign_files: ForeignFiles,
 ) -> Result<Journal, CliError> {
     let io_error = &CliError::on_path("opening", folder.path().join(JOURNAL));
     recover_from_swap(folder).map_err(io_error)?;
 
     let mut leftover_note = None;
     match Journal::open_to_write(folder).map_err(io_error)? {
-        OpenedJournal::Invalid if foreign_file == ForeignFile::Refuse => {
+        OpenedJournal::Invalid if foreign_files == ForeignFiles::Refuse => {
             return Err(invalid_journal(folder, "or replace it with --force"));
         }
         OpenedJournal::Invalid | OpenedJournal::Nothing => {}

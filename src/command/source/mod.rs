@@ -2,6 +2,7 @@
 
 mod files;
 pub(crate) mod rerun;
+mod subject;
 mod text;
 
 use std::path::Path;
@@ -21,6 +22,7 @@ use crate::output::print_message;
 use crate::terminal::message_width;
 
 pub use files::InputFile;
+pub(crate) use subject::Subject;
 pub use text::Source;
 pub(crate) use text::find_preset;
 
@@ -84,7 +86,7 @@ pub(crate) fn single(path: &Path, edits: &OverrideArgs) -> Result<Loaded, CliErr
 }
 
 /// Loads several texts as the variants of a comparison, and applies the settings to each.
-pub(crate) fn load_variants(
+fn load_variants(
     sources: &[Source],
     edits: &OverrideArgs,
     workloads: Workloads,

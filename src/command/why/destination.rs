@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::input::ExplainInput;
 use crate::args::{WhyArgs, time};
 use crate::failure::CliError;
-use crate::folder::{ResultsFolder, default_folder};
+use crate::folder::{ForeignFiles, ResultsFolder, default_folder};
 use crate::output::display_path;
 use crate::report::create_page;
-use crate::source::rerun;
+use crate::source::{Subject, rerun};
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
 use edgelag_report::why::{REMEDIES_TITLE, Why, is_ours};
@@ -32,22 +31,26 @@ const OTHER_FOLDER: &str = "choose another folder with --out";
 impl Destination {
     /// Opens the folder. Before any trial runs, it checks that the folder belongs to this scenario
     /// (unless `--force` is given) and that its page can be created.
-    pub(crate) fn open(args: &WhyArgs, input: &ExplainInput) -> Result<Destination, CliError> {
-        let path = match (&args.out, &input.results) {
+    pub(crate) fn open(args: &WhyArgs, subject: &Subject) -> Result<Destination, CliError> {
+        let path = match (&args.out, &subject.earlier_run) {
             (Some(out), _) => out.clone(),
-            (None, Some((folder, _))) => folder.clone(),
-            (None, None) => default_folder(&input.loaded.name)?,
+            (None, Some(run)) => run.folder.clone(),
+            (None, None) => default_folder(&subject.loaded.name)?,
         };
         let created = missing_folders(&path);
-        let folder = ResultsFolder::open(&path, args.force).map_err(|failure| match failure {
-            CliError::Io(message) => CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n")),
-            user_error @ CliError::User(_) => user_error,
-        })?;
+        let foreign_files = ForeignFiles::from_force(args.force);
+        let folder =
+            ResultsFolder::open(&path, foreign_files).map_err(|failure| match failure {
+                CliError::Io(message) => {
+                    CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n"))
+                }
+                user_error @ CliError::User(_) => user_error,
+            })?;
 
         let mut manifest = folder.manifest().cloned();
         let is_other_scenario = manifest
             .as_ref()
-            .is_some_and(|manifest| !matches_scenario(manifest, input));
+            .is_some_and(|manifest| !matches_scenario(manifest, subject));
         if is_other_scenario && !args.force {
             return Err(CliError::user(format!(
                 "{} contains results of another scenario or of other settings\n  = help: \
@@ -101,7 +104,7 @@ impl Destination {
     pub(crate) fn write(
         &mut self,
         why: &Why,
-        input: &ExplainInput,
+        subject: &Subject,
         args: &WhyArgs,
     ) -> Result<usize, CliError> {
         let files = why.files();
@@ -123,11 +126,11 @@ impl Destination {
             manifest_json(manifest, &files)
         } else {
             // The folder has no finished run.
-            let loaded = &input.loaded;
+            let loaded = &subject.loaded;
             let results = Results::default();
             let bundle = Bundle {
                 name: &loaded.name,
-                command: &command(input, args),
+                command: &command(subject, args),
                 inputs: &loaded.stored_inputs()?,
                 partial: true,
                 ..Bundle::new(&loaded.scenario, &results)
@@ -169,8 +172,8 @@ fn is_explanation(part: &Value) -> bool {
 }
 
 /// Whether a manifest belongs to the explained scenario.
-fn matches_scenario(manifest: &Value, input: &ExplainInput) -> bool {
-    let scenario = &input.loaded.scenario;
+fn matches_scenario(manifest: &Value, subject: &Subject) -> bool {
+    let scenario = &subject.loaded.scenario;
     if manifest["resolved"].as_str().unwrap_or_default() != scenario.merged_toml {
         return false;
     }
@@ -182,8 +185,8 @@ fn matches_scenario(manifest: &Value, input: &ExplainInput) -> bool {
 }
 
 /// The command line that explains the same reads.
-fn command(input: &ExplainInput, args: &WhyArgs) -> String {
-    let scenario = &input.loaded.scenario;
+fn command(subject: &Subject, args: &WhyArgs) -> String {
+    let scenario = &subject.loaded.scenario;
     let mut words = vec![rerun::command(
         "why",
         &[&args.source],
@@ -198,6 +201,7 @@ fn command(input: &ExplainInput, args: &WhyArgs) -> String {
         ("--location", args.location.clone()),
         ("--key", args.key.clone()),
         ("--at", args.at.as_deref().map(in_seconds)),
+        ("--count", args.count.map(|count| count.to_string())),
     ];
     for (name, value) in options {
         if let Some(value) = value {

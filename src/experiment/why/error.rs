@@ -2,6 +2,7 @@
 
 use thiserror::Error;
 
+use edgelag_core::base::format_memory;
 use edgelag_core::base::words::pluralize;
 use edgelag_scenario::text::{escape, nearest};
 
@@ -99,9 +100,8 @@ pub enum WhyError {
     },
     /// The operations of the trial do not fit into the memory that the scenario allows.
     #[error(
-        "the history would have about {:.1e} operations and need {} MiB of memory; the limit is {} \
-         MiB",
-        *operations as f64, needed >> 20, limit >> 20
+        "the history would have about {:.1e} operations and need {} of memory; the limit is {}",
+        *operations as f64, format_memory(*needed as f64), format_memory(*limit as f64)
     )]
     TooLarge {
         /// The expected number of operations.

@@ -34,7 +34,7 @@ pub use local::{LocalEntry, local_entry};
 pub use missed_write::MissedWrite;
 pub use query::WhyQuery;
 pub use ranking::{Budget, Ranking, RemedyPlan, TestedRemedy};
-pub use recorded_trial::{Finding, RecordedTrial};
+pub use recorded_trial::{Finding, RecordedTrial, check_recordable};
 pub use remedy::{Caveat, Remedy, Timer};
 pub use routing::{Redirection, RedirectionReason, ServingLocation};
 pub use selection::{ReadSelector, Reason, SelectedRead, Selection, pick};

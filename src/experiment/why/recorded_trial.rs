@@ -161,7 +161,12 @@ impl<'a> RecordedTrial<'a> {
     }
 }
 
-fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
+/// Checks that a trial of a case can be recorded with all its operations.
+///
+/// # Errors
+/// The case has no such trial, its versions have no total order, or its operations do not fit into
+/// the memory that the scenario allows.
+pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
     if trial >= case.trials {
         return Err(WhyError::UnknownTrial {
             trial,

@@ -615,3 +615,14 @@ For more information, try '--help'.
 
 "#]]);
 }
+
+/// Without an earlier run, the folder stores the command that explains the same reads again.
+#[test]
+fn the_stored_command_selects_the_same_reads() {
+    let folder = Folder::with_small();
+    let why = "why small.toml -q --each-cause --count 2 -o out";
+    folder.edgelag(why).run().exits(0);
+
+    let manifest = folder.text("out/run.json");
+    assert!(manifest.contains("--count 2 --each-cause"), "{manifest}");
+}

@@ -20,16 +20,15 @@ use crate::measurement_files::{is_history, read_measurements};
 use crate::output::{print_document, print_json, print_message, print_results};
 use crate::progress::{Progress, ProgressDisplay};
 use crate::signals::Signals;
-use crate::source::{self, Loaded};
+use crate::source::{self, Loaded, Subject};
 use crate::terminal::results_width;
-use crate::why::ExplainInput;
 use prediction::{Locator, Prediction};
 use replay::Replay;
 
 /// Prints measured and predicted values side by side. The exit code says whether they agree.
 pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
-    let mut input = ExplainInput::read(&args.scenario, &args.edits)?;
-    let scenario = &input.loaded.scenario;
+    let mut subject = Subject::read(&args.scenario, &args.edits)?;
+    let scenario = &subject.loaded.scenario;
     let case = only_case(scenario)?;
     let places = places(&args.place);
     let locator = Locator {
@@ -54,7 +53,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let progress = Progress::new(u64::from(case.trials), ProgressDisplay::Bar);
     let mut replay = Replay {
         scenario,
-        source: &mut input.sources[0],
+        source: &mut subject.sources[0],
         edits: &args.edits,
         locator: &locator,
     };
@@ -78,7 +77,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         print_message(&format!("note: {note}"));
     }
     let values = compare(predictions)?;
-    write_card(args, &input.loaded, &values)?;
+    write_card(args, &subject.loaded, &values)?;
     Ok(exit_code(overall_validation(&values)))
 }
 

@@ -75,14 +75,14 @@ enum StoredContent {
 
 /// Where a header is read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Destination {
+pub(crate) enum ReadOn {
     /// Where it was written, so large traces need no copy.
     ThisMachine,
     /// Anywhere: shards and tasks of executors.
     OtherMachines,
 }
 
-/// The largest file that is copied for [`Destination::ThisMachine`], in bytes.
+/// The largest file that is copied for [`ReadOn::ThisMachine`], in bytes.
 const SMALL_FILE_BYTES: u64 = 1 << 20;
 
 impl JournalHeader {
@@ -137,10 +137,10 @@ impl PlannedCase {
 
 impl StoredText {
     /// Stores a scenario that has been loaded, and so has opened its files.
-    pub(crate) fn of(source: &Source, destination: Destination) -> Result<StoredText, CliError> {
+    pub(crate) fn of(source: &Source, read_on: ReadOn) -> Result<StoredText, CliError> {
         let mut files = Vec::new();
         for file in source.opened_files() {
-            let content = StoredContent::of(&file, destination);
+            let content = StoredContent::of(&file, read_on);
             files.push(StoredFile {
                 content: content.map_err(|error| file.read_error(&error))?,
                 path: file.path.display().to_string(),
@@ -169,8 +169,8 @@ impl StoredText {
 }
 
 impl StoredContent {
-    fn of(file: &InputFile, destination: Destination) -> std::io::Result<StoredContent> {
-        let copy = if destination == Destination::OtherMachines || is_scenario_file(&file.name) {
+    fn of(file: &InputFile, read_on: ReadOn) -> std::io::Result<StoredContent> {
+        let copy = if read_on == ReadOn::OtherMachines || is_scenario_file(&file.name) {
             file.content.read_if_within_limit()?
         } else {
             file.content.read_up_to(SMALL_FILE_BYTES)?

@@ -19,7 +19,7 @@ use crate::output::display_path;
 use entries::{EntryReader, frame};
 
 pub use header::JournalHeader;
-pub(super) use header::{Destination, PlannedCase, StoredText, TrialIndex};
+pub(super) use header::{PlannedCase, ReadOn, StoredText, TrialIndex};
 
 /// An open file of saved trials.
 #[derive(Debug)]

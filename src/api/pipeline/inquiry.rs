@@ -1,0 +1,128 @@
+//! The way from a loaded scenario to the reasons for its stale reads.
+//!
+//! It has three steps, between which the command looks after its files and folders:
+//! [`Inquiry::record`], [`Inquiry::explain`] and [`Explained::rank_remedies`].
+
+use edgelag_core::base::parallel::Pool;
+use edgelag_experiment::RunError;
+use edgelag_experiment::why::{
+    Explanation, FilesOfAny, Ranking, RecordedTrial, RemedyPlan, WhyQuery,
+};
+use edgelag_report::why::{Why, without_stale_reads};
+use edgelag_scenario::Scenario;
+use edgelag_world::OnProgress;
+
+use crate::error::Error;
+
+/// A question about stale reads, with the trial that answers it.
+pub struct Inquiry<'a> {
+    scenario: &'a Scenario,
+    /// What the answer calls the scenario.
+    name: &'a str,
+    query: &'a WhyQuery,
+    trial: RecordedTrial<'a>,
+}
+
+impl<'a> Inquiry<'a> {
+    /// Runs the trial that the query selects, and picks its reads.
+    ///
+    /// # Errors
+    /// The query selects something that the scenario lacks, or the trial cannot be recorded.
+    pub fn record(
+        scenario: &'a Scenario,
+        name: &'a str,
+        query: &'a WhyQuery,
+    ) -> Result<Inquiry<'a>, Error> {
+        Ok(Inquiry {
+            scenario,
+            name,
+            query,
+            trial: RecordedTrial::find(scenario, query)?,
+        })
+    }
+
+    /// The trial, and the case to which it belongs.
+    pub fn trial(&self) -> &RecordedTrial<'a> {
+        &self.trial
+    }
+
+    /// Finds out what happened to each stale read that was picked, and which remedies are worth
+    /// a test. `files` opens the files that the case of the trial names.
+    pub fn explain(&'a self, files: &'a FilesOfAny<'a>) -> Explained<'a> {
+        let context = self.trial.context(files);
+        let reads = self.trial.explain(&context);
+        let plan = reads
+            .first()
+            .map(|read| self.trial.plan_remedies(&context, read));
+
+        Explained {
+            inquiry: self,
+            files,
+            reads,
+            plan,
+            ranking: None,
+        }
+    }
+}
+
+/// The answer to an [`Inquiry`]. It is complete once the remedies are ranked.
+pub struct Explained<'a> {
+    inquiry: &'a Inquiry<'a>,
+    files: &'a FilesOfAny<'a>,
+    reads: Vec<Explanation>,
+    /// `None` without stale reads.
+    plan: Option<RemedyPlan>,
+    ranking: Option<Ranking>,
+}
+
+impl Explained<'_> {
+    /// Whether any selected read is stale. If not, there is nothing to remedy.
+    pub fn has_stale_reads(&self) -> bool {
+        !self.reads.is_empty()
+    }
+
+    /// The most trials that [`Explained::rank_remedies`] runs.
+    pub fn total_trials(&self) -> u64 {
+        self.plan.as_ref().map_or(0, RemedyPlan::total_trials)
+    }
+
+    /// Tests the remedies. All threads call `on_progress` with increments of progress, in trials.
+    ///
+    /// # Errors
+    /// The threads cannot be started, or `on_progress` returns `false`.
+    pub fn rank_remedies(&mut self, threads: usize, on_progress: &OnProgress) -> Result<(), Error> {
+        let Some(plan) = &self.plan else {
+            return Ok(());
+        };
+
+        let pool = Pool::new(threads).map_err(RunError::from)?;
+        let ranking = pool.install(|| plan.rank(on_progress));
+        self.ranking = Some(ranking.ok_or(Error::Stopped)?);
+        Ok(())
+    }
+
+    /// The data for JSON, files and the page.
+    pub fn why(&self) -> Why<'_> {
+        Why {
+            scenario: self.inquiry.name,
+            trial_context: self.inquiry.trial.context(self.files),
+            reads: &self.reads,
+            remedies: self.ranking.as_ref(),
+        }
+    }
+
+    /// The answer for people. Its sentences are not broken into lines.
+    pub fn to_text(&self) -> String {
+        let Inquiry {
+            scenario,
+            query,
+            trial,
+            ..
+        } = self.inquiry;
+        if self.has_stale_reads() {
+            self.why().to_text(&scenario.title, trial)
+        } else {
+            without_stale_reads(scenario, query, trial)
+        }
+    }
+}
