@@ -46,6 +46,6 @@
 #[doc(inline)]
 pub use edgelag_api::{
     Change, CostPart, Diagnosis, Effect, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op,
-    Operation, Options, Query, Remedy, ReplicationPolicy, Results, ScenarioError, Stat, Status,
-    Story, WhyError, WhyQuery, run, why,
+    Operation, Options, Query, Remedy, ReplicationPolicy, Results, ScenarioError, Stage, Stat,
+    Status, Story, WhyError, WhyQuery, run, why,
 };

@@ -23,6 +23,7 @@ pub use edgelag_core::case::{MetricName as Metric, Stat};
 pub use edgelag_core::model::price::CostItem as CostPart;
 pub use edgelag_core::model::replication::{Operation, ReplicationPolicy};
 pub use edgelag_core::model::workload::OpKind as Op;
+pub use edgelag_core::observe::Stage;
 pub use edgelag_experiment::Status;
 pub use edgelag_experiment::why::{Effect, NameKind, WhyError, WhyQuery};
 pub use edgelag_report::why::Story;

@@ -98,11 +98,18 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Changes a key of the scenario, such as `horizon=60s`. The end of a key is enough if only one
+    /// Changes a key of the scenario, such as `ttl=30s`. The end of a key is enough if only one
     /// key has it. Can be called several times.
     #[must_use]
     pub fn set(mut self, edit: impl Into<String>) -> Self {
         self.edits.set.push(edit.into());
+        self
+    }
+
+    /// Sets the simulated time of each trial, such as `10min`.
+    #[must_use]
+    pub fn horizon(mut self, time: impl Into<String>) -> Self {
+        self.edits.horizon = Some(time.into());
         self
     }
 

@@ -2,29 +2,32 @@
 
 use std::fmt;
 
-use edgelag_core::case::{OpLabel, RowSelection};
-use edgelag_experiment::{CaseSummary, Row, Summary};
+use edgelag_core::case::{Case, OpLabel, Phase, RowSelection};
+use edgelag_experiment::{Row, Summary};
 
 use crate::error::Error;
 use crate::estimate::Estimate;
-use crate::{CostPart, Metric, Op, Stat};
+use crate::{CostPart, Metric, Op, Stage, Stat};
 
 /// A query for estimates of one metric.
 ///
 /// Without a location it selects the estimate for all locations together. Without a statistic it
 /// selects the first one that the metric has, as goals do. A namespace, a case or an operation is
-/// needed only if there are several.
+/// needed only if there are several. Without a phase it selects the whole run.
 #[derive(Clone)]
 #[must_use]
 pub struct Query<'r> {
+    cases: &'r [Case],
     summary: &'r Summary,
     rows: RowSelection,
     stat: Option<Stat>,
     case: Option<String>,
+    /// As the caller names it; a case may keep it under another name.
+    phase: Option<Phase>,
 }
 
 impl<'r> Query<'r> {
-    pub(super) fn new(summary: &'r Summary, metric: Metric) -> Query<'r> {
+    pub(super) fn new(cases: &'r [Case], summary: &'r Summary, metric: Metric) -> Query<'r> {
         let metric = metric.definition();
         let rows = RowSelection {
             metric,
@@ -34,10 +37,12 @@ impl<'r> Query<'r> {
             stat: metric.default_stat(None),
         };
         Query {
+            cases,
             summary,
             rows,
             stat: None,
             case: None,
+            phase: None,
         }
     }
 
@@ -78,6 +83,30 @@ impl<'r> Query<'r> {
         self
     }
 
+    /// Selects the time before, during or after all faults and peaks together, instead of the whole
+    /// run.
+    ///
+    /// ```
+    /// # use edgelag_api::{Error, Estimate, Metric, Op, Results, Stage};
+    /// fn stale_in_trouble(results: &Results) -> Result<Estimate, Error> {
+    ///     results.metric(Metric::StaleRate).op(Op::Read).phase(Stage::During).estimate()
+    /// }
+    /// ```
+    pub fn phase(mut self, stage: Stage) -> Self {
+        self.phase = Some(Phase::of_all(stage));
+        self
+    }
+
+    /// Selects the time before, during or after one fault or peak, by its name in the scenario:
+    /// `cable` for `[fault.cable]`.
+    pub fn phase_of(mut self, stage: Stage, incident: impl Into<String>) -> Self {
+        self.phase = Some(Phase {
+            incident: Some(incident.into()),
+            stage,
+        });
+        self
+    }
+
     /// The one estimate that matches.
     ///
     /// # Errors
@@ -96,16 +125,25 @@ impl<'r> Query<'r> {
     }
 
     fn matches(&self) -> Vec<&'r Row> {
-        let cases: Vec<&CaseSummary> = match &self.case {
-            Some(label) => self.summary.case(label).into_iter().collect(),
-            None => self.summary.cases().iter().collect(),
-        };
-
         let selection = self.selection();
-        cases
-            .into_iter()
-            .flat_map(|case| case.selected(&selection))
-            .collect()
+        let mut rows = Vec::new();
+        for case in self.cases {
+            let is_selected = self.case.as_ref().is_none_or(|label| *label == case.label);
+            if is_selected && let Some(summary) = self.summary.case(&case.label) {
+                rows.extend(summary.selected_in(self.phase_in(case).as_ref(), &selection));
+            }
+        }
+        rows
+    }
+
+    /// The phase under which a case keeps the selected estimates: its only incident has no phases
+    /// of its own. A name that the case lacks stays, and matches no estimate.
+    fn phase_in(&self, case: &Case) -> Option<Phase> {
+        let phase = self.phase.clone()?;
+        let Some(incident) = &phase.incident else {
+            return Some(phase);
+        };
+        Some(case.phase(phase.stage, incident).unwrap_or(phase))
     }
 
     fn selection(&self) -> RowSelection {
@@ -116,44 +154,60 @@ impl<'r> Query<'r> {
         }
     }
 
-    /// The error that names the first criterion that no estimate of the metric meets.
     fn no_estimate(&self) -> Error {
-        let selection = self.selection();
-        let metric = selection.metric.name;
-        let rows = || self.summary.of_metric(selection.metric.id);
-        if rows().next().is_none() {
-            return Error::NoEstimate {
-                metric,
-                unmet: None,
+        let metric = self.rows.metric;
+        let mut has_metric = false;
+        let mut rows_in_phase = Vec::new();
+        for case in self.cases {
+            let Some(summary) = self.summary.case(&case.label) else {
+                continue;
+            };
+            let phase = self.phase_in(case);
+            for row in summary.of_metric_with_phases(metric.id) {
+                has_metric = true;
+                if row.scope().phase() == phase.as_ref() {
+                    rows_in_phase.push(row);
+                }
+            }
+        }
+
+        Error::NoEstimate {
+            metric: metric.name,
+            unmet: has_metric.then(|| self.first_unmet_criterion(&rows_in_phase)),
+        }
+    }
+
+    /// Names the first criterion that none of the metric's rows in the selected phase meets.
+    fn first_unmet_criterion(&self, rows: &[&Row]) -> String {
+        if rows.is_empty() {
+            return match &self.phase {
+                Some(phase) => format!("the phase `{phase}`"),
+                None => "the whole run, only for its phases".to_owned(),
             };
         }
 
+        let selection = self.selection();
         let criteria = [
             (CASE, self.case.as_deref()),
             (NAMESPACE, selection.namespace.as_deref()),
             (LOCATION, selection.location.as_deref()),
-            (OPERATION, selection.op.map(OpLabel::name)),
+            (self.op_criterion(), selection.op.map(OpLabel::name)),
             (STATISTIC, Some(selection.stat.name())),
         ];
-        let mut unmet = "this combination of criteria".to_owned();
         for (criterion, wanted) in criteria {
             if let Some(wanted) = wanted
-                && rows().all(|row| (criterion.cell)(row) != wanted)
+                && rows.iter().all(|row| (criterion.cell)(row) != wanted)
             {
-                unmet = format!("the {} `{wanted}`", criterion.name);
-                break;
+                return format!("the {} `{wanted}`", criterion.name);
             }
         }
-        Error::NoEstimate {
-            metric,
-            unmet: Some(unmet),
-        }
+        "this combination of criteria".to_owned()
     }
 
     /// The error that names the methods that select one of the estimates.
     fn several_estimates(&self, matches: &[&Row]) -> Error {
         let mut methods = Vec::new();
-        for Criterion { method, cell, .. } in [CASE, NAMESPACE, LOCATION, OPERATION] {
+        for Criterion { method, cell, .. } in [CASE, NAMESPACE, LOCATION, self.op_criterion()] {
             if matches.iter().any(|row| cell(row) != cell(matches[0])) {
                 methods.push(method);
             }
@@ -162,6 +216,15 @@ impl<'r> Query<'r> {
             metric: self.rows.metric.name,
             count: matches.len(),
             methods,
+        }
+    }
+
+    /// Costs have their parts where other metrics have operations.
+    fn op_criterion(&self) -> Criterion {
+        if self.rows.metric.id == Metric::Cost {
+            PART
+        } else {
+            OPERATION
         }
     }
 }
@@ -173,6 +236,7 @@ impl fmt::Debug for Query<'_> {
             .field("rows", &self.rows)
             .field("stat", &self.stat)
             .field("case", &self.case)
+            .field("phase", &self.phase)
             .finish_non_exhaustive()
     }
 }
@@ -205,6 +269,11 @@ const OPERATION: Criterion = Criterion {
     name: "operation",
     method: "op",
     cell: |row| row.op().name(),
+};
+const PART: Criterion = Criterion {
+    name: "part",
+    method: "part",
+    ..OPERATION
 };
 const STATISTIC: Criterion = Criterion {
     name: "statistic",

@@ -60,7 +60,7 @@ impl Results {
     /// }
     /// ```
     pub fn metric(&self, metric: Metric) -> Query<'_> {
-        Query::new(self.summary(), metric)
+        Query::new(&self.scenario.cases, self.summary(), metric)
     }
 
     /// All estimates, in the order of `summary.csv`. Those of the whole run have the `phase` `*`.

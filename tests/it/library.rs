@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag::{Error, Metric, Op, Options, Results, Stat, Status, run};
+use edgelag::{Error, Metric, Op, Options, Results, Stage, Stat, Status, run};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -119,6 +119,49 @@ fn a_query_selects_one_estimate_or_says_why_not() {
         why(results.metric(Metric::Cost).estimate()),
         "the results have no estimate of `cost`"
     );
+}
+
+/// The expected estimates are the rows of `summary.csv` with that phase.
+#[test]
+fn a_query_selects_a_phase() {
+    let fault = |name: &str, at: &str| {
+        format!("[fault.{name}]\nwhat.cut-off.at = [\"SIN\"]\nat = \"{at}\"\nfor = \"10s\"\n")
+    };
+    let one_fault = format!("{SCENARIO}{}", fault("first", "40s"));
+    let two_faults = format!("{one_fault}{}", fault("second", "70s"));
+
+    // The second fault begins after the horizon of the scenario itself.
+    let options = Options::new().horizon("90s");
+    for (text, incident, column) in [
+        (&one_fault, "first", "during"),
+        (&two_faults, "second", "during:second"),
+    ] {
+        let results = run(text, &options).unwrap_or_else(|error| panic!("{error}"));
+        let latency = results.metric(Metric::Latency).op(Op::Read).stat(Stat::P99);
+        let whole_run = latency.estimate().unwrap();
+        assert_eq!(whole_run.phase, "*");
+
+        let listed = |phase: &str| {
+            let is_wanted = |row: &edgelag::Estimate| {
+                row.phase == phase
+                    && row.metric == "latency"
+                    && row.location == "*"
+                    && row.op == "read"
+                    && row.stat == "p99"
+            };
+            results.estimates().find(is_wanted).unwrap()
+        };
+        let before = latency.clone().phase(Stage::Before);
+        assert_eq!(before.estimate().unwrap(), listed("before"));
+        let during = latency.clone().phase_of(Stage::During, incident);
+        assert_eq!(during.estimate().unwrap(), listed(column));
+
+        let unknown = latency.phase_of(Stage::After, "third").estimate();
+        assert_eq!(
+            unknown.unwrap_err().to_string(),
+            "the results have no estimate of `latency` for the phase `after:third`"
+        );
+    }
 }
 
 #[test]

@@ -142,7 +142,8 @@ impl CaseSummary {
             .filter(|row| row.scope().phase().is_none())
     }
 
-    fn of_metric_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
+    /// [`CaseSummary::of_metric`], followed by the estimates of the metric in all phases.
+    pub fn of_metric_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
         let positions = self.positions_by_metric.get(&metric).into_iter().flatten();
         positions.map(|&position| &self.rows[position])
     }
@@ -169,9 +170,14 @@ impl CaseSummary {
     /// The estimates that a selection names. Without a namespace in the selection,
     /// these are the rows for all namespaces together if there are any.
     pub fn selected(&self, selection: &RowSelection) -> Vec<&Row> {
+        self.selected_in(None, selection)
+    }
+
+    /// [`CaseSummary::selected`] in a phase; `None` stands for the whole run.
+    pub fn selected_in(&self, phase: Option<&Phase>, selection: &RowSelection) -> Vec<&Row> {
         let mut rows: Vec<&Row> = self
-            .of_metric(selection.metric.id)
-            .filter(|row| row.matches(selection))
+            .of_metric_with_phases(selection.metric.id)
+            .filter(|row| row.matches(selection, phase))
             .collect();
 
         if rows.iter().any(|row| row.namespace().is_none()) {

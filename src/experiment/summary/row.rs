@@ -2,7 +2,7 @@
 
 use crate::scope::Scope;
 use edgelag_core::case::{
-    EACH_LOCATION, Measure, MetricName, MetricUnit, OpLabel, RowSelection, Stat,
+    EACH_LOCATION, Measure, MetricName, MetricUnit, OpLabel, Phase, RowSelection, Stat,
 };
 use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
 
@@ -84,8 +84,8 @@ impl Row {
         self.key.measure.unit()
     }
 
-    /// Whether it passes all filters of a selection.
-    pub fn matches(&self, selection: &RowSelection) -> bool {
+    /// Whether a selection names it. A `phase` of `None` stands for the whole run.
+    pub fn matches(&self, selection: &RowSelection, phase: Option<&Phase>) -> bool {
         let is_at_location = match selection.location.as_deref() {
             Some(EACH_LOCATION) => self.location().is_some(),
             Some(location) => self.scope().location_or_star() == location,
@@ -94,7 +94,7 @@ impl Row {
         };
 
         is_at_location
-            && self.scope().phase().is_none()
+            && self.scope().phase() == phase
             && self.metric() == selection.metric.id
             && self.stat() == selection.stat
             && self.has_namespace_and_op_of(selection)
