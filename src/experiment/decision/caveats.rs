@@ -10,6 +10,10 @@ use super::profile::Profile;
 use super::ranking::Ranking;
 use super::verdict::Verdict;
 
+/// The share of its limit from which a maximum is near it. Three timers of 30 s in a row delay a
+/// write by up to 90 s, of which ten trials see about this share.
+const NEAR_LIMIT: f64 = 0.8;
+
 /// The figures that are worth a warning, in groups that share a sentence.
 const TROUBLES: [&[Figure]; 5] = [
     &[Figure::LostWrites],
@@ -25,6 +29,9 @@ const TROUBLES: [&[Figure]; 5] = [
 pub enum Caveat {
     /// These cases meet the goals over all futures of uncertain inputs together, but not in each.
     MissesInFutures(Vec<usize>),
+    /// A maximum of this figure meets its goal narrowly. It is only the greatest value seen, and has
+    /// no interval that would show how much greater it can get.
+    MaximumNearLimit(Figure),
     /// The chosen cases have no servers, so they cannot be overloaded.
     LoadNotSimulated {
         /// The chosen cases; empty if no case has servers.
@@ -70,6 +77,7 @@ pub(super) fn caveats(
 
     let mut caveats = Vec::new();
     caveats.extend(misses_in_futures(profiles, verdict.chosen()));
+    caveats.extend(maximum_near_limit(profiles, verdict.chosen()));
     caveats.extend(unchecked_load(profiles, verdict.chosen(), objective));
     if let Some(objective) = objective {
         let unknown = unranked(profiles, verdict.chosen(), objective);
@@ -137,13 +145,29 @@ fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Ve
     cases
 }
 
-/// Without a choice, the reader might take any case that meets the goals.
-fn misses_in_futures(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
-    let mut cases = chosen.to_vec();
-    if cases.is_empty() {
-        cases = with_status(profiles, Status::Meets);
+/// The chosen cases or, without a choice, all that meet the goals: the reader might take any.
+fn recommended(profiles: &[Profile], chosen: &[usize]) -> Vec<usize> {
+    if chosen.is_empty() {
+        return with_status(profiles, Status::Meets);
     }
+    chosen.to_vec()
+}
 
+fn maximum_near_limit(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
+    for case in recommended(profiles, chosen) {
+        for check in &profiles[case].assessment.checks {
+            let figure = check.goal.selection.figure;
+            if figure.is_maximum() && !check.goal.operator.sets_minimum() && check.used > NEAR_LIMIT
+            {
+                return Some(Caveat::MaximumNearLimit(figure));
+            }
+        }
+    }
+    None
+}
+
+fn misses_in_futures(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
+    let mut cases = recommended(profiles, chosen);
     cases.retain(|&case| profiles[case].assessment.missed_futures > 0);
     if cases.is_empty() {
         return None;

@@ -292,6 +292,29 @@ fn a_rejected_case_gets_no_warning_while_another_can_be_chosen() {
 }
 
 #[test]
+fn a_maximum_that_is_near_its_limit_is_no_proof() {
+    let caveats = |seconds: f64| {
+        let mut profile = case();
+        profile.assessment.checks.push(Check {
+            goal: Goal {
+                selection: Figure::MAX_STALENESS.into(),
+                limit: 80.0,
+                ..goal()
+            },
+            value: Ok(value(seconds, None)),
+            status: Status::Meets,
+            doubt: None,
+            used: seconds / 80.0,
+        });
+        Decision::about(vec![profile], None, false).caveats
+    };
+
+    let near = Caveat::MaximumNearLimit(Figure::MAX_STALENESS);
+    assert_eq!(caveats(72.0), [near]);
+    assert_eq!(caveats(60.0), []);
+}
+
+#[test]
 fn a_load_under_which_servers_collapse_is_a_higher_one() {
     let loaded = |milliseconds, offered_load, answered| Profile {
         offered_load,

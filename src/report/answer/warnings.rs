@@ -18,6 +18,10 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
         Caveat::MissesInFutures(cases) => {
             format!("{}{}", with(cases), misses_in_futures(wording, cases))
         }
+        Caveat::MaximumNearLimit(figure) => format!(
+            "{} is near its limit, and more trials may find more.",
+            figure.label()
+        ),
         Caveat::LoadNotSimulated { cases, .. } if cases.is_empty() => {
             "server load is not simulated.".to_owned()
         }
