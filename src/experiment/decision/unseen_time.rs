@@ -1,7 +1,7 @@
 //! How much of a time without answers can pass unseen. Only operations show it, so it may begin
 //! before the first one that gets no answer, and end after the last one.
 
-use edgelag_core::base::{LocationIx, NamespaceIx, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Incident, Measure, OpLabel, Stat, Timing};
 use edgelag_core::model::workload::OpKind;
 
@@ -72,5 +72,5 @@ fn longest_seconds(case: &Case, incident: &Incident) -> f64 {
     };
 
     let lengths = periods.iter().map(|period| period.end.since(period.start));
-    lengths.max().map_or(0.0, |length| length.as_secs_f64())
+    lengths.max().map_or(0.0, Span::as_secs_f64)
 }
