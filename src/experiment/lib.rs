@@ -23,7 +23,7 @@ pub use curves::{
 pub use decision::assessment::Assessment;
 pub use decision::caveats::Caveat;
 pub use decision::checks::{Check, Doubt, Status};
-pub use decision::choice::{Choice, Drawback, Miss, Pick};
+pub use decision::choice::{Choice, Drawback, MAX_NAMED, Miss, Pick};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
 pub use decision::differences::{Extremes, Trend};
@@ -34,7 +34,7 @@ pub use decision::profile::{Incidents, MainCause, Profile};
 pub use decision::regret::{Regret, regrets};
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit};
 pub use decision::search::{Search, SearchResult};
-pub use decision::shown::{MAX_NAMED, Shown};
+pub use decision::shown::Shown;
 pub use decision::untested::Lack;
 pub use decision::verdict::Verdict;
 pub use edgelag_measurements::Observation;

@@ -119,7 +119,8 @@ fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
         lines[0],
         "2 of 3 systems meet the goal: DynamoDB eventual and CockroachDB."
     );
-    assert!(lines[3].starts_with("Rejected: Workers KV."), "{lines:#?}");
+    let last = lines.last().unwrap();
+    assert!(last.starts_with("Rejected: Workers KV, "), "{lines:#?}");
     let last = answer.tables[0].rows.last().unwrap();
     assert_eq!(last.marked_name(), "Workers KV");
     assert!(last.cells[0].marked_text().ends_with(" s ✗"), "{last:?}");
@@ -182,7 +183,7 @@ fn a_setting_that_the_system_forbids_meets_no_goal() {
     let answer = answer_to(include_str!("answers/short-ttl.toml"), "", 1);
     let lines = verdict(&answer);
 
-    assert_eq!(lines[0], "None of the 2 settings meets the goal.");
+    assert_eq!(lines[0], "Neither setting meets the goal.");
     assert!(
         lines[1].starts_with("Closest: TTL 30 s, with max staleness "),
         "{lines:#?}"
@@ -209,7 +210,7 @@ fn a_setting_that_the_system_forbids_meets_no_goal() {
 fn the_closest_placement_is_judged_by_its_worst_city() {
     let lines = verdict(&answer_to(include_str!("answers/worst-city.toml"), "", 1));
 
-    assert_eq!(lines[0], "None of the 2 placements meets the goal.");
+    assert_eq!(lines[0], "Neither placement meets the goal.");
     assert!(
         number_after(&lines[1], " with read p99 ") > 170.0,
         "{lines:#?}"

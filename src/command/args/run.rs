@@ -15,7 +15,7 @@ Examples:
 
 Exit codes:
   0    success; if there are goals, a case meets them
-  1    no case meets the goals
+  1    no case meets the goals, or none is allowed by its system
   2    an error in the arguments or the scenario
   3    undecided: more trials or a longer horizon are needed
   4    an I/O error

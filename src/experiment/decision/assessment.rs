@@ -116,6 +116,12 @@ impl Assessment {
         !self.exceeded_limits.is_empty()
     }
 
+    /// Whether the case meets all goals, apart from the one that edgelag adds.
+    pub fn meets_stated_goals(&self) -> bool {
+        let mut stated = self.checks.iter().filter(|check| !check.goal.is_default);
+        !self.is_forbidden() && stated.all(|check| check.status == Status::Meets)
+    }
+
     /// Whether the load of its servers was simulated and held against a goal.
     pub fn is_load_checked(&self) -> bool {
         self.checks

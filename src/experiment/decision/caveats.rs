@@ -3,7 +3,7 @@
 use edgelag_core::base::Span;
 use edgelag_core::case::{Figure, Objective};
 
-use super::checks::Status;
+use super::checks::{Check, Status};
 use super::choice::{figures_with_goals, with_status};
 use super::figures::Missing;
 use super::profile::Profile;
@@ -29,9 +29,14 @@ const TROUBLES: [&[Figure]; 5] = [
 pub enum Caveat {
     /// These cases meet the goals over all futures of uncertain inputs together, but not in each.
     MissesInFutures(Vec<usize>),
-    /// A maximum of this figure meets its goal narrowly. It is only the greatest value seen, and has
+    /// A maximum meets its goal narrowly. It is only the greatest value seen, and has
     /// no interval that would show how much greater it can get.
-    MaximumNearLimit(Figure),
+    MaximumNearLimit {
+        /// The cases in which it does.
+        cases: Vec<usize>,
+        /// The maximum.
+        figure: Figure,
+    },
     /// The chosen cases have no servers, so they cannot be overloaded.
     LoadNotSimulated {
         /// The chosen cases; empty if no case has servers.
@@ -73,57 +78,64 @@ pub(super) fn caveats(
     objective: Option<&Objective>,
 ) -> Vec<Caveat> {
     let with_goals = figures_with_goals(profiles);
-    let is_comparison = profiles.len() > 1;
+    let chosen = verdict.chosen();
 
     let mut caveats = Vec::new();
-    caveats.extend(misses_in_futures(profiles, verdict.chosen()));
-    caveats.extend(maximum_near_limit(profiles, verdict.chosen()));
-    caveats.extend(unchecked_load(profiles, verdict.chosen(), objective));
-    if let Some(objective) = objective {
-        let unknown = unranked(profiles, verdict.chosen(), objective);
-        if !unknown.is_empty() {
-            caveats.push(Caveat::ObjectiveUnknown(unknown));
-        }
-    }
-    caveats.extend(still_filling(profiles, verdict.chosen()));
-
-    let waiting = cases_where(profiles, |profile| {
-        profile.has_closed_loop && profile.incidents.has_faults()
-    });
-    if !waiting.is_empty() {
-        caveats.push(Caveat::UsersWait(waiting));
-    }
+    caveats.extend(misses_in_futures(profiles, chosen));
+    caveats.extend(maximum_near_limit(profiles, chosen));
+    caveats.extend(unchecked_load(profiles, chosen, objective));
+    caveats.extend(objective.and_then(|objective| unranked(profiles, chosen, objective)));
+    caveats.extend(still_filling(profiles, chosen));
+    caveats.extend(waiting_users(profiles));
     caveats.extend(troubles(profiles, verdict, &with_goals));
 
-    let not_known = cases_where(profiles, |profile| {
-        profile.reading(Figure::LostWrites).err() == Some(Missing::NotKnown)
-    });
-    if let Some(&first) = not_known.first()
-        && !verdict.states(profiles, first, Figure::LostWrites)
-        && !with_goals.contains(&Figure::LostWrites)
-    {
-        caveats.push(Caveat::LossNotKnown(not_known));
+    // The verdict on a goal says itself what is not known about it.
+    if !with_goals.contains(&Figure::LostWrites) {
+        caveats.extend(unknown_losses(profiles, verdict));
     }
-
-    if profiles.iter().any(|profile| profile.has_untested_sessions)
-        && !with_goals.contains(&Figure::OwnMissed)
-    {
+    let has_untested_sessions = profiles.iter().any(|profile| profile.has_untested_sessions);
+    if has_untested_sessions && !with_goals.contains(&Figure::OwnMissed) {
         caveats.push(Caveat::OwnWritesUntested);
     }
 
-    let outlasting = cases_where(profiles, |profile| {
+    // The verdict on a single case says these, too.
+    if profiles.len() > 1 {
+        if with_goals.is_empty() {
+            caveats.extend(outlasting(profiles));
+        }
+        let forbidden = cases_where(profiles, |profile| profile.assessment.is_forbidden());
+        caveats.extend(unless_empty(forbidden).map(Caveat::NotAllowed));
+    }
+    caveats
+}
+
+fn unless_empty(cases: Vec<usize>) -> Option<Vec<usize>> {
+    if cases.is_empty() { None } else { Some(cases) }
+}
+
+fn waiting_users(profiles: &[Profile]) -> Option<Caveat> {
+    let cases = cases_where(profiles, |profile| {
+        profile.has_closed_loop && profile.incidents.has_faults()
+    });
+    unless_empty(cases).map(Caveat::UsersWait)
+}
+
+fn unknown_losses(profiles: &[Profile], verdict: &Verdict) -> Option<Caveat> {
+    let cases = cases_where(profiles, |profile| {
+        profile.reading(Figure::LostWrites).err() == Some(Missing::NotKnown)
+    });
+    if verdict.states(profiles, *cases.first()?, Figure::LostWrites) {
+        return None;
+    }
+    Some(Caveat::LossNotKnown(cases))
+}
+
+fn outlasting(profiles: &[Profile]) -> Option<Caveat> {
+    let cases = cases_where(profiles, |profile| {
         let longest = profile.value(Figure::MAX_STALENESS);
         longest.is_some_and(|longest| longest.is_at_least)
     });
-    if is_comparison && with_goals.is_empty() && !outlasting.is_empty() {
-        caveats.push(Caveat::OutlastsRun(outlasting));
-    }
-
-    let forbidden = cases_where(profiles, |profile| profile.assessment.is_forbidden());
-    if is_comparison && !forbidden.is_empty() {
-        caveats.push(Caveat::NotAllowed(forbidden));
-    }
-    caveats
+    unless_empty(cases).map(Caveat::OutlastsRun)
 }
 
 fn cases_where(profiles: &[Profile], condition: impl Fn(&Profile) -> bool) -> Vec<usize> {
@@ -133,7 +145,7 @@ fn cases_where(profiles: &[Profile], condition: impl Fn(&Profile) -> bool) -> Ve
 
 /// The cases that meet the goals and may be the best, because their objective is unknown or only a
 /// lower bound.
-fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Vec<usize> {
+fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Option<Caveat> {
     let ranking = Ranking::by_objective(objective);
     let is_beaten = |profile: &Profile| {
         let mut chosen = chosen.iter();
@@ -142,7 +154,7 @@ fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Ve
 
     let mut cases = with_status(profiles, Status::Meets);
     cases.retain(|&case| !ranking.can_rank(&profiles[case]) && !is_beaten(&profiles[case]));
-    cases
+    unless_empty(cases).map(Caveat::ObjectiveUnknown)
 }
 
 /// The chosen cases or, without a choice, all that meet the goals: the reader might take any.
@@ -154,25 +166,26 @@ fn recommended(profiles: &[Profile], chosen: &[usize]) -> Vec<usize> {
 }
 
 fn maximum_near_limit(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
-    for case in recommended(profiles, chosen) {
-        for check in &profiles[case].assessment.checks {
-            let figure = check.goal.selection.figure;
-            if figure.is_maximum() && !check.goal.operator.sets_minimum() && check.used > NEAR_LIMIT
-            {
-                return Some(Caveat::MaximumNearLimit(figure));
-            }
-        }
-    }
-    None
+    let narrowly_met = |case: usize| {
+        let mut checks = profiles[case].assessment.checks.iter();
+        let check = checks.find(|Check { goal, used, .. }| {
+            goal.selection.figure.is_maximum()
+                && !goal.operator.sets_minimum()
+                && *used > NEAR_LIMIT
+        });
+        check.map(|check| check.goal.selection.figure)
+    };
+
+    let mut cases = recommended(profiles, chosen);
+    let figure = cases.iter().find_map(|&case| narrowly_met(case))?;
+    cases.retain(|&case| narrowly_met(case) == Some(figure));
+    Some(Caveat::MaximumNearLimit { cases, figure })
 }
 
 fn misses_in_futures(profiles: &[Profile], chosen: &[usize]) -> Option<Caveat> {
     let mut cases = recommended(profiles, chosen);
     cases.retain(|&case| profiles[case].assessment.missed_futures > 0);
-    if cases.is_empty() {
-        return None;
-    }
-    Some(Caveat::MissesInFutures(cases))
+    unless_empty(cases).map(Caveat::MissesInFutures)
 }
 
 fn unchecked_load(

@@ -1,12 +1,14 @@
 //! Which of several cases to choose, if the user has stated goals or an objective.
 
-use edgelag_core::case::{Figure, Goal, Objective};
+use edgelag_core::case::{Cities, Figure, Goal, Objective, Period, Selection};
 
 use super::checks::Status;
 use super::differences::drawback;
 use super::profile::Profile;
 use super::ranking::Ranking;
-use super::shown::MAX_NAMED;
+
+/// A verdict names at most this many cases of a tie, and counts more.
+pub const MAX_NAMED: usize = 3;
 
 /// The verdict on several cases with goals. The first variant that applies is taken. Cases are
 /// positions in the list of profiles, in ascending order.
@@ -28,6 +30,8 @@ pub enum Choice {
     HighestLoad {
         /// The cases with the highest load that meet the goals.
         chosen: Vec<usize>,
+        /// The gravest figure without a goal in which they do badly.
+        drawback: Option<Figure>,
         /// The next higher load, which misses a goal or is not proven to meet it; `None` if none
         /// was tested.
         first_miss: Option<Miss>,
@@ -58,7 +62,8 @@ pub struct Pick {
     pub chosen: Vec<usize>,
     /// The gravest figure without a goal in which they do badly.
     pub drawback: Option<Figure>,
-    /// The closest of the cases that miss a goal; one with a better objective, if there is any.
+    /// The closest of the cases that miss a goal, or are not proven to keep the default one; one
+    /// with a better objective, if there is any.
     pub rejected: Option<Miss>,
 }
 
@@ -80,84 +85,145 @@ pub struct Miss {
     pub goal: Goal,
 }
 
-impl Choice {
-    pub(super) fn among(profiles: &[Profile], objective: Option<&Objective>) -> Choice {
+/// The cases, sorted by how they fare.
+struct Standing<'a> {
+    profiles: &'a [Profile],
+    ranking: Option<Ranking>,
+    meeting: Vec<usize>,
+    undecided: Vec<usize>,
+    /// Without those that are not allowed.
+    misses: Vec<usize>,
+    /// Those of `meeting` with the best objective; empty if none has a value of it.
+    best: Vec<usize>,
+}
+
+impl<'a> Standing<'a> {
+    fn of(profiles: &'a [Profile], objective: Option<&Objective>) -> Standing<'a> {
         let ranking = objective.map(Ranking::by_objective);
         let meeting = with_status(profiles, Status::Meets);
-        let undecided = with_status(profiles, Status::Undecided);
         let best = match &ranking {
             Some(ranking) => ranking.best(profiles, &meeting),
             None => Vec::new(),
         };
-
-        // Anything is better than no case at all.
-        let would_be_better = |&case: &usize| match (&ranking, best.first()) {
-            (Some(ranking), Some(&best)) => ranking.is_ahead(&profiles[case], &profiles[best]),
-            _ => meeting.is_empty(),
-        };
         let mut misses = with_status(profiles, Status::Misses);
         misses.retain(|&case| !profiles[case].assessment.is_forbidden());
-        let better_misses: Vec<usize> = misses.iter().copied().filter(would_be_better).collect();
 
-        // A load that is proven to be safe answers the question, even if a higher one may be safe.
-        if let Some(ranking) = &ranking
-            && objective.is_some_and(maximises_load)
-            && !best.is_empty()
-        {
-            let mut next_load = unproven_with_next_offered_load(profiles, best[0]);
-            if next_load.is_empty() {
-                // The load of closed loops is only a result.
-                let mut higher = [&better_misses[..], &undecided[..]].concat();
-                higher.retain(would_be_better);
-                higher.sort_unstable();
-                next_load = ranking.worst(profiles, &higher);
+        Standing {
+            profiles,
+            ranking,
+            meeting,
+            undecided: with_status(profiles, Status::Undecided),
+            misses,
+            best,
+        }
+    }
+
+    /// Those of the cases that would be chosen if they met the goals. If none does, any would.
+    fn tempting(&self, cases: &[usize]) -> Vec<usize> {
+        let mut cases = cases.to_vec();
+        match (&self.ranking, self.best.first()) {
+            (Some(ranking), Some(&best)) => {
+                cases.retain(|&case| ranking.is_ahead(&self.profiles[case], &self.profiles[best]));
             }
-            return Choice::HighestLoad {
-                chosen: best,
-                first_miss: closest(profiles, &next_load),
-            };
+            _ if self.meeting.is_empty() => {}
+            _ => cases.clear(),
+        }
+        cases
+    }
+
+    /// A load that is proven to be safe answers the question, even if a higher one may be safe too.
+    fn highest_load(&self) -> Option<Choice> {
+        let mut next_load = unproven_with_next_offered_load(self.profiles, *self.best.first()?);
+        if next_load.is_empty() {
+            // The load of closed loops is only a result.
+            let mut higher = self.tempting(&[&self.misses[..], &self.undecided[..]].concat());
+            higher.sort_unstable();
+            next_load = self.ranking.as_ref()?.worst(self.profiles, &higher);
         }
 
-        let candidates: Vec<usize> = undecided.iter().copied().filter(would_be_better).collect();
-        if let Some(favourite) = favourite(profiles, &candidates, ranking.as_ref()) {
-            return Choice::Undecided {
-                candidates,
-                favourite,
-            };
+        Some(Choice::HighestLoad {
+            chosen: self.best.clone(),
+            drawback: drawback(
+                self.profiles,
+                &self.best,
+                &figures_with_goals(self.profiles),
+            ),
+            first_miss: closest(self.profiles, &next_load),
+        })
+    }
+
+    /// A goal that edgelag has added never keeps the user from a case that is proven.
+    fn undecided(&self) -> Option<Choice> {
+        let mut candidates = self.tempting(&self.undecided);
+        if !self.meeting.is_empty() {
+            candidates.retain(|&case| !self.profiles[case].assessment.meets_stated_goals());
         }
 
-        let rejected = closest(profiles, &better_misses).or_else(|| closest(profiles, &misses));
-        if meeting.is_empty() {
-            return Choice::NoneMeets { closest: rejected };
-        }
+        Some(Choice::Undecided {
+            favourite: favourite(self.profiles, &candidates, self.ranking.as_ref())?,
+            candidates,
+        })
+    }
+
+    fn rejected(&self) -> Option<Miss> {
+        closest(self.profiles, &self.tempting(&self.undecided))
+            .or_else(|| closest(self.profiles, &self.tempting(&self.misses)))
+            .or_else(|| closest(self.profiles, &self.misses))
+    }
+
+    /// The verdict if some cases meet the goals, and no undecided one would be better.
+    fn among_meeting(self, objective: Option<&Objective>) -> Choice {
+        let profiles = self.profiles;
+        let rejected = self.rejected();
+        let mut settled = figures_with_goals(profiles);
 
         let has_goals = profiles.iter().any(Profile::has_stated_goals);
-        let mut settled = figures_with_goals(profiles);
-        if has_goals && meeting.len() == 1 && undecided.is_empty() {
+        if has_goals && self.meeting.len() == 1 && self.undecided.is_empty() {
             return Choice::Only(Pick {
-                drawback: drawback(profiles, &meeting, &settled),
-                chosen: meeting,
+                drawback: drawback(profiles, &self.meeting, &settled),
+                chosen: self.meeting,
                 rejected,
             });
         }
 
-        let are_tied = best == meeting && meeting.len() > 1;
-        if best.is_empty() || are_tied {
+        let are_tied = self.best == self.meeting && self.meeting.len() > 1;
+        if self.best.is_empty() || are_tied {
             return Choice::Several {
-                drawbacks: drawbacks_of_each(profiles, &meeting, &settled),
-                meeting,
+                drawbacks: drawbacks_of_each(profiles, &self.meeting, &settled),
+                meeting: self.meeting,
                 are_tied,
-                undecided,
+                undecided: self.undecided,
                 rejected,
             };
         }
 
         settled.extend(objective.map(|objective| objective.selection.figure));
         Choice::Best(Pick {
-            drawback: drawback(profiles, &best, &settled),
-            chosen: best,
+            drawback: drawback(profiles, &self.best, &settled),
+            chosen: self.best,
             rejected,
         })
+    }
+}
+
+impl Choice {
+    pub(super) fn among(profiles: &[Profile], objective: Option<&Objective>) -> Choice {
+        let standing = Standing::of(profiles, objective);
+        if objective.is_some_and(maximises_load)
+            && let Some(choice) = standing.highest_load()
+        {
+            return choice;
+        }
+        if let Some(choice) = standing.undecided() {
+            return choice;
+        }
+
+        if standing.meeting.is_empty() {
+            return Choice::NoneMeets {
+                closest: standing.rejected(),
+            };
+        }
+        standing.among_meeting(objective)
     }
 
     /// The cases that the user should choose; empty if the verdict recommends none.
@@ -186,6 +252,9 @@ impl Choice {
             Choice::Only(pick) | Choice::Best(pick) => {
                 pick.drawback == Some(figure) && pick.chosen.contains(&case)
             }
+            Choice::HighestLoad {
+                chosen, drawback, ..
+            } => *drawback == Some(figure) && chosen.contains(&case),
             Choice::Several { drawbacks, .. } => drawbacks.contains(&Drawback { case, figure }),
             _ => false,
         }
@@ -213,7 +282,8 @@ pub(super) fn with_status(profiles: &[Profile], status: Status) -> Vec<usize> {
         .collect()
 }
 
-/// The figures for which the user has stated a goal.
+/// The figures for which the user has stated a goal. One for a single namespace or city says nothing
+/// about the others.
 pub(super) fn figures_with_goals(profiles: &[Profile]) -> Vec<Figure> {
     let mut figures = Vec::new();
     for check in profiles
@@ -221,11 +291,19 @@ pub(super) fn figures_with_goals(profiles: &[Profile]) -> Vec<Figure> {
         .flat_map(|profile| &profile.assessment.checks)
     {
         let figure = check.goal.selection.figure;
-        if !check.goal.is_default && !figures.contains(&figure) {
+        if !check.goal.is_default && covers_all(&check.goal.selection) && !figures.contains(&figure)
+        {
             figures.push(figure);
         }
     }
     figures
+}
+
+/// Whether a selection has all namespaces and all cities, in the period that answers show.
+pub(super) fn covers_all(selection: &Selection) -> bool {
+    selection.namespace.is_none()
+        && !matches!(selection.cities, Cities::One(_))
+        && selection.period == Period::Usual
 }
 
 fn maximises_load(objective: &Objective) -> bool {

@@ -2,6 +2,8 @@
 
 use edgelag_core::case::Figure;
 
+use super::checks::Status;
+use super::figures::FigureValue;
 use super::profile::{Incidents, Profile};
 use super::ranking::{NOTICEABLE_SHARE, Ranking};
 
@@ -55,55 +57,68 @@ pub struct Extremes {
     pub best: Vec<usize>,
     /// The gravest figure in which all the best cases do badly.
     pub drawback: Option<Figure>,
-    /// The worst case and those that tie with it. After the first figure, it is left out if there is
-    /// a drawback: whoever would choose the best case needs to know that more.
+    /// The worst case and those that tie with it. Whoever would choose the best case needs to
+    /// know its drawback more, so beside one only the first figure has this, if no other says it.
     pub worst: Vec<usize>,
     /// Whether some cases have no value, so that one of them might be better.
     pub has_unknown: bool,
 }
 
-/// A figure that rises or falls from the first to the last value of a setting.
+/// A figure that rises or falls from the first to the last allowed value of a setting.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Trend {
     /// The figure.
     pub figure: Figure,
-    /// The last case up to which the figure stays where it began; 0 if it changes at once.
+    /// The first case that its system allows.
+    pub first: usize,
+    /// The last such case.
+    pub last: usize,
+    /// The last case up to which the figure stays where it began; `first` if it changes at once.
     pub level_until: usize,
 }
 
-/// The figures that differ between the first and the last case, and lie between them in all others.
+/// The figures that differ between the first and the last allowed case, and lie between them in all
+/// others.
 pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Trend> {
+    let allowed = allowed(profiles);
+    let [first, .., last] = allowed[..] else {
+        return Vec::new();
+    };
     let mut subjects = subjects(incidents);
     subjects.push(&[Figure::Hits]);
 
     let mut trends = Vec::new();
-    for figure in differing(profiles, &[0, profiles.len() - 1], &subjects) {
-        let ranking = Ranking::by(figure);
-        if has_turn(profiles, figure) {
+    for figure in differing(profiles, &[first, last], &subjects) {
+        if has_turn(profiles, &allowed, figure) {
             continue;
         }
 
-        let later = profiles[1..].iter();
-        let level = later.take_while(|profile| ranking.are_close(profile, &profiles[0]));
+        let ranking = Ranking::by(figure);
+        let is_level = |&case: &usize| ranking.are_level(&profiles[case], &profiles[first]);
+        let level_until = allowed.iter().copied().take_while(is_level).last();
         trends.push(Trend {
             figure,
-            level_until: level.count(),
+            first,
+            last,
+            level_until: level_until.unwrap_or(first),
         });
     }
     trends.truncate(MAX_TRENDS);
     trends
 }
 
-/// Whether a case is clearly better, or clearly worse, than both the first and the last one.
-fn has_turn(profiles: &[Profile], figure: Figure) -> bool {
-    let ranking = Ranking::by(figure);
-    let first = profiles[0].value(figure);
-    let Some((first, last)) = first.zip(profiles[profiles.len() - 1].value(figure)) else {
+/// Whether one of the cases is clearly better, or clearly worse, than both the first and the last.
+fn has_turn(profiles: &[Profile], cases: &[usize], figure: Figure) -> bool {
+    let values = cases
+        .iter()
+        .filter_map(|&case| profiles[case].value(figure));
+    let values: Vec<&FigureValue> = values.collect();
+    let [first, between @ .., last] = &values[..] else {
         return false;
     };
 
-    let mut values = profiles.iter().filter_map(|profile| profile.value(figure));
-    values.any(|value| {
+    let ranking = Ranking::by(figure);
+    between.iter().any(|value| {
         (ranking.is_worse(value, first) && ranking.is_worse(value, last))
             || (ranking.is_worse(first, value) && ranking.is_worse(last, value))
     })
@@ -121,7 +136,7 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
     let mut all: Vec<Extremes> = Vec::new();
     for figure in figures {
         let ranking = Ranking::by(figure);
-        let mut worst = ranking.worst(profiles, &ranking.behind(profiles, &allowed));
+        let worst = ranking.worst(profiles, &ranking.behind(profiles, &allowed));
 
         // A case with a wide interval can tie with the best, although its value is the worst.
         let mut best = ranking.best(profiles, &allowed);
@@ -142,9 +157,6 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
         {
             drawback = None;
         }
-        if drawback.is_some() && !all.is_empty() {
-            worst.clear();
-        }
 
         let lacks_value = |&case: &usize| profiles[case].value(figure).is_none();
         all.push(Extremes {
@@ -155,19 +167,35 @@ pub(super) fn extremes(profiles: &[Profile], incidents: Incidents) -> Vec<Extrem
             has_unknown: allowed.iter().any(lacks_value),
         });
     }
+
+    for index in 0..all.len() {
+        if all[index].drawback.is_some() && (index > 0 || is_worst_said(&all[index], &all)) {
+            all[index].worst.clear();
+        }
+    }
     all
+}
+
+/// Whether another line has the worst values of `line` as its drawback.
+fn is_worst_said(line: &Extremes, all: &[Extremes]) -> bool {
+    all.iter().any(|other| {
+        let is_among_best = |case| other.best.binary_search(case).is_ok();
+        other.drawback == Some(line.figure) && line.worst.iter().all(is_among_best)
+    })
 }
 
 /// The gravest figure in which all of the `chosen` cases do badly, other than the `settled` ones.
 ///
 /// Losses, failures and stale reads are bad in themselves. Times and cost are bad only if another
-/// case has clearly less.
+/// case that one could choose has clearly less.
 pub(super) fn drawback(
     profiles: &[Profile],
     chosen: &[usize],
     settled: &[Figure],
 ) -> Option<Figure> {
-    let allowed = allowed(profiles);
+    let mut rivals = allowed(profiles);
+    rivals.retain(|&case| profiles[case].assessment.status() != Status::Misses);
+
     let is_drawback = |&figure: &Figure| {
         let are_above = |least: f64| {
             chosen
@@ -175,7 +203,7 @@ pub(super) fn drawback(
                 .all(|&case| profiles[case].number(figure) > least)
         };
         let are_behind = || {
-            let behind = Ranking::by(figure).behind(profiles, &allowed);
+            let behind = Ranking::by(figure).behind(profiles, &rivals);
             chosen.iter().all(|case| behind.binary_search(case).is_ok())
         };
 
@@ -192,7 +220,8 @@ pub(super) fn drawback(
         .find(is_drawback)
 }
 
-fn allowed(profiles: &[Profile]) -> Vec<usize> {
+/// The cases that their systems allow.
+pub(super) fn allowed(profiles: &[Profile]) -> Vec<usize> {
     let cases = 0..profiles.len();
     cases
         .filter(|&case| !profiles[case].assessment.is_forbidden())

@@ -130,6 +130,12 @@ impl Ranking {
         }
     }
 
+    /// Whether two cases have about the same value, however well the trials separate them.
+    pub(super) fn are_level(&self, a: &Profile, b: &Profile) -> bool {
+        let values = a.value(&self.selection).zip(b.value(&self.selection));
+        values.is_some_and(|(a, b)| self.read_alike(a, b) || are_within_tied_ratio(a, b))
+    }
+
     /// Whether `a` is different from `b`, and worse: by enough to say so, and not by chance.
     pub(super) fn is_worse(&self, a: &FigureValue, b: &FigureValue) -> bool {
         let figure = self.selection.figure;

@@ -5,14 +5,13 @@ use std::cmp::Ordering;
 use edgelag_core::case::{Figure, Goal, Objective, Selection};
 
 use super::checks::Status;
+use super::choice::{MAX_NAMED, covers_all};
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile};
 use super::ranking::Ranking;
 use super::rounding::RESOLUTION;
 use super::verdict::Verdict;
 
-/// A verdict names at most this many cases of a tie, and counts more.
-pub const MAX_NAMED: usize = 3;
 /// With goals, only the cases near the top matter, so a long table is cut early.
 const MAX_ROWS_WITH_GOALS: usize = 10;
 const MAX_ROWS: usize = 20;
@@ -225,10 +224,11 @@ impl Basis<'_> {
     }
 }
 
-/// Appends the figures that are not yet there in any form, such as for the worst city.
+/// Appends the figures that are not yet there. The worst city stands for all, a single one does not.
 fn add_new(selections: &mut Vec<Selection>, figures: impl IntoIterator<Item = Figure>) {
     for figure in figures {
-        if selections.iter().all(|known| known.figure != figure) {
+        let is_there = |known: &Selection| known.figure == figure && covers_all(known);
+        if !selections.iter().any(is_there) {
             selections.push(figure.into());
         }
     }

@@ -1,6 +1,6 @@
 //! Verdicts on cases whose figures are made up, so that each expected result follows by hand.
 
-use edgelag_core::case::{Figure, Goal, Objective, Operator};
+use edgelag_core::case::{Figure, Goal, Objective, Operator, Selection};
 use edgelag_core::stats::{Estimate, TrialVariation};
 use edgelag_scenario::ExceededLimit;
 
@@ -227,6 +227,7 @@ fn the_highest_load_comes_with_the_next_one() {
 
     let expected = Choice::HighestLoad {
         chosen: vec![1],
+        drawback: None,
         first_miss: Some(miss(2)),
     };
     assert_eq!(
@@ -249,6 +250,7 @@ fn a_load_that_is_not_proven_is_not_the_highest_safe_one() {
 
     let expected = Choice::HighestLoad {
         chosen: vec![0],
+        drawback: None,
         first_miss: Some(miss(1)),
     };
     let verdict = optimising(cases, Figure::Load).verdict;
@@ -263,15 +265,17 @@ fn a_trend_says_where_it_begins_and_has_no_turn() {
             .map(|&p99| case().with(Figure::READ_P99, p99));
         Decision::about(cases.collect(), None, true).verdict
     };
-    let trend = |level_until| {
+    let trend = |level_until, last| {
         Verdict::Trends(vec![Trend {
             figure: Figure::READ_P99,
+            first: 0,
+            last,
             level_until,
         }])
     };
 
-    assert_eq!(verdict(&[0.16, 0.1, 0.01]), trend(0));
-    assert_eq!(verdict(&[0.16, 0.16, 0.161, 0.01]), trend(2));
+    assert_eq!(verdict(&[0.16, 0.1, 0.01]), trend(0, 2));
+    assert_eq!(verdict(&[0.16, 0.16, 0.161, 0.01]), trend(2, 3));
     assert!(matches!(
         verdict(&[0.16, 0.5, 0.01]),
         Verdict::Differences(_)
@@ -309,9 +313,58 @@ fn a_maximum_that_is_near_its_limit_is_no_proof() {
         Decision::about(vec![profile], None, false).caveats
     };
 
-    let near = Caveat::MaximumNearLimit(Figure::MAX_STALENESS);
+    let near = Caveat::MaximumNearLimit {
+        cases: vec![0],
+        figure: Figure::MAX_STALENESS,
+    };
     assert_eq!(caveats(72.0), [near]);
     assert_eq!(caveats(60.0), []);
+}
+
+#[test]
+fn what_is_not_allowed_is_no_trend_and_no_success() {
+    let latency = |seconds| case().with(Figure::READ_P99, seconds);
+    let cases = vec![latency(0.5).forbidden(), latency(0.2), latency(0.1)];
+    let Verdict::Trends(trends) = Decision::about(cases, None, true).verdict else {
+        panic!("the allowed cases differ");
+    };
+    assert_eq!(trends[0].first, 1);
+
+    for count in 1..=2 {
+        let decision = Decision::about(vec![latency(0.1).forbidden(); count], None, true);
+        assert_eq!(decision.outcome, Some(Status::Misses));
+    }
+}
+
+#[test]
+fn a_goal_for_one_namespace_hides_no_other() {
+    let store = |cost| {
+        let mut profile = priced(50.0, cost).with(Figure::Stale, 0.58);
+        let selection = Selection::of(Figure::Stale).in_namespace("sessions");
+        profile.assessment.checks[0].goal.selection = selection;
+        profile
+    };
+    let decision = optimising(vec![store(10.0), store(20.0)], Figure::Cost);
+
+    assert!(
+        decision
+            .verdict
+            .states(&decision.profiles, 0, Figure::Stale)
+    );
+    assert!(decision.shown.optional.contains(&Figure::Stale.into()));
+}
+
+#[test]
+fn a_doubt_about_the_default_goal_leaves_the_proven_case() {
+    let mut nearly_saturated = priced(98.0, 10.0);
+    nearly_saturated.assessment.checks[0].goal.is_default = true;
+    let decision = optimising(vec![priced(50.0, 20.0), nearly_saturated], Figure::Cost);
+
+    let Verdict::Choice(Choice::Best(pick)) = &decision.verdict else {
+        panic!("{:?}", decision.verdict);
+    };
+    assert_eq!(pick.chosen, [0]);
+    assert_eq!(pick.rejected.as_ref().unwrap().cases, [1]);
 }
 
 #[test]
@@ -324,6 +377,7 @@ fn a_load_under_which_servers_collapse_is_a_higher_one() {
 
     let expected = Choice::HighestLoad {
         chosen: vec![0],
+        drawback: None,
         first_miss: Some(miss(1)),
     };
     let verdict = optimising(cases, Figure::Load).verdict;

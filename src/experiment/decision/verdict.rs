@@ -4,7 +4,7 @@ use edgelag_core::case::{Figure, Objective};
 
 use super::checks::Status;
 use super::choice::Choice;
-use super::differences::{Extremes, Trend, extremes, trends};
+use super::differences::{Extremes, Trend, allowed, extremes, trends};
 use super::findings::CaseVerdict;
 use super::profile::{Incidents, Profile};
 use super::ranking::Ranking;
@@ -66,7 +66,12 @@ impl Verdict {
     }
 
     /// Whether the goals can be met, which decides the exit code; `None` if nothing was required.
+    /// What no system allows cannot be done, with or without goals.
     pub(super) fn outcome(&self, profiles: &[Profile]) -> Option<Status> {
+        if !profiles.is_empty() && allowed(profiles).is_empty() {
+            return Some(Status::Misses);
+        }
+
         match self {
             Verdict::Choice(Choice::Undecided { .. }) => Some(Status::Undecided),
             Verdict::Choice(Choice::NoneMeets { .. }) => Some(Status::Misses),
@@ -83,10 +88,9 @@ impl Verdict {
         match self {
             Verdict::NoResults => false,
             Verdict::OneCase(findings) => findings.figures(&profiles[case]).contains(&figure),
-            Verdict::Trends(trends) => {
-                let is_at_end = case == 0 || case == profiles.len() - 1;
-                is_at_end && trends.iter().any(|trend| trend.figure == figure)
-            }
+            Verdict::Trends(trends) => trends
+                .iter()
+                .any(|trend| trend.figure == figure && (case == trend.first || case == trend.last)),
             Verdict::Differences(all) => all.iter().any(|line| {
                 let is_worst = line.figure == figure && line.worst.contains(&case);
                 is_worst || (line.drawback == Some(figure) && line.best.contains(&case))

@@ -1,6 +1,6 @@
 //! The verdict on several cases with goals or an objective, in words.
 
-use edgelag_core::case::{Figure, Objective};
+use edgelag_core::case::{Figure, Objective, Unit};
 use edgelag_experiment::{Choice, Drawback, MAX_NAMED, Miss, Pick, Status};
 use unicode_width::UnicodeWidthStr;
 
@@ -16,8 +16,15 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             favourite,
         } => undecided(wording, candidates, *favourite),
         Choice::NoneMeets { closest } => none_meets(wording, closest.as_ref()),
-        Choice::HighestLoad { chosen, first_miss } => {
-            vec![highest_load(wording, chosen, first_miss.as_ref())]
+        Choice::HighestLoad {
+            chosen,
+            drawback,
+            first_miss,
+        } => {
+            let mut lines =
+                with_drawback(wording, &highest_load(wording, chosen), chosen, *drawback);
+            lines.push(next_load(wording, first_miss.as_ref()));
+            lines
         }
         Choice::Only(pick) => {
             let name = wording.names.group(&pick.chosen, "and");
@@ -37,7 +44,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
                 _ => all_meeting(wording, meeting),
             }];
             for &Drawback { case, figure } in drawbacks {
-                let clause = wording.clause(&wording.profiles(&[case]), &figure.into());
+                let clause = drawback_clause(wording, &[case], figure);
                 lines.push(format!("With {}, {clause}.", wording.names.called(case)));
             }
             if !undecided.is_empty() {
@@ -86,19 +93,20 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
 }
 
 fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
-    let all = wording.names.count(wording.decision.profiles.len());
-    let mut lines = vec![format!("None of the {all} meets {}.", wording.the_goals())];
+    let none = wording.names.none();
+    let Some(Miss { cases, goal }) = closest else {
+        return vec![format!("{none} is allowed.")];
+    };
 
-    if let Some(Miss { cases, goal }) = closest {
-        let names = wording.names.group(cases, "or");
-        let value = wording.labelled(&wording.profiles(cases), &goal.selection);
-        let goal = goal_in_brackets(goal);
-        lines.push(format!("Closest: {names}, with {value} {goal}."));
-    }
-    lines
+    let names = wording.names.group(cases, "or");
+    let value = wording.labelled(&wording.profiles(cases), &goal.selection);
+    vec![
+        format!("{none} meets {}.", wording.the_goals()),
+        format!("Closest: {names}, with {value} {}.", goal_in_brackets(goal)),
+    ]
 }
 
-fn highest_load(wording: &Wording, chosen: &[usize], first_miss: Option<&Miss>) -> String {
+fn highest_load(wording: &Wording, chosen: &[usize]) -> String {
     // Without servers, nothing shows that a load is safe.
     let profiles = wording.profiles(chosen);
     let has_servers = profiles
@@ -109,21 +117,38 @@ fn highest_load(wording: &Wording, chosen: &[usize], first_miss: Option<&Miss>) 
     } else {
         format!("Highest load that meets {}", wording.the_goals())
     };
-    let decision = format!("{title}: {}.", wording.names.group(chosen, "or"));
+    format!("{title}: {}", wording.names.group(chosen, "or"))
+}
 
-    let Some(Miss { cases, goal }) = first_miss else {
-        return format!("{decision} No higher load was tested.");
+fn next_load(wording: &Wording, first_miss: Option<&Miss>) -> String {
+    let Some(miss) = first_miss else {
+        return "No higher load was tested.".to_owned();
     };
-    let load = match cases[..] {
+    let load = match miss.cases[..] {
         [only] => wording.names.after_another(only),
-        _ => wording.names.group(cases, "or"),
+        _ => wording.names.group(&miss.cases, "or"),
     };
-    let clause = wording.clause(&wording.profiles(cases), &goal.selection);
-    let goal = goal_in_brackets(goal);
-    match wording.decision.profiles[cases[0]].assessment.status() {
-        Status::Undecided => format!("{decision} Not proven at {load}: {clause} {goal}."),
-        Status::Meets | Status::Misses => format!("{decision} At {load}, {clause} {goal}."),
+    format!("At {load}, {}.", reason(wording, miss))
+}
+
+/// Why cases are not chosen, such as `14 % of reads are stale (goal < 10 %)`.
+fn reason(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
+    let profiles = wording.profiles(cases);
+    let clause = wording.clause(&profiles, &goal.selection);
+    if profiles[0].assessment.status() == Status::Undecided {
+        return format!("{clause}: too close to call {}", goal_in_brackets(goal));
     }
+
+    // The reader may care less about a goal that edgelag has added.
+    let meet_the_rest = profiles
+        .iter()
+        .all(|case| case.assessment.meets_stated_goals());
+    let concession = match wording.stated_goals() {
+        1 if meet_the_rest => "your goal holds, but ",
+        2.. if meet_the_rest => "your goals hold, but ",
+        _ => "",
+    };
+    format!("{concession}{clause} {}", goal_in_brackets(goal))
 }
 
 /// `2 of 3 variants meet the goal`.
@@ -133,7 +158,7 @@ fn share_that_meets(wording: &Wording, meeting: usize) -> String {
     let goals = wording.the_goals();
     match meeting {
         1 => format!("1 of {all} meets {goals}"),
-        _ if meeting == total => format!("All {all} meet {goals}"),
+        _ if meeting == total => format!("{} meet {goals}", wording.names.all()),
         _ => format!("{meeting} of {all} meet {goals}"),
     }
 }
@@ -186,38 +211,68 @@ fn best(wording: &Wording, pick: &Pick) -> String {
     }
 }
 
-/// The `decision`, which has no full stop yet, with what speaks against it.
 fn with_drawback_and_rival(wording: &Wording, decision: &str, pick: &Pick) -> Vec<String> {
-    let mut lines = vec![format!("{decision}.")];
-    if let Some(figure) = pick.drawback {
-        let clause = wording.clause(&wording.profiles(&pick.chosen), &figure.into());
-        let in_one_line = format!("{decision}, but {clause}.");
-        if in_one_line.width() <= WIDTH {
-            lines = vec![in_one_line];
-        } else {
-            lines.push(format!("But {clause}."));
-        }
-    }
-
+    let mut lines = with_drawback(wording, decision, &pick.chosen, pick.drawback);
     lines.extend(pick.rejected.iter().map(|miss| rejection(wording, miss)));
     lines
 }
 
-fn rejection(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
-    let names = wording.names.group(cases, "and");
-    let clause = wording.clause(&wording.profiles(cases), &goal.selection);
-    let goal = goal_in_brackets(goal);
+/// The `decision`, which has no full stop yet, with what speaks against it.
+fn with_drawback(
+    wording: &Wording,
+    decision: &str,
+    chosen: &[usize],
+    drawback: Option<Figure>,
+) -> Vec<String> {
+    let Some(figure) = drawback else {
+        return vec![format!("{decision}.")];
+    };
 
+    let clause = drawback_clause(wording, chosen, figure);
+    let in_one_line = format!("{decision}, but {clause}.");
+    if in_one_line.width() <= WIDTH {
+        return vec![in_one_line];
+    }
+    vec![format!("{decision}."), format!("But {clause}.")]
+}
+
+/// A time or a cost is a drawback only beside the best case that could be chosen, so that follows.
+fn drawback_clause(wording: &Wording, cases: &[usize], figure: Figure) -> String {
+    let clause = wording.clause(&wording.profiles(cases), &figure.into());
+    if figure.unit() == Unit::Share {
+        return clause;
+    }
+
+    let profiles = wording.decision.profiles.iter();
+    let rivals = profiles.filter(|case| case.assessment.status() != Status::Misses);
+    let values = rivals.filter_map(|case| case.value(figure));
+    match values.min_by(|a, b| a.value().total_cmp(&b.value())) {
+        Some(lowest) => format!(
+            "{clause} (lowest: {})",
+            wording.value(&figure.into(), lowest)
+        ),
+        None => clause,
+    }
+}
+
+fn rejection(wording: &Wording, miss: &Miss) -> String {
+    let reason = reason(wording, miss);
+    let any_of_them = wording.names.group(&miss.cases, "or");
     let profiles = &wording.decision.profiles;
+    if profiles[miss.cases[0]].assessment.status() == Status::Undecided {
+        return format!("With {any_of_them}, {reason}.");
+    }
+
     let misses = profiles
         .iter()
         .filter(|case| case.assessment.status() == Status::Misses);
     let misses = misses.count();
-    if misses == cases.len() {
-        return format!("Rejected: {names}. {} {goal}.", capitalised(&clause));
+    if misses == miss.cases.len() {
+        let names = wording.names.group(&miss.cases, "and");
+        return format!("Rejected: {names}, where {reason}.");
     }
 
     // Naming only some would let the reader think that the others pass.
     let all = wording.names.count(profiles.len());
-    format!("Rejected: {misses} of {all}. With {names}, {clause} {goal}.")
+    format!("Rejected: {misses} of {all}. With {any_of_them}, {reason}.")
 }

@@ -27,6 +27,9 @@ pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
         if Some(profile.assessment.status()) == run.decision.outcome {
             let checks = profile.assessment.checks.iter();
             tests.extend(checks.map(|check| Test::of(&wording, name, profile, check)));
+            if profile.assessment.checks.is_empty() && profile.assessment.is_forbidden() {
+                tests.push(Test::of_limits(name, profile));
+            }
         }
     }
 
@@ -62,11 +65,6 @@ pub(crate) fn junit(run: DecidedRun, name: &str) -> String {
 impl Test {
     fn of(wording: &Wording, scenario: &str, profile: &Profile, check: &Check) -> Test {
         let assessment = &profile.assessment;
-        let class = match assessment.case.as_str() {
-            "" => scenario.to_owned(),
-            case => format!("{scenario}.{case}"),
-        };
-
         let goal = &check.goal;
         let value = match &check.value {
             Ok(_) => wording.labelled(&[profile], &goal.selection),
@@ -81,7 +79,7 @@ impl Test {
         }
 
         Test {
-            class: escape(&class),
+            class: class(scenario, profile),
             name: escape(&format!(
                 "{} ({})",
                 goal.text,
@@ -89,6 +87,16 @@ impl Test {
             )),
             status: assessment.status_of(check),
             message,
+        }
+    }
+
+    /// A case without goals fails only by exceeding a limit of its system.
+    fn of_limits(scenario: &str, profile: &Profile) -> Test {
+        Test {
+            class: class(scenario, profile),
+            name: "limits of the system".to_owned(),
+            status: Status::Misses,
+            message: format!("The system does not allow {}.", exceeded_limit(profile)),
         }
     }
 
@@ -102,5 +110,12 @@ impl Test {
                 }
             }
         }
+    }
+}
+
+fn class(scenario: &str, profile: &Profile) -> String {
+    match profile.assessment.case.as_str() {
+        "" => escape(scenario),
+        case => escape(&format!("{scenario}.{case}")),
     }
 }

@@ -127,14 +127,33 @@ impl Names {
 
     /// A number of cases, such as `7 systems`.
     pub(super) fn count(&self, count: usize) -> String {
-        let noun = match self.kind {
+        let plural = if count == 1 { "" } else { "s" };
+        format!("{} {}{plural}", with_separators(count as f64), self.noun())
+    }
+
+    /// The start of a sentence about all cases, such as `All 7 systems`.
+    pub(super) fn all(&self) -> String {
+        match self.cases.len() {
+            2 => format!("Both {}s", self.noun()),
+            count => format!("All {}", self.count(count)),
+        }
+    }
+
+    /// The same about none of them, such as `None of the 7 systems`.
+    pub(super) fn none(&self) -> String {
+        match self.cases.len() {
+            2 => format!("Neither {}", self.noun()),
+            count => format!("None of the {}", self.count(count)),
+        }
+    }
+
+    fn noun(&self) -> &'static str {
+        match self.kind {
             CaseKind::System => "system",
             CaseKind::Variant => "variant",
             CaseKind::Placement => "placement",
             CaseKind::Setting => "setting",
-        };
-        let plural = if count == 1 { "" } else { "s" };
-        format!("{} {noun}{plural}", with_separators(count as f64))
+        }
     }
 
     /// All of a few cases with a `conjunction` such as `or`, or the number of more. It never names
@@ -152,7 +171,7 @@ impl Names {
             let after = settings[0].after;
             let mut parts = vec![self.plain(cases[0]).trim_end_matches(after).to_owned()];
             parts.extend(settings[1..].iter().map(|setting| setting.value.clone()));
-            return format!("{}{after}", list_with(&parts, "or"));
+            return format!("{}{after}", list_with(&parts, conjunction));
         }
 
         let names: Vec<String> = cases.iter().map(|&case| self.called(case)).collect();

@@ -12,35 +12,43 @@ use crate::text::format::capitalised;
 /// How figures change from the first to the last value of a setting.
 pub(super) fn trends(wording: &Wording, trends: &[Trend]) -> Vec<Statement> {
     let profiles = &wording.decision.profiles;
-    let last = profiles.len() - 1;
-    let mut lead = format!(
-        "from {} to {}, ",
-        wording.names.called(0),
-        wording.names.after_another(last)
-    );
+    let names = &wording.names;
 
     let mut lines = Vec::new();
     for &Trend {
         figure,
+        first,
+        last,
         level_until,
     } in trends
     {
-        let (Some(from), Some(to)) = (profiles[0].value(figure), profiles[last].value(figure))
-        else {
+        let values = profiles[first]
+            .value(figure)
+            .zip(profiles[last].value(figure));
+        let Some((from, to)) = values else {
             continue;
+        };
+        let lead = if lines.is_empty() {
+            format!(
+                "from {} to {}, ",
+                names.called(first),
+                names.after_another(last)
+            )
+        } else {
+            String::new()
         };
         let change = wording.change(figure, from, to);
         let period = wording.period(&figure.into());
         let period = period.map_or_else(String::new, |period| format!(" {period}"));
-        let start = match level_until {
-            0 => String::new(),
-            _ => format!(", but only beyond {}", wording.names.called(level_until)),
+        let start = if level_until == first {
+            String::new()
+        } else {
+            format!(", but only beyond {}", names.called(level_until))
         };
 
         lines.push(Statement::capitalised(&format!(
             "{lead}{change}{period}{start}."
         )));
-        lead.clear();
     }
     lines
 }
@@ -53,7 +61,7 @@ fn no_difference(wording: &Wording) -> String {
 
     let all = wording.names.count(profiles.len());
     match allowed[..] {
-        [] => format!("None of the {all} is allowed."),
+        [] => format!("{} is allowed.", wording.names.none()),
         [only] => format!("Only {} is allowed.", wording.names.called(only)),
         _ if allowed.len() == profiles.len() => format!("The {all} show no clear difference."),
         _ => format!(

@@ -1,9 +1,11 @@
 //! The warnings below the verdict, in words.
 
-use edgelag_experiment::Caveat;
+use edgelag_core::case::Figure;
+use edgelag_experiment::{Caveat, MAX_NAMED};
 
 use super::choice::with_objective;
 use super::numbers::horizon_option;
+use super::text::list;
 use super::wording::{Wording, exceeded_limit, label};
 
 /// The text that follows `Warning: `.
@@ -11,15 +13,16 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
     let names = |cases: &[usize]| wording.names.group(cases, "and");
     let with = |cases: &[usize]| match wording.decision.profiles.len() {
         1 => String::new(),
-        _ => format!("with {}, ", names(cases)),
+        _ => format!("with {}, ", wording.names.group(cases, "or")),
     };
 
     match caveat {
         Caveat::MissesInFutures(cases) => {
             format!("{}{}", with(cases), misses_in_futures(wording, cases))
         }
-        Caveat::MaximumNearLimit(figure) => format!(
-            "{} is near its limit, and more trials may find more.",
+        Caveat::MaximumNearLimit { cases, figure } => format!(
+            "{}{} is near its limit. More trials may exceed it.",
+            with(cases),
             figure.label()
         ),
         Caveat::LoadNotSimulated { cases, .. } if cases.is_empty() => {
@@ -65,7 +68,18 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
         Caveat::OwnWritesUntested => {
             "whether users see their own writes is untested. Set sessions.read_back.".to_owned()
         }
-        Caveat::OutlastsRun(cases) => format!("{}old values outlast the run.", with(cases)),
+        Caveat::OutlastsRun(cases) if cases.len() > MAX_NAMED => {
+            format!("{}some old values outlast the run.", with(cases))
+        }
+        Caveat::OutlastsRun(cases) => {
+            let with_time = |&case: &usize| {
+                let profile = &wording.decision.profiles[case];
+                let time = wording.reading(profile, &Figure::MAX_STALENESS.into());
+                format!("{} ({time})", wording.names.called(case))
+            };
+            let named: Vec<String> = cases.iter().map(with_time).collect();
+            format!("some old values outlast the run with {}.", list(&named))
+        }
         Caveat::NotAllowed(cases) => {
             let limit = exceeded_limit(&wording.decision.profiles[cases[0]]);
             match cases[..] {

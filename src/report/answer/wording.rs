@@ -380,6 +380,9 @@ fn whereabouts(profiles: &[&Profile], selection: &Selection) -> String {
         .map(|value| value.location.as_deref())
         .all_equal_value()
     {
+        Ok(Some(location)) if selection.cities == Cities::Each => {
+            text += &format!(" in the worst city, {}", place(location));
+        }
         Ok(Some(location)) => text += &format!(" in {}", place(location)),
         _ => text += " in the worst city",
     }
