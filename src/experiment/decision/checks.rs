@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::figures::{FigureValue, Figures, Missing};
-use super::untested::{Lack, lack, time_needed};
+use super::figures::{FigureValue, Figures, Lack, Missing};
+use super::untested::{is_about_observations, lack, time_needed};
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Goal, Operator};
+use edgelag_core::case::{Case, Goal, Operator, Period};
 use edgelag_core::stats::additional_trials_needed;
 
 /// If a time outlasts the run, a horizon of this many times the length is suggested.
@@ -40,9 +40,7 @@ pub enum Doubt {
         /// A horizon to try next.
         horizon: Span,
     },
-    /// The value is within the limit, but the run could not have shown otherwise.
-    Untested(Lack),
-    /// The case has no such figure.
+    /// The case has no such figure, or none that could have missed the goal.
     NoValue(Missing),
 }
 
@@ -52,7 +50,6 @@ impl Doubt {
         match self {
             Doubt::TooFewSamples { .. } => "too_few_samples",
             Doubt::OutlastsRun { .. } => "outlasts_run",
-            Doubt::Untested(_) => Missing::Untested.name(),
             Doubt::NoValue(missing) => missing.name(),
         }
     }
@@ -61,7 +58,8 @@ impl Doubt {
 /// How one case does against one goal.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Check {
-    /// The limit, and the figure that it applies to.
+    /// The limit, and the figure that it applies to. If the whole run does worse than the
+    /// incidents, its period is [`Period::WholeRun`].
     pub goal: Goal,
     /// The figure. Of several namespaces or cities, it is that of the worst status.
     pub value: Result<FigureValue, Missing>,
@@ -75,44 +73,65 @@ pub struct Check {
 }
 
 impl Check {
-    /// Checks the goal in each namespace and city that it selects, and returns the worst result.
+    /// Checks a goal. One for the time of incidents must hold over the whole run, too: random
+    /// faults strike at other times, and reads that fail during an outage cannot be stale.
     pub(super) fn of(goal: &Goal, figures: &Figures) -> Check {
+        let check = Check::of_period(goal, figures);
+        if !figures.is_taken_during_incidents(&goal.selection) {
+            return check;
+        }
+
+        let mut for_whole_run = goal.clone();
+        for_whole_run.selection.period = Period::WholeRun;
+        let of_whole_run = Check::of_period(&for_whole_run, figures);
+        if of_whole_run.status > check.status {
+            of_whole_run
+        } else {
+            check
+        }
+    }
+
+    /// Checks the goal in each namespace and city that it selects, and returns the worst result.
+    fn of_period(goal: &Goal, figures: &Figures) -> Check {
         let mut checks = Vec::new();
         for part in figures.parts(&goal.selection) {
             checks.push(Check::of_part(goal, part, figures));
         }
 
-        // A namespace that is only read, or only written, leaves the goal to the others.
-        let applies = |check: &Check| {
-            !matches!(
-                check.doubt,
-                Some(Doubt::Untested(Lack::Writes | Lack::Reads))
-            )
-        };
+        // A namespace that is only written leaves the goal to the others.
+        let applies = |check: &Check| !matches!(check.value, Err(why) if why.is_inapplicable());
         if checks.iter().any(applies) {
             checks.retain(applies);
         }
 
-        checks
+        let values = checks.iter().filter_map(|check| check.value.clone().ok());
+        let values: Vec<FigureValue> = values.collect();
+        let mut worst = checks
             .into_iter()
             .max_by(Check::by_gravity)
-            .expect("a selection has at least one part")
+            .expect("a selection has at least one part");
+
+        // A lower bound can have the worst status without being the greatest value.
+        if worst.value.is_ok()
+            && worst.status != Status::Misses
+            && !goal.operator.sets_minimum()
+            && values.iter().any(|value| value.is_at_least)
+            && let Some(greatest) = FigureValue::worst(values, |value| value)
+        {
+            worst.used = share_of_limit(goal, greatest.value());
+            worst.value = Ok(greatest);
+        }
+        worst
     }
 
-    fn of_part(goal: &Goal, value: Result<FigureValue, Missing>, figures: &Figures) -> Check {
+    fn of_part(goal: &Goal, mut value: Result<FigureValue, Missing>, figures: &Figures) -> Check {
         // The default goal is only a guard, and asks nothing of the run.
-        if let Ok(value) = &value
-            && goal.allows(value.value())
+        if let Ok(known) = &value
+            && goal.allows(known.value())
             && !goal.is_default
-            && let Some(lack) = lack(&goal.selection, value, figures)
+            && let Some(lack) = lack(goal, known, figures)
         {
-            return Check {
-                goal: goal.clone(),
-                value: Err(Missing::Untested),
-                status: Status::Undecided,
-                doubt: Some(Doubt::Untested(lack)),
-                used: f64::INFINITY,
-            };
+            value = Err(Missing::Untested(lack));
         }
 
         let finding = match &value {
@@ -137,7 +156,7 @@ impl Check {
     pub fn trials_needed(&self) -> Option<u64> {
         match self.doubt? {
             Doubt::TooFewSamples { trials } => trials,
-            Doubt::OutlastsRun { .. } | Doubt::Untested(_) | Doubt::NoValue(_) => None,
+            Doubt::OutlastsRun { .. } | Doubt::NoValue(_) => None,
         }
     }
 
@@ -171,7 +190,7 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     // The true value lies anywhere above a lower bound.
     if is_allowed != goal.allows(value.highest_possible()) {
         if value.unseen > 0.0 {
-            return Err(Doubt::Untested(Lack::Operations));
+            return Err(Doubt::NoValue(Missing::Untested(Lack::Operations)));
         }
         return Err(outlasts_run(figures.case(), Span::ZERO));
     }
@@ -182,11 +201,9 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
         return Err(outlasts_run(figures.case(), needed));
     }
 
-    // `==` and maxima ask about what was observed. A goal that edgelag has added must not make a
-    // single trial useless.
-    let needs_no_interval = goal.operator == Operator::Equal
-        || goal.selection.figure.is_maximum()
-        || (goal.is_default && value.estimate.interval.is_none());
+    // A goal that edgelag has added must not make a single trial useless.
+    let needs_no_interval =
+        is_about_observations(goal) || (goal.is_default && value.estimate.interval.is_none());
     let interval_is_allowed = value
         .estimate
         .interval

@@ -38,20 +38,60 @@ pub struct FigureValue {
     pub phase: Option<Phase>,
 }
 
-edgelag_core::named! {
-    /// Why a case has no value for a figure.
-    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-    pub enum Missing {
-        /// The case lacks what the figure describes: servers, caches, such operations, an incident.
-        NotSimulated = "not_simulated",
-        /// A namespace has no price.
-        NoPrice = "no_price",
-        /// The workload and the faults never put the guarantee to the test.
-        Untested = "untested",
-        /// The figure describes answered operations, and all of them failed.
-        NoAnswers = "no_answers",
-        /// The model cannot show the writes that are lost if a primary is cut off or returns empty.
-        NotKnown = "not_known",
+/// Why a case has no value for a figure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Missing {
+    /// The case lacks what the figure describes: servers, caches, such operations, an incident.
+    NotSimulated,
+    /// A namespace has no price.
+    NoPrice,
+    /// The run could not have shown a bad value.
+    Untested(Lack),
+    /// The figure describes answered operations, and all of them failed.
+    NoAnswers,
+    /// The model cannot show the writes that are lost if a primary is cut off or returns empty.
+    NotKnown,
+}
+
+/// What a run lacks to put a figure to the test.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Lack {
+    /// Nothing was written, so nothing could be stale.
+    Writes,
+    /// Nothing was read, so caches held no old values.
+    Reads,
+    /// Neither the workload nor a fault provokes a violation of the guarantee.
+    Provocation,
+    /// None of the operations that the figure describes was measured during a fault or a peak.
+    Incident,
+    /// A random fault met no measured operation in any trial.
+    RandomFault,
+    /// Servers are saturated, but requests wait for as long as it takes, so none can fail.
+    Timeout,
+    /// Operations are so rare that a time without answers may be longer than the limit unnoticed.
+    Operations,
+}
+
+impl Missing {
+    /// Its name in files, such as `not_simulated`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Missing::NotSimulated => "not_simulated",
+            Missing::NoPrice => "no_price",
+            Missing::Untested(_) => "untested",
+            Missing::NoAnswers => "no_answers",
+            Missing::NotKnown => "not_known",
+        }
+    }
+
+    /// Whether a namespace that lacks a figure for this reason leaves it to the others, as one that
+    /// is only read does with staleness.
+    pub(super) fn is_inapplicable(self) -> bool {
+        matches!(
+            self,
+            Missing::NotSimulated
+                | Missing::Untested(Lack::Writes | Lack::Reads | Lack::Provocation)
+        )
     }
 }
 
@@ -78,7 +118,7 @@ impl FigureValue {
     }
 
     /// The value with what the trials could not see of it; infinite if nothing bounds that.
-    pub(super) fn highest_possible(&self) -> f64 {
+    pub fn highest_possible(&self) -> f64 {
         if self.is_at_least && self.unseen == 0.0 {
             return f64::INFINITY;
         }
@@ -119,19 +159,26 @@ impl FigureValue {
         // A lower bound may in truth exceed all other values.
         let higher_is_worse = cost(1.0) > cost(0.0);
         let highest = values.iter().map(FigureValue::value).fold(0.0, f64::max);
-        let is_at_least = higher_is_worse
-            && values.iter().any(|value| {
-                value.is_at_least && value.highest_possible() >= (1.0 + NOTABLE_SHARE) * highest
-            });
+        let lower_bounds = values.iter().filter(|value| value.is_at_least);
+        let ceiling = lower_bounds
+            .map(FigureValue::highest_possible)
+            .reduce(f64::max);
 
         let mut worst = values
             .into_iter()
             .rev()
             .max_by(|a, b| cost(a.value()).total_cmp(&cost(b.value())))?;
-        if is_at_least {
+        if let Some(ceiling) = ceiling
+            && higher_is_worse
+            && ceiling >= (1.0 + NOTABLE_SHARE) * highest
+        {
             worst.is_at_least = true;
-            worst.unseen = 0.0;
-            worst.estimate.interval = Some((worst.value(), f64::INFINITY));
+            worst.estimate.interval = Some((worst.value(), ceiling));
+            worst.unseen = if ceiling.is_finite() {
+                ceiling - worst.value()
+            } else {
+                0.0
+            };
         }
         Some(worst)
     }
@@ -173,7 +220,8 @@ impl<'a> Figures<'a> {
     pub fn get(&self, selection: impl Into<Selection>) -> Result<FigureValue, Missing> {
         let selection = selection.into();
         let parts = self.parts(&selection);
-        let missing = parts.iter().find_map(|part| part.as_ref().err().copied());
+        let reasons = parts.iter().filter_map(|part| part.as_ref().err().copied());
+        let missing = reasons.min_by_key(|&reason| reason == Missing::Untested(Lack::Incident));
 
         let sign = match selection.figure.better() {
             Better::Higher => -1.0,
@@ -183,7 +231,8 @@ impl<'a> Figures<'a> {
         let worst = FigureValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
-            (Some(worst), None) => Ok(worst),
+            // Only a goal makes a claim about the incidents that no operation met.
+            (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => Ok(worst),
             // The losses that were counted are real, even if there may be more.
             (Some(worst), Some(Missing::NotKnown)) if worst.value() > 0.0 => Ok(worst),
             (_, missing) => Err(missing.unwrap_or(Missing::NotSimulated)),
@@ -212,11 +261,12 @@ impl<'a> Figures<'a> {
             }
         }
 
-        let applies =
-            |part: &FigurePart| !matches!(part, Err(Missing::NotSimulated | Missing::Untested));
+        let applies = |part: &FigurePart| !matches!(part, Err(why) if why.is_inapplicable());
         if parts.iter().any(applies) {
             parts.retain(applies);
         }
+        // Any other reason says more.
+        parts.retain(|part| !matches!(part, Err(Missing::NotSimulated)));
         if parts.is_empty() {
             parts.push(Err(Missing::NotSimulated));
         }
@@ -253,13 +303,18 @@ impl<'a> Figures<'a> {
         vec![phase]
     }
 
+    /// Whether the selection names no period, and so stands for the worst incident.
+    pub(super) fn is_taken_during_incidents(&self, selection: &Selection) -> bool {
+        self.has_incidents
+            && selection.period == Period::Usual
+            && selection.figure.is_taken_during_incidents()
+            && selection.cities == Cities::Together
+    }
+
     /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
     fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
         let mut phases = Vec::new();
-        if self.has_incidents
-            && selection.figure.is_taken_during_incidents()
-            && selection.cities == Cities::Together
-        {
+        if self.is_taken_during_incidents(selection) {
             for name in self.case.fixed_incidents() {
                 // Of very many incidents, only all together have rows.
                 let Ok(phase) = self.case.phase(Stage::During, &name) else {
@@ -386,6 +441,9 @@ impl<'a> Figures<'a> {
                 measure.stat = Stat::Rate;
             }
             parts.push(match self.row(scope, measure) {
+                Some(row) if row.estimate.value == 0.0 && self.lacks_writes(scope, measure) => {
+                    Err(Missing::Untested(Lack::Writes))
+                }
                 Some(row) => Ok(FigureValue::new(row.sampled(), scope)),
                 None => Err(self.why_no_row(scope, measure)),
             });
@@ -400,7 +458,7 @@ impl<'a> Figures<'a> {
             .into_iter()
             .filter_map(|measure| self.availability(scope, measure))
             .reduce(|all, next| all.pooled_with(&next))
-            .ok_or(Missing::NotSimulated)?;
+            .ok_or_else(|| self.why_no_operations(scope, &figure.measures()))?;
 
         let mut failed = answered.complement();
         if failed.estimate.value == 0.0 && !self.case.namespaces[index].may_fail {
@@ -430,14 +488,57 @@ impl<'a> Figures<'a> {
     fn why_no_row(&self, scope: &Scope, measure: Measure) -> Missing {
         match (measure.metric, measure.op) {
             (MetricName::Cost, OpLabel::All) => Missing::NoPrice,
-            (metric, _) if is_guarantee(metric) => Missing::Untested,
+            (metric, _) if is_guarantee(metric) => Missing::Untested(Lack::Provocation),
             // Operations that all failed add nothing to the load.
             (MetricName::Operations, _) => Missing::NotSimulated,
             (_, OpLabel::Op(kind)) if self.has_no_answers(scope, kind) => Missing::NoAnswers,
-            // Nothing was written.
-            (MetricName::StaleFor, _) if measure.stat == Stat::Max => Missing::Untested,
+            (MetricName::StaleFor, _) if measure.stat == Stat::Max => {
+                if self.lacks_writes(scope, measure) {
+                    Missing::Untested(Lack::Writes)
+                } else {
+                    Missing::Untested(Lack::Provocation)
+                }
+            }
+            (MetricName::StaleRate, _) => self.why_no_operations(scope, &[measure]),
             _ => Missing::NotSimulated,
         }
+    }
+
+    /// Tells operations that the case does not have from those that only missed an incident.
+    fn why_no_operations(&self, scope: &Scope, measures: &[Measure]) -> Missing {
+        let (Some(namespace), Some(phase)) = (scope.namespace(), scope.phase()) else {
+            return Missing::NotSimulated;
+        };
+
+        let whole_run = Scope::of_namespace(namespace);
+        let occurs = |&measure: &Measure| match measure.metric {
+            MetricName::Availability => self.availability(&whole_run, measure).is_some(),
+            _ => self.row(&whole_run, measure).is_some(),
+        };
+        if phase.stage == Stage::During && measures.iter().any(occurs) {
+            Missing::Untested(Lack::Incident)
+        } else {
+            Missing::NotSimulated
+        }
+    }
+
+    /// Whether the measure is about staleness, and nothing was written to the namespace.
+    fn lacks_writes(&self, scope: &Scope, measure: Measure) -> bool {
+        let Some(namespace) = scope.namespace() else {
+            return false;
+        };
+
+        let mut signs_of_writes = Figure::MAX_STALENESS.measures();
+        for failed in Figure::FailedWrites.measures() {
+            signs_of_writes.push(Measure {
+                metric: MetricName::Operations,
+                ..failed
+            });
+        }
+
+        let whole_run = Scope::of_namespace(namespace);
+        let is_absent = |sign| self.row(&whole_run, sign).is_none();
+        is_about_staleness(measure.metric) && signs_of_writes.into_iter().all(is_absent)
     }
 
     fn has_no_answers(&self, scope: &Scope, kind: OpKind) -> bool {
@@ -458,6 +559,26 @@ fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> 
         scope = scope.in_phase(phase.clone());
     }
     scope
+}
+
+/// Whether the metric compares what operations see with what was written.
+fn is_about_staleness(metric: MetricName) -> bool {
+    matches!(
+        metric,
+        MetricName::StaleRate
+            | MetricName::HotKeysStaleRate
+            | MetricName::OtherKeysStaleRate
+            | MetricName::StaleFor
+            | MetricName::Behind
+            | MetricName::AheadRate
+            | MetricName::NewerThanRead
+            | MetricName::OlderThanRead
+            | MetricName::StaleReadBacks
+            | MetricName::RywViolations
+            | MetricName::MonotonicReadsViolations
+            | MetricName::MonotonicWritesViolations
+            | MetricName::WritesFollowReadsViolations
+    )
 }
 
 /// Whether the metric counts violations of a guarantee, which only some workloads or faults test.

@@ -4,7 +4,7 @@ use edgelag_core::case::{Figure, Period, Selection};
 use edgelag_core::truth::Cause;
 
 use super::checks::Status;
-use super::figures::Missing;
+use super::figures::{Lack, Missing};
 use super::profile::{Incidents, Profile};
 use super::ranking::Ranking;
 
@@ -55,6 +55,8 @@ pub enum Finding {
     StalePossible,
     /// No read is stale.
     NoStale,
+    /// No read could be stale, because nothing is written.
+    StaleUntested,
     /// The incidents change the reads that reach the origin.
     OriginChanges,
     /// Another figure is above its floor.
@@ -71,7 +73,10 @@ impl Finding {
             Finding::OnlyDelays => vec![Figure::UnansweredFor],
             Finding::StalePossible => vec![Figure::MAX_STALENESS],
             Finding::OriginChanges => vec![Figure::Origin],
-            Finding::NoFailures | Finding::NoOwnMissed | Finding::NoStale => Vec::new(),
+            Finding::NoFailures
+            | Finding::NoOwnMissed
+            | Finding::NoStale
+            | Finding::StaleUntested => Vec::new(),
         }
     }
 }
@@ -237,6 +242,15 @@ fn failures(profile: &Profile) -> Option<Finding> {
 }
 
 fn staleness(profile: &Profile, said: Option<Figure>) -> Option<Finding> {
+    let no_writes = Some(Missing::Untested(Lack::Writes));
+    if profile.reading(Figure::Stale).err() == no_writes {
+        // The lines about an undecided goal may have said so already.
+        let tightest = profile.assessment.tightest();
+        let is_said =
+            tightest.is_some_and(|check| check.value.as_ref().err().copied() == no_writes);
+        return (!is_said).then_some(Finding::StaleUntested);
+    }
+
     profile.value(Figure::Stale)?;
     let lasts = profile.is_above_floor(Figure::MAX_STALENESS);
     if !profile.is_above_floor(Figure::Stale) {

@@ -187,6 +187,12 @@ impl Profile {
     /// The listed figures of a case, and the `further` ones, such as those of goals.
     pub(crate) fn of_case(results: CaseResults, further: &[Selection]) -> Profile {
         let mut selections = further.to_vec();
+        for selection in further {
+            // Another case may miss this goal only over the whole run.
+            if selection.period == Period::Usual && selection.figure.is_taken_during_incidents() {
+                selections.push(selection.clone().in_period(Period::WholeRun));
+            }
+        }
         selections.extend(Figure::LISTED.map(Selection::of));
         selections.push(Figure::Load.into());
         selections.push(Profile::STALE_IN_LISTS.into());
@@ -251,7 +257,10 @@ impl Profile {
         };
 
         profile.has_untested_sessions = case.session_clients().next().is_some()
-            && profile.reading(Figure::OwnMissed).err() == Some(Missing::Untested);
+            && matches!(
+                profile.reading(Figure::OwnMissed),
+                Err(Missing::Untested(_))
+            );
         profile.stale_cause = profile.find_stale_cause(results.curves);
         profile.read_failure = profile.find_failure(summary, Figure::FailedReads);
         profile.write_failure = profile.find_failure(summary, Figure::FailedWrites);

@@ -7,33 +7,15 @@ use edgelag_core::case::{
 };
 use edgelag_core::model::workload::OpKind;
 
-use super::figures::{FigureValue, Figures};
+use super::figures::{FigureValue, Figures, Lack};
 use crate::scope::Scope;
 
-/// What a run lacks to test a goal.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Lack {
-    /// Nothing was written, so nothing could be stale.
-    Writes,
-    /// Nothing was read, so caches held no old values.
-    Reads,
-    /// There are faults or peaks, but no measured operation began during any of them.
-    Incident,
-    /// Servers are saturated, but requests wait for as long as it takes, so none can fail.
-    Timeout,
-    /// Operations are so rare that a time without answers may be longer than the limit unnoticed.
-    Operations,
-}
-
 /// What the run lacks to test a goal in the namespace of `value`; `None` if it tests the goal.
-pub(super) fn lack(selection: &Selection, value: &FigureValue, figures: &Figures) -> Option<Lack> {
+pub(super) fn lack(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Lack> {
+    let selection = &goal.selection;
     let metric = selection.figure.main_measure().metric;
 
     if let Some(namespace) = namespace_of(value, figures) {
-        let is_about_staleness = is_about_staleness(metric);
-        if is_about_staleness && max_staleness(namespace, figures).is_none() {
-            return Some(Lack::Writes);
-        }
         if metric == MetricName::StaleFor && has_unread_caches(namespace, figures) {
             return Some(Lack::Reads);
         }
@@ -42,13 +24,26 @@ pub(super) fn lack(selection: &Selection, value: &FigureValue, figures: &Figures
         }
     }
 
-    if selection.period == Period::Usual
-        && is_about_incidents(selection.figure)
-        && misses_all_incidents(figures)
-    {
-        return Some(Lack::Incident);
+    let needs_fixed = selection.period == Period::Usual && is_about_incidents(selection.figure);
+    // Intervals allow for random faults that did not occur; mere observations do not.
+    let needs_random =
+        matches!(selection.period, Period::Usual | Period::WholeRun) && is_about_observations(goal);
+    for incident in figures.case().incidents() {
+        let lack = match incident.timing {
+            Timing::Fixed(_) if needs_fixed => Lack::Incident,
+            Timing::Random if needs_random => Lack::RandomFault,
+            _ => continue,
+        };
+        if !is_measured(&incident.name, figures) {
+            return Some(lack);
+        }
     }
     None
+}
+
+/// Whether the goal asks about what was observed, as `==` and maxima do, and so needs no interval.
+pub(super) fn is_about_observations(goal: &Goal) -> bool {
+    goal.operator == Operator::Equal || goal.selection.figure.is_maximum()
 }
 
 /// If the measured time was too short to test a goal, a time that it has to exceed.
@@ -105,36 +100,11 @@ fn is_saturated(figures: &Figures) -> bool {
     busy.is_ok_and(|busy| busy.value() > Figure::Busy.floor())
 }
 
-/// Random faults do not count: intervals allow for those that did not occur.
-fn misses_all_incidents(figures: &Figures) -> bool {
-    let incidents = figures.case().incidents();
-    let are_all_fixed = incidents
-        .iter()
-        .all(|incident| incident.timing != Timing::Random);
-
-    !incidents.is_empty()
-        && are_all_fixed
-        && !figures.has_operations_in(&Phase::of_all(Stage::During))
-}
-
-/// Whether the metric compares what operations see with what was written.
-fn is_about_staleness(metric: MetricName) -> bool {
-    matches!(
-        metric,
-        MetricName::StaleRate
-            | MetricName::HotKeysStaleRate
-            | MetricName::OtherKeysStaleRate
-            | MetricName::StaleFor
-            | MetricName::Behind
-            | MetricName::AheadRate
-            | MetricName::NewerThanRead
-            | MetricName::OlderThanRead
-            | MetricName::StaleReadBacks
-            | MetricName::RywViolations
-            | MetricName::MonotonicReadsViolations
-            | MetricName::MonotonicWritesViolations
-            | MetricName::WritesFollowReadsViolations
-    )
+/// Whether a measured operation began during the incidents of this name.
+fn is_measured(incident: &str, figures: &Figures) -> bool {
+    // Of very many incidents, only all together have rows.
+    let phase = figures.case().phase(Stage::During, incident);
+    figures.has_operations_in(&phase.unwrap_or(Phase::of_all(Stage::During)))
 }
 
 /// Whether the metric counts the failures that overload can cause.

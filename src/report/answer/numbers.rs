@@ -39,14 +39,19 @@ pub(super) fn exact_time(seconds: f64) -> String {
     with_unit(rounded, Unit::Seconds)
 }
 
-/// A value of a figure, marked if it is only a lower bound.
+/// A value of a figure, marked if it is only a lower bound. If rare operations leave a time
+/// open between two bounds, it has both, such as `4.8–15 s`.
 pub(super) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
     let text = amount_with(figure, value.value(), extra_digits);
-    if value.is_at_least && value.value().is_finite() {
-        format!("{AT_LEAST}{text}")
-    } else {
-        text
+    if !value.is_at_least || value.value().is_infinite() {
+        return text;
     }
+
+    let highest = value.highest_possible();
+    if highest.is_infinite() {
+        return format!("{AT_LEAST}{text}");
+    }
+    range(&text, &amount_with(figure, highest, extra_digits)).replace(" to ", "–")
 }
 
 /// What a table shows in place of a value.
@@ -54,7 +59,7 @@ pub(super) fn missing_text(missing: Missing) -> &'static str {
     match missing {
         Missing::NotSimulated => NOT_SIMULATED,
         Missing::NoPrice | Missing::NotKnown => "unknown",
-        Missing::Untested => "untested",
+        Missing::Untested(_) => "untested",
         Missing::NoAnswers => "no answers",
     }
 }
@@ -81,7 +86,7 @@ pub(super) fn interval(figure: Figure, value: &FigureValue) -> String {
         return String::new();
     };
     let low = amount(figure, low.max(0.0));
-    if high.is_infinite() || low == amount(figure, high) {
+    if value.is_at_least || high.is_infinite() || low == amount(figure, high) {
         return String::new();
     }
 

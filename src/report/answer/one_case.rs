@@ -114,6 +114,7 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
             how_long(wording, profile, Figure::MAX_STALENESS)
         ),
         Finding::NoStale => format!("{during}no read is stale."),
+        Finding::StaleUntested => "stale reads are untested: nothing is written.".to_owned(),
         Finding::OriginChanges => {
             let before = profile.value(Selection::of(Figure::Origin).in_period(Period::Before));
             let change = before.zip(profile.value(Figure::Origin));

@@ -1,7 +1,7 @@
 //! The phrases from which verdicts, warnings and tables are made.
 
 use edgelag_core::base::Failure;
-use edgelag_core::case::{Cities, Figure, Goal, Period, Selection};
+use edgelag_core::case::{Cities, Figure, Goal, Operator, Period, Selection};
 use edgelag_core::truth::Cause;
 use edgelag_experiment::{
     Check, Decision, Doubt, FigureValue, Incidents, Lack, MainCause, Missing, Profile,
@@ -65,9 +65,18 @@ impl<'a> Wording<'a> {
         Some(format!("{stage} {}", self.incidents()))
     }
 
+    /// The same for a sentence, which names the whole run where readers would expect an incident.
+    fn period_in_sentence(&self, selection: &Selection) -> Option<String> {
+        let usual = selection.clone().in_period(Period::Usual);
+        if selection.period == Period::WholeRun && self.period(&usual).is_some() {
+            return Some("over the whole run".to_owned());
+        }
+        self.period(selection)
+    }
+
     /// The start of a sentence about a figure, such as `during the fault, `; may be empty.
     pub(super) fn when(&self, selection: &Selection) -> String {
-        self.period(selection)
+        self.period_in_sentence(selection)
             .map_or_else(String::new, |period| format!("{period}, "))
     }
 
@@ -106,7 +115,9 @@ impl<'a> Wording<'a> {
     pub(super) fn labelled(&self, profiles: &[&Profile], selection: &Selection) -> String {
         let label = escape(&selection.figure.label());
         let values = self.values(profiles, selection);
-        let period = self.period(selection).map(|period| format!(" {period}"));
+        let period = self
+            .period_in_sentence(selection)
+            .map(|period| format!(" {period}"));
         format!(
             "{label} {values}{}{}",
             whereabouts(profiles, selection),
@@ -224,7 +235,16 @@ pub(super) fn label(selection: &Selection) -> String {
 
 /// The line that says what to do about an undecided check, and a line with the reason.
 pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
-    let goal = format!("{} {}", label(&check.goal.selection), limit(&check.goal));
+    let selection = &check.goal.selection;
+    let equals = if check.goal.operator == Operator::Equal {
+        "= "
+    } else {
+        ""
+    };
+    let mut goal = format!("{} {equals}{}", label(selection), limit(&check.goal));
+    if selection.period == Period::WholeRun {
+        goal += " over the whole run";
+    }
     let too_few = format!("Too few samples to prove {goal}.");
 
     match &check.doubt {
@@ -238,13 +258,9 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
             format!("Undecided: rerun with {}.", horizon_option(*horizon)),
             format!("The run is too short to prove {goal}."),
         ),
-        Some(Doubt::Untested(lack)) => (
-            format!("Undecided: the run cannot prove {goal}."),
-            format!("This is untested: {}.", lack_words(*lack)),
-        ),
         Some(Doubt::NoValue(missing)) => (
             format!("Undecided: the run cannot prove {goal}."),
-            why_missing(*missing, check.goal.selection.figure).to_owned(),
+            why_missing(*missing, selection.figure),
         ),
     }
 }
@@ -319,31 +335,35 @@ fn failure_words(failure: Failure) -> &'static str {
     }
 }
 
-fn lack_words(lack: Lack) -> &'static str {
+fn lack_words(lack: Lack, figure: Figure) -> &'static str {
     match lack {
         Lack::Writes => "nothing is written between warm-up and horizon",
         Lack::Reads => "nothing is read, so the caches stay empty",
-        Lack::Incident => "no measured operation meets a fault or a peak",
+        Lack::Provocation => match figure {
+            Figure::OwnMissed => "no user reads a write back",
+            Figure::LostWrites => "no fault destroys a disk or promotes a backup",
+            Figure::LostUpdates => "no client updates a value",
+            Figure::StaleFor(_) => "no write was followed",
+            _ => "the workload never provokes it",
+        },
+        Lack::Incident => match figure {
+            Figure::FailedReads | Figure::Stale => "a fault or a peak meets no measured read",
+            Figure::FailedWrites => "a fault or a peak meets no measured write",
+            _ => "a fault or a peak meets no measured operation",
+        },
+        Lack::RandomFault => "a random fault met no operation in any trial",
         Lack::Timeout => "servers are saturated, but requests have no timeout",
         Lack::Operations => "operations are too rare to show how long an outage lasts",
     }
 }
 
-fn why_missing(missing: Missing, figure: Figure) -> &'static str {
+fn why_missing(missing: Missing, figure: Figure) -> String {
     match missing {
-        Missing::NotSimulated => "The scenario does not simulate this figure.",
-        Missing::NoPrice => "No price is known.",
-        Missing::Untested => match figure {
-            Figure::OwnMissed => "This is untested: no user reads a write back.",
-            Figure::LostWrites => {
-                "This is untested: no fault destroys a disk or promotes a backup."
-            }
-            Figure::LostUpdates => "This is untested: no client updates a value.",
-            Figure::StaleFor(_) => "This is untested: no write was followed.",
-            _ => "This is untested: the workload never provokes it.",
-        },
-        Missing::NoAnswers => "No operation was answered.",
-        Missing::NotKnown => "edgelag does not simulate what this failover loses.",
+        Missing::NotSimulated => "The scenario does not simulate this figure.".to_owned(),
+        Missing::NoPrice => "No price is known.".to_owned(),
+        Missing::Untested(lack) => format!("This is untested: {}.", lack_words(lack, figure)),
+        Missing::NoAnswers => "No operation was answered.".to_owned(),
+        Missing::NotKnown => "edgelag does not simulate what this failover loses.".to_owned(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks of goals in scenarios with known results. What is unknown or forbidden never meets one.
 
 use edgelag_core::case::Figure;
-use edgelag_experiment::{Doubt, Missing, Status};
+use edgelag_experiment::{Doubt, Lack, Missing, Status};
 
 use super::assessed::{EXACT, assess, assess_all, check, check_of, requiring, value_of};
 use crate::edgelag::SMALL;
@@ -107,9 +107,9 @@ fn a_goal_without_a_value_is_undecided_and_says_why() {
         ("cost < 5 USD", Missing::NoPrice),
         ("busy < 50%", Missing::NotSimulated),
         ("hits > 1%", Missing::NotSimulated),
-        ("own_missed == 0", Missing::Untested),
-        ("ryw_violations == 0", Missing::Untested),
-        ("lost_writes == 0", Missing::Untested),
+        ("own_missed == 0", Missing::Untested(Lack::Provocation)),
+        ("ryw_violations == 0", Missing::Untested(Lack::Provocation)),
+        ("lost_writes == 0", Missing::Untested(Lack::Provocation)),
     ];
     let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
 

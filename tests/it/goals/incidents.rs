@@ -3,7 +3,8 @@
 use edgelag_core::case::{Figure, Phase, Stage};
 use edgelag_experiment::{Check, Status};
 
-use super::assessed::{assess, check, requiring, value_of};
+use super::assessed::{EXACT, assess, check, requiring, value_of};
+use crate::edgelag::Folder;
 use crate::lab;
 use crate::phases::{BURST, OUTAGE};
 
@@ -58,6 +59,36 @@ fn the_worst_fault_counts_unless_a_goal_names_one() {
         value_of(&of_worst).phase.as_ref().unwrap().to_string(),
         "during:outage"
     );
+}
+
+/// The outages take a sixth of the time, and in these trials none meets the peak.
+#[test]
+fn a_peak_does_not_hide_random_outages() {
+    let incidents = "[fault.outage]\nwhat.site-down.at = 'IAD'\nrate = '30/h'\nfor = '20s'\n\
+                     [peak.sale]\nfactor = 2\nat = '2s'\nfor = '2s'\n";
+    let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));
+
+    assert_eq!(
+        check("failed{during=sale} == 0", &text).status,
+        Status::Meets
+    );
+    assert_eq!(check("failed == 0", &text).status, Status::Misses);
+}
+
+/// Nothing is written during the outage, so the reads that wait for its end are fresh. Outside of
+/// it, each key is written 0.8 times a second and cached for 0.3 s.
+#[test]
+fn an_outage_does_not_hide_stale_reads() {
+    let outage = "[fault.outage]\nwhat.site-down.at = 'IAD'\nat = '10s'\nfor = '100s'\n";
+    let cached = EXACT
+        .replace("41s", "140s")
+        .replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '0.3s'");
+    let text = requiring(&["stale < 4%"], &format!("{cached}{outage}"));
+
+    let folder = Folder::empty().file("s.toml", text);
+    let said = folder.edgelag("run s.toml").run().exits(1).stdout();
+    assert!(said.contains("Goal missed: stale reads"), "{said}");
+    assert!(said.contains("over the whole run (goal < 4 %)"), "{said}");
 }
 
 /// The summary has no rows for a city during a fault. The goal must not be met for that reason.

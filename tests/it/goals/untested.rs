@@ -17,8 +17,9 @@ fn assert_lacks(lack: Lack, goals: &[&str], text: &str) {
     for check in assess(goals, text).checks {
         if !check.goal.is_default {
             let goal = &check.goal.text;
-            assert_eq!(check.doubt, Some(Doubt::Untested(lack)), "{goal}");
-            assert_eq!(check.value, Err(Missing::Untested), "{goal}");
+            let untested = Missing::Untested(lack);
+            assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{goal}");
+            assert_eq!(check.value, Err(untested), "{goal}");
         }
     }
 }
@@ -94,6 +95,70 @@ fn an_incident_in_the_warm_up_tests_nothing() {
         let of_whole_run = check("failed{during=*} < 5%", &early);
         assert_eq!(of_whole_run.status, Status::Meets);
     }
+}
+
+#[test]
+fn a_measured_incident_does_not_vouch_for_another() {
+    let incidents = "[fault.early]\nwhat.site-down.at = 'IAD'\nat = '0.1s'\nfor = '0.5s'\n\
+                     [peak.sale]\nfactor = 2\nat = '20s'\nfor = '10s'\n";
+    let text = format!("{EXACT}{incidents}");
+
+    assert_lacks(Lack::Incident, &["failed < 5%"], &text);
+    assert_eq!(
+        check("failed{during=sale} < 5%", &text).status,
+        Status::Meets
+    );
+}
+
+#[test]
+fn a_random_fault_that_never_occurred_tests_nothing() {
+    let rare = "[fault.rare]\nwhat.site-down.at = 'IAD'\nrate = '1/d'\nfor = '10s'\n";
+    let goals = ["failed == 0", "unanswered_for < 1s", "read.max < 1s"];
+    assert_lacks(Lack::RandomFault, &goals, &format!("{EXACT}{rare}"));
+}
+
+/// A write every 5 s, and a fault of 0.1 s.
+fn with_rare_writes() -> String {
+    let outage = "[fault.outage]\nwhat.site-down.at = 'IAD'\nat = '10s'\nfor = '0.1s'\n";
+    let mix = "mix = { read = 0.995, write = 0.005 }";
+    format!("{}{outage}", EXACT.replace(MIX, mix))
+}
+
+fn answer(goals: &[&str], text: &str, code: i32) -> String {
+    let folder = Folder::empty().file("s.toml", requiring(goals, text));
+    folder.edgelag("run s.toml").run().exits(code).stdout()
+}
+
+#[test]
+fn writes_that_miss_the_fault_are_untested() {
+    let said = answer(&["failed == 0"], &with_rare_writes(), 3);
+    assert!(said.contains("cannot prove failed writes = 0 %"), "{said}");
+    assert!(said.contains("meets no measured write"), "{said}");
+}
+
+#[test]
+fn without_writes_the_answer_does_not_call_reads_fresh() {
+    let said = answer(&[], &with_cache(&EXACT.replace(MIX, ""), "5s"), 0);
+    assert!(said.contains("Stale reads are untested"), "{said}");
+}
+
+/// The reads show all 10 s of the outage. The rare writes show less, and may hide up to 10 s.
+#[test]
+fn a_time_without_answers_is_the_longest_whatever_the_limit() {
+    let text = with_rare_writes()
+        .replace("'0.1s'", "'10s'")
+        .replace("0.995, write = 0.005", "0.999, write = 0.001");
+
+    for goal in ["unanswered_for < 11s", "unanswered_for < 60s"] {
+        assert!(value_of(&check(goal, &text)).value() > 9.9, "{goal}");
+    }
+    let rare = text.replace("40/s", "0.2/s");
+    let said = answer(
+        &["unanswered_for < 60s"],
+        &rare.replace("0.999, write = 0.001", "1"),
+        0,
+    );
+    assert!(said.contains('–') && !said.contains('≥'), "{said}");
 }
 
 /// By hand: 36 reads a second of 50 ms each are 1.8 times what the server can do, and those of 5 ms
