@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use edgelag_api::pipeline::{Explained, Inquiry};
 use edgelag_api::{Edits, Error, WhyQuery};
-use edgelag_experiment::why::RecordedTrial;
+use edgelag_experiment::why::{MIN_TRIALS, RecordedTrial};
 
 use crate::args::{Format, WhyArgs};
 use crate::execution::cores;
@@ -25,13 +25,19 @@ use destination::Destination;
 /// The source cannot be read or is invalid, the arguments select something that it lacks, the trial
 /// fails, or the output cannot be written.
 pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
-    let subject = Subject::read(&args.source, &args.edits)?;
+    // The scenario of a folder keeps its trials, or it would no longer belong to the folder. Zero
+    // stays, to be reported as invalid.
+    let mut edits = args.edits.clone();
+    if args.source.is_dir() && edits.trials != Some(0) {
+        edits.trials = None;
+    }
+    let subject = Subject::read(&args.source, &edits)?;
     let scenario = &subject.loaded.scenario;
 
-    let query = query(args);
+    let query = query(args, &subject);
     let inquiry = Inquiry::record(scenario, &subject.loaded.name, &query)?;
     check_traces(scenario)?;
-    if args.edits.to_edits() == Edits::default() {
+    if edits.to_edits() == Edits::default() {
         warn_if_trial_differs(&subject, inquiry.trial());
     }
 
@@ -97,7 +103,7 @@ fn print_text(text: &str) -> Result<(), CliError> {
     Ok(())
 }
 
-fn query(args: &WhyArgs) -> WhyQuery {
+fn query(args: &WhyArgs, subject: &Subject) -> WhyQuery {
     WhyQuery {
         case: args.case.clone(),
         trial: args.trial,
@@ -108,10 +114,18 @@ fn query(args: &WhyArgs) -> WhyQuery {
         each_cause: args.each_cause,
         count: args.count.map(|count| count as usize),
         all_remedies: args.all_remedies,
+        max_trials: args.edits.trials.or_else(|| trials_of_run(subject)),
     }
 }
 
-/// Tests the remedies on all cores, with a progress bar, until a signal arrives.
+/// The trials of the run that is explained, or the fewest that can tell remedies apart; `None`
+/// without a run.
+fn trials_of_run(subject: &Subject) -> Option<u32> {
+    let trials = subject.earlier_run.as_ref()?.trials()?;
+    Some(trials.max(MIN_TRIALS))
+}
+
+/// Tests the remedies, with a progress bar, until a signal arrives.
 fn rank_remedies(
     explained: &mut Explained,
     args: &WhyArgs,
@@ -123,7 +137,8 @@ fn rank_remedies(
         signals.exit_code().is_none()
     };
 
-    let ranked = explained.rank_remedies(cores(), &on_progress);
+    let threads = args.threads.map_or_else(cores, usize::from);
+    let ranked = explained.rank_remedies(threads, &on_progress);
     progress.finish();
     ranked
 }

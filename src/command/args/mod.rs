@@ -50,11 +50,12 @@ pub enum Command {
     Worker(ExecutionArgs),
     /// Explain stale reads: their cause, and what prevents them
     ///
-    /// Repeats one trial and selects stale reads: the most overdue one, a typical one, and one for
-    /// each other cause. --location, --key, --namespace and --at select others. For each read it
-    /// reports the missed write, the version that each cache and replica held, and whether the read
-    /// is fresh when one setting is changed. Writes why.csv and a space-time diagram of each read
-    /// (why-1.svg, ...) into the results folder.
+    /// Simulates each remedy and ranks them. A remedy gets at most --trials trials; for a results
+    /// folder, by default at most those of its run, or 4.
+    ///
+    /// Then explains the most overdue stale read of one trial: the missed write, and the version
+    /// that each cache and replica held. --location, --key, --namespace and --at select others.
+    /// Writes why.csv and a space-time diagram of each read (why-1.svg, ...) into the results folder.
     Why(WhyArgs),
     /// Combine shards or saved trials into results; recreate the page
     ///

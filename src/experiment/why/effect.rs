@@ -2,7 +2,7 @@
 
 use crate::decision::figures::{FigureValue, Figures};
 use crate::trials::MAX_ANALYSES;
-use edgelag_core::case::{Case, Figure, Period, Selection};
+use edgelag_core::case::{Case, Figure, Goal, Period, Selection};
 use edgelag_core::stats::{Estimate, InterimAnalyses, interim_difference};
 
 /// A share of stale reads has changed if it is this much lower or higher, relative to its value.
@@ -63,11 +63,17 @@ impl FigureChange {
         self.after.value - self.before.value
     }
 
+    /// The factor by which a cost rises. Infinite for a kind of loss that is new.
+    pub(super) fn factor(&self) -> f64 {
+        self.after.value / self.before.value.max(self.figure.floor())
+    }
+
     fn surely_rises(&self) -> bool {
         self.difference.is_some_and(|(low, _)| low > 0.0)
     }
 
-    pub(super) fn is_clearly_lower(&self) -> bool {
+    /// Whether the remedy lowers the figure by an amount that matters, and not by chance.
+    pub fn is_clearly_lower(&self) -> bool {
         if self.figure.is_maximum() {
             return !self.is_after_lower_bound
                 && -self.rise() > MIN_EFFECT_ON_MAXIMUM * self.before.value;
@@ -199,17 +205,54 @@ pub(super) fn asked_figures(case: &Case, namespace: &str) -> Vec<Figure> {
     let mut figures = vec![Figure::OwnMissed];
     for selection in goals.chain(objective) {
         let figure = selection.figure;
-        let is_staleness = matches!(
-            figure,
-            Figure::Stale | Figure::StaleFor(_) | Figure::WentBack
-        );
-        let named = selection.namespace.as_deref();
-        if is_staleness && named.is_none_or(|name| name == namespace) && !figures.contains(&figure)
-        {
+        if is_staleness_of(selection, namespace) && !figures.contains(&figure) {
             figures.push(figure);
         }
     }
     figures
+}
+
+fn is_staleness_of(selection: &Selection, namespace: &str) -> bool {
+    let is_staleness = matches!(
+        selection.figure,
+        Figure::Stale | Figure::StaleFor(_) | Figure::OwnMissed | Figure::WentBack
+    );
+    let named = selection.namespace.as_deref();
+    is_staleness && named.is_none_or(|name| name == namespace)
+}
+
+/// A goal on staleness whose figure is beyond its limit.
+#[derive(Clone, PartialEq, Debug)]
+pub struct MissedGoal {
+    /// The goal, as the scenario states it.
+    pub goal: Goal,
+    /// Its figure in the namespace of the remedies, in the cities and the period of the goal.
+    pub value: Estimate,
+    /// Whether the true value may be higher, because the trials were too short.
+    pub is_lower_bound: bool,
+}
+
+/// The goals on the staleness of a namespace that these figures miss; none without figures.
+pub(super) fn missed_goals(figures: Option<Figures>, namespace: &str) -> Vec<MissedGoal> {
+    let Some(figures) = figures else {
+        return Vec::new();
+    };
+
+    let mut missed = Vec::new();
+    for goal in &figures.case().goals {
+        if is_staleness_of(&goal.selection, namespace)
+            && !goal.operator.sets_minimum()
+            && let Ok(value) = figures.get(goal.selection.clone().in_namespace(namespace))
+            && !goal.allows(value.value())
+        {
+            missed.push(MissedGoal {
+                goal: goal.clone(),
+                value: value.estimate,
+                is_lower_bound: value.is_at_least,
+            });
+        }
+    }
+    missed
 }
 
 /// Selects a figure of a namespace. Namespaces share the servers.

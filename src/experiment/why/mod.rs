@@ -5,8 +5,8 @@
 //!
 //! 1. One read: `selection`, `routing`, `local`, `value_path`, `missed_write`, `facts`,
 //!    `explanation`, `typical_read`, `failed_read`.
-//! 2. All reads: `remedy`, `candidates`, `effect`, `ranking`.
-//! 3. The whole: `error`, `query`, `recorded_trial`.
+//! 2. All reads: `remedy`, `candidates`, `effect`.
+//! 3. The whole: `error`, `query`, `ranking`, `recorded_trial`.
 
 mod candidates;
 mod effect;
@@ -25,7 +25,7 @@ mod selection;
 mod typical_read;
 mod value_path;
 
-pub use effect::{Effect, FigureChange};
+pub use effect::{Effect, FigureChange, MissedGoal};
 pub use error::{NameKind, WhyError};
 pub use explanation::{Explanation, FilesOfAny, TrialContext};
 pub use facts::{ReadHistory, ReplicaReceipt};
@@ -33,7 +33,7 @@ pub use failed_read::{ActiveFault, FailedRead};
 pub use local::{LocalEntry, local_entry};
 pub use missed_write::MissedWrite;
 pub use query::WhyQuery;
-pub use ranking::{Budget, Ranking, RemedyPlan, TestedRemedy};
+pub use ranking::{Budget, MIN_TRIALS, Ranking, RemedyPlan, TestedRemedy};
 pub use recorded_trial::{Finding, RecordedTrial, check_recordable};
 pub use remedy::{Caveat, Remedy, Timer};
 pub use routing::{Redirection, RedirectionReason, ServingLocation};

@@ -4,13 +4,17 @@
 //! random numbers. The trials double until the shares of stale reads are precise, or a budget is
 //! used up.
 
+use std::cmp::Ordering;
+
 use super::candidates::{Candidate, candidates};
 use super::effect::{
-    BeforeAndAfter, Effect, FigureChange, Judgement, asked_figures, is_constant, over_whole_run,
+    BeforeAndAfter, Effect, FigureChange, Judgement, MissedGoal, asked_figures, is_constant,
+    missed_goals, over_whole_run,
 };
 use super::explanation::TrialContext;
 use super::facts::ReadHistory;
-use super::remedy::Remedy;
+use super::query::WhyQuery;
+use super::remedy::{Caveat, Remedy};
 use crate::decision::figures::{FigureValue, Figures};
 use crate::summary::{Summary, summarise, summarise_overall};
 use crate::trials::CaseTrials;
@@ -19,8 +23,8 @@ use edgelag_core::case::{Case, Figure};
 use edgelag_core::stats::{Estimate, InterimAnalyses};
 use edgelag_world::{Execution, History, OnProgress, TrialError, run_trial};
 
-/// Fewer trials would give intervals that can tell nothing apart.
-const MIN_TRIALS: u32 = 4;
+/// Fewer trials of a remedy would give intervals that can tell nothing apart.
+pub const MIN_TRIALS: u32 = 4;
 /// The trials of the first round, if the budget allows them.
 const FIRST_TRIALS: u32 = 8;
 const MAX_TRIALS: u32 = 256;
@@ -53,28 +57,29 @@ pub struct Budget {
     runs: u64,
     /// Whether remedies that exceed the budget are tested nevertheless.
     tests_all: bool,
+    /// The most trials of each remedy, however cheap they are.
+    max_trials: u32,
 }
 
 impl Budget {
-    /// A few seconds, or four runs of the case.
-    pub const USUAL: Budget = Budget {
-        events: 6_000_000,
-        runs: 4,
-        tests_all: false,
-    };
-
-    /// The same trials, but no remedy is left out to save time.
-    pub const ALL_REMEDIES: Budget = Budget {
-        tests_all: true,
-        ..Budget::USUAL
-    };
-
     /// About a second, for a page or a test that waits for the answer.
     pub const INTERACTIVE: Budget = Budget {
         events: 2_000_000,
         runs: 0,
         tests_all: false,
+        max_trials: MAX_TRIALS,
     };
+
+    /// A few seconds, or four runs of the case, unless the query asks for more remedies or for
+    /// fewer trials.
+    pub(super) fn for_query(query: &WhyQuery) -> Budget {
+        Budget {
+            events: 6_000_000,
+            runs: 4,
+            tests_all: query.all_remedies,
+            max_trials: query.max_trials.unwrap_or(MAX_TRIALS).clamp(1, MAX_TRIALS),
+        }
+    }
 }
 
 /// The remedies for the stale reads of one namespace.
@@ -85,11 +90,16 @@ pub struct Ranking {
     /// The share of its answered reads that are stale without a remedy, 0 to 1; `None` if the
     /// trials give none.
     pub stale: Option<Estimate>,
+    /// The share of reads after a user's own write that are stale without a remedy, 0 to 1, if that
+    /// is the problem to solve: some are, and no goal on another figure of staleness is missed.
+    pub own_missed: Option<Estimate>,
+    /// The goals on staleness that are missed without a remedy.
+    pub missed_goals: Vec<MissedGoal>,
     /// The trials of the case, and of each remedy.
     pub trials: u32,
-    /// By effect, then settings before hypothetical remedies, then by what remains of the figures
-    /// that the scenario asks about, or else of the stale reads. Among remedies with about the same
-    /// effect, those with fewer side effects come first.
+    /// By effect, then settings before hypothetical remedies, then by the number of missed goals,
+    /// then by what remains of the figures that the scenario asks about, or else of the stale
+    /// reads. Among remedies with about the same effect, the one that costs least comes first.
     pub tested: Vec<TestedRemedy>,
     /// The number of remedies that customers of the service cannot apply.
     pub not_allowed: usize,
@@ -116,12 +126,21 @@ pub struct TestedRemedy {
     pub asked: Vec<FigureChange>,
     /// The figures that clearly get worse, the gravest first.
     pub costs: Vec<FigureChange>,
+    /// The goals on staleness that are missed with it.
+    pub missed_goals: Vec<MissedGoal>,
 }
 
 impl TestedRemedy {
     /// Whether it helps, and is something that one can set.
     pub fn is_recommended(&self) -> bool {
         self.effect == Effect::Helps && !self.remedy.is_hypothetical()
+    }
+
+    /// What it does to the share of stale reads or to a figure that the scenario asks about;
+    /// `None` if that is unknown.
+    pub fn change(&self, figure: Figure) -> Option<&FigureChange> {
+        let mut changes = self.stale.iter().chain(&self.asked);
+        changes.find(|change| change.figure == figure)
     }
 
     fn lowers_asked_figure(&self) -> bool {
@@ -140,8 +159,24 @@ impl TestedRemedy {
         stale.as_ref().map_or(f64::INFINITY, part)
     }
 
-    fn side_effect_count(&self) -> usize {
-        self.costs.len() + self.remedy.caveats().len()
+    /// The cheaper remedy is the lesser. A caveat that moves no figure weighs less than any cost
+    /// that was measured, but a setting that few stores have is of use to few.
+    fn by_cost(&self, other: &TestedRemedy) -> Ordering {
+        let is_rare = |one: &TestedRemedy| one.remedy.caveats().contains(&Caveat::RarelyOffered);
+        is_rare(self)
+            .cmp(&is_rare(other))
+            .then(self.cost_factor().total_cmp(&other.cost_factor()))
+            .then(
+                self.remedy
+                    .caveats()
+                    .len()
+                    .cmp(&other.remedy.caveats().len()),
+            )
+    }
+
+    /// The product of the factors by which figures get worse; 1 if none does.
+    fn cost_factor(&self) -> f64 {
+        self.costs.iter().map(FigureChange::factor).product()
     }
 
     fn remaining_stale(&self) -> f64 {
@@ -150,6 +185,15 @@ impl TestedRemedy {
 }
 
 impl Ranking {
+    /// The figure that states the problem: missed own writes, or else the share of stale reads.
+    pub fn main_figure(&self) -> Figure {
+        if self.own_missed.is_some() {
+            Figure::OwnMissed
+        } else {
+            Figure::Stale
+        }
+    }
+
     /// The first of the recommended remedies.
     pub fn best(&self) -> Option<&TestedRemedy> {
         self.tested.iter().find(|tested| tested.is_recommended())
@@ -214,7 +258,7 @@ impl RemedyPlan {
         }
 
         let each = affordable / (plan.remedies.len() as u64 + 1);
-        plan.max_trials = each.clamp(MIN_TRIALS.into(), MAX_TRIALS.into()) as u32;
+        plan.max_trials = each.max(MIN_TRIALS.into()).min(budget.max_trials.into()) as u32;
         plan
     }
 
@@ -273,9 +317,12 @@ impl RemedyPlan {
         }
         sort_best_first(&mut tested);
 
+        let missed_goals = missed_goals(baseline, self.namespace_name());
         Some(Ranking {
             namespace: self.namespace,
             stale: self.stale_reads(baseline).map(|stale| stale.estimate),
+            own_missed: self.own_missed(baseline, &missed_goals),
+            missed_goals,
             trials,
             tested,
             not_allowed: self.not_allowed,
@@ -291,6 +338,19 @@ impl RemedyPlan {
     fn stale_reads(&self, figures: Option<Figures>) -> Option<FigureValue> {
         let selection = over_whole_run(Figure::Stale, self.namespace_name());
         figures?.get(selection).ok()
+    }
+
+    /// See [`Ranking::own_missed`]. The verdict of a run has the same order: goals, own writes, all
+    /// reads.
+    fn own_missed(&self, baseline: Option<Figures>, missed: &[MissedGoal]) -> Option<Estimate> {
+        let mut figures = missed.iter().map(|missed| missed.goal.selection.figure);
+        if figures.any(|figure| figure != Figure::OwnMissed) {
+            return None;
+        }
+
+        let selection = over_whole_run(Figure::OwnMissed, self.namespace_name());
+        let share = baseline?.get(selection).ok()?;
+        (share.value() > 0.0).then_some(share.estimate)
     }
 
     /// Whether more trials would not change the shares of stale reads that are shown.
@@ -338,6 +398,7 @@ impl RemedyPlan {
             stale: judgement.stale,
             asked: judgement.asked,
             costs: judgement.costs,
+            missed_goals: missed_goals(with_remedy, self.namespace_name()),
         }
     }
 }
@@ -423,7 +484,12 @@ fn add_trials(arms: &mut [Arm], total: u32, on_progress: &OnProgress) -> Option<
 fn sort_best_first(tested: &mut [TestedRemedy]) {
     let group = |one: &TestedRemedy| {
         let is_hypothetical = one.remedy.is_hypothetical();
-        (one.effect, is_hypothetical, !one.lowers_asked_figure())
+        (
+            one.effect,
+            is_hypothetical,
+            one.missed_goals.len(),
+            !one.lowers_asked_figure(),
+        )
     };
     tested.sort_by(|a, b| {
         group(a)
@@ -442,7 +508,7 @@ fn sort_best_first(tested: &mut [TestedRemedy]) {
             .count();
 
         let (alike, worse) = rest.split_at_mut(1 + count);
-        alike.sort_by_key(TestedRemedy::side_effect_count);
+        alike.sort_by(TestedRemedy::by_cost);
         rest = worse;
     }
 }

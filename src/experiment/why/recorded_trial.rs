@@ -120,11 +120,7 @@ impl<'a> RecordedTrial<'a> {
             trial: query.trial,
             history,
             events: observations.events,
-            budget: if query.all_remedies {
-                Budget::ALL_REMEDIES
-            } else {
-                Budget::USUAL
-            },
+            budget: Budget::for_query(query),
         })
     }
 

@@ -94,7 +94,7 @@ impl Why<'_> {
         let mut lines = Vec::new();
         for tested in &ranking.tested {
             lines.push(RemedyLine {
-                text: remedies::sentence(tested),
+                text: remedies::sentence(tested, ranking.main_figure()),
                 effect: Some(tested.effect),
                 is_recommended: tested.is_recommended(),
                 options: remedies::set_options(&tested.settings),

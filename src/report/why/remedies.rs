@@ -13,13 +13,14 @@ use edgelag_core::base::words::pluralize;
 use edgelag_core::case::{Case, Figure, Namespace};
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
-use edgelag_experiment::why::{Caveat, Effect, FigureChange, Ranking, Remedy, TestedRemedy, Timer};
+use edgelag_experiment::why::{
+    Caveat, Effect, FigureChange, MissedGoal, Ranking, Remedy, TestedRemedy, Timer,
+};
 use edgelag_scenario::text::escape;
 
 /// The width of the table, in columns.
 const WIDTH: usize = 80;
 const INDENT: &str = "  ";
-const EFFECT_HEADING: &str = "stale reads";
 
 /// The remedy as a noun phrase.
 pub fn label(remedy: &Remedy) -> String {
@@ -76,38 +77,114 @@ const fn timer_name(timer: Timer) -> &'static str {
     }
 }
 
-/// The case, if there are several; how many reads are stale; and the best remedy or that there is
-/// none.
+/// The case, if there are several; then that no remedy meets the goals, or else the problem and
+/// its best remedy.
 pub(super) fn verdict(case: &Case, ranking: &Ranking) -> String {
-    let finding = share_and_best_remedy(case, ranking);
+    let finding =
+        goals_out_of_reach(case, ranking).unwrap_or_else(|| problem_and_best_remedy(case, ranking));
     if case.label.is_empty() {
         return finding;
     }
     format!("Case {}: {finding}", escape(&case.label))
 }
 
-fn share_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
-    let mut reads = "all reads".to_owned();
+/// `None` unless goals on staleness are missed without a remedy, and also with the best one.
+fn goals_out_of_reach(case: &Case, ranking: &Ranking) -> Option<String> {
+    let best = ranking.best();
+    let still_missed = best.map_or(&ranking.missed_goals, |best| &best.missed_goals);
+    if ranking.missed_goals.is_empty() || still_missed.is_empty() {
+        return None;
+    }
+
+    // One that makes operations fail, or whose effect may be chance, can be within the limits.
+    let any_is_within = ranking
+        .tested
+        .iter()
+        .any(|tested| tested.missed_goals.is_empty() && !tested.remedy.is_hypothetical());
+    let kind = if any_is_within { "advisable" } else { "tested" };
+    let goals = ranking
+        .missed_goals
+        .iter()
+        .map(|missed| format!("`{}`", escape(&missed.goal.text)))
+        .join(" and ");
+
+    let namespace = &case.namespaces[ranking.namespace];
+    let other_values = if best.is_some_and(|best| can_be_shorter(&best.remedy, namespace)) {
+        "Try shorter values with `run --vary`, or"
+    } else {
+        "Compare"
+    };
+    let remedy = match best {
+        Some(best) => format!(
+            "Best remedy: {}, which leaves {}.",
+            label(&best.remedy),
+            still_missed.iter().map(format_miss).join(" and ")
+        ),
+        None => without_remedy(ranking).to_owned(),
+    };
+    Some(format!(
+        "No {kind} setting meets {goals}. {other_values} other systems with `run --on`. {remedy}"
+    ))
+}
+
+fn can_be_shorter(remedy: &Remedy, namespace: &Namespace) -> bool {
+    match remedy {
+        Remedy::Shorten(Timer::EdgeTtl, ttl) => *ttl > namespace.min_ttl(),
+        Remedy::Shorten(..) => true,
+        _ => false,
+    }
+}
+
+/// `max staleness 32 s`.
+fn format_miss(missed: &MissedGoal) -> String {
+    let figure = missed.goal.selection.figure;
+    let bound = if missed.is_lower_bound { "≥" } else { "" };
+    format!(
+        "{} {bound}{}",
+        figure.label(),
+        amount(figure, missed.value.value)
+    )
+}
+
+fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
+    let mut reads = match ranking.own_missed {
+        Some(_) => "reads after a user's own write".to_owned(),
+        None => "all reads".to_owned(),
+    };
     if case.namespaces.len() > 1 {
         reads += &format!(" of {}", escape(&case.namespaces[ranking.namespace].name));
     }
-    let Some(stale) = &ranking.stale else {
+    let Some(share) = ranking.own_missed.or(ranking.stale) else {
         return format!("The share of {reads} that are stale is unknown: the trials give none.");
     };
-    let share = format_value(Figure::Stale, stale).replace(UNCERTAIN, "About ");
+    let share = format_value(ranking.main_figure(), &share).replace(UNCERTAIN, "About ");
 
+    let remedy = match ranking.best() {
+        Some(best) if ranking.own_missed.is_some() && !lowers_own_missed(best) => format!(
+            "Best remedy for other reads, but not clearly for these: {}.",
+            label(&best.remedy)
+        ),
+        Some(best) => format!("Best remedy: {}.", label(&best.remedy)),
+        None => without_remedy(ranking).to_owned(),
+    };
+    format!("{share} of {reads} are stale. {remedy}")
+}
+
+fn lowers_own_missed(tested: &TestedRemedy) -> bool {
+    let change = tested.change(Figure::OwnMissed);
+    change.is_some_and(FigureChange::is_clearly_lower)
+}
+
+fn without_remedy(ranking: &Ranking) -> &'static str {
     let nothing_is_allowed = ranking.not_allowed > 0
         && ranking.tested.is_empty()
         && ranking.invalid.is_empty()
         && ranking.untested.is_empty();
-    let remedy = match ranking.best() {
-        Some(best) => format!("Best remedy: {}.", label(&best.remedy)),
-        None if nothing_is_allowed => {
-            "Customers of this service can set nothing against it.".to_owned()
-        }
-        None => "No setting that was tested clearly helps.".to_owned(),
-    };
-    format!("{share} of {reads} are stale. {remedy}")
+    if nothing_is_allowed {
+        "Customers of this service can set nothing against it."
+    } else {
+        "No setting that was tested clearly helps."
+    }
 }
 
 /// Remedies that are shown with their figures, under a title that says how to take them.
@@ -143,17 +220,18 @@ fn groups(ranking: &Ranking) -> Vec<Group<'_>> {
 /// The remedies that change the stale reads, as aligned lines; empty without any.
 pub(super) fn table(ranking: &Ranking) -> String {
     let groups = groups(ranking);
-    let columns = Columns::fitting(&groups);
+    let figure = ranking.main_figure();
+    let columns = Columns::fitting(&groups, figure);
 
     let mut text = String::new();
     for group in &groups {
-        text += &columns.row(group.title, EFFECT_HEADING, "side effects");
+        text += &columns.row(group.title, &figure.label(), "side effects");
         for tested in &group.remedies {
             let name = format!("{INDENT}{}", label(&tested.remedy));
-            let notes = side_effects(tested);
+            let notes = side_effects(tested, figure);
             let first_note = notes.first().map_or("none found", String::as_str);
 
-            text += &columns.row(&name, &effect(tested), first_note);
+            text += &columns.row(&name, &effect(tested, figure), first_note);
             for note in notes.iter().skip(1) {
                 text += &columns.row("", "", note);
             }
@@ -173,14 +251,14 @@ struct Columns {
 }
 
 impl Columns {
-    fn fitting(groups: &[Group]) -> Columns {
+    fn fitting(groups: &[Group], figure: Figure) -> Columns {
         let mut name = 0;
-        let mut effect_width = EFFECT_HEADING.width();
+        let mut effect_width = figure.label().width();
         for group in groups {
             name = name.max(group.title.width());
             for tested in &group.remedies {
                 name = name.max(INDENT.width() + label(&tested.remedy).width());
-                effect_width = effect_width.max(effect(tested).width());
+                effect_width = effect_width.max(effect(tested, figure).width());
             }
         }
 
@@ -203,8 +281,8 @@ impl Columns {
     }
 }
 
-/// One remedy with all that the table says about it.
-pub(super) fn sentence(tested: &TestedRemedy) -> String {
+/// One remedy with all that the table says about it. `figure` is the main figure of its ranking.
+pub(super) fn sentence(tested: &TestedRemedy, figure: Figure) -> String {
     let condition = match tested.effect {
         Effect::Helps if tested.is_recommended() => "",
         Effect::Helps => ", if it were possible",
@@ -213,8 +291,8 @@ pub(super) fn sentence(tested: &TestedRemedy) -> String {
         Effect::Harms => " (makes it worse)",
     };
 
-    let mut figures = vec![format!("stale reads {}", effect(tested))];
-    figures.extend(side_effects(tested));
+    let mut figures = vec![format!("{} {}", figure.label(), effect(tested, figure))];
+    figures.extend(side_effects(tested, figure));
     format!(
         "{}{condition}: {} ({}).",
         capitalised(&label(&tested.remedy)),
@@ -230,23 +308,28 @@ pub(super) fn set_options(settings: &[String]) -> String {
         .join(" ")
 }
 
-fn effect(tested: &TestedRemedy) -> String {
+fn effect(tested: &TestedRemedy, figure: Figure) -> String {
     tested
-        .stale
-        .as_ref()
+        .change(figure)
         .map_or_else(|| "unknown".to_owned(), format_change)
 }
 
 /// The other figures that the scenario asks about, those that clearly get worse, and the caveats.
-fn side_effects(tested: &TestedRemedy) -> Vec<String> {
+fn side_effects(tested: &TestedRemedy, main_figure: Figure) -> Vec<String> {
     if tested.stale.is_none() && tested.effect == Effect::Fails {
         return vec!["no answers, or queues overflow".to_owned()];
     }
 
+    let stale = tested.stale.iter().filter(|stale| stale.is_clearly_lower());
+    let asked = tested
+        .asked
+        .iter()
+        .filter(|asked| asked.figure != Figure::Stale);
+
     let mut notes = Vec::new();
-    for change in tested.asked.iter().chain(&tested.costs) {
-        // The share of stale reads has a column of its own.
-        if change.figure != Figure::Stale {
+    for change in asked.chain(&tested.costs).chain(stale) {
+        // The main figure has a column of its own.
+        if change.figure != main_figure {
             notes.push(format!(
                 "{} {}",
                 change.figure.label(),

@@ -46,6 +46,9 @@ write_keys.popularity = "uniform"  # all keys are written equally often
 # timeout = "1s"  # without one, users wait, and slow reads do not count as failed
 # sessions = { users = 1_000, read_back.after = "100ms" }  # do users see their own writes?
 
+# In the guide (docs/src/how-to): find-capacity.md adds servers with [site] and a rush with [peak];
+# place-replicas.md finds the best regions with replicas = { choose = 3, from = [...] }.
+
 "##]]);
 }
 

@@ -198,6 +198,80 @@ fn remedies_for_lagging_backups_have_their_costs() {
     assert_eq!(remedies.names().last(), Some(&"no replication lag"));
 }
 
+/// A token and synchronous replication both let users see their writes, but only with the latter
+/// does each write wait for the lag.
+#[test]
+fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
+    let sessions = "sessions = { users = 50, read_back = { at = 'IAD', after.constant = '0.1s' } }";
+    let text = backups(sessions).replace("primary = 'IAD'", "primary = 'FRA'");
+    let folder = Folder::empty().file("s.toml", text);
+
+    let remedies = Remedies::in_folder(&folder);
+    let verdict = remedies.verdict();
+    assert!(
+        verdict.contains("after a user's own write are stale. Best remedy: session token"),
+        "{verdict}"
+    );
+    remedies.assert_helps("wait for all replicas");
+
+    let answer = folder.edgelag("why s.toml").run().exits(0).stdout();
+    assert!(
+        answer.contains("stale after own write  side effects"),
+        "{answer}"
+    );
+}
+
+/// A value stays in a cache for its TTL. Workers KV accepts no less than 30 s.
+#[test]
+fn the_verdict_says_first_that_no_setting_meets_the_goal() {
+    let with_goal = |goal: &str| {
+        Remedies::of(&format!(
+            "extends = 'preset:workers-kv'\nhorizon = '3min'\nlocations.edges = ['IAD', 'FRA']\n\
+             require = ['{goal}']\nnamespace.kv.keys.count = 20\n\
+             client.users.mix = {{ read = 0.95, update = 0.05 }}"
+        ))
+    };
+
+    let too_strict = with_goal("stale_for < 10s");
+    let expected = "No tested setting meets `stale_for < 10s`. Compare other systems with \
+                    `run --on`. Best remedy: TTL 30 s, which leaves max staleness 3";
+    assert!(
+        too_strict.verdict().starts_with(expected),
+        "{}",
+        too_strict.verdict()
+    );
+
+    let within_reach = with_goal("stale_for < 50s");
+    assert!(
+        within_reach
+            .verdict()
+            .ends_with("are stale. Best remedy: TTL 30 s."),
+        "{}",
+        within_reach.verdict()
+    );
+}
+
+#[test]
+fn remedies_get_no_more_trials_than_the_run_had_or_the_user_allows() {
+    let text = one_city(
+        "20s",
+        "keys.count = 5\ncache.edge.ttl = '5s'",
+        "50/s",
+        "1/s",
+    );
+    let folder = Folder::empty().file("s.toml", text);
+    folder.edgelag("run s.toml --trials 5 -q").run().exits(0);
+
+    for (options, trials) in [("--threads 1", 5), ("--trials 3", 3)] {
+        let command = format!("why results/s {options}");
+        let answer = folder.edgelag(&command).run().exits(0).stdout();
+        assert!(
+            answer.contains(&format!("in the same {trials} trials")),
+            "{answer}"
+        );
+    }
+}
+
 /// While a backup is down, no write can wait for all replicas. While the primary is down, no read
 /// can be answered there.
 #[test]
