@@ -246,6 +246,20 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
     assert_near(peak, 0.8, 0.06);
 }
 
+/// By hand: a peak of 20 s rises for 10 s to three times the usual load of 0.25, and falls again.
+/// Its mean is 0.5, and its busiest 3 s have 0.71. A slice is 4 s or 30 s wide.
+#[test]
+fn the_height_of_a_peak_counts_at_any_horizon() {
+    let steady = BURST.split("[client.sale]").next().unwrap();
+    let text = format!("{steady}[peak.sale]\nat = '62s'\nfor = '20s'\nramp = '10s'\nfactor = 3");
+
+    for horizon in ["horizon=240s", "horizon=30min"] {
+        let summary = summary(&text, &[horizon, "trials=10"]);
+        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILISATION);
+        assert_near(peak, 0.71, 0.05);
+    }
+}
+
 /// The usual load is 20/s × 35 ms = 0.7. The peak offers twice as much, but only for 48 reads of a
 /// trial, which is too few to stand out among all slices.
 #[test]

@@ -1,5 +1,6 @@
 //! Measurements of a location's servers and link.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -8,6 +9,12 @@ use super::timeline::{SLICES, slice_width, with_times};
 use super::{ByStage, PhaseTimes, TimedSlice, merge_fields};
 use crate::base::{Span, Time, nanos};
 use crate::stats::{Histogram, Resolution};
+
+/// The load is followed second by second after this many starts and ends of incidents.
+const FOLLOWED_CHANGES: usize = 8;
+/// The seconds for which it is followed after each.
+const FOLLOWED_SECONDS: usize = 30;
+const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
 /// All measurements of the servers and the link of one location, over all namespaces.
 ///
@@ -22,6 +29,8 @@ pub struct SiteTally {
     /// The busy time by phase, for the groups of
     /// [`IncidentTally::groups`](super::IncidentTally::groups); empty without incidents.
     pub phases: Vec<ByStage<SitePhase>>,
+    /// See [`SiteTally::seconds_after_changes`]; one change follows the other.
+    seconds: Vec<SitePhase>,
     /// Queue length integrated over time, in requests times nanoseconds.
     pub queued: u128,
     /// Maximum queue length.
@@ -48,6 +57,7 @@ merge_fields!(SiteTally {
     busy,
     busy_squares,
     phases,
+    seconds,
     waits,
     egress,
     slices,
@@ -65,7 +75,7 @@ pub struct SiteSlice {
 
 merge_fields!(SiteSlice { busy, queued });
 
-/// The load of the servers in one phase.
+/// The load of the servers in one phase, or in one second of it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SitePhase {
     /// How long the phase lasted after the warm-up.
@@ -87,10 +97,16 @@ impl SiteTally {
             phases.push(lengths.map(|length| SitePhase { length, busy: 0 }));
         }
 
+        let seconds = match &phase_times {
+            Some(times) => idle_seconds(times.changes(), &(warmup..horizon)),
+            None => Vec::new(),
+        };
+
         SiteTally {
             busy: 0,
             busy_squares: 0,
             phases,
+            seconds,
             queued: 0,
             most_queued: 0,
             waits: Histogram::new(Resolution::Fine),
@@ -107,6 +123,14 @@ impl SiteTally {
     /// The slices in order of time.
     pub fn timeline(&self) -> impl Iterator<Item = TimedSlice<'_, SiteSlice>> {
         with_times(&self.slices, self.slice_width)
+    }
+
+    /// For each of the first 8 times at which an incident begins or ends, the load in each of the
+    /// next 30 seconds. Unlike the slices of the timeline, these do not widen with the horizon.
+    ///
+    /// A second has the length 0 unless all of it is measured. Nothing without incidents.
+    pub fn seconds_after_changes(&self) -> impl Iterator<Item = &[SitePhase]> {
+        self.seconds.chunks(FOLLOWED_SECONDS)
     }
 
     /// Counts an interval in which one server was busy.
@@ -127,6 +151,11 @@ impl SiteTally {
                 for (phase, part) in phases.iter_mut().zip(active.split(&measured)) {
                     phase.busy += u128::from(part.as_nanos());
                 }
+            }
+
+            let followed = self.seconds.chunks_mut(FOLLOWED_SECONDS);
+            for (seconds, &change) in followed.zip(times.changes()) {
+                add_to_seconds(seconds, change, &measured);
             }
         }
     }
@@ -209,8 +238,50 @@ impl SiteTally {
         self.slice_width == other.slice_width
             && self.slices.len() == other.slices.len()
             && self.phases.len() == other.phases.len()
+            && self.seconds.len() == other.seconds.len()
             && self.warmup == other.warmup
             && self.horizon == other.horizon
             && self.waits.is_valid_for(Resolution::Fine)
+    }
+}
+
+/// The seconds after the changes, without load. All trials have equally many, even if random faults
+/// give them different numbers of changes.
+fn idle_seconds(changes: &[Time], measured: &Range<Time>) -> Vec<SitePhase> {
+    let unmeasured = SitePhase {
+        length: Span::ZERO,
+        busy: 0,
+    };
+    let mut all = vec![unmeasured; FOLLOWED_CHANGES * FOLLOWED_SECONDS];
+
+    for (seconds, change) in all.chunks_mut(FOLLOWED_SECONDS).zip(changes) {
+        let mut start = change.as_nanos();
+        for second in seconds {
+            let end = start.saturating_add(NANOS_PER_SECOND);
+            if measured.start.as_nanos() <= start && end <= measured.end.as_nanos() {
+                second.length = Span::from_nanos(NANOS_PER_SECOND);
+            }
+            start = end;
+        }
+    }
+    all
+}
+
+/// Adds a busy interval to the measured `seconds` that follow a `change`.
+fn add_to_seconds(seconds: &mut [SitePhase], change: Time, busy: &Range<Time>) {
+    let mut start = busy.start.since(change).as_nanos();
+    let end = busy.end.since(change).as_nanos();
+
+    while start < end {
+        let index = start / NANOS_PER_SECOND;
+        let Some(second) = seconds.get_mut(index as usize) else {
+            return;
+        };
+
+        let overlap_end = end.min((index + 1) * NANOS_PER_SECOND);
+        if second.length > Span::ZERO {
+            second.busy += u128::from(overlap_end - start);
+        }
+        start = overlap_end;
     }
 }

@@ -6,6 +6,11 @@
 //! and the one with the highest lower confidence bound wins. A steady load then has its mean as its
 //! peak, and a shorter period wins only if it is busier beyond doubt. Incidents are few and known
 //! in advance, so they need less evidence.
+//!
+//! Slices widen with the horizon, and would dilute the burst with which an incident begins or ends.
+//! So the seconds after those times compete as well.
+
+use std::ops::Range;
 
 use super::incidents::CountedPhase;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
@@ -15,7 +20,7 @@ use edgelag_core::case::{Case, Measure, Stage};
 use edgelag_core::observe::SiteTally;
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
-/// The lengths of the periods that compete for the peak, in slices of the timeline.
+/// The lengths of the periods that compete for the peak, in slices of the timeline or in seconds.
 const PERIOD_SLICES: [usize; 3] = [10, 3, 1];
 
 /// A period's lower bound lies this many standard errors below its utilisation. With a steady load,
@@ -98,6 +103,24 @@ impl BusyPeriod {
         period
     }
 
+    /// Successive seconds after the start or end of an incident, as far as they were measured.
+    fn of_seconds(trials: &[ServerTrial], change: usize, run: Range<usize>) -> BusyPeriod {
+        let mut period = BusyPeriod { trials: Vec::new() };
+        for trial in trials {
+            let seconds = trial.tally.seconds_after_changes().nth(change);
+            let Some(seconds) = seconds.and_then(|seconds| seconds.get(run.clone())) else {
+                continue;
+            };
+
+            let length: u64 = seconds.iter().map(|second| second.length.as_nanos()).sum();
+            if length > 0 {
+                let busy: u128 = seconds.iter().map(|second| second.busy).sum();
+                period.trials.push((busy as f64 / trial.servers, length));
+            }
+        }
+        period
+    }
+
     fn estimate(&self) -> Option<SampledEstimate> {
         let mut sampled = sampled_ratio(&self.trials)?;
         sampled.estimate.n = self.trials.len() as u64;
@@ -125,14 +148,16 @@ impl BusyPeriod {
     }
 }
 
-/// Among the whole measured time and runs of slices, the period with the highest lower bound; or
-/// the time of an incident, if that is busier. Incidents may be much shorter than a slice.
+/// Among the whole measured time and runs of slices or seconds, the period with the highest lower
+/// bound; or the time of an incident, if that is busier. Incidents may be shorter than a second.
 fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
     let dispersion = dispersion(trials);
 
     let mut busiest = BusyPeriod::whole(case, trials);
     let mut highest_bound = busiest.lower_bound(STANDARD_ERRORS, dispersion);
-    for period in runs_of_slices(case, trials) {
+    let mut periods = runs_of_slices(case, trials);
+    periods.extend(runs_of_seconds(trials));
+    for period in periods {
         let bound = period.lower_bound(STANDARD_ERRORS, dispersion);
         if bound > highest_bound {
             highest_bound = bound;
@@ -166,6 +191,28 @@ fn dispersion(trials: &[ServerTrial]) -> f64 {
     }
 
     if busy > 0.0 { squares / busy } else { 0.0 }
+}
+
+/// All runs of successive seconds after the starts and ends of incidents that have one of the
+/// lengths [`PERIOD_SLICES`]. Each is a period of all trials: with random faults, one that only
+/// some trials have would win by the luck of those.
+fn runs_of_seconds(trials: &[ServerTrial]) -> Vec<BusyPeriod> {
+    let Some(first) = trials.first() else {
+        return Vec::new();
+    };
+
+    let mut periods = Vec::new();
+    for (change, seconds) in first.tally.seconds_after_changes().enumerate() {
+        for length in PERIOD_SLICES {
+            for end in length..=seconds.len() {
+                let period = BusyPeriod::of_seconds(trials, change, end - length..end);
+                if period.trials.len() == trials.len() {
+                    periods.push(period);
+                }
+            }
+        }
+    }
+    periods
 }
 
 /// All runs of successive slices after the warm-up that have one of the lengths [`PERIOD_SLICES`].
