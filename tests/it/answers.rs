@@ -193,7 +193,7 @@ fn a_setting_that_the_system_forbids_meets_no_goal() {
             .warnings
             .last()
             .unwrap()
-            .starts_with("TTL 4 s is not allowed"),
+            .starts_with("the system does not allow an edge TTL of 4s"),
         "{answer:#?}"
     );
 

@@ -187,13 +187,14 @@ fn is_worst_said(line: &Extremes, all: &[Extremes]) -> bool {
 /// The gravest figure in which all of the `chosen` cases do badly, other than the `settled` ones.
 ///
 /// Losses, failures and stale reads are bad in themselves. Times and cost are bad only if another
-/// case that one could choose has clearly less.
+/// case that one could choose has clearly less. A share that all cases have is no drawback.
 pub(super) fn drawback(
     profiles: &[Profile],
     chosen: &[usize],
     settled: &[Figure],
 ) -> Option<Figure> {
-    let mut rivals = allowed(profiles);
+    let allowed = allowed(profiles);
+    let mut rivals = allowed.clone();
     rivals.retain(|&case| profiles[case].assessment.status() != Status::Misses);
 
     let is_drawback = |&figure: &Figure| {
@@ -211,13 +212,24 @@ pub(super) fn drawback(
             Figure::LostWrites => are_above(figure.floor()),
             Figure::StaleFor(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
             Figure::Read(_) | Figure::Write(_) | Figure::Cost => are_behind(),
-            _ => are_above(NOTICEABLE_SHARE),
+            _ => are_above(NOTICEABLE_SHARE) && !is_shared(profiles, &allowed, figure),
         }
     };
 
     let open = DRAWBACKS.into_iter();
     open.filter(|figure| !settled.contains(figure))
         .find(is_drawback)
+}
+
+/// Whether there are several cases, and all have about the same value.
+fn is_shared(profiles: &[Profile], cases: &[usize], figure: Figure) -> bool {
+    let [first, others @ ..] = cases else {
+        return false;
+    };
+
+    let ranking = Ranking::by(figure);
+    let is_level = |&other: &usize| ranking.are_level(&profiles[*first], &profiles[other]);
+    !others.is_empty() && others.iter().all(is_level)
 }
 
 /// The cases that their systems allow.

@@ -19,8 +19,8 @@ pub struct CaseVerdict {
     pub status: Option<Status>,
     /// What happens, the gravest first.
     pub findings: Vec<NamespaceFinding>,
-    /// Whether a line on latency follows.
-    pub has_latency: bool,
+    /// How many lines on latency and on cities may follow.
+    pub spare_lines: usize,
 }
 
 /// A finding, and what it is about.
@@ -64,6 +64,19 @@ pub enum Finding {
 }
 
 impl Finding {
+    /// Whether the finding says that some harm does not occur.
+    fn is_all_clear(&self) -> bool {
+        matches!(
+            self,
+            Finding::NoLostWrites
+                | Finding::NoFailures
+                | Finding::OnlyDelays
+                | Finding::NoOwnMissed
+                | Finding::StalePossible
+                | Finding::NoStale
+        )
+    }
+
     /// The figures whose values the finding states.
     pub(super) fn figures(&self) -> Vec<Figure> {
         match self {
@@ -104,10 +117,18 @@ impl CaseVerdict {
         };
         findings.truncate(room);
 
+        let spare_lines = if !profile.namespaces.is_empty() {
+            // Namespaces often differ by design, and then latency is the price of freshness.
+            1
+        } else if is_incomplete(profile) {
+            0
+        } else {
+            room - findings.len()
+        };
+
         CaseVerdict {
             status: is_judged.then_some(status),
-            // Namespaces often differ by design, and then latency is the price of freshness.
-            has_latency: findings.len() < room || !profile.namespaces.is_empty(),
+            spare_lines,
             findings,
         }
     }
@@ -199,12 +220,21 @@ fn all_findings(profile: &Profile, said: Option<Figure>) -> Vec<Finding> {
         findings.push(Finding::Above(Figure::LostUpdates));
     }
 
+    if is_incomplete(profile) {
+        findings.retain(|finding| !finding.is_all_clear());
+    }
+
     // A finding about staleness adds the cause.
     findings.retain(|finding| {
         let is_repetition = said.is_some_and(|said| finding.figures() == [said]);
         !is_repetition || matches!(finding, Finding::Stale(_))
     });
     findings
+}
+
+/// Whether a fault has effects that are not simulated, so that good figures prove nothing.
+fn is_incomplete(profile: &Profile) -> bool {
+    profile.reading(Figure::LostWrites).err() == Some(Missing::NotKnown)
 }
 
 fn losses(profile: &Profile) -> Option<Finding> {

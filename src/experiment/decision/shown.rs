@@ -195,7 +195,8 @@ impl Basis<'_> {
         cases
     }
 
-    /// The first cases or, of the values of a number, some at even distances; and the named ones.
+    /// The cases that the verdict names, and others: the first ones if there is a choice to make,
+    /// or else some that show the range.
     fn short_list(&self, order: &[usize]) -> Vec<usize> {
         let is_cut_early = !self.goals.is_empty() && !self.is_ordered;
         let most = if is_cut_early {
@@ -207,21 +208,43 @@ impl Basis<'_> {
             return order.to_vec();
         }
 
-        let mut kept = Vec::new();
-        for row in 0..ROWS_IF_CUT {
-            if self.is_ordered {
-                kept.push(order[row * (order.len() - 1) / (ROWS_IF_CUT - 1)]);
-            } else {
-                kept.push(order[row]);
-            }
-        }
+        let mut kept = match self.verdict {
+            _ if self.is_ordered => spread(order),
+            Verdict::Differences(all) if !all.is_empty() => self.range_of(all[0].figure, order),
+            _ => order[..ROWS_IF_CUT].to_vec(),
+        };
         for group in self.verdict.groups() {
-            kept.extend(group.iter().take(MAX_NAMED));
+            // Of cases that tie and that the verdict only counts, one is enough to compare with.
+            let is_counted = group.len() > MAX_NAMED && self.goals.is_empty();
+            let rows = if is_counted { 1 } else { MAX_NAMED };
+            kept.extend(group.iter().take(rows));
         }
 
         let cases = order.iter().copied();
         cases.filter(|case| kept.contains(case)).collect()
     }
+
+    /// The first case, and those that do not tie with it in `figure`; of too many, only some.
+    fn range_of(&self, figure: Figure, order: &[usize]) -> Vec<usize> {
+        let ranking = Ranking::by(figure);
+        let first = order[0];
+
+        let mut cases = order.to_vec();
+        cases.retain(|&case| {
+            case == first || !ranking.are_level(&self.profiles[case], &self.profiles[first])
+        });
+        if cases.len() > MAX_ROWS {
+            return spread(&cases);
+        }
+        cases
+    }
+}
+
+/// [`ROWS_IF_CUT`] of the cases at even distances, from the first to the last.
+fn spread(cases: &[usize]) -> Vec<usize> {
+    let rows = 0..ROWS_IF_CUT;
+    rows.map(|row| cases[row * (cases.len() - 1) / (ROWS_IF_CUT - 1)])
+        .collect()
 }
 
 /// Appends the figures that are not yet there. The worst city stands for all, a single one does not.

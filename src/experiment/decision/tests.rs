@@ -418,6 +418,32 @@ fn the_only_case_that_meets_the_goal_comes_with_its_drawback() {
 }
 
 #[test]
+fn what_all_cases_share_is_the_drawback_of_none() {
+    let store = |latency| {
+        case()
+            .with(Figure::FailedReads, 0.98)
+            .with(Figure::READ_P99, latency)
+    };
+
+    let decision = Decision::about(vec![store(0.1), store(0.2)], None, false);
+    let Verdict::Differences(all) = decision.verdict else {
+        panic!("cases without goals are compared");
+    };
+    assert_eq!(all[0].drawback, None);
+}
+
+#[test]
+fn a_table_that_is_cut_keeps_the_cases_that_differ() {
+    let mut cases = vec![case().with(Figure::Stale, 0.0); 24];
+    for percent in 1..=12 {
+        cases.push(case().with(Figure::Stale, f64::from(percent) / 100.0));
+    }
+
+    let expected: Vec<usize> = [0].into_iter().chain(24..36).collect();
+    assert_eq!(Decision::about(cases, None, false).shown.cases, expected);
+}
+
+#[test]
 fn the_fastest_case_says_once_that_its_old_values_last_long() {
     let store = |latency, staleness| {
         case()

@@ -36,7 +36,6 @@ struct CaseName {
 }
 
 /// A value with the words around it, such as `TTL 60 s` or `1,600 operations/s`.
-#[derive(PartialEq)]
 struct SettingName {
     before: String,
     value: String,
@@ -167,11 +166,8 @@ impl Names {
             };
             return format!("{all}{}", self.count(cases.len()));
         }
-        if let Some(settings) = self.last_settings_if_rest_is_equal(cases) {
-            let after = settings[0].after;
-            let mut parts = vec![self.plain(cases[0]).trim_end_matches(after).to_owned()];
-            parts.extend(settings[1..].iter().map(|setting| setting.value.clone()));
-            return format!("{}{after}", list_with(&parts, conjunction));
+        if let Some(name) = self.joint_name(cases, conjunction) {
+            return name;
         }
 
         let names: Vec<String> = cases.iter().map(|&case| self.called(case)).collect();
@@ -192,22 +188,31 @@ impl Names {
         }
     }
 
-    /// The last setting of each case, if they differ in nothing else.
-    fn last_settings_if_rest_is_equal(&self, cases: &[usize]) -> Option<Vec<&SettingName>> {
-        if self.kind != CaseKind::Setting {
+    /// One name for cases that differ in a single setting, such as `R=1 or 2, W=1`.
+    fn joint_name(&self, cases: &[usize], conjunction: &str) -> Option<String> {
+        let first = &self.cases[*cases.first()?].settings;
+        if self.kind != CaseKind::Setting || first.is_empty() {
             return None;
         }
-        let (_, rest_of_first) = self.cases[*cases.first()?].settings.split_last()?;
 
-        let mut settings = Vec::new();
-        for &case in cases {
-            let (last, rest) = self.cases[case].settings.split_last()?;
-            if rest != rest_of_first {
-                return None;
-            }
-            settings.push(last);
+        let mut parts = Vec::new();
+        let mut differing = 0;
+        for (index, setting) in first.iter().enumerate() {
+            let values = cases
+                .iter()
+                .map(|&case| self.cases[case].settings[index].value.clone());
+            let values: Vec<String> = values.unique().collect();
+            differing += usize::from(values.len() > 1);
+
+            // Between several settings, commas must separate only those.
+            let values = match first.len() {
+                1 => list_with(&values, conjunction),
+                _ => values.join(&format!(" {conjunction} ")),
+            };
+            parts.push(format!("{}{values}{}", setting.before, setting.after));
         }
-        Some(settings)
+
+        (differing <= 1).then(|| parts.join(", "))
     }
 }
 
@@ -329,6 +334,11 @@ fn last_key(axis: &SweepAxis) -> &str {
 fn words_before_value(name: &str) -> String {
     if ["n", "r", "w"].contains(&name) {
         return format!("{}=", name.to_uppercase());
+    }
+
+    // A place needs no word before it.
+    if name == "at" {
+        return String::new();
     }
 
     let mut words = name.split(['.', '_']).map(|word| match word {

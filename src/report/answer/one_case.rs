@@ -1,14 +1,15 @@
 //! The verdict on a single case, in words.
 
 use edgelag_core::case::{Figure, Period, Selection};
-use edgelag_experiment::{CaseVerdict, Finding, Profile, Status};
+use edgelag_experiment::{CaseVerdict, Finding, Incidents, Profile, Status};
 
-use super::names::quoted;
+use super::names::{place, quoted};
 use super::numbers::{AT_LEAST, amount};
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
 use super::wording::{
-    Wording, advice_and_reason, cause_of_staleness, exceeded_limit, goal_in_brackets,
+    LOSS_NOT_KNOWN, Wording, advice_and_reason, cause_of_staleness, exceeded_limit,
+    goal_in_brackets,
 };
 
 /// The line on latency names at most this many namespaces.
@@ -27,9 +28,11 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict) -> Vec<Statemen
             .map_or(profile, |index| &profile.namespaces[index]);
         lines.push(sentence(wording, subject, &about.finding));
     }
-    if findings.has_latency {
-        lines.extend(latency(wording, profile));
-    }
+    let further = [
+        latency(wording, profile),
+        cities_and_writes(wording, profile),
+    ];
+    lines.extend(further.into_iter().take(findings.spare_lines).flatten());
     if lines.is_empty() {
         lines.push("The run has no reads and no writes to report on.".to_owned());
     }
@@ -91,15 +94,13 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
         Some(name) => format!("in {}, ", quoted(name)),
         None => String::new(),
     };
-    let during = wording.when(&Figure::Stale.into());
+    let during = wording.when_taken(&[profile], &Figure::Stale.into());
     let during_all = format!("during {}, ", wording.incidents());
 
     let text = match finding {
         Finding::Trouble(figures) => wording.trouble(&[profile], figures),
         Finding::NoLostWrites => "no acknowledged write is lost.".to_owned(),
-        Finding::LossNotKnown => {
-            "writes may be lost: edgelag does not simulate this failover.".to_owned()
-        }
+        Finding::LossNotKnown => LOSS_NOT_KNOWN.to_owned(),
         Finding::NoFailures => format!("{during_all}no operation fails."),
         Finding::OnlyDelays => format!(
             "{during_all}no operation fails. Longest time without an answer: {}.",
@@ -119,6 +120,7 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
             let before = profile.value(Selection::of(Figure::Origin).in_period(Period::Before));
             let change = before.zip(profile.value(Figure::Origin));
             let change = change.map(|(from, to)| wording.change(Figure::Origin, from, to));
+            let during = wording.when_taken(&[profile], &Figure::Origin.into());
             format!("{during}{}.", change.unwrap_or_default())
         }
         Finding::Above(figure) => format!("{}.", wording.clause(&[profile], &(*figure).into())),
@@ -179,6 +181,53 @@ fn latency(wording: &Wording, profile: &Profile) -> Option<String> {
     Some(format!(
         "Half of the {operations} take {at_most}; 1 in 100 takes {slow} or more."
     ))
+}
+
+/// The cities in which reads are clearly worse than in all together, and the time of writes.
+fn cities_and_writes(wording: &Wording, profile: &Profile) -> Option<String> {
+    // Without reads, the line on latency is about writes.
+    profile.value(Figure::READ_P50)?;
+
+    let mut sentences = Vec::new();
+    sentences.extend(worst_cities(wording, profile));
+    if let Some(slow) = profile.value(Figure::WRITE_P99) {
+        // Writes that take no time are those of a scenario without a network.
+        let time = wording.value(&Figure::WRITE_P99.into(), slow);
+        if !time.starts_with('<') {
+            sentences.push(format!("Write p99: {time}."));
+        }
+    }
+
+    if sentences.is_empty() {
+        return None;
+    }
+    Some(sentences.join(" "))
+}
+
+fn worst_cities(wording: &Wording, profile: &Profile) -> Option<String> {
+    // Cities have figures only for the whole run, and the lines above are about the incidents.
+    if profile.incidents != Incidents::None {
+        return None;
+    }
+
+    let worst = |figure: Figure, label: &str| {
+        let value = wording.decision.worst_city(figure)?;
+        let city = place(value.location.as_deref()?);
+        let value = wording.value(&figure.into(), value);
+        Some(format!("{city} ({label}{value})"))
+    };
+    let has_stale_reads = profile.number(Figure::Stale) > Figure::Stale.floor();
+
+    let text = match (worst(Figure::READ_P99, "p99 "), worst(Figure::Stale, "")) {
+        (Some(slowest), Some(stalest)) => format!("Slowest city: {slowest}; stalest: {stalest}."),
+        (Some(slowest), None) if has_stale_reads => {
+            format!("Slowest city: {slowest}; stalest: no clear one.")
+        }
+        (Some(slowest), None) => format!("Slowest city: {slowest}."),
+        (None, Some(stalest)) => format!("Stalest city: {stalest}."),
+        (None, None) => return None,
+    };
+    Some(text)
 }
 
 fn latency_by_namespace(wording: &Wording, namespaces: &[Profile]) -> Option<String> {

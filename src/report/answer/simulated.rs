@@ -9,6 +9,7 @@ use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology;
+use edgelag_core::model::workload::ArrivalProcess;
 use edgelag_experiment::Verdict;
 use indexmap::IndexMap;
 use itertools::Itertools;
@@ -308,11 +309,33 @@ fn peaks(case: &Case) -> Vec<String> {
             Some(known) if peak.kind == IncidentKind::Peak => {
                 format!("{} times the traffic", number(known.factor))
             }
-            _ => "extra traffic".to_owned(),
+            _ if peak.kind == IncidentKind::FlashCrowd => {
+                format!("{} more reads/s", number(added_rate(case, peak)))
+            }
+            _ => format!("bursts of {} operations/s", number(added_rate(case, peak))),
         };
         format!("{size} {}", when(case, &peak.timing))
     });
     texts.unique().collect()
+}
+
+/// The operations per second at the height of a flash crowd or a burst, in all places together.
+fn added_rate(case: &Case, peak: &Incident) -> f64 {
+    let mut total = 0.0;
+    for population in clients(case) {
+        for stream in &population.streams {
+            let name = match &stream.crowd {
+                Some(crowd) => &crowd.name,
+                None => &population.name,
+            };
+            if let ArrivalProcess::Pulses { rate, .. } = stream.process
+                && *name == peak.name
+            {
+                total += rate;
+            }
+        }
+    }
+    total
 }
 
 fn fault_words(kind: &str, places: &str) -> String {

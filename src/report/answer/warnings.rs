@@ -4,9 +4,10 @@ use edgelag_core::case::Figure;
 use edgelag_experiment::{Caveat, MAX_NAMED};
 
 use super::choice::with_objective;
+use super::names::CaseKind;
 use super::numbers::horizon_option;
 use super::text::list;
-use super::wording::{Wording, exceeded_limit, label};
+use super::wording::{LOSS_NOT_KNOWN, Wording, exceeded_limit, label};
 
 /// The text that follows `Warning: `.
 pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
@@ -61,10 +62,7 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             let trouble = wording.trouble(&wording.profiles(cases), figures);
             format!("{}{trouble}", with(cases))
         }
-        Caveat::LossNotKnown(cases) => format!(
-            "{}writes may be lost: edgelag does not simulate this failover.",
-            with(cases)
-        ),
+        Caveat::LossNotKnown(cases) => format!("{}{LOSS_NOT_KNOWN}", with(cases)),
         Caveat::OwnWritesUntested => {
             "whether users see their own writes is untested. Set sessions.read_back.".to_owned()
         }
@@ -83,6 +81,10 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
         Caveat::NotAllowed(cases) => {
             let limit = exceeded_limit(&wording.decision.profiles[cases[0]]);
             match cases[..] {
+                // The name of a setting would only repeat its value, and the table marks its row.
+                [_] if wording.names.kind() == CaseKind::Setting => {
+                    format!("the system does not allow {limit}.")
+                }
                 [_] => format!("{} is not allowed: it has {limit}.", names(cases)),
                 _ => format!("{} are not allowed. The first has {limit}.", names(cases)),
             }

@@ -13,6 +13,10 @@ use super::names::{Names, place, quoted};
 use super::numbers::{horizon_option, limit, missing_text, range, value_text};
 use super::text::list;
 
+/// The sentence about a primary that is cut off or returns empty, without a capital.
+pub(super) const LOSS_NOT_KNOWN: &str =
+    "writes may be lost: edgelag does not simulate all effects of this fault.";
+
 /// A decision with the names of its cases.
 pub(super) struct Wording<'a> {
     pub(super) decision: &'a Decision,
@@ -80,6 +84,30 @@ impl<'a> Wording<'a> {
             .map_or_else(String::new, |period| format!("{period}, "))
     }
 
+    /// The same for the values of some cases. Of several incidents, it names the one they are from.
+    pub(super) fn when_taken(&self, profiles: &[&Profile], selection: &Selection) -> String {
+        let incidents = profiles.iter().map(|case| self.incident(case, selection));
+        match incidents.collect::<Option<Vec<_>>>() {
+            Some(names) if !names.is_empty() && names.iter().all_equal() => {
+                format!("during {}, ", quoted(names[0]))
+            }
+            _ => self.when(selection),
+        }
+    }
+
+    /// The incident in which a figure is worst, if there are several and it is not 0 in all.
+    fn incident<'p>(&self, profile: &'p Profile, selection: &Selection) -> Option<&'p str> {
+        let are_several = matches!(
+            self.decision.incidents,
+            Incidents::Faults | Incidents::Peaks | Incidents::FaultsAndPeaks
+        );
+        let value = profile.value(selection)?;
+        if !are_several || selection.period != Period::Usual || value.value() == 0.0 {
+            return None;
+        }
+        value.phase.as_ref()?.incident.as_deref()
+    }
+
     /// The name of a figure with its period, if that is not the whole run.
     pub(super) fn label_with_period(&self, selection: &Selection) -> String {
         match self.period(selection) {
@@ -127,7 +155,7 @@ impl<'a> Wording<'a> {
 
     /// The same as a clause, such as `during the fault, 11 % of reads fail`.
     pub(super) fn clause(&self, profiles: &[&Profile], selection: &Selection) -> String {
-        let when = self.when(selection);
+        let when = self.when_taken(profiles, selection);
         format!("{when}{}", self.clause_without_period(profiles, selection))
     }
 
@@ -174,17 +202,35 @@ impl<'a> Wording<'a> {
                 return format!("faults destroy {share} of the run's acknowledged writes.");
             }
             [figure] => self.clause(profiles, &figure.into()),
-            _ => format!(
-                "{}{} of reads and {} of writes fail",
-                self.when(&Figure::FailedReads.into()),
-                values(Figure::FailedReads),
-                values(Figure::FailedWrites)
-            ),
+            _ => self.failed_reads_and_writes(profiles),
         };
 
         let mut causes = profiles.iter().map(|case| cause_of_trouble(case, figures));
         let cause = causes.all_equal_value().unwrap_or_default();
         format!("{clause}.{cause}")
+    }
+
+    /// One clause if the same incident is the worst for reads and for writes, or else two.
+    fn failed_reads_and_writes(&self, profiles: &[&Profile]) -> String {
+        let reads = Selection::of(Figure::FailedReads);
+        let writes = Selection::of(Figure::FailedWrites);
+        let fail_apart = profiles.iter().any(|case| {
+            let incidents = self
+                .incident(case, &reads)
+                .zip(self.incident(case, &writes));
+            incidents.is_some_and(|(of_reads, of_writes)| of_reads != of_writes)
+        });
+        if fail_apart {
+            let of_reads = self.clause(profiles, &reads);
+            return format!("{of_reads}; {}", self.clause(profiles, &writes));
+        }
+
+        format!(
+            "{}{} of reads and {} of writes fail",
+            self.when_taken(profiles, &reads),
+            self.values(profiles, &reads),
+            self.values(profiles, &writes)
+        )
     }
 
     /// How a figure changes, such as `cost falls from 327 to 3.4 USD/month`.
@@ -330,7 +376,7 @@ fn failure_words(failure: Failure) -> &'static str {
         Failure::TimedOut => "timeouts",
         Failure::Throttled => "a rate limit",
         Failure::Conflict => "conflicts",
-        Failure::Unavailable => "a location is down",
+        Failure::Unavailable => "a failed location",
         Failure::Overloaded => "overload",
     }
 }
@@ -363,7 +409,7 @@ fn why_missing(missing: Missing, figure: Figure) -> String {
         Missing::NoPrice => "No price is known.".to_owned(),
         Missing::Untested(lack) => format!("This is untested: {}.", lack_words(lack, figure)),
         Missing::NoAnswers => "No operation was answered.".to_owned(),
-        Missing::NotKnown => "edgelag does not simulate what this failover loses.".to_owned(),
+        Missing::NotKnown => "edgelag does not simulate what this fault loses.".to_owned(),
     }
 }
 
