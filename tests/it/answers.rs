@@ -93,11 +93,9 @@ fn a_value_without_an_interval_does_not_tie_with_the_best() {
         "--minimise stale_for --horizon 130s",
         0,
     );
-    let first = &verdict(&answer)[0];
-    assert!(
-        first.starts_with("Least stale: CockroachDB, max staleness 0 s, but read p99 is "),
-        "{first}"
-    );
+    let lines = verdict(&answer);
+    assert_eq!(lines[0], "Least stale: CockroachDB, max staleness 0 s.");
+    assert!(lines[1].starts_with("But read p99 is "), "{lines:#?}");
 
     let rows = answer.tables[0].rows.iter();
     let names: Vec<String> = rows.map(TableRow::marked_name).collect();
@@ -216,7 +214,8 @@ fn the_closest_placement_is_judged_by_its_worst_city() {
         "{lines:#?}"
     );
     assert!(
-        lines[1].starts_with("Closest: Paris") && lines[1].contains(" ms in Sydney"),
+        lines[1].starts_with("Closest: Paris")
+            && lines[1].contains(" ms in the worst city, Sydney"),
         "{lines:#?}"
     );
 }

@@ -168,7 +168,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         .says_nothing();
     let output = ran.stdout();
     for line in [
-        "strict (0 %), but read p99 80 ms; worst weak (",
+        "strict (0 %), but read p99 80 ms\n",
         "Run:    4 trials of 22 s\n",
         "Report: results/q/report.html\n",
     ] {
@@ -302,7 +302,8 @@ fn the_manifest_lists_each_variant() {
         "{resolved}"
     );
     let again = Folder::empty().file("preset.toml", resolved);
-    again.edgelag("run preset.toml").run().exits(0);
+    // Its TTL is below the minimum of the service.
+    again.edgelag("run preset.toml").run().exits(1);
     let rows = |text: String, begin: &str| -> Vec<String> {
         let rows = text
             .lines()

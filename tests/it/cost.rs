@@ -340,7 +340,7 @@ fn costs_are_reported_and_compared() {
         .run()
         .exits(0)
         .sentences();
-    assert!(told.contains(" USD/month); worst =as it is ("), "{told}");
+    assert!(told.contains("=as it is (0.01 %), but cost "), "{told}");
     let names = folder.names("out");
     assert!(names.contains(&"cost.svg".to_owned()), "{names:?}");
     let rows = folder.text("out/comparison.csv");

@@ -79,7 +79,8 @@ fn failures_come_before_stale_reads() {
 
     let first = text.lines().nth(1).unwrap();
     assert!(
-        first.starts_with("  Fewest failed writes:") && text.contains("worst primary ("),
+        first.starts_with("  Fewest failed writes:")
+            && text.contains("primary (0 %), but failed writes "),
         "{text}"
     );
     assert_text(text, stored("terminal/two_variants"));

@@ -536,8 +536,9 @@ fn the_first_signal_ends_every_kind_of_prediction() {
             let command = folder.edgelag(&format!("validate s.toml {files} --threads 1"));
             command.set("horizon=1000000s").cpu_limit(20)
         };
-        interrupted(validate, "-INT", "interrupted; nothing was compared")
-            .exits(130)
+        // Jobs in the background of a shell would ignore an early `-INT`, instead of ending.
+        interrupted(validate, "-TERM", "interrupted; nothing was compared")
+            .exits(143)
             .prints_nothing();
     }
 }

@@ -424,7 +424,8 @@ pub(super) fn advice(namespace: &Namespace, cause: Cause) -> Vec<String> {
     let mut advice = vec![
         "After a put or a delete, use what you have just written instead of reading it again."
             .to_owned(),
-        "Keep sessions and other data that must be current in a strongly consistent store."
+        "Keep sessions and other data that must be current in a strongly consistent store, such \
+         as a Durable Object."
             .to_owned(),
         about_keys.to_owned(),
     ];
