@@ -94,11 +94,21 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
 
 fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
     let none = wording.names.none();
-    let Some(Miss { cases, goal }) = closest else {
+    let Some(miss @ Miss { cases, goal }) = closest else {
         return vec![format!("{none} is allowed.")];
     };
 
     let names = wording.names.group(cases, "or");
+    if goal.is_default && wording.stated_goals() > 0 {
+        return vec![
+            format!(
+                "{none} meets {} without saturating servers.",
+                wording.the_goals()
+            ),
+            format!("With {names}, {}.", reason(wording, miss)),
+        ];
+    }
+
     let value = wording.labelled(&wording.profiles(cases), &goal.selection);
     vec![
         format!("{none} meets {}.", wording.the_goals()),

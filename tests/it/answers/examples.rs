@@ -107,7 +107,7 @@ fn one_setting_with_a_fault() {
         "one_setting_with_a_fault",
         MODELS,
         "peak-region-down.toml --trials 2",
-        0,
+        1,
     );
 }
 
