@@ -5,7 +5,7 @@ use edgelag_core::case::{Figure, Objective};
 
 use super::checks::{Check, Status};
 use super::choice::{figures_with_goals, with_status};
-use super::figures::Missing;
+use super::figures::{FigureValue, Missing};
 use super::profile::Profile;
 use super::ranking::Ranking;
 use super::verdict::Verdict;
@@ -13,6 +13,9 @@ use super::verdict::Verdict;
 /// The share of its limit from which a maximum is near it. Three timers of 30 s in a row delay a
 /// write by up to 90 s, of which ten trials see about this share.
 const NEAR_LIMIT: f64 = 0.8;
+
+/// A case is expensive if it costs more than this many times the median of all.
+const EXPENSIVE_RATIO: f64 = 10.0;
 
 /// The figures that are worth a warning, in groups that share a sentence.
 const TROUBLES: [&[Figure]; 5] = [
@@ -54,7 +57,7 @@ pub enum Caveat {
     /// In these cases, users who wait during a fault start no further operations. Few operations
     /// then fail, although the users are not served.
     UsersWait(Vec<usize>),
-    /// The worst cases in losses, failures, saturation or stale lists.
+    /// The worst cases in losses, failures, saturation or stale lists, or expensive winners.
     Trouble {
         /// Cases that are close to one another.
         cases: Vec<usize>,
@@ -88,6 +91,9 @@ pub(super) fn caveats(
     caveats.extend(still_filling(profiles, chosen));
     caveats.extend(waiting_users(profiles));
     caveats.extend(troubles(profiles, verdict, &with_goals));
+    if !with_goals.contains(&Figure::Cost) {
+        caveats.extend(expensive_winners(profiles, verdict));
+    }
 
     // The verdict on a goal says itself what is not known about it.
     if !with_goals.contains(&Figure::LostWrites) {
@@ -111,6 +117,24 @@ pub(super) fn caveats(
 
 fn unless_empty(cases: Vec<usize>) -> Option<Vec<usize>> {
     if cases.is_empty() { None } else { Some(cases) }
+}
+
+/// Winners that tie share one drawback, which leaves out a bill that only one of them has.
+fn expensive_winners(profiles: &[Profile], verdict: &Verdict) -> Option<Caveat> {
+    let known = profiles.iter().filter_map(|case| case.value(Figure::Cost));
+    let mut costs: Vec<f64> = known.map(FigureValue::value).collect();
+    costs.sort_by(f64::total_cmp);
+    let median = *costs.get(costs.len().saturating_sub(1) / 2)?;
+
+    let mut cases = verdict.winners();
+    cases.retain(|&case| {
+        profiles[case].number(Figure::Cost) > EXPENSIVE_RATIO * median
+            && !verdict.states(profiles, case, Figure::Cost)
+    });
+    Some(Caveat::Trouble {
+        cases: unless_empty(cases)?,
+        figures: vec![Figure::Cost],
+    })
 }
 
 fn waiting_users(profiles: &[Profile]) -> Option<Caveat> {

@@ -25,6 +25,8 @@ pub enum Choice {
     NoneMeets {
         /// The allowed cases that exceed their limits least.
         closest: Option<Miss>,
+        /// The gravest figure without a goal in which these do badly: the reader may settle for them.
+        drawback: Option<Figure>,
     },
     /// The objective is the highest load.
     HighestLoad {
@@ -171,6 +173,17 @@ impl<'a> Standing<'a> {
             .or_else(|| closest(self.profiles, &self.misses))
     }
 
+    fn none_meets(&self) -> Choice {
+        let closest = self.rejected();
+        let settled = figures_with_goals(self.profiles);
+        Choice::NoneMeets {
+            drawback: closest
+                .as_ref()
+                .and_then(|miss| drawback(self.profiles, &miss.cases, &settled)),
+            closest,
+        }
+    }
+
     /// The verdict if some cases meet the goals, and no undecided one would be better.
     fn among_meeting(self, objective: Option<&Objective>) -> Choice {
         let profiles = self.profiles;
@@ -219,9 +232,7 @@ impl Choice {
         }
 
         if standing.meeting.is_empty() {
-            return Choice::NoneMeets {
-                closest: standing.rejected(),
-            };
+            return standing.none_meets();
         }
         standing.among_meeting(objective)
     }
@@ -239,7 +250,7 @@ impl Choice {
     pub(super) fn miss(&self) -> Option<&Miss> {
         match self {
             Choice::Undecided { .. } => None,
-            Choice::NoneMeets { closest } => closest.as_ref(),
+            Choice::NoneMeets { closest, .. } => closest.as_ref(),
             Choice::HighestLoad { first_miss, .. } => first_miss.as_ref(),
             Choice::Only(pick) | Choice::Best(pick) => pick.rejected.as_ref(),
             Choice::Several { rejected, .. } => rejected.as_ref(),
@@ -256,6 +267,10 @@ impl Choice {
                 chosen, drawback, ..
             } => *drawback == Some(figure) && chosen.contains(&case),
             Choice::Several { drawbacks, .. } => drawbacks.contains(&Drawback { case, figure }),
+            Choice::NoneMeets {
+                closest: Some(closest),
+                drawback,
+            } => *drawback == Some(figure) && closest.cases.contains(&case),
             _ => false,
         }
     }

@@ -368,6 +368,24 @@ fn a_doubt_about_the_default_goal_leaves_the_proven_case() {
 }
 
 #[test]
+fn an_expensive_winner_does_not_hide_in_a_tie() {
+    let store = |p99, cost| case().with(Figure::READ_P99, p99).with(Figure::Cost, cost);
+    let stale = |profile: Profile| profile.with(Figure::Stale, 0.2);
+    let cases = vec![
+        stale(store(0.01, 157_000.0)),
+        stale(store(0.01, 60.0)),
+        stale(store(0.2, 30.0)),
+        store(0.2, 70.0).with(Figure::Stale, 0.0),
+    ];
+
+    let expensive = Caveat::Trouble {
+        cases: vec![0],
+        figures: vec![Figure::Cost],
+    };
+    assert_eq!(Decision::about(cases, None, false).caveats, [expensive]);
+}
+
+#[test]
 fn a_load_under_which_servers_collapse_is_a_higher_one() {
     let loaded = |milliseconds, offered_load, answered| Profile {
         offered_load,
@@ -392,7 +410,10 @@ fn if_none_meets_the_goal_the_closest_allowed_case_is_named() {
     let closest = Some(miss(1));
     assert_eq!(
         decision.verdict,
-        Verdict::Choice(Choice::NoneMeets { closest })
+        Verdict::Choice(Choice::NoneMeets {
+            closest,
+            drawback: None
+        })
     );
     assert_eq!(decision.outcome, Some(Status::Misses));
     assert_eq!(decision.caveats, [Caveat::NotAllowed(vec![2])]);

@@ -104,6 +104,18 @@ impl Verdict {
         }
     }
 
+    /// The cases that are chosen, or the best in some figure, in ascending order.
+    pub(super) fn winners(&self) -> Vec<usize> {
+        let Verdict::Differences(all) = self else {
+            return self.chosen().to_vec();
+        };
+
+        let mut cases: Vec<usize> = all.iter().flat_map(|line| &line.best).copied().collect();
+        cases.sort_unstable();
+        cases.dedup();
+        cases
+    }
+
     /// The groups of cases that the verdict names or counts.
     pub(super) fn groups(&self) -> Vec<&[usize]> {
         match self {

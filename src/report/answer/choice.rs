@@ -15,7 +15,14 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             candidates,
             favourite,
         } => undecided(wording, candidates, *favourite),
-        Choice::NoneMeets { closest } => none_meets(wording, closest.as_ref()),
+        Choice::NoneMeets { closest, drawback } => {
+            let mut lines = none_meets(wording, closest.as_ref());
+            if let (Some(closest), Some(figure)) = (closest, *drawback) {
+                let clause = drawback_clause(wording, &closest.cases, figure);
+                lines.push(format!("Besides, {clause}."));
+            }
+            lines
+        }
         Choice::HighestLoad {
             chosen,
             drawback,
