@@ -246,3 +246,28 @@ fn spread_peaks(case: &mut Case, horizon: Time) {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// By hand: the last minute has 3e9 operations, and the rest of the hour only 177,000.
+    #[test]
+    fn a_short_trial_has_its_share_of_a_late_peak() {
+        let text = "horizon = '1h'\n\
+                    namespace.kv = { keys.count = 9, replicas = ['IAD'], replication.single = {} }\n\
+                    client.users = { at = 'IAD', namespace = 'kv', arrivals.poisson = '50/s' }\n\
+                    peak.sale = { at = '59min', for = '1min', factor = 1e6 }\n\
+                    trials = 4";
+        let no_files = |_: &str| Err(String::new());
+        let scenario = edgelag_scenario::load("s.toml", text.as_bytes(), &[], &no_files).unwrap();
+
+        let short = shortened(&scenario.cases[0], 0.001);
+        let streams = short.populations.iter().flat_map(|users| &users.streams);
+        let rate: f64 = streams
+            .map(|stream| stream.process.per_second(short.horizon))
+            .sum();
+        let operations = rate * short.horizon.as_secs_f64();
+        assert!((2.9e6..3.1e6).contains(&operations), "{operations}");
+    }
+}

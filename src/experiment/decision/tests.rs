@@ -292,7 +292,7 @@ fn a_rejected_case_gets_no_warning_while_another_can_be_chosen() {
     };
 
     assert!(!caveats(judged(50.0)).contains(&trouble));
-    assert!(caveats(judged(200.0)).contains(&trouble));
+    assert!(caveats(judged(120.0)).contains(&trouble));
 }
 
 #[test]
@@ -338,13 +338,13 @@ fn what_is_not_allowed_is_no_trend_and_no_success() {
 
 #[test]
 fn a_goal_for_one_namespace_hides_no_other() {
-    let store = |cost| {
-        let mut profile = priced(50.0, cost).with(Figure::Stale, 0.58);
+    let store = |cost, stale| {
+        let mut profile = priced(50.0, cost).with(Figure::Stale, stale);
         let selection = Selection::of(Figure::Stale).in_namespace("sessions");
         profile.assessment.checks[0].goal.selection = selection;
         profile
     };
-    let decision = optimising(vec![store(10.0), store(20.0)], Figure::Cost);
+    let decision = optimising(vec![store(10.0, 0.58), store(20.0, 0.3)], Figure::Cost);
 
     assert!(
         decision
@@ -478,7 +478,8 @@ fn the_fastest_case_says_once_that_its_old_values_last_long() {
         let Verdict::Differences(all) = Decision::about(cases, None, false).verdict else {
             panic!("cases without goals are compared");
         };
-        let drawbacks = all.iter().filter_map(|line| line.drawback);
+        let of_fastest = all.iter().filter(|line| line.best == [0]);
+        let drawbacks = of_fastest.filter_map(|line| line.drawback);
         drawbacks.collect::<Vec<_>>()
     };
 
