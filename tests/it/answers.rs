@@ -231,7 +231,7 @@ fn lost_writes_come_first() {
     ));
 
     assert!(
-        lines[0].ends_with(" % of the run's acknowledged writes."),
+        lines[0].contains(" % of the run's acknowledged writes: "),
         "{lines:#?}"
     );
     assert!(

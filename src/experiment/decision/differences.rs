@@ -73,8 +73,8 @@ pub struct Trend {
     pub first: usize,
     /// The last such case.
     pub last: usize,
-    /// The last case up to which the figure stays where it began; `first` if it changes at once.
-    pub level_until: usize,
+    /// The neighbouring cases between which most of the change happens, if it is that uneven.
+    pub main_step: Option<(usize, usize)>,
 }
 
 /// The figures that differ between the first and the last allowed case, and lie between them in all
@@ -93,18 +93,32 @@ pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Trend> {
             continue;
         }
 
-        let ranking = Ranking::by(figure);
-        let is_level = |&case: &usize| ranking.are_level(&profiles[case], &profiles[first]);
-        let level_until = allowed.iter().copied().take_while(is_level).last();
         trends.push(Trend {
             figure,
             first,
             last,
-            level_until: level_until.unwrap_or(first),
+            main_step: main_step(profiles, &allowed, figure),
         });
     }
     trends.truncate(MAX_TRENDS);
     trends
+}
+
+/// Only the ends would let a reader expect an even slope. Three cases are too few to speak of one.
+fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<(usize, usize)> {
+    let &[first, _, _, .., last] = cases else {
+        return None;
+    };
+    let change = |from: usize, to: usize| {
+        let (from, to) = profiles[from]
+            .value(figure)
+            .zip(profiles[to].value(figure))?;
+        Some(to.value() - from.value())
+    };
+
+    let whole = change(first, last)?;
+    let mut steps = cases.array_windows().map(|&[from, to]| (from, to));
+    steps.find(|&(from, to)| change(from, to).is_some_and(|step| step / whole > 0.5))
 }
 
 /// Whether one of the cases is clearly better, or clearly worse, than both the first and the last.

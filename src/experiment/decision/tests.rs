@@ -258,24 +258,24 @@ fn a_load_that_is_not_proven_is_not_the_highest_safe_one() {
 }
 
 #[test]
-fn a_trend_says_where_it_begins_and_has_no_turn() {
+fn a_trend_says_where_it_is_steep_and_has_no_turn() {
     let verdict = |seconds: &[f64]| {
         let cases = seconds
             .iter()
             .map(|&p99| case().with(Figure::READ_P99, p99));
         Decision::about(cases.collect(), None, true).verdict
     };
-    let trend = |level_until, last| {
+    let trend = |main_step, last| {
         Verdict::Trends(vec![Trend {
             figure: Figure::READ_P99,
             first: 0,
             last,
-            level_until,
+            main_step,
         }])
     };
 
-    assert_eq!(verdict(&[0.16, 0.1, 0.01]), trend(0, 2));
-    assert_eq!(verdict(&[0.16, 0.16, 0.161, 0.01]), trend(2, 3));
+    assert_eq!(verdict(&[0.16, 0.11, 0.06, 0.01]), trend(None, 3));
+    assert_eq!(verdict(&[0.16, 0.16, 0.161, 0.01]), trend(Some((2, 3)), 3));
     assert!(matches!(
         verdict(&[0.16, 0.5, 0.01]),
         Verdict::Differences(_)

@@ -1,6 +1,6 @@
 //! The verdict on several cases with goals or an objective, in words.
 
-use edgelag_core::case::{Figure, Objective, Unit};
+use edgelag_core::case::{Cities, Figure, Objective, Unit};
 use edgelag_experiment::{Choice, Drawback, MAX_NAMED, Miss, Pick, Status};
 use unicode_width::UnicodeWidthStr;
 
@@ -117,10 +117,26 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
     }
 
     let value = wording.labelled(&wording.profiles(cases), &goal.selection);
-    vec![
+    let mut lines = vec![
         format!("{none} meets {}.", wording.the_goals()),
         format!("Closest: {names}, with {value} {}.", goal_in_brackets(goal)),
-    ]
+    ];
+
+    // The name of a city suggests a remedy, which the other cases may already have tried.
+    let decision = wording.decision;
+    let is_only_goal = decision.goals.len() == 1
+        && !decision
+            .profiles
+            .iter()
+            .any(|case| case.assessment.is_forbidden());
+    if is_only_goal
+        && goal.selection.cities == Cities::Each
+        && cases.len() < decision.profiles.len()
+    {
+        let others = wording.names.noun();
+        lines.push(format!("Every other {others} is worse for some city."));
+    }
+    lines
 }
 
 fn highest_load(wording: &Wording, chosen: &[usize]) -> String {

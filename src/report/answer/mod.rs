@@ -110,7 +110,7 @@ impl Answer {
             .collect();
 
         let mut verdict = Vec::from_iter(run.partial_notice().map(Statement::Sentence));
-        verdict.extend(verdict_in_words(&wording));
+        verdict.extend(verdict_in_words(&wording, &cases));
         let caveats = decision.caveats.iter();
         let warnings = caveats.map(|caveat| warnings::warning(&wording, caveat));
 
@@ -132,13 +132,13 @@ impl Answer {
     }
 }
 
-fn verdict_in_words(wording: &Wording) -> Vec<Statement> {
+fn verdict_in_words(wording: &Wording, cases: &[&Case]) -> Vec<Statement> {
     match &wording.decision.verdict {
         Verdict::NoResults => {
             let text = "No results: no operation started between warm-up and horizon.";
             vec![Statement::Sentence(text.to_owned())]
         }
-        Verdict::OneCase(findings) => one_case::verdict(wording, findings),
+        Verdict::OneCase(findings) => one_case::verdict(wording, findings, cases[0]),
         Verdict::Trends(all) => several_cases::trends(wording, all),
         Verdict::Differences(all) => several_cases::differences(wording, all),
         Verdict::Choice(choice) => choice::verdict(wording, choice),

@@ -146,7 +146,8 @@ impl Names {
         }
     }
 
-    fn noun(&self) -> &'static str {
+    /// What a case is, such as `system`.
+    pub(super) fn noun(&self) -> &'static str {
         match self.kind {
             CaseKind::System => "system",
             CaseKind::Variant => "variant",

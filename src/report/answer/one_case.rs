@@ -1,10 +1,11 @@
 //! The verdict on a single case, in words.
 
-use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_core::case::{Case, Figure, Period, Selection};
 use edgelag_experiment::{CaseVerdict, Finding, Incidents, Profile, Status};
 
 use super::names::{place, quoted};
 use super::numbers::{AT_LEAST, amount};
+use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
 use super::wording::{
@@ -15,7 +16,7 @@ use super::wording::{
 /// The line on latency names at most this many namespaces.
 const MAX_NAMESPACES: usize = 4;
 
-pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict) -> Vec<Statement> {
+pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) -> Vec<Statement> {
     let profile = &wording.decision.profiles[0];
     let mut lines = match findings.status {
         Some(status) => judgement(wording, profile, status),
@@ -26,7 +27,16 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict) -> Vec<Statemen
         let subject = about
             .namespace
             .map_or(profile, |index| &profile.namespaces[index]);
-        lines.push(sentence(wording, subject, &about.finding));
+        let line = sentence(wording, subject, &about.finding);
+
+        // A loss comes from all faults together, and says nothing without them.
+        let is_loss = about.finding == Finding::Trouble(vec![Figure::LostWrites]);
+        if is_loss && subject.incidents.has_faults() && !subject.loses_to_clocks {
+            let faults = faults_in_words(&[case]);
+            lines.push(format!("{}: {faults}.", line.trim_end_matches('.')));
+        } else {
+            lines.push(line);
+        }
     }
     let further = [
         latency(wording, profile),

@@ -19,7 +19,7 @@ pub(super) fn trends(wording: &Wording, trends: &[Trend]) -> Vec<Statement> {
         figure,
         first,
         last,
-        level_until,
+        main_step,
     } in trends
     {
         let values = profiles[first]
@@ -40,14 +40,19 @@ pub(super) fn trends(wording: &Wording, trends: &[Trend]) -> Vec<Statement> {
         let change = wording.change(figure, from, to);
         let period = wording.period(&figure.into());
         let period = period.map_or_else(String::new, |period| format!(" {period}"));
-        let start = if level_until == first {
-            String::new()
-        } else {
-            format!(", but only beyond {}", names.called(level_until))
+        let step = match main_step {
+            Some((from, to)) => {
+                format!(
+                    ", mostly between {} and {}",
+                    names.called(from),
+                    names.after_another(to)
+                )
+            }
+            None => String::new(),
         };
 
         lines.push(Statement::capitalised(&format!(
-            "{lead}{change}{period}{start}."
+            "{lead}{change}{period}{step}."
         )));
     }
     lines

@@ -72,7 +72,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
         }
     }
 
-    facts.push(Fact::new("Fault", in_all_cases(cases, faults)));
+    facts.push(Fact::new("Fault", faults_in_words(cases)));
     facts.push(Fact::new("Peak", in_all_cases(cases, peaks)));
     facts.push(Fact::new("Cost", unpriced_traffic(wording, cases)));
     facts.push(Fact::new("Run", trials(wording, cases)));
@@ -254,6 +254,11 @@ fn caches(namespace: &Namespace) -> Vec<String> {
         parts.extend(ttl.map(|ttl| format!("{tier} TTL {}", exact_time(ttl.as_secs_f64()))));
     }
     parts
+}
+
+/// The faults with their places and times; empty without any.
+pub(super) fn faults_in_words(cases: &[&Case]) -> String {
+    in_all_cases(cases, faults)
 }
 
 /// The incidents that all cases have, and a remark if some have others.
