@@ -104,7 +104,7 @@ impl<'a> Standing<'a> {
         let ranking = objective.map(Ranking::by_objective);
         let meeting = with_status(profiles, Status::Meets);
         let best = match &ranking {
-            Some(ranking) => ranking.best(profiles, &meeting),
+            Some(ranking) => ranking.chosen(profiles, &meeting),
             None => Vec::new(),
         };
         let mut misses = with_status(profiles, Status::Misses);

@@ -75,6 +75,16 @@ impl Ranking {
         entries.iter().map(|entry| entry.case).collect()
     }
 
+    /// The same for a choice. It has no use for cases that are near the best, if the trials show,
+    /// one by one, that they are worse.
+    pub(super) fn chosen(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
+        let mut entries = self.entries(profiles, &self.best(profiles, among));
+        if let Some(finalist) = self.finalist(&entries) {
+            entries.retain(|entry| !self.loses_in_pairs(entry.value, finalist));
+        }
+        entries.iter().map(|entry| entry.case).collect()
+    }
+
     /// Of the cases `among`, the worst one and all that are close to it.
     pub(super) fn worst(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
         let entries = self.entries(profiles, among);
@@ -176,6 +186,16 @@ impl Ranking {
             && !self.read_alike(&rival, value)
             && !are_within_tied_ratio(&rival, value)
             && differ_in_pairs(&rival, value)
+    }
+
+    /// Whether `value` is visibly worse than `finalist` in the trials that both have.
+    fn loses_in_pairs(&self, value: &FigureValue, finalist: &FigureValue) -> bool {
+        let of_same_trials = finalist.of_first_trials(value.variation.deviations.len());
+        let rival = of_same_trials.as_ref().unwrap_or(finalist);
+
+        self.compare_values(rival, value).is_lt()
+            && !self.read_alike(finalist, value)
+            && differ_in_pairs(rival, value)
     }
 
     fn read_alike(&self, a: &FigureValue, b: &FigureValue) -> bool {

@@ -121,7 +121,9 @@ impl Answer {
 
         Answer {
             verdict,
-            warnings: warnings.collect(),
+            warnings: warnings
+                .chain(simulated::unequal_prices(&wording, &cases))
+                .collect(),
             symbols: symbols(&tables.blocks, &tables.remarks),
             tables: tables.blocks,
             remarks: tables.remarks,

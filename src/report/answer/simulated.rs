@@ -435,6 +435,31 @@ fn unpriced_traffic(wording: &Wording, cases: &[&Case]) -> String {
     }
 }
 
+/// A warning if the cheapest cases lack a part of the bill that others have.
+pub(super) fn unequal_prices(wording: &Wording, cases: &[&Case]) -> Option<String> {
+    let decision = wording.decision;
+    let mut cheapest = match &decision.verdict {
+        Verdict::Differences(all) => all
+            .iter()
+            .find(|line| line.figure == Figure::Cost)?
+            .best
+            .clone(),
+        verdict if decision.objective.as_ref()?.selection.figure == Figure::Cost => {
+            verdict.chosen().to_vec()
+        }
+        _ => return None,
+    };
+
+    let is_complete = |case: usize| cases[case].namespaces.iter().all(has_price_of_traffic);
+    cheapest.retain(|&case| !is_complete(case));
+    if cheapest.is_empty() || !(0..cases.len()).any(is_complete) {
+        return None;
+    }
+
+    let names = wording.names.group(&cheapest, "and");
+    Some(format!("the price of {names} leaves out traffic to users."))
+}
+
 fn has_price_of_traffic(namespace: &Namespace) -> bool {
     let mut parts = namespace.price.iter().flat_map(|price| &price.parts);
     parts.any(|(item, _)| matches!(item, CostItem::Egress | CostItem::OriginBytes))
