@@ -17,8 +17,8 @@ mod validation;
 pub mod why;
 
 pub use curves::{
-    CausePoint, CurvePoint, Curves, SpreadPoint, TimelineMetric, TimelinePoint, VisibilityPoint,
-    curves,
+    CausePoint, CurvePoint, Curves, LatencyClass, SpreadPoint, TimelineMetric, TimelinePoint,
+    VisibilityPoint, curves,
 };
 pub use decision::assessment::Assessment;
 pub use decision::caveats::Caveat;
@@ -26,7 +26,7 @@ pub use decision::checks::{Check, Doubt, Status};
 pub use decision::choice::{Choice, Drawback, MAX_NAMED, Miss, Pick};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
-pub use decision::differences::{Extremes, Trend};
+pub use decision::differences::{Extremes, Trend, is_clearly_worse, unbeaten};
 pub use decision::figures::{FigureValue, Figures, Lack, Missing};
 pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
 pub use decision::precision::is_precise;

@@ -20,7 +20,7 @@ pub use answer::{
 };
 pub use bundle::Bundle;
 pub use bundle::manifest::manifest_json;
-pub use charts::drawn::HAS_PNG;
+pub use charts::{Chart, HAS_PNG, Tone};
 pub use contents::{Report, ResultFile};
 pub use files::columns::{Column, TABLES, TableFile};
 pub use files::history::{HistoryColumns, WriteEnd, write_history};
@@ -39,6 +39,11 @@ pub use verification::Verification;
 pub fn is_result(name: &str) -> bool {
     name == PAGE
         || TABLES.iter().any(|table| table.name == name)
-        || charts::is_chart(name)
+        || is_chart(name)
         || why::is_ours(name)
+}
+
+fn is_chart(file: &str) -> bool {
+    let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"));
+    name.is_some_and(|name| answer::illustration::CHART_NAMES.contains(&name))
 }

@@ -38,7 +38,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
     }
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
     Left {
-        files: bundle.report().files(false).0,
+        files: bundle.report().tables(),
         manifest,
         events,
     }

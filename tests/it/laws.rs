@@ -23,8 +23,7 @@ fn files(sample: &Sample, threads: usize) -> Vec<(String, Vec<u8>)> {
     let outcomes = sample.run(threads);
     Bundle::new(sample.scenario(), &experiment::Results::of(&outcomes))
         .report()
-        .files(false)
-        .0
+        .tables()
 }
 
 #[track_caller]

@@ -339,7 +339,7 @@ fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
     let outcomes = sample.run(1);
     let results = Results::of(&outcomes);
     let report = Bundle::new(sample.scenario(), &results).report();
-    let (mut files, _) = report.files(false);
+    let mut files = report.tables();
     files.retain(|(name, _)| {
         has_extension(name, "csv") && name != "faults.csv" && name != "recovery.csv"
     });

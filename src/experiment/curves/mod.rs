@@ -4,6 +4,7 @@
 mod causes;
 mod grid;
 mod latency;
+mod latency_classes;
 mod propagation;
 mod staleness;
 mod timeline;
@@ -16,6 +17,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
+pub use latency_classes::LatencyClass;
 use propagation::Propagation;
 
 /// The curves of one namespace of one case.
@@ -29,6 +31,8 @@ pub struct Curves {
     pub location: Option<String>,
     /// By operation: the latency in seconds (`estimate`) at a quantile (`at`).
     pub latency: Vec<(OpKind, Vec<CurvePoint>)>,
+    /// The shares of reads and writes in a few classes of latency; empty for single locations.
+    pub latency_classes: Vec<LatencyClass>,
     /// The share of reads that are overdue by at most `at` seconds.
     pub overdue: Vec<CurvePoint>,
     /// The share of reads that are at most `at` versions behind.
@@ -226,6 +230,7 @@ impl<'a> CurveSource<'a> {
             namespace: namespace.name.clone(),
             location: None,
             latency: latency::everywhere(&totals, case.pooling()),
+            latency_classes: latency_classes::classes(&totals, sample),
             overdue: staleness::overdue_everywhere(tallies, sample),
             behind: staleness::behind_everywhere(&totals, sample),
             visibility: visibility::everywhere(namespace, tallies, sample),
@@ -249,6 +254,7 @@ impl<'a> CurveSource<'a> {
             namespace: namespace.name.clone(),
             location: Some(case.locations[location].name.clone()),
             latency: latency::of_location(&tallies, case.pooling()),
+            latency_classes: Vec::new(),
             overdue: staleness::overdue_of_location(&tallies, &sample),
             behind: staleness::behind_of_location(&tallies, &sample),
             visibility: visibility::of_location(namespace, &tallies, &sample),

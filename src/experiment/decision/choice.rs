@@ -247,7 +247,7 @@ impl Choice {
     }
 
     /// The miss that the verdict names.
-    pub(super) fn miss(&self) -> Option<&Miss> {
+    pub fn miss(&self) -> Option<&Miss> {
         match self {
             Choice::Undecided { .. } => None,
             Choice::NoneMeets { closest, .. } => closest.as_ref(),

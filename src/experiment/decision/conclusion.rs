@@ -20,6 +20,8 @@ pub struct Decision {
     pub goals: Vec<Goal>,
     /// What to optimise; `None` without an objective, or with a single case.
     pub objective: Option<Objective>,
+    /// Whether the cases are the values of one number, such as a TTL.
+    pub is_ordered: bool,
     /// What the figures "during" refer to.
     pub incidents: Incidents,
     /// Whether each of these figures is that of the worst of several incidents. Otherwise it covers
@@ -88,6 +90,7 @@ impl Decision {
             profiles,
             goals,
             objective,
+            is_ordered,
             verdict,
         }
     }

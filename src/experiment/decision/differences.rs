@@ -1,6 +1,6 @@
 //! How several cases differ, if the user has stated no goals.
 
-use edgelag_core::case::Figure;
+use edgelag_core::case::{Figure, Selection};
 
 use super::checks::Status;
 use super::figures::FigureValue;
@@ -271,4 +271,27 @@ fn differing(profiles: &[Profile], among: &[usize], subjects: &[Subject]) -> Vec
         .iter()
         .filter_map(|subject| subject.iter().copied().find(differs))
         .collect()
+}
+
+/// Whether `a` is worse than `b` by enough to say so, and not by chance.
+pub fn is_clearly_worse(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
+    Ranking::by(figure).is_worse(a, b)
+}
+
+/// Those of the cases that no other beats in one of two figures without being behind in the other.
+/// The time grows with the square of their number.
+pub fn unbeaten(profiles: &[Profile], cases: &[usize], figures: [&Selection; 2]) -> Vec<usize> {
+    let rankings = figures.map(|selection| Ranking::by(selection.clone()));
+    let leads = |a: usize, b: usize| {
+        let mut rankings = rankings.iter();
+        rankings.any(|ranking| ranking.is_ahead(&profiles[a], &profiles[b]))
+    };
+
+    let mut unbeaten = cases.to_vec();
+    unbeaten.retain(|&case| {
+        !cases
+            .iter()
+            .any(|&other| leads(other, case) && !leads(case, other))
+    });
+    unbeaten
 }

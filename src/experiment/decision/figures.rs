@@ -125,6 +125,21 @@ impl FigureValue {
         self.value() + self.unseen
     }
 
+    /// Whether the intervals of two values, or the values themselves if they have none, have a
+    /// point in common.
+    pub fn overlaps(&self, other: &FigureValue) -> bool {
+        let (low, high) = self.range();
+        let (other_low, other_high) = other.range();
+        low <= other_high && other_low <= high
+    }
+
+    /// The interval, or the value alone if it has none.
+    pub(super) fn range(&self) -> (f64, f64) {
+        self.estimate
+            .interval
+            .unwrap_or((self.value(), self.value()))
+    }
+
     /// A copy of the estimate with its variation, as the functions of `stats` take it.
     pub fn sampled(&self) -> SampledEstimate {
         SampledEstimate {

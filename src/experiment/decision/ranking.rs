@@ -216,9 +216,7 @@ impl Ranking {
             return true;
         }
 
-        let (a_low, a_high) = range(a);
-        let (b_low, b_high) = range(b);
-        a_low > b_high || b_low > a_high
+        !a.overlaps(b)
     }
 
     fn is_far_worse(&self, a: &FigureValue, b: &FigureValue) -> bool {
@@ -275,7 +273,7 @@ impl Ranking {
     /// The value whose interval has the best bad end.
     fn surest<'a>(&self, entries: &[Entry<'a>]) -> Option<&'a FigureValue> {
         let bad_end = |value: &FigureValue| {
-            let (low, high) = range(value);
+            let (low, high) = value.range();
             self.turned(low).max(self.turned(high))
         };
         let values = entries.iter().map(|entry| entry.value);
@@ -285,12 +283,6 @@ impl Ranking {
 
 fn are_within_tied_ratio(a: &FigureValue, b: &FigureValue) -> bool {
     a.value().max(b.value()) <= TIED_RATIO * a.value().min(b.value())
-}
-
-/// The interval, or the value alone if it has none.
-fn range(value: &FigureValue) -> (f64, f64) {
-    let point = (value.value(), value.value());
-    value.estimate.interval.unwrap_or(point)
 }
 
 /// Whether the trials separate two values when compared one by one. The cases of a scenario share

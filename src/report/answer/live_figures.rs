@@ -6,7 +6,7 @@ use edgelag_core::case::Figure;
 use edgelag_experiment::{CaseSummary, CaseTrials, Figures, summarise_overall};
 use edgelag_scenario::text::escape;
 
-use super::numbers::{interval, value_text};
+use crate::text::numbers::{interval, value_text};
 
 /// The table of all finished trials, in at most `lines` lines.
 pub fn live_figures(cases: &[CaseTrials], lines: usize) -> String {

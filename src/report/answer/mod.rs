@@ -4,11 +4,11 @@
 //! page only lay the answer out, so they cannot differ.
 
 mod choice;
+pub(crate) mod illustration;
 pub(crate) mod junit;
 pub(crate) mod live_figures;
 mod markdown;
 mod names;
-pub(crate) mod numbers;
 mod one_case;
 mod several_cases;
 mod simulated;
@@ -26,8 +26,8 @@ use edgelag_experiment::{Decision, Results, Verdict};
 use edgelag_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 
+use crate::text::numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
 use names::Names;
-use numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
 pub use simulated::Fact;
 pub use statement::{Leaders, Statement};
 pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
@@ -66,8 +66,8 @@ pub(crate) struct DecidedRun<'a> {
     pub(crate) is_partial: bool,
 }
 
-impl DecidedRun<'_> {
-    fn wording(&self) -> Wording<'_> {
+impl<'a> DecidedRun<'a> {
+    fn wording(&self) -> Wording<'a> {
         Wording {
             decision: self.decision,
             names: Names::of(self.scenario, self.decision),

@@ -7,9 +7,9 @@ use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, preset_named};
 use itertools::Itertools;
 
-use super::numbers::{number, with_separators};
 use super::text::list_with;
 use crate::text::names::city;
+use crate::text::numbers::{number, with_separators};
 
 /// The names of the cases of a decision, by their position in it.
 pub(super) struct Names {
@@ -122,6 +122,15 @@ impl Names {
             [only] if self.kind == CaseKind::Setting => only.value.clone(),
             _ => self.called(case),
         }
+    }
+
+    /// The words around the values of the only key that varies, such as `TTL` or `operations/s`.
+    pub(super) fn varied_setting(&self) -> String {
+        let mut settings = self.cases.iter().flat_map(|case| &case.settings);
+        settings.next().map_or_else(String::new, |setting| {
+            let before = setting.before.trim_end_matches(['=', ' ']);
+            format!("{before}{}", setting.after).trim().to_owned()
+        })
     }
 
     /// A number of cases, such as `7 systems`.

@@ -4,7 +4,6 @@ use edgelag_core::case::{Case, Figure, Period, Selection};
 use edgelag_experiment::{CaseVerdict, Finding, Incidents, Profile, Status};
 
 use super::names::{place, quoted};
-use super::numbers::{AT_LEAST, amount};
 use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
@@ -12,6 +11,7 @@ use super::wording::{
     LOSS_NOT_KNOWN, Wording, advice_and_reason, cause_of_staleness, exceeded_limit,
     goal_in_brackets,
 };
+use crate::text::numbers::{AT_LEAST, amount};
 
 /// The line on latency names at most this many namespaces.
 const MAX_NAMESPACES: usize = 4;

@@ -4,10 +4,10 @@ use edgelag_core::case::{Figure, Selection};
 use edgelag_experiment::{Extremes, Incidents, Trend};
 use indexmap::IndexMap;
 
-use super::numbers::PER_MONTH;
 use super::statement::{Leaders, Statement};
 use super::wording::Wording;
 use crate::text::format::capitalised;
+use crate::text::numbers::PER_MONTH;
 
 /// How figures change from the first to the last value of a setting.
 pub(super) fn trends(wording: &Wording, trends: &[Trend]) -> Vec<Statement> {

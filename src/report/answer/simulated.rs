@@ -16,10 +16,10 @@ use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use super::names::{CaseKind, clients, place, regular_rate, replica_locations};
-use super::numbers::{exact_time, number, percent, range, with_separators};
 use super::tables::Extent;
 use super::text::list;
 use super::wording::Wording;
+use crate::text::numbers::{exact_time, number, percent, range, with_separators};
 
 /// More cities of users are only counted.
 const MAX_CITIES: usize = 2;
@@ -78,6 +78,12 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     facts.push(Fact::new("Run", trials(wording, cases)));
     facts.retain(|fact| !fact.text.is_empty());
     facts
+}
+
+/// The faults and peaks of these cases, with their times.
+pub(super) fn incidents_in_words(cases: &[&Case]) -> String {
+    let both = |case: &Case| [faults(case), peaks(case)].concat();
+    in_all_cases(cases, both)
 }
 
 /// The intervals cover only chance, so the reader has to learn the error of the network model.

@@ -5,10 +5,10 @@ use edgelag_experiment::{Incidents, Profile, Shown, Status, Verdict};
 use edgelag_scenario::text::escape;
 use itertools::Itertools;
 
-use super::numbers::{PER_MONTH, UNCERTAIN, interval, is_uncertain, limit};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::wording::{Wording, label};
 use crate::text::names::city;
+use crate::text::numbers::{PER_MONTH, UNCERTAIN, interval, is_uncertain, limit};
 
 /// How much of the results a table shows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,9 +5,9 @@ use edgelag_experiment::{Results, Sensitivity, regrets};
 use edgelag_scenario::text::escape;
 
 use super::names::quoted;
-use super::numbers::{PER_MONTH, amount, percent, range};
 use super::table::{Table, TableCell, TableColumn, TableRow};
 use super::wording::Wording;
+use crate::text::numbers::{PER_MONTH, amount, percent, range};
 
 const MAX_ROWS: usize = 20;
 

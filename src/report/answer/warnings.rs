@@ -5,9 +5,9 @@ use edgelag_experiment::{Caveat, MAX_NAMED};
 
 use super::choice::with_objective;
 use super::names::CaseKind;
-use super::numbers::horizon_option;
 use super::text::list;
 use super::wording::{LOSS_NOT_KNOWN, Wording, exceeded_limit, label};
+use crate::text::numbers::horizon_option;
 
 /// The text that follows `Warning: `.
 pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {

@@ -10,8 +10,8 @@ use edgelag_scenario::text::escape;
 use itertools::Itertools;
 
 use super::names::{Names, place, quoted};
-use super::numbers::{horizon_option, limit, missing_text, range, value_text};
 use super::text::list;
+use crate::text::numbers::{horizon_option, limit, missing_text, range, value_text};
 
 /// The sentence about a primary that is cut off or returns empty, without a capital.
 pub(super) const LOSS_NOT_KNOWN: &str =
@@ -328,7 +328,12 @@ pub(super) fn cause_of_staleness(profile: &Profile) -> String {
     let Some(MainCause { cause, has_others }) = profile.stale_cause else {
         return String::new();
     };
-    let words = match cause {
+    let title = if has_others { "Main cause" } else { "Cause" };
+    format!(" {title}: {}.", cause_in_words(cause))
+}
+
+pub(super) fn cause_in_words(cause: Cause) -> &'static str {
+    match cause {
         Cause::EdgeCache => "edge caches",
         Cause::UpperCache => "second-tier caches",
         Cause::LocalCache => "local caches",
@@ -339,9 +344,7 @@ pub(super) fn cause_of_staleness(profile: &Profile) -> String {
         Cause::StaleIfError => "expired entries",
         Cause::LostWrite => "lost writes",
         Cause::ChangeStream => "the change feed",
-    };
-    let title = if has_others { "Main cause" } else { "Cause" };
-    format!(" {title}: {words}.")
+    }
 }
 
 fn cause_of_trouble(profile: &Profile, figures: &[Figure]) -> String {

@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::Bundle;
 use crate::answer::Extent;
+use crate::answer::illustration::Illustrations;
 use crate::contents::ResultFile;
 use crate::text::part::Part;
 use edgelag_core::base::Time;
@@ -52,6 +53,7 @@ impl Bundle<'_> {
         if !asked.is_empty() {
             let decision = self.decision();
             manifest["answer"] = json!(self.answer(&decision, Extent::Usual));
+            manifest["illustrations"] = json!(Illustrations::of(self.decided(&decision)));
 
             let chosen = decision.verdict.chosen();
             let labels = chosen

@@ -2,13 +2,13 @@
 
 pub(crate) mod manifest;
 
+use crate::answer::illustration::Illustrations;
 use crate::answer::junit::junit;
 use crate::answer::{Answer, DecidedRun, Extent};
 use crate::contents::{Report, ResultFile};
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
-use crate::text::part::Part;
-use crate::{charts, files, why};
+use crate::{files, why};
 use edgelag_core::base::parallel;
 use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Comparison, Decision, Results};
@@ -106,23 +106,30 @@ impl<'a> Bundle<'a> {
     /// Only by a bug: if the page cannot parse the manifest that this function writes.
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
         let scenario = self.scenario;
-        let report = self.report();
         let explained = || {
             self.results
                 .typical_read(scenario)
                 .map(|read| why::typical_read(self.name, scenario, &read))
         };
-        let ((mut files, mut parts), explained) = parallel::join(
-            || report.files(with_png),
+        let (mut files, explained) = parallel::join(
+            || self.report().tables(),
             || (!self.partial).then(explained),
         );
-        if let Some(first) = parts.first_mut() {
-            first.is_open = true;
-        }
+        let mut parts = Vec::new();
         if let Some((explanation, part)) = explained.flatten() {
             files.extend(explanation);
             parts.extend(part);
         }
+
+        let decision = self.decision();
+        let illustrations = Illustrations::of(self.decided(&decision));
+        for chart in &illustrations.charts {
+            files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
+            if with_png && let Some(png) = chart.to_png() {
+                files.push((format!("{}.png", chart.name), png));
+            }
+        }
+
         let names: Vec<String> = files
             .iter()
             .map(|(name, _)| name.clone())
@@ -136,12 +143,8 @@ impl<'a> Bundle<'a> {
 }
 
 impl Report<'_> {
-    /// All tables and charts, in the order of writing, and a part of the page for each chart.
-    pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<Part>) {
-        let ((charts, parts), tables) = parallel::join(
-            || charts::drawn::charts(self, with_png),
-            || files::tables::tables(self),
-        );
-        (tables.into_iter().chain(charts).collect(), parts)
+    /// All tables, in the order of writing.
+    pub fn tables(&self) -> Vec<ResultFile> {
+        files::tables::tables(self)
     }
 }

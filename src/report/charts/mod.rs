@@ -1,176 +1,110 @@
-//! The charts of a report. They use the same points and rows as the tables.
+//! Charts: their data, and how plotters draws them.
+//!
+//! A [`Chart`] is plain data with finished texts, so `run.json` can store it, and page, SVG file and
+//! PNG file all show one drawing. That data may come from somebody else: each plot holds for any
+//! numbers and names, and draws only as many of them as a reader can take in.
 
-mod causes;
-mod colours;
-mod comparison_chart;
-mod cost;
-mod distributions;
-pub(crate) mod drawn;
+mod axis;
+pub(crate) mod bars;
+mod canvas;
+mod document;
 pub mod engine;
-mod key_figures;
-mod map;
-mod names;
-mod random_faults;
-mod sweep;
-mod timeline;
-mod tradeoff;
-mod visibility;
+pub(crate) mod latency;
+mod layout;
+#[cfg(feature = "png")]
+mod raster;
+pub(crate) mod setting;
+mod style;
+#[cfg(test)]
+mod tests;
+pub(crate) mod timeline;
+pub(crate) mod trade_off;
+mod typography;
+pub(crate) mod values;
+pub(crate) mod visibility;
 
-use crate::contents::Report;
-use colours::Colours;
-use edgelag_experiment::{CurvePoint, Row};
-use engine::{
-    Axis, Dot, DotGroup, Dots, Figure, Lines, Order, Panel, Scale, Series, Shape, Tint, Unit,
-};
+use plotters::prelude::DrawingBackend;
+use serde::{Deserialize, Serialize};
 
-/// A chart: its file name without the extension, and the function that draws it.
-type Chart = (&'static str, fn(&Report, &Colours) -> Option<Figure>);
+use canvas::{Canvas, Draw, Drawn};
+use document::Heading;
+pub(crate) use document::style_sheet;
+pub use style::Tone;
 
-/// In the order of the page.
-const CHARTS: [Chart; 13] = [
-    ("map", map::map),
-    ("tradeoff", tradeoff::tradeoff),
-    ("comparison", comparison_chart::comparison),
-    ("latency_cdf", distributions::latency_cdf),
-    ("staleness_cdf", distributions::staleness_cdf),
-    ("visibility", visibility::visibility),
-    ("propagation", distributions::propagation),
-    ("causes", causes::causes),
-    ("locations", key_figures::locations),
-    ("cases", key_figures::cases),
-    ("cost", cost::cost),
-    ("sweep", sweep::sweep),
-    ("timeline", timeline::timeline),
-];
+/// Whether this build can draw PNG charts.
+pub const HAS_PNG: bool = cfg!(feature = "png");
 
-/// The charts for which the report has data. Their titles draw no conclusion: that is left to the
-/// answer, which they could contradict.
-pub(super) fn figures(report: &Report) -> Vec<(&'static str, Figure)> {
-    let colours = Colours::new(report);
-    let drawn = CHARTS.iter();
-    drawn
-        .filter_map(|(name, draw)| Some((*name, draw(report, &colours)?)))
-        .collect()
+/// A chart with its words.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Chart {
+    /// The name of its files, without the extension.
+    pub name: String,
+    /// What it shows, with the values of the answer.
+    pub title: String,
+    /// How to read it.
+    pub subtitle: String,
+    pub(crate) plot: Plot,
 }
 
-/// Whether this is the file name of a chart in a results folder.
-pub(super) fn is_chart(name: &str) -> bool {
-    let chart = name
-        .strip_suffix(".svg")
-        .or_else(|| name.strip_suffix(".png"));
-    chart.is_some_and(|chart| CHARTS.iter().any(|(known, ..)| *known == chart))
+/// The kinds of charts.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Plot {
+    Visibility(visibility::Visibility),
+    Latency(latency::Latency),
+    Bars(bars::Bars),
+    Timeline(timeline::Timeline),
+    Setting(setting::Setting),
+    TradeOff(trade_off::TradeOff),
 }
 
-/// A chart with the name of the scenario and the number of its trials; `None` without panels.
-fn figure(report: &Report, title: &str, note: &str, panels: Vec<Panel>) -> Option<Figure> {
-    if panels.is_empty() {
-        return None;
+impl Chart {
+    /// A file of its own, with the title inside. It follows the reader's dark mode.
+    pub fn to_svg(&self) -> String {
+        document::file(self.heading(), &self.plot)
     }
 
-    let subtitle = if report.title.is_empty() {
-        report.scenario
-    } else {
-        report.title
-    };
-    let trials = match report.case_runs.iter().map(|run| run.trials).min() {
-        Some(least) if least < report.trials => format!(
-            "{least} to {} independent trials: cases with more have seen more networks",
-            report.trials
-        ),
-        _ => format!("{} independent trials", report.trials),
-    };
-
-    Some(Figure {
-        title: title.to_owned(),
-        subtitle: subtitle.to_owned(),
-        note: format!("{note} · {trials}"),
-        panels,
-    })
-}
-
-/// A panel of curves; `None` without any.
-pub(super) fn lines(x: Axis, y: Axis, mut series: Vec<Series>) -> Option<Lines> {
-    series.retain(|curve| !curve.points.is_empty());
-    if series.is_empty() {
-        return None;
+    /// The same as a PNG file, at twice the size; `None` without [`HAS_PNG`].
+    pub fn to_png(&self) -> Option<Vec<u8>> {
+        #[cfg(feature = "png")]
+        return Some(raster::png(self.heading(), &self.plot));
+        #[cfg(not(feature = "png"))]
+        None
     }
 
-    Some(Lines {
-        x,
-        y,
-        series,
-        shaded_periods: Vec::new(),
-        reference_lines: Vec::new(),
-        names: Vec::new(),
-    })
-}
+    /// An `svg` element without the title, for a page that has the [`style_sheet`].
+    pub(crate) fn to_element(&self) -> String {
+        document::element(self.heading(), &self.plot)
+    }
 
-pub(super) fn axis(label: &str, scale: Scale, unit: Unit) -> Axis {
-    Axis {
-        label: label.to_owned(),
-        scale,
-        unit,
-        range: None,
+    fn heading(&self) -> Heading<'_> {
+        Heading {
+            title: &self.title,
+            subtitle: &self.subtitle,
+        }
     }
 }
 
-fn curve(name: String, tint: Tint, points: &[CurvePoint], shape: Shape) -> Series {
-    Series {
-        name,
-        points: points
-            .iter()
-            .map(|point| (point.at, point.estimate.value))
-            .collect(),
-        band: points
-            .iter()
-            .filter_map(|point| point.estimate.interval.map(|(lo, hi)| (point.at, lo, hi)))
-            .collect(),
-        shape,
-        tint,
+impl Draw for Plot {
+    fn height(&self) -> i32 {
+        match self {
+            Plot::Visibility(plot) => plot.height(),
+            Plot::Latency(plot) => plot.height(),
+            Plot::Bars(plot) => plot.height(),
+            Plot::Timeline(plot) => plot.height(),
+            Plot::Setting(plot) => plot.height(),
+            Plot::TradeOff(plot) => plot.height(),
+        }
     }
-}
 
-/// A panel of dots; none if no group has any.
-fn dots(mut value: Axis, order: Order, groups: Vec<DotGroup>) -> Vec<Panel> {
-    if groups.iter().all(|group| group.rows.is_empty()) {
-        return Vec::new();
-    }
-    if one_hides_others(&groups) {
-        value.scale = Scale::Log;
-    }
-    vec![Panel::Dots(Dots {
-        value,
-        order,
-        with_zero: false,
-        groups,
-    })]
-}
-
-/// Whether a value is so large that most of the others would lie on one another at zero of a linear
-/// axis.
-fn one_hides_others(groups: &[DotGroup]) -> bool {
-    const FACTOR_ABOVE_MEDIAN: f64 = 20.0;
-
-    let dots = groups.iter().flat_map(|group| &group.rows);
-    let mut values: Vec<f64> = dots
-        .map(|dot| dot.value)
-        .filter(|&value| value > 0.0)
-        .collect();
-    values.sort_by(f64::total_cmp);
-
-    let [_, _, .., largest] = values[..] else {
-        return false;
-    };
-    largest > FACTOR_ABOVE_MEDIAN * values[values.len() / 2]
-}
-
-/// The dot of an estimate, in the colour of its system.
-fn dot(colours: &Colours, label: &str, row: &Row) -> Dot {
-    let tint = colours.of_row(row);
-    Dot {
-        label: label.to_owned(),
-        value: row.estimate.value,
-        interval: row.estimate.interval,
-        tint,
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        match self {
+            Plot::Visibility(plot) => plot.draw(canvas),
+            Plot::Latency(plot) => plot.draw(canvas),
+            Plot::Bars(plot) => plot.draw(canvas),
+            Plot::Timeline(plot) => plot.draw(canvas),
+            Plot::Setting(plot) => plot.draw(canvas),
+            Plot::TradeOff(plot) => plot.draw(canvas),
+        }
     }
 }

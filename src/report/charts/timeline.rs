@@ -1,191 +1,242 @@
-//! Metrics over simulated time, with the warm-up and faults shaded.
+//! Figures over the time of a trial, around faults and peaks.
 
-use std::ops::Range;
+use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
+use serde::{Deserialize, Serialize};
 
-use itertools::Itertools;
+use super::axis::Axis;
+use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, rows};
+use super::layout::{Frame, Point};
+use super::style::{INK, PX, Tone, WIDTH, stroke};
+use super::typography::{Font, Label};
+use super::values::{Quantity, Value};
 
-use super::colours::Colours;
-use super::engine::{Figure, Lines, Panel, Scale, Shade, ShadedPeriod, Shape, Unit};
-use super::names::{name_or_default, named_curves};
-use super::{axis, curve, figure, lines, random_faults};
-use crate::contents::Report;
-use edgelag_experiment::{CurvePoint, FaultInterval, Map, TimelineMetric};
+const MAX_CASES: usize = 8;
+const MAX_LINES: usize = 3;
+const MAX_POINTS: usize = 1_000;
+const MAX_INCIDENTS: usize = 100;
 
-/// The panel of one metric.
-struct MetricPanel {
-    metric: TimelineMetric,
-    title: &'static str,
-    scale: Scale,
-    unit: Unit,
+const TEXT_ROW: i32 = 21 * PX;
+/// The length of the piece of a line before its name.
+const SWATCH: i32 = 16 * PX;
+/// The room above and below a panel, for the labels of its first and last tick.
+const PADDING: i32 = 11 * PX;
+
+/// One panel for each case, all on one scale.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Timeline {
+    pub(crate) quantity: Quantity,
+    pub(crate) cases: Vec<Course>,
 }
 
-const PANELS: [MetricPanel; 5] = [
-    MetricPanel {
-        metric: TimelineMetric::StaleRate,
-        title: "Stale reads",
-        scale: Scale::Linear,
-        unit: Unit::Share,
-    },
-    MetricPanel {
-        metric: TimelineMetric::ReadLatencyP99,
-        title: "Read latency, p99",
-        scale: Scale::Log,
-        unit: Unit::Seconds,
-    },
-    MetricPanel {
-        metric: TimelineMetric::HitRatio,
-        title: "Edge cache hit ratio",
-        scale: Scale::Linear,
-        unit: Unit::Share,
-    },
-    MetricPanel {
-        metric: TimelineMetric::Failures,
-        title: "Failed operations per second",
-        scale: Scale::Linear,
-        unit: Unit::Number,
-    },
-    MetricPanel {
-        metric: TimelineMetric::OriginRequests,
-        title: "Requests to the origin per second",
-        scale: Scale::Linear,
-        unit: Unit::Number,
-    },
-];
+/// What happens in one case.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Course {
+    /// Empty if the run has only this case.
+    pub(crate) name: String,
+    /// The start and the end of each fault or peak, in seconds.
+    pub(crate) incidents: Vec<(f64, f64)>,
+    /// Later ones cover earlier ones.
+    pub(crate) lines: Vec<Line>,
+}
 
-pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {
-    let shading = Shading::of(report);
+/// A figure over time.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Line {
+    /// Such as `failed reads`.
+    pub(crate) name: String,
+    /// Its value in the table of the answer.
+    pub(crate) value: Option<Value>,
+    pub(crate) tone: Tone,
+    /// A wide, pale line stays visible below a narrow one of the same tone.
+    pub(crate) is_wide: bool,
+    /// Seconds and values, at even distances. Where nothing was measured, they are missing.
+    pub(crate) points: Vec<(f64, f64)>,
+}
 
-    let mut panels = Vec::new();
-    for panel in &PANELS {
-        if is_shown(report, panel.metric)
-            && let Some(mut lines) = panel.draw(report, colours)
-        {
-            lines.shaded_periods.clone_from(&shading.periods);
-            panels.push(Panel::Lines(lines));
+/// The name of a line in the rows above its panel.
+struct Entry<'a> {
+    line: &'a Line,
+    label: Label,
+    /// Relative to the first of these rows.
+    at: Point,
+}
+
+impl Draw for Timeline {
+    fn height(&self) -> i32 {
+        let heads: i32 = self.shown().iter().map(Course::head_height).sum();
+        let panels = rows(self.shown().len(), self.panel_height() + 2 * PADDING);
+        heads + panels + TICK_ROW + TITLE_ROW
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let lines = self.shown().iter().flat_map(Course::shown);
+        let points = lines.flat_map(Line::shown);
+        let end = points.clone().map(|&(time, _)| time).fold(0.0, f64::max);
+        let highest = points.map(|&(_, value)| value).fold(0.0, f64::max);
+        let x = Axis::linear(Quantity::Seconds, end, 6).ending_at(1.01 * end);
+        let y = Axis::linear(self.quantity, highest, self.steps()).ending_at(self.top(highest));
+
+        let mut top = 0;
+        for (position, course) in self.shown().iter().enumerate() {
+            course.draw_head(canvas, top)?;
+            top += course.head_height() + PADDING;
+            let frame = Canvas::<B>::frame_for(top..top + self.panel_height(), &x, &y);
+            top = frame.bottom + PADDING;
+
+            let is_last = position + 1 == self.shown().len();
+            let mut panel = if is_last {
+                canvas.x_title(frame, "Time in the trial")?;
+                canvas.panel(frame, &x, &y)?
+            } else {
+                canvas.panel(frame, &x.hidden(), &y)?
+            };
+            course.draw_lines(&mut panel)?;
+        }
+        Ok(())
+    }
+}
+
+impl Timeline {
+    fn shown(&self) -> &[Course] {
+        at_most(MAX_CASES, &self.cases)
+    }
+
+    fn panel_height(&self) -> i32 {
+        match self.cases.len() {
+            ..=1 => 190 * PX,
+            2 => 100 * PX,
+            _ => 64 * PX,
         }
     }
 
-    let note = format!(
-        "By start time of the operations, including warm-up · band: 95 % interval over trials{}",
-        shading.note
-    );
-    figure(report, "Metrics over simulated time", &note, panels)
-}
-
-fn is_shown(report: &Report, metric: TimelineMetric) -> bool {
-    match metric {
-        // Failures are shown only in runs with incidents; only these record origin requests.
-        TimelineMetric::Failures => has_points(report, TimelineMetric::OriginRequests),
-        TimelineMetric::OriginRequests => has_points(report, TimelineMetric::HitRatio),
-        _ => true,
+    /// As many as leave a line of text for each tick, even if the axis ends before the last one.
+    fn steps(&self) -> u32 {
+        (self.panel_height() / (30 * PX)).min(5) as u32
     }
-}
 
-fn has_points(report: &Report, metric: TimelineMetric) -> bool {
-    let mut points = report.curves.iter().flat_map(|curves| &curves.timeline);
-    points.any(|point| point.metric == metric)
-}
-
-impl MetricPanel {
-    /// `None` if no system has the metric.
-    fn draw(&self, report: &Report, colours: &Colours) -> Option<Lines> {
-        let mut series = Vec::new();
-        for (name, curves) in named_curves(report) {
-            let points: Vec<CurvePoint> = curves
-                .timeline
-                .iter()
-                .filter(|point| point.metric == self.metric)
-                .map(|point| CurvePoint {
-                    at: f64::midpoint(point.from, point.to),
-                    estimate: point.estimate,
-                })
-                .collect();
-
-            let name = name_or_default(name, "reads");
-            series.push(curve(name, colours.of_curves(curves), &points, Shape::Line));
+    /// A little above the highest value, but no share exceeds 100 %.
+    fn top(&self, highest: f64) -> f64 {
+        match self.quantity {
+            Quantity::Share if highest <= 1.0 => (1.15 * highest).min(1.0),
+            _ => 1.15 * highest,
         }
-
-        let x = axis("Simulated time", Scale::Linear, Unit::Seconds);
-        lines(x, axis(self.title, self.scale, self.unit), series)
     }
 }
 
-/// The warm-up and the faults, as far as all cases share them.
-#[derive(Default)]
-struct Shading {
-    periods: Vec<ShadedPeriod>,
-    /// The legend of random faults; empty without any.
-    note: String,
-}
+impl Course {
+    fn shown(&self) -> &[Line] {
+        at_most(MAX_LINES, &self.lines)
+    }
 
-impl Shading {
-    fn of(report: &Report) -> Shading {
-        let mut shading = Shading::default();
-        let Some(first) = report.maps.first() else {
-            return shading;
-        };
+    fn name_height(&self) -> i32 {
+        if self.name.is_empty() { 0 } else { TEXT_ROW }
+    }
 
-        let have_same_warmup = report.maps.iter().map(|map| map.measured_from).all_equal();
-        if have_same_warmup && first.measured_from > 0.0 {
-            shading.periods.push(ShadedPeriod {
-                from: 0.0,
-                to: first.measured_from,
-                name: "warm-up".to_owned(),
-                shade: Shade::WarmUp,
+    fn head_height(&self) -> i32 {
+        let entries = self.entries();
+        let last_row = entries
+            .last()
+            .map(|Entry { at: (_, y), .. }| y + TEXT_ROW / 2);
+        self.name_height() + last_row.unwrap_or(0)
+    }
+
+    /// The names of the lines with their values, the uppermost first, in as many rows as they need.
+    fn entries(&self) -> Vec<Entry<'_>> {
+        let mut entries = Vec::new();
+        let mut x = 0;
+        let mut y = TEXT_ROW / 2;
+        for line in self.shown().iter().rev() {
+            let text = match &line.value {
+                Some(value) => format!("{} {}", line.name, value.text),
+                None => line.name.clone(),
+            };
+            let label = Font::regular(line.tone.ink()).fit(&text, WIDTH - 2 * SWATCH);
+            let width = SWATCH + 4 * PX + label.width();
+            if x + width > WIDTH {
+                x = 0;
+                y += TEXT_ROW;
+            }
+
+            entries.push(Entry {
+                line,
+                label,
+                at: (x, y),
             });
+            x += width + 6 * PX;
         }
-
-        if report.maps.iter().all(|map| have_same_faults(map, first)) {
-            shading.add_faults(first, &slices(report));
-        }
-        shading
+        entries
     }
 
-    fn add_faults(&mut self, map: &Map, slices: &[Range<f64>]) {
-        let mut random = Vec::new();
-        for fault in &map.faults {
-            // With a single trial, its random faults are drawn like scheduled ones.
-            if fault.trial.is_some() && map.trials > 1 {
-                random.push(fault);
+    fn draw_head<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, top: i32) -> Drawn<B> {
+        let name = Font::bold(INK).fit(&self.name, WIDTH);
+        if !self.name.is_empty() {
+            canvas.write((0, top + TEXT_ROW / 2), HPos::Left, &name)?;
+        }
+
+        for Entry {
+            line,
+            label,
+            at: (x, y),
+        } in self.entries()
+        {
+            let y = top + self.name_height() + y;
+            let swatch = PathElement::new([(x, y), (x + SWATCH, y)], line.style());
+            canvas.area.draw(&swatch)?;
+
+            let start = (x + SWATCH + 4 * PX, y);
+            canvas.write(start, HPos::Left, &label)?;
+            if let Some(value) = &line.value {
+                let frame = Frame::of_text(start, HPos::Left, label.width());
+                canvas.tooltip(frame, format!("{}: {}", line.name, value.with_interval()));
+            }
+        }
+        Ok(())
+    }
+
+    fn draw_lines<B: DrawingBackend>(&self, panel: &mut Panel<B>) -> Drawn<B> {
+        let top = panel.y_range().end;
+        for &(from, to) in at_most(MAX_INCIDENTS, &self.incidents) {
+            let shade = Tone::Neutral.colour().mix(0.15).filled();
+            panel.draw_series([Rectangle::new([(from, 0.0), (to, top)], shade)])?;
+        }
+
+        for line in self.shown() {
+            // A line on the axis would only hide the others.
+            if line.shown().iter().all(|&(_, value)| value == 0.0) {
                 continue;
             }
-            self.periods.push(ShadedPeriod {
-                from: fault.from,
-                to: fault.to,
-                name: fault.label(),
-                shade: Shade::Fault(1.0),
-            });
-        }
-
-        let shares = random_faults::shares(&random, slices, map.trials);
-        let max_share = shares.iter().copied().fold(0.0, f64::max);
-        for (slice, share) in slices.iter().zip(shares) {
-            if share > 0.0 {
-                self.periods.push(ShadedPeriod {
-                    from: slice.start,
-                    to: slice.end,
-                    name: String::new(),
-                    shade: Shade::Fault(share / max_share),
-                });
+            for stretch in line.stretches() {
+                let series = LineSeries::new(stretch.iter().copied(), line.style());
+                let dot_size = if stretch.len() == 1 { PX as u32 } else { 0 };
+                panel.draw_series(series.point_size(dot_size))?;
             }
         }
-        if max_share > 0.0 {
-            self.note = random_faults::shading_note(&random, max_share);
-        }
+        Ok(())
     }
 }
 
-/// Locations are not compared, because systems can have other names for the same place.
-fn have_same_faults(a: &Map, b: &Map) -> bool {
-    let key = |fault: &FaultInterval| (fault.trial, fault.kind, fault.from, fault.to);
-    a.trials == b.trials && a.faults.iter().map(key).eq(b.faults.iter().map(key))
-}
+impl Line {
+    fn shown(&self) -> &[(f64, f64)] {
+        at_most(MAX_POINTS, &self.points)
+    }
 
-/// The time slices of the timeline, in seconds.
-fn slices(report: &Report) -> Vec<Range<f64>> {
-    let Some(curves) = report.curves.first() else {
-        return Vec::new();
-    };
-    let slices = curves.timeline.iter().map(|point| point.from..point.to);
-    slices.dedup().collect()
+    fn style(&self) -> ShapeStyle {
+        if self.is_wide {
+            stroke(self.tone.colour().mix(0.4), 6.0)
+        } else {
+            stroke(self.tone.colour(), 2.0)
+        }
+    }
+
+    /// The runs of points without a gap. A line across a gap would show what was never measured.
+    fn stretches(&self) -> impl Iterator<Item = &[(f64, f64)]> {
+        let distances = self
+            .shown()
+            .array_windows()
+            .map(|[(from, _), (to, _)]| to - from);
+        let step = distances.fold(f64::INFINITY, f64::min);
+        self.shown()
+            .chunk_by(move |(from, _), (to, _)| to - from < 1.9 * step)
+    }
 }

@@ -1,149 +1,209 @@
-//! The chart of t-visibility: how likely a read is fresh, by the time since the commit.
+//! Old and new value, over the time since a write.
 
-use super::colours::Colours;
-use super::engine::{Figure, Panel, Scale, Series, Shape, Tint, Unit};
-use super::names::{name_or_default, named_curves};
-use super::{axis, curve, figure, lines};
-use crate::contents::Report;
-use crate::text::format::join_names;
-use edgelag_experiment::{CurvePoint, Curves};
+use plotters::prelude::*;
+use serde::{Deserialize, Serialize};
 
-/// Points with fewer reads appear only in the table.
-const MIN_READS: u64 = 1_000;
+use super::axis::{Axis, TWO_DECADES};
+use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
+use super::layout::{Frame, Spot};
+use super::style::{INK, PX, Tone, WIDTH, stroke};
+use super::typography::Font;
+use super::values::{Quantity, Sample, Value};
+use crate::text::numbers::{exact_time, percent, range};
 
-/// Which points of a system make one curve, and how it is drawn.
-#[derive(Clone, Copy)]
-struct CurveSpec {
-    source: &'static str,
-    from: &'static str,
-    /// Follows the name of the system.
-    label: &'static str,
-    shape: Shape,
+const MAX_SAMPLES: usize = 1_000;
+/// Above the panel, there is a row for the name of an area that is too small for it.
+const TOP: i32 = 24 * PX;
+const BOTTOM: i32 = 250 * PX;
+
+/// The share of the cities that return the new value.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Visibility {
+    /// By seconds since the commit, in ascending order.
+    pub(crate) curve: Vec<Sample>,
+    /// The longest time for which an old value was seen.
+    pub(crate) longest: Option<Value>,
 }
 
-const THRESHOLDS: CurveSpec = CurveSpec {
-    source: "threshold",
-    from: "*",
-    label: "",
-    shape: Shape::Line,
-};
-const PROBES_AT_WRITER: CurveSpec = CurveSpec {
-    source: "probe",
-    from: "own",
-    label: "at the writer's location",
-    shape: Shape::Line,
-};
-const PROBES_ELSEWHERE: CurveSpec = CurveSpec {
-    source: "probe",
-    from: "elsewhere",
-    label: "at other locations",
-    shape: Shape::Line,
-};
-const READS: CurveSpec = CurveSpec {
-    source: "reads",
-    from: "*",
-    label: "",
-    shape: Shape::Line,
-};
-const READS_BESIDE_PROBES: CurveSpec = CurveSpec {
-    label: "reads by clients",
-    shape: Shape::Points,
-    ..READS
-};
-
-impl CurveSpec {
-    fn has_source_in(self, curves: &Curves) -> bool {
-        let mut points = curves.visibility.iter();
-        points.any(|point| point.source == self.source)
+impl Draw for Visibility {
+    fn height(&self) -> i32 {
+        BOTTOM + TICK_ROW + TITLE_ROW
     }
 
-    fn points(self, curves: &Curves) -> Vec<CurvePoint> {
-        curves
-            .visibility
-            .iter()
-            .filter(|point| point.source == self.source && point.from == self.from)
-            .filter(|point| self.source != READS.source || point.fresh.n >= MIN_READS)
-            .map(|point| CurvePoint {
-                at: point.at,
-                estimate: point.fresh,
-            })
-            .collect()
-    }
-}
-
-/// Uses threshold probes if there are any, otherwise probes at fixed delays, otherwise the clients'
-/// own reads. Of several systems, probes from other locations than the writer's.
-pub(super) fn visibility(report: &Report, colours: &Colours) -> Option<Figure> {
-    let any_has = |spec: CurveSpec| {
-        report
-            .curves
-            .iter()
-            .any(|curves| spec.has_source_in(curves))
-    };
-    let has_thresholds = any_has(THRESHOLDS);
-    let has_one_system = report.curves.len() == 1;
-    let axis_names_place = !has_one_system && !has_thresholds && any_has(PROBES_ELSEWHERE);
-
-    let mut series = Vec::new();
-    for (system, curves) in named_curves(report) {
-        let specs = if THRESHOLDS.has_source_in(curves) {
-            vec![THRESHOLDS]
-        } else if !PROBES_ELSEWHERE.has_source_in(curves) {
-            vec![READS]
-        } else if has_one_system {
-            vec![PROBES_AT_WRITER, PROBES_ELSEWHERE, READS_BESIDE_PROBES]
-        } else if axis_names_place {
-            vec![CurveSpec {
-                label: "",
-                ..PROBES_ELSEWHERE
-            }]
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let x = self.time_axis();
+        let y = Axis::linear(Quantity::Share, 1.0, 2);
+        let frame = Canvas::<B>::frame_for(TOP..BOTTOM, &x, &y);
+        let mut panel = canvas.panel(frame, &x, &y)?;
+        let scale = if x.is_logarithmic() {
+            ", logarithmic"
         } else {
-            vec![PROBES_ELSEWHERE]
+            ""
+        };
+        canvas.x_title(frame, &format!("Time since the write{scale}"))?;
+
+        let curve = self.curve_until(x.high());
+        let points: Vec<(f64, f64)> = curve.iter().map(|sample| (sample.x, sample.y)).collect();
+        panel.draw_series(AreaSeries::new(points.clone(), 1.0, Tone::Old.tint()))?;
+        panel.draw_series(AreaSeries::new(points.clone(), 0.0, Tone::New.tint()))?;
+        panel.draw_series([band(&curve, Tone::New)])?;
+        canvas.curve(&mut panel, &points, stroke(Tone::New.colour(), 2.5))?;
+
+        self.draw_longest(canvas, &mut panel)?;
+        draw_start(canvas, &panel, &curve)?;
+        name_area(canvas, &panel, &curve, frame, Tone::Old)?;
+        name_area(canvas, &panel, &curve, frame, Tone::New)?;
+        add_tooltips(canvas, &panel, &curve, frame);
+        Ok(())
+    }
+}
+
+impl Visibility {
+    fn samples(&self) -> &[Sample] {
+        at_most(MAX_SAMPLES, &self.curve)
+    }
+
+    /// Logarithmic if most of the change is over in the first hundredth of the time.
+    fn time_axis(&self) -> Axis {
+        let samples = self.samples();
+        let longest = self.longest.as_ref().and_then(|value| value.number);
+        let last = samples.last().map_or(0.0, |sample| sample.x);
+        let end = last.max(longest.unwrap_or(0.0));
+
+        let start = samples.first().map_or(0.0, |sample| sample.y);
+        let time_of = |share_of_change: f64| {
+            let level = start + share_of_change * (1.0 - start);
+            let reached = samples
+                .iter()
+                .find(|sample| sample.x > 0.0 && sample.y >= level);
+            reached.map_or(end, |sample| sample.x)
+        };
+        if end > TWO_DECADES * time_of(0.5) {
+            return Axis::logarithmic(Quantity::Seconds, time_of(0.05), end);
+        }
+
+        // A little of the time afterwards shows that the change is over.
+        Axis::linear(Quantity::Seconds, 1.1 * end, 7)
+    }
+
+    /// Once every city has the new value, that stays so.
+    fn curve_until(&self, end: f64) -> Vec<Sample> {
+        let mut curve = self.samples().to_vec();
+        if let Some(&last) = curve.last()
+            && last.y >= 1.0
+        {
+            curve.push(Sample { x: end, ..last });
+        }
+        curve
+    }
+
+    fn draw_longest<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        panel: &mut Panel<B>,
+    ) -> Drawn<B> {
+        let Some(longest) = &self.longest else {
+            return Ok(());
+        };
+        let Some(time) = longest.number else {
+            return Ok(());
         };
 
-        for (position, spec) in specs.iter().enumerate() {
-            let name = name_or_default(join_names(&system, spec.label), "reads");
-            let tint = match specs.len() {
-                1 => colours.of_curves(curves),
-                _ => Tint::System(position),
-            };
-            series.push(curve(name, tint, &spec.points(curves), spec.shape));
-        }
+        canvas.dashes(panel, [(time, 0.0), (time, 1.0)])?;
+        let label = Font::regular(INK).fit(&format!("max {}", longest.text), WIDTH / 2);
+        let spots = [Spot::new(-7, -14), Spot::new(-7, -40), Spot::new(7, -14)];
+        canvas.label(canvas.locate(panel, (time, 0.0)), &spots, &label)?;
+        Ok(())
     }
-    if has_thresholds {
-        extend_to_common_end(&mut series);
-    }
-
-    let mut label = "Probability that the write is visible".to_owned();
-    if axis_names_place {
-        label += " at other locations than the writer's";
-    }
-    let x = axis(
-        "Time from the commit to the start of the read",
-        Scale::Log,
-        Unit::Seconds,
-    );
-    let y = axis(&label, Scale::Linear, Unit::Share);
-
-    figure(
-        report,
-        "Write visibility over time (t-visibility)",
-        "Visible: a read returns this write or a newer one · band: 95 % interval over trials",
-        vec![Panel::Lines(lines(x, y, series)?)],
-    )
 }
 
-/// Once all writes are visible, they stay so: continues such curves to the end of the longest one.
-fn extend_to_common_end(series: &mut [Series]) {
-    let points = series.iter().flat_map(|curve| &curve.points);
-    let end = points.map(|&(time, _)| time).fold(0.0, f64::max);
+/// Says how many cities have the new value from the start.
+fn draw_start<B: DrawingBackend>(
+    canvas: &mut Canvas<B>,
+    panel: &Panel<B>,
+    curve: &[Sample],
+) -> Drawn<B> {
+    let Some(first) = curve
+        .first()
+        .filter(|first| first.x == 0.0 && first.y > 0.0)
+    else {
+        return Ok(());
+    };
 
-    for curve in series {
-        if let Some(&(time, share)) = curve.points.last()
-            && share == 1.0
-            && time < end
-        {
-            curve.points.push((end, 1.0));
+    let text = format!("{} at once", percent(first.y.min(1.0)));
+    let label = Font::regular(Tone::New.ink()).fit(&text, WIDTH / 2);
+    let at = canvas.locate(panel, (0.0, first.y));
+    canvas.label(at, &[Spot::new(8, 16), Spot::new(8, 30)], &label)?;
+    Ok(())
+}
+
+/// Writes the name of the area above or below the curve where that is high, or else above the panel.
+fn name_area<B: DrawingBackend>(
+    canvas: &mut Canvas<B>,
+    panel: &Panel<B>,
+    curve: &[Sample],
+    frame: Frame,
+    tone: Tone,
+) -> Drawn<B> {
+    /// Percent of the panel's width, from the side where the area is highest.
+    const PLACES: [i32; 6] = [20, 30, 40, 14, 50, 60];
+
+    let is_old = tone == Tone::Old;
+    let text = if is_old { "old value" } else { "new value" };
+    let label = Font::bold(tone.ink()).fit(text, WIDTH);
+
+    let points = curve
+        .iter()
+        .map(|sample| canvas.locate(panel, (sample.x, sample.y)));
+    let points: Vec<_> = points.collect();
+    for percent in PLACES {
+        let percent = if is_old { percent } else { 85 - percent };
+        let x = frame.left + frame.width() * percent / 100;
+        let Some(&(_, border)) = points.iter().find(|(curve_x, _)| *curve_x >= x) else {
+            continue;
+        };
+
+        let y = border.midpoint(if is_old { frame.top } else { frame.bottom });
+        let has_room = (y - border).abs() > 11 * PX;
+        if has_room && canvas.label((x, y), &[Spot::HERE], &label)? {
+            return Ok(());
         }
+    }
+
+    let (corner, spot) = if is_old {
+        (frame.left, Spot::new(1, -13))
+    } else {
+        (frame.right, Spot::new(-1, -13))
+    };
+    canvas.label((corner, frame.top), &[spot], &label)?;
+    Ok(())
+}
+
+/// A strip for each sample that is not too near the one before it.
+fn add_tooltips<B: DrawingBackend>(
+    canvas: &mut Canvas<B>,
+    panel: &Panel<B>,
+    curve: &[Sample],
+    frame: Frame,
+) {
+    const HALF_STRIP: i32 = 8 * PX;
+
+    let mut free_from = i32::MIN;
+    for sample in curve {
+        let (x, _) = canvas.locate(panel, (sample.x, sample.y));
+        if x < free_from {
+            continue;
+        }
+        free_from = x + 2 * HALF_STRIP;
+
+        let share = |share: f64| percent(share.clamp(0.0, 1.0));
+        let text = format!(
+            "After {}: {} new (95 % interval: {})",
+            exact_time(sample.x.max(0.0)),
+            share(sample.y),
+            range(&share(sample.low), &share(sample.high))
+        );
+        let strip = Frame::between((x - HALF_STRIP, frame.top), (x + HALF_STRIP, frame.bottom));
+        canvas.tooltip(strip, text);
     }
 }

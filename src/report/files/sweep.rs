@@ -1,8 +1,6 @@
 //! `sweep.csv`: the estimates over all locations and those behind the goals, by the values of the
 //! sweep.
 
-use itertools::Itertools;
-
 use super::csv_table::CsvTable;
 use super::line::Line;
 use crate::contents::{Report, ResultFile};
@@ -31,14 +29,8 @@ pub(crate) fn table(report: &Report) -> ResultFile {
     table.finish()
 }
 
-/// The labels of all cases in order, from the curves: these also exist for cases without estimates.
-pub(crate) fn cases<'r>(report: &'r Report) -> Vec<&'r str> {
-    let labels = report.curves.iter().map(|curves| curves.case.as_str());
-    labels.dedup().collect()
-}
-
 /// For each axis, the position of the value that it has in the case at position `case`.
-pub(crate) fn positions(axes: &[SweepAxis], case: usize) -> Vec<usize> {
+fn positions(axes: &[SweepAxis], case: usize) -> Vec<usize> {
     let mut positions = Vec::new();
     for (index, axis) in axes.iter().enumerate() {
         let later_axes = &axes[index + 1..];

@@ -14,6 +14,7 @@ use thiserror::Error;
 
 use crate::TABLES;
 use crate::answer::Answer;
+use crate::answer::illustration::Illustrations;
 use crate::text::format::{NumberFormat, seconds};
 use crate::text::grid::Grid;
 use crate::text::part::Part;
@@ -54,6 +55,8 @@ pub struct PageContent {
     cases: Vec<CaseInfo>,
     /// `None` in a folder that only `why` has written, whose first part takes its place.
     answer: Option<Answer>,
+    #[serde(default)]
+    illustrations: Illustrations,
     parts: Vec<Part>,
     files: Vec<String>,
     /// SVG by file name.
@@ -126,6 +129,12 @@ impl PageContent {
                 @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
                 @if let Some(answer) = answer { (answer) }
                 @if !self.warnings.is_empty() { (notice(&self.warnings)) }
+                @for chart in &self.illustrations.charts {
+                    figure {
+                        figcaption { h2 { (chart.title) } p { (chart.subtitle) } }
+                        (PreEscaped(chart.to_element()))
+                    }
+                }
                 @for part in parts {
                     details open[part.is_open] {
                         summary { (part.title) }

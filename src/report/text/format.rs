@@ -252,15 +252,6 @@ fn plus_minus(value: &str, margin: &str) -> String {
     format!("{value} ± {margin}")
 }
 
-/// Two names as one: `strong · kv`. Either may be empty.
-pub(crate) fn join_names(name: &str, detail: &str) -> String {
-    if name.is_empty() || detail.is_empty() {
-        format!("{name}{detail}")
-    } else {
-        format!("{name} · {detail}")
-    }
-}
-
 /// The text with a capital first letter.
 pub(crate) fn capitalised(text: &str) -> String {
     let mut characters = text.chars();

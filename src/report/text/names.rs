@@ -10,8 +10,3 @@ pub(crate) fn city(name: &str) -> String {
         None => escape(name),
     }
 }
-
-/// The display name of a namespace, or of all namespaces for `None`.
-pub(crate) fn namespace_label(name: Option<&str>) -> &str {
-    name.unwrap_or("all namespaces")
-}

@@ -7,7 +7,7 @@ mod groups;
 use serde_json::json;
 
 use crate::charts::engine::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
-use crate::charts::{axis, lines};
+use crate::charts::engine::{axis, lines};
 use crate::text::format::{format_estimate, formatter, percentage_points};
 use crate::text::grid::{Cell, Grid};
 use crate::text::part::Part;

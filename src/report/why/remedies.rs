@@ -5,9 +5,9 @@ use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 use super::read_context::format_duration;
-use crate::answer::numbers::{UNCERTAIN, amount, has_wide_interval};
 use crate::shell_quote;
 use crate::text::format::capitalised;
+use crate::text::numbers::{UNCERTAIN, amount, has_wide_interval};
 use edgelag_core::base::Span;
 use edgelag_core::base::words::pluralize;
 use edgelag_core::case::{Case, Figure, Namespace};

@@ -47,7 +47,7 @@ impl Tables {
             ..Bundle::new(&scenario, &results)
         }
         .report();
-        Tables(report.files(false).0.into_iter().collect())
+        Tables(report.tables().into_iter().collect())
     }
 
     pub(crate) fn has(&self, name: &str) -> bool {

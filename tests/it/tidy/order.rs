@@ -84,9 +84,9 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
         &[
             "text",
             "contents",
+            "charts",
             "answer",
             "files",
-            "charts",
             "page",
             "why",
             "validation",

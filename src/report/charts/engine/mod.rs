@@ -70,3 +70,29 @@ pub fn png(figure: &Figure) -> Vec<u8> {
 mod many_cases_tests;
 #[cfg(test)]
 mod tests;
+
+/// A panel of curves; `None` without any.
+pub(crate) fn lines(x: Axis, y: Axis, mut series: Vec<Series>) -> Option<Lines> {
+    series.retain(|curve| !curve.points.is_empty());
+    if series.is_empty() {
+        return None;
+    }
+
+    Some(Lines {
+        x,
+        y,
+        series,
+        shaded_periods: Vec::new(),
+        reference_lines: Vec::new(),
+        names: Vec::new(),
+    })
+}
+
+pub(crate) fn axis(label: &str, scale: Scale, unit: Unit) -> Axis {
+    Axis {
+        label: label.to_owned(),
+        scale,
+        unit,
+        range: None,
+    }
+}

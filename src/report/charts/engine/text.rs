@@ -7,9 +7,9 @@ use super::font_widths::{BOLD_WIDTHS, LINE_HEIGHT, REGULAR_WIDTHS, position};
 pub(super) const FAMILY: &str = "Inter, Helvetica, Arial, sans-serif";
 /// The fonts themselves, for bitmaps.
 #[cfg(feature = "png")]
-pub(super) const REGULAR: &[u8] = include_bytes!("fonts/Inter-Regular.otf");
+pub(super) const REGULAR: &[u8] = include_bytes!("../fonts/Inter-Regular.otf");
 #[cfg(feature = "png")]
-pub(super) const BOLD: &[u8] = include_bytes!("fonts/Inter-Bold.otf");
+pub(super) const BOLD: &[u8] = include_bytes!("../fonts/Inter-Bold.otf");
 
 /// Browsers without the bundled font use wider ones, by up to this factor.
 pub(super) const OTHER_FONTS: f64 = 1.2;

@@ -6,13 +6,13 @@ use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
 
 /// What follows an amount of money.
-pub(super) const PER_MONTH: &str = " USD/month";
+pub(crate) const PER_MONTH: &str = " USD/month";
 /// Stands before a time that was not over when the run ended.
-pub(super) const AT_LEAST: &str = "≥";
+pub(crate) const AT_LEAST: &str = "≥";
 /// Stands before a value whose interval is very wide.
 pub(crate) const UNCERTAIN: &str = "~";
 /// Stands for a figure that the case does not simulate.
-pub(super) const NOT_SIMULATED: &str = "n/a";
+pub(crate) const NOT_SIMULATED: &str = "n/a";
 
 /// A value of a figure with its unit, such as `4.8 ms`.
 pub(crate) fn amount(figure: Figure, value: f64) -> String {
@@ -24,24 +24,24 @@ fn amount_with(figure: Figure, value: f64, extra_digits: u8) -> String {
 }
 
 /// A number without a unit.
-pub(super) fn number(value: f64) -> String {
+pub(crate) fn number(value: f64) -> String {
     with_unit(Rounded::new(Unit::Count, value, 0), Unit::Count)
 }
 
 /// A share from 0 to 1, in percent.
-pub(super) fn percent(share: f64) -> String {
+pub(crate) fn percent(share: f64) -> String {
     with_unit(Rounded::new(Unit::Share, share, 0), Unit::Share)
 }
 
 /// A time that the user has set, with all the digits that it is likely to have.
-pub(super) fn exact_time(seconds: f64) -> String {
+pub(crate) fn exact_time(seconds: f64) -> String {
     let rounded = Rounded::new(Unit::Seconds, seconds, 1);
     with_unit(rounded, Unit::Seconds)
 }
 
 /// A value of a figure, marked if it is only a lower bound. If rare operations leave a time
 /// open between two bounds, it has both, such as `4.8–15 s`.
-pub(super) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
+pub(crate) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
     let text = amount_with(figure, value.value(), extra_digits);
     if !value.is_at_least || value.value().is_infinite() {
         return text;
@@ -55,7 +55,7 @@ pub(super) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) 
 }
 
 /// What a table shows in place of a value.
-pub(super) fn missing_text(missing: Missing) -> &'static str {
+pub(crate) fn missing_text(missing: Missing) -> &'static str {
     match missing {
         Missing::NotSimulated => NOT_SIMULATED,
         Missing::NoPrice | Missing::NotKnown => "unknown",
@@ -65,7 +65,7 @@ pub(super) fn missing_text(missing: Missing) -> &'static str {
 }
 
 /// Whether a value that matters is so unsure that a table without intervals has to mark it.
-pub(super) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
+pub(crate) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
     !value.is_at_least && has_wide_interval(figure, &value.estimate)
 }
 
@@ -81,7 +81,7 @@ pub(crate) fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
 }
 
 /// The interval of a value, such as `24 to 26 %`; empty if it is unknown or within rounding.
-pub(super) fn interval(figure: Figure, value: &FigureValue) -> String {
+pub(crate) fn interval(figure: Figure, value: &FigureValue) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
@@ -95,7 +95,7 @@ pub(super) fn interval(figure: Figure, value: &FigureValue) -> String {
 }
 
 /// Two values with their unit once, such as `243 to 253 ms`; only one if they read the same.
-pub(super) fn range(low: &str, high: &str) -> String {
+pub(crate) fn range(low: &str, high: &str) -> String {
     // "Below 0.01 %" includes zero.
     if low == high || high.starts_with('<') {
         return high.to_owned();
@@ -107,7 +107,7 @@ pub(super) fn range(low: &str, high: &str) -> String {
 }
 
 /// The limit of a goal, such as `< 5 s`.
-pub(super) fn limit(goal: &Goal) -> String {
+pub(crate) fn limit(goal: &Goal) -> String {
     let unit = goal.selection.figure.unit();
     let limit = with_unit(Rounded::new(unit, goal.limit, MAX_EXTRA_DIGITS), unit);
     match goal.operator {
@@ -117,7 +117,7 @@ pub(super) fn limit(goal: &Goal) -> String {
 }
 
 /// The option that sets a horizon of at least this length, such as `--horizon 150s`.
-pub(super) fn horizon_option(horizon: Span) -> String {
+pub(crate) fn horizon_option(horizon: Span) -> String {
     const UNITS: [(&str, f64); 3] = [("d", 86_400.0), ("h", 3_600.0), ("min", 60.0)];
     /// A unit suits a time from this many of it on, so that rounding up adds little.
     const LEAST_COUNT: f64 = 10.0;
@@ -162,7 +162,7 @@ fn with_unit(rounded: Rounded, unit: Unit) -> String {
 }
 
 /// All digits of a number, with commas between the thousands.
-pub(super) fn with_separators(number: f64) -> String {
+pub(crate) fn with_separators(number: f64) -> String {
     let mut text = number.to_string();
     let first_digit = usize::from(number < 0.0);
     let mut position = text.find('.').unwrap_or(text.len());

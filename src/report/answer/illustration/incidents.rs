@@ -1,0 +1,213 @@
+//! The timelines of faults and peaks.
+
+use edgelag_core::case::{Figure, Timing};
+use edgelag_experiment::{Incidents, TimelineMetric, TimelinePoint};
+
+use super::source::{Shown, Source};
+use crate::answer::simulated::incidents_in_words;
+use crate::charts::timeline::{Course, Line, Timeline};
+use crate::charts::values::{Quantity, for_drawing};
+use crate::charts::{Chart, Plot, Tone};
+
+pub(super) const FAILURES: &str = "timeline";
+pub(super) const LOAD: &str = "load";
+
+/// Of more cases, the timelines have those that the verdict chooses, and the first of the table.
+const MAX_CASES: usize = 6;
+/// A figure is worth a timeline if its highest value is this many times its lowest.
+const NOTABLE_CHANGE: f64 = 1.5;
+
+/// The lines of the first timeline, the undermost first.
+const SHARES: [(Figure, TimelineMetric); 3] = [
+    (Figure::Stale, TimelineMetric::StaleRate),
+    (Figure::FailedWrites, TimelineMetric::FailedWrites),
+    (Figure::FailedReads, TimelineMetric::FailedReads),
+];
+
+/// What the second timeline may show, the most telling first.
+const LOADS: [(Figure, TimelineMetric); 3] = [
+    (Figure::Busy, TimelineMetric::Utilisation),
+    (Figure::Origin, TimelineMetric::OriginRequests),
+    (Figure::READ_P99, TimelineMetric::ReadLatencyP99),
+];
+
+/// Failures and stale reads; and the load, if there is a peak or nothing else to show.
+pub(super) fn timelines(source: &Source) -> Vec<Shown> {
+    let cases = shown_cases(source);
+    let shares = shares(source, &cases);
+    let is_only_faults = matches!(
+        source.run.decision.incidents,
+        Incidents::Fault | Incidents::Faults
+    );
+
+    let mut shown = Vec::new();
+    if !is_only_faults || shares.is_none() {
+        shown.extend(load(source, &cases).map(Shown::Chart));
+    }
+    if let Some(chart) = shares {
+        shown.insert(0, Shown::Chart(chart));
+    }
+    shown
+}
+
+fn shown_cases(source: &Source) -> Vec<usize> {
+    let decision = source.run.decision;
+    let chosen = decision.verdict.chosen();
+
+    let mut kept = decision.shown.cases.clone();
+    kept.sort_by_key(|case| !chosen.contains(case));
+    kept.truncate(MAX_CASES);
+
+    let in_order = decision.shown.cases.iter().copied();
+    in_order.filter(|case| kept.contains(case)).collect()
+}
+
+/// `None` if nothing ever fails or is stale.
+fn shares(source: &Source, cases: &[usize]) -> Option<Chart> {
+    let occurs = |&(figure, metric): &(Figure, TimelineMetric)| {
+        let mut lines = cases
+            .iter()
+            .filter_map(|&case| line(source, case, figure, metric));
+        lines.any(|line| line.points.iter().any(|&(_, share)| share > 0.0))
+    };
+    let shares: Vec<_> = SHARES.into_iter().filter(occurs).collect();
+
+    let mut courses = Vec::new();
+    for &case in cases {
+        let lines = shares
+            .iter()
+            .filter_map(|&(figure, metric)| line(source, case, figure, metric));
+        courses.push(course(source, case, lines.collect()));
+    }
+
+    let tones: Vec<Tone> = shares.iter().map(|&(figure, _)| Tone::of(figure)).collect();
+    let title = match (tones.contains(&Tone::Failed), tones.contains(&Tone::Old)) {
+        (true, true) => "Failures and stale reads over time",
+        (true, false) => "Failures over time",
+        (false, true) => "Stale reads over time",
+        (false, false) => return None,
+    };
+
+    let values = format!(" The values are those {}.", source.wording.during());
+    Some(Chart {
+        name: FAILURES.to_owned(),
+        title: title.to_owned(),
+        subtitle: subtitle(source, cases) + &values,
+        plot: Plot::Timeline(Timeline {
+            quantity: Quantity::Share,
+            cases: courses,
+        }),
+    })
+}
+
+fn load(source: &Source, cases: &[usize]) -> Option<Chart> {
+    for (figure, metric) in LOADS {
+        let mut courses = Vec::new();
+        for &case in cases {
+            let mut lines = Vec::from_iter(line(source, case, figure, metric));
+            for line in &mut lines {
+                line.name = load_name(source, figure);
+            }
+            courses.push(course(source, case, lines));
+        }
+
+        let mut lines = courses.iter().flat_map(|course| &course.lines);
+        if lines.any(changes) {
+            let title = match figure {
+                Figure::Busy => "Load of the busiest servers over time",
+                Figure::Origin => "Reads per second that reach the store",
+                _ => "Read p99 over time",
+            };
+            return Some(Chart {
+                name: LOAD.to_owned(),
+                title: title.to_owned(),
+                subtitle: subtitle(source, cases),
+                plot: Plot::Timeline(Timeline {
+                    quantity: Quantity::of(figure.unit()),
+                    cases: courses,
+                }),
+            });
+        }
+    }
+    None
+}
+
+/// The words before the value that the table has.
+fn load_name(source: &Source, figure: Figure) -> String {
+    let name = source.wording.label_with_period(&figure.into());
+    if figure == Figure::READ_P99 {
+        return format!("{name} of the whole run");
+    }
+    name
+}
+
+fn changes(line: &Line) -> bool {
+    let values = line.points.iter().map(|&(_, value)| value);
+    let lowest = values.clone().fold(f64::INFINITY, f64::min);
+    values.fold(0.0, f64::max) > NOTABLE_CHANGE * lowest
+}
+
+fn subtitle(source: &Source, cases: &[usize]) -> String {
+    let all = source.run.decision.profiles.len();
+    let of_cases: Vec<_> = cases.iter().map(|&case| source.case(case)).collect();
+
+    let mut text = format!("Grey: {}.", incidents_in_words(&of_cases));
+    if cases.len() < all {
+        text += &format!(
+            " {} of {} are shown.",
+            cases.len(),
+            source.wording.names.count(all)
+        );
+    }
+    text
+}
+
+fn course(source: &Source, case: usize, lines: Vec<Line>) -> Course {
+    let mut incidents = Vec::new();
+    for incident in source.case(case).incidents() {
+        let Timing::Fixed(periods) = incident.timing else {
+            continue;
+        };
+        for period in periods {
+            let seconds = (period.start.as_secs_f64(), period.end.as_secs_f64());
+            if !incidents.contains(&seconds) {
+                incidents.push(seconds);
+            }
+        }
+    }
+
+    Course {
+        name: source.wording.names.plain(case).to_owned(),
+        incidents,
+        lines,
+    }
+}
+
+/// Of the namespace, or the servers, whose value the table has. `None` if it has none.
+fn line(source: &Source, case: usize, figure: Figure, metric: TimelineMetric) -> Option<Line> {
+    let value = source.profile(case).value(figure)?;
+    let points = if figure == Figure::Busy {
+        let mut sites = source.summary(case)?.server_timelines.iter();
+        &sites
+            .find(|site| site.scope.location() == value.location.as_deref())?
+            .points
+    } else {
+        &source.curves_behind(case, figure)?.timeline
+    };
+
+    let of_metric = points.iter().filter(|point| point.metric == metric);
+    Some(Line {
+        name: figure.label(),
+        value: Some(source.value(&figure.into(), value)),
+        tone: Tone::of(figure),
+        is_wide: figure == Figure::FailedWrites,
+        points: of_metric.map(at_middle).collect(),
+    })
+}
+
+fn at_middle(point: &TimelinePoint) -> (f64, f64) {
+    (
+        point.from.midpoint(point.to),
+        for_drawing(point.estimate.value),
+    )
+}

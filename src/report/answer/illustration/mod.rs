@@ -1,0 +1,118 @@
+//! The charts of a run: which ones it gets, and with which words.
+//!
+//! Their values are written by the same functions as those of the verdict and the table, so that a
+//! figure has one value on the page.
+
+mod cities;
+mod incidents;
+mod one_case;
+mod setting;
+mod source;
+mod trade_off;
+
+use edgelag_core::case::{Cities, Figure};
+use edgelag_experiment::{Incidents, Verdict};
+use serde::{Deserialize, Serialize};
+
+use super::DecidedRun;
+use crate::charts::Chart;
+use source::{Shown, Source};
+
+/// More charts would hide the table.
+const MAX_CHARTS: usize = 4;
+
+/// The names that charts of a run can have, which are also those of their files.
+pub(crate) const CHART_NAMES: [&str; 10] = [
+    incidents::FAILURES,
+    incidents::LOAD,
+    one_case::VISIBILITY,
+    one_case::LATENCY,
+    one_case::CAUSES,
+    cities::NAMES[0],
+    cities::NAMES[1],
+    setting::NAMES[0],
+    setting::NAMES[1],
+    trade_off::NAME,
+];
+
+/// The charts of a run.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Illustrations {
+    /// At most four, in the order of the page.
+    pub(crate) charts: Vec<Chart>,
+    /// A sentence for each chart whose values would not differ.
+    pub(crate) sentences: Vec<String>,
+}
+
+impl Illustrations {
+    pub(crate) fn of(run: DecidedRun) -> Illustrations {
+        let source = Source::of(run);
+        let decision = run.decision;
+        let mut all = Illustrations::default();
+        if decision.verdict == Verdict::NoResults {
+            return all;
+        }
+
+        let mut shown = Vec::new();
+        if decision.incidents != Incidents::None {
+            shown.extend(incidents::timelines(&source));
+        }
+        if decision.profiles.len() == 1 {
+            shown.extend(of_one_case(&source));
+        } else {
+            shown.extend(of_cases(&source));
+        }
+
+        for item in shown {
+            match item {
+                Shown::Chart(chart) => all.charts.push(chart),
+                Shown::Sentence(sentence) => all.sentences.push(sentence),
+            }
+        }
+        all.charts.truncate(MAX_CHARTS);
+        all
+    }
+
+    /// Adds a chart that explains the one on old and new values, beside it, if there is room.
+    pub(crate) fn add_explanation(&mut self, chart: Chart) {
+        let mut names = self.charts.iter().map(|chart| &chart.name);
+        if let Some(position) = names.position(|name| name == one_case::VISIBILITY)
+            && self.charts.len() < MAX_CHARTS
+        {
+            self.charts.insert(position + 1, chart);
+        }
+    }
+}
+
+fn of_one_case(source: &Source) -> Vec<Shown> {
+    let mut shown = Vec::new();
+    shown.extend(one_case::visibility(source));
+    shown.extend(one_case::latency(source).map(Shown::Chart));
+    shown.extend(one_case::causes(source).map(Shown::Chart));
+    for figure in [Figure::Stale, Figure::READ_P99] {
+        shown.extend(cities::by_city(source, 0, &figure.into()));
+    }
+    shown
+}
+
+fn of_cases(source: &Source) -> Vec<Shown> {
+    let decision = source.run.decision;
+    let mut shown = Vec::new();
+    if decision.is_ordered {
+        shown.extend(setting::charts(source).into_iter().map(Shown::Chart));
+    } else {
+        shown.extend(trade_off::chart(source).map(Shown::Chart));
+    }
+
+    let mut subjects = decision.shown.subjects.iter();
+    if let Some(of_each_city) = subjects.find(|subject| subject.cities == Cities::Each)
+        && let Some(&best) = decision
+            .verdict
+            .chosen()
+            .first()
+            .or(decision.shown.cases.first())
+    {
+        shown.extend(cities::by_city(source, best, of_each_city));
+    }
+    shown
+}

@@ -1,0 +1,98 @@
+//! Two figures over the values of the one number that varies.
+
+use edgelag_core::case::Selection;
+use edgelag_experiment::{Status, Verdict};
+
+use super::source::Source;
+use crate::charts::setting::{Setting, SettingPoint};
+use crate::charts::values::{Quantity, for_drawing};
+use crate::charts::{Chart, Plot, Tone};
+use crate::text::format::capitalised;
+
+pub(super) const NAMES: [&str; 2] = ["setting-1", "setting-2"];
+
+/// First the figure that decides, then the objective or the next one of the table.
+pub(super) fn charts(source: &Source) -> Vec<Chart> {
+    let decision = source.run.decision;
+    let deciding = match &decision.verdict {
+        Verdict::Choice(choice) => choice.miss().map(|miss| &miss.goal.selection),
+        _ => None,
+    };
+    let objective = decision
+        .objective
+        .iter()
+        .map(|objective| &objective.selection);
+    let objective = objective.filter(|selection| decision.shown.subjects.contains(selection));
+    let of_table = decision
+        .shown
+        .required
+        .iter()
+        .chain(&decision.shown.optional);
+
+    let candidates = deciding.into_iter().chain(objective).chain(of_table);
+    let varying = source.two_that_vary(candidates.cloned(), 2);
+    let named = NAMES.into_iter().zip(varying);
+    named
+        .map(|(name, selection)| chart(source, name, &selection))
+        .collect()
+}
+
+fn chart(source: &Source, name: &str, selection: &Selection) -> Chart {
+    let cases = 0..source.run.decision.profiles.len();
+    let mut points: Vec<SettingPoint> = cases
+        .filter_map(|case| point(source, case, selection))
+        .collect();
+    points.sort_by(|a, b| a.at.total_cmp(&b.at));
+
+    let limit = source.limit(selection);
+    let mut hints = Vec::new();
+    if points.iter().any(|point| point.is_chosen) {
+        hints.push("The large dot is the answer.");
+    }
+    if limit.is_some() {
+        hints.push("The tinted area misses the goal.");
+    }
+    if points.iter().any(|point| !point.value.interval.is_empty()) {
+        hints.push("The band is the 95 % interval.");
+    }
+
+    Chart {
+        name: name.to_owned(),
+        title: source.title(selection),
+        subtitle: hints.join(" "),
+        plot: Plot::Setting(Setting {
+            name: capitalised(&source.wording.names.varied_setting()),
+            quantity: Quantity::of(selection.figure.unit()),
+            tone: Tone::of(selection.figure),
+            limit,
+            points,
+        }),
+    }
+}
+
+/// `None` if the case has no value, or if its system does not allow it.
+fn point(source: &Source, case: usize, selection: &Selection) -> Option<SettingPoint> {
+    let profile = source.profile(case);
+    if profile.assessment.is_forbidden() {
+        return None;
+    }
+
+    let value = profile.value(selection)?;
+    let mut axes = source.run.scenario.axes.iter();
+    let axis = axes.find(|axis| axis.values.len() > 1)?;
+    let mut checks = profile.assessment.checks.iter();
+    let interval = value.estimate.interval.filter(|(_, high)| high.is_finite());
+
+    Some(SettingPoint {
+        at: *axis
+            .numbers
+            .get(profile.position)
+            .filter(|at| at.is_finite())?,
+        name: source.wording.names.after_another(case),
+        value: source.value(selection, value),
+        interval: interval.map(|(low, high)| (for_drawing(low), for_drawing(high))),
+        misses: checks
+            .any(|check| check.goal.selection == *selection && check.status == Status::Misses),
+        is_chosen: source.run.decision.verdict.chosen().contains(&case),
+    })
+}

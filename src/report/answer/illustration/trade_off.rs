@@ -1,0 +1,151 @@
+//! Many systems or variants by two figures.
+
+use edgelag_core::case::{Figure, Selection};
+use edgelag_experiment::unbeaten;
+use itertools::Itertools;
+
+use super::source::Source;
+use crate::answer::names::CaseKind;
+use crate::answer::wording::label;
+use crate::charts::trade_off::{Dimension, NamedDot, TradeOff};
+use crate::charts::values::Quantity;
+use crate::charts::{Chart, Plot, Tone};
+
+pub(super) const NAME: &str = "trade-off";
+
+/// Fewer cases are easier to compare in the table.
+const LEAST_CASES: usize = 5;
+/// The chart has this many of the first cases of the table.
+const MAX_CASES: usize = 100;
+
+/// `None` for few cases, for settings and placements, and unless two figures differ.
+pub(super) fn chart(source: &Source) -> Option<Chart> {
+    let decision = source.run.decision;
+    if !matches!(
+        source.wording.names.kind(),
+        CaseKind::System | CaseKind::Variant
+    ) {
+        return None;
+    }
+
+    let (x, y) = figures(source)?;
+    let mut cases = decision.shown.all_cases.clone();
+    cases.retain(|&case| {
+        let profile = source.profile(case);
+        !profile.assessment.is_forbidden()
+            && profile.value(&x).is_some()
+            && profile.value(&y).is_some()
+    });
+    cases.truncate(MAX_CASES);
+    if cases.len() < 2 {
+        return None;
+    }
+
+    let has_goals = !decision.goals.is_empty() || decision.objective.is_some();
+    let bold = if has_goals {
+        decision.verdict.chosen().to_vec()
+    } else {
+        unbeaten(&decision.profiles, &cases, [&x, &y])
+    };
+    cases.sort_by_key(|case| !bold.contains(case));
+    let dots: Vec<NamedDot> = cases
+        .iter()
+        .filter_map(|&case| dot(source, case, [&x, &y], &bold))
+        .collect();
+
+    let names = &source.wording.names;
+    let both = format!("{} and {}", label(&x), label(&y));
+    let (title, bold_means) = match bold[..] {
+        _ if has_goals => (format!("The {}s by {both}", names.noun()), "the answer"),
+        [only] => (
+            format!("None is better than {} in {both}", names.called(only)),
+            "the best",
+        ),
+        _ => (
+            format!("No single {} is best in both {both}", names.noun()),
+            "no other is better in both",
+        ),
+    };
+
+    Some(Chart {
+        name: NAME.to_owned(),
+        title,
+        subtitle: subtitle(source, &dots, bold_means),
+        plot: Plot::TradeOff(TradeOff {
+            x: dimension(source, &x),
+            y: dimension(source, &y),
+            cases: dots,
+        }),
+    })
+}
+
+/// The figure of the first goal and the objective or, without those, the first two of the verdict.
+fn figures(source: &Source) -> Option<(Selection, Selection)> {
+    let decision = source.run.decision;
+    let stated = decision.goals.iter().filter(|goal| !goal.is_default);
+    let of_goal = stated.map(|goal| goal.selection.clone()).take(1);
+    let of_objective = decision
+        .objective
+        .iter()
+        .map(|objective| objective.selection.clone());
+    let of_verdict = decision.shown.subjects.iter().cloned();
+    let usual = [
+        Figure::Stale,
+        Figure::READ_P99,
+        Figure::WRITE_P99,
+        Figure::Cost,
+    ];
+
+    let all = of_goal
+        .chain(of_objective)
+        .chain(of_verdict)
+        .chain(usual.map(Selection::of));
+    source
+        .two_that_vary(all, LEAST_CASES)
+        .into_iter()
+        .next_tuple()
+}
+
+fn dimension(source: &Source, selection: &Selection) -> Dimension {
+    Dimension {
+        name: source.title(selection),
+        quantity: Quantity::of(selection.figure.unit()),
+        limit: source.limit(selection),
+    }
+}
+
+fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) -> Option<NamedDot> {
+    let profile = source.profile(case);
+    let tone = match profile.value(Figure::Stale) {
+        Some(stale) if stale.value() > 0.0 => Tone::Old,
+        Some(_) => Tone::New,
+        None => Tone::Neutral,
+    };
+
+    Some(NamedDot {
+        name: source.wording.names.plain(case).to_owned(),
+        x: source.value(x, profile.value(x)?),
+        y: source.value(y, profile.value(y)?),
+        tone,
+        stands_out: bold.contains(&case),
+    })
+}
+
+fn subtitle(source: &Source, dots: &[NamedDot], bold_means: &str) -> String {
+    let mut hints = Vec::new();
+    if dots.iter().any(|dot| dot.stands_out) {
+        hints.push(format!("Bold: {bold_means}."));
+    }
+    if dots.iter().any(|dot| dot.tone == Tone::New) {
+        hints.push("Blue: no read was stale.".to_owned());
+    }
+
+    let left_out = source.run.decision.profiles.len() - dots.len();
+    if left_out > 0 {
+        hints.push(format!(
+            "Only in the table: {}.",
+            source.wording.names.count(left_out)
+        ));
+    }
+    hints.join(" ")
+}

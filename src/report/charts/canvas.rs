@@ -1,0 +1,254 @@
+//! What a chart is drawn on: an area of plotters that remembers which places are taken.
+
+use std::ops::Range;
+
+use plotters::coord::Shift;
+use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
+
+use super::axis::Axis;
+use super::layout::{Frame, Layout, Point, Spot};
+use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
+use super::typography::{Font, LINE, Label};
+use super::values::{Limit, Sample};
+
+/// The height of the labels below a horizontal axis.
+pub(super) const TICK_ROW: i32 = 26 * PX;
+/// The height of the title below those.
+pub(super) const TITLE_ROW: i32 = 22 * PX;
+/// The distance between an axis and its labels.
+const TICK_GAP: i32 = 4 * PX;
+
+pub(super) type Drawn<B, T = ()> =
+    Result<T, DrawingAreaErrorKind<<B as DrawingBackend>::ErrorType>>;
+/// A part of the picture with two axes, on which series are drawn.
+pub(super) type Panel<'a, B> = ChartContext<'a, B, Cartesian2d<Axis, Axis>>;
+
+/// Something that draws itself on any backend of plotters, [`WIDTH`] units wide.
+pub(super) trait Draw {
+    /// In units.
+    fn height(&self) -> i32;
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B>;
+}
+
+/// A text for the pointer, and where it appears.
+pub(super) struct Tooltip {
+    pub(super) frame: Frame,
+    pub(super) text: String,
+}
+
+/// An area with its labels and tooltips. All points are relative to its upper left corner.
+pub(super) struct Canvas<B: DrawingBackend> {
+    pub(super) area: DrawingArea<B, Shift>,
+    pub(super) layout: Layout,
+    pub(super) tooltips: Vec<Tooltip>,
+    height: i32,
+}
+
+impl<B: DrawingBackend> Canvas<B> {
+    pub(super) fn new(area: DrawingArea<B, Shift>) -> Canvas<B> {
+        let (_, height) = area.dim_in_pixel();
+        let height = i32::try_from(height).unwrap_or(i32::MAX);
+        Canvas {
+            area,
+            layout: Layout::new(Frame::between((0, 0), (WIDTH, height))),
+            tooltips: Vec::new(),
+            height,
+        }
+    }
+
+    /// The frame of a panel that covers these rows, and leaves room for the labels of its axes.
+    pub(super) fn frame_for(rows: Range<i32>, x: &Axis, y: &Axis) -> Frame {
+        let beside_y = match y.label_width() {
+            0 => 0,
+            width => width + 2 * TICK_GAP,
+        };
+        Frame {
+            left: beside_y.max(6 * PX),
+            top: rows.start,
+            right: WIDTH - (x.label_width() / 2 + PX).max(6 * PX),
+            bottom: rows.end,
+        }
+    }
+
+    /// A panel whose values fill `frame`, with horizontal grid lines and a base line. Below it, the
+    /// canvas must have a [`TICK_ROW`].
+    pub(super) fn panel<'a>(&mut self, frame: Frame, x: &Axis, y: &Axis) -> Drawn<B, Panel<'a, B>> {
+        let mut x = x.clone();
+        x.thin_out(frame.left..frame.right, 0..WIDTH);
+        let base = [(x.low(), y.low()), (x.high(), y.low())];
+        if x.label_width() > 0 {
+            let below = Frame::between((0, frame.bottom), (WIDTH, frame.bottom + TICK_ROW));
+            self.layout.add_mark(below);
+        }
+        if y.label_width() > 0 {
+            let top_left = (0, frame.top - LINE / 2);
+            let beside = Frame::between(top_left, (frame.left, frame.bottom + LINE / 2));
+            self.layout.add_mark(beside);
+        }
+
+        let mut panel = ChartBuilder::on(&self.area)
+            .margin_top(frame.top)
+            .margin_right(WIDTH - frame.right)
+            .margin_bottom((self.height - frame.bottom - TICK_ROW).max(0))
+            .y_label_area_size(frame.left)
+            .x_label_area_size(TICK_ROW)
+            .build_cartesian_2d(x, y.clone())?;
+        panel
+            .configure_mesh()
+            .disable_x_mesh()
+            .bold_line_style(stroke(SOFT.mix(0.2), 1.0))
+            .axis_style(TRANSPARENT)
+            .set_all_tick_mark_size(TICK_GAP)
+            .label_style(Font::regular(SOFT).style(HPos::Left))
+            .y_label_offset(PX)
+            .draw()?;
+        panel.draw_series(LineSeries::new(base, stroke(SOFT, 1.0)))?;
+        Ok(panel)
+    }
+
+    /// Where a pair of values lies. plotters gives places in the whole picture, but draws relative
+    /// to an area.
+    pub(super) fn locate(&self, panel: &Panel<B>, values: (f64, f64)) -> Point {
+        let (x, y) = panel.backend_coord(&values);
+        let (left, top) = self.area.get_base_pixel();
+        (x - left, y - top)
+    }
+
+    /// The title of the horizontal axis of a panel, in the [`TITLE_ROW`] below its labels.
+    pub(super) fn x_title(&mut self, frame: Frame, title: &str) -> Drawn<B> {
+        let at = (frame.right, frame.bottom + TICK_ROW + TITLE_ROW / 2);
+        self.write(
+            at,
+            HPos::Right,
+            &Font::regular(SOFT).fit(title, frame.right),
+        )
+    }
+
+    /// Writes a label at a place that the caller has kept free.
+    pub(super) fn write(&mut self, at: Point, align: HPos, label: &Label) -> Drawn<B> {
+        self.layout
+            .add_text(Frame::of_text(at, align, label.width()));
+        self.paint_text(at, align, label)
+    }
+
+    /// Writes a label at the first of the `spots` around a mark that is free. Returns whether there
+    /// was one.
+    pub(super) fn label(&mut self, mark: Point, spots: &[Spot], label: &Label) -> Drawn<B, bool> {
+        let Some(spot) = self.layout.reserve(mark, spots, label.width()) else {
+            return Ok(false);
+        };
+
+        if let Some(end) = spot.leader_end(mark) {
+            self.area
+                .draw(&PathElement::new([mark, end], stroke(SOFT, 1.0)))?;
+        }
+        self.paint_text(spot.seen_from(mark), spot.align(), label)?;
+        Ok(true)
+    }
+
+    /// Draws a curve that labels keep clear of.
+    pub(super) fn curve(
+        &mut self,
+        panel: &mut Panel<B>,
+        values: &[(f64, f64)],
+        style: ShapeStyle,
+    ) -> Drawn<B> {
+        let points: Vec<Point> = values.iter().map(|&at| self.locate(panel, at)).collect();
+        self.layout.add_line(&points);
+        panel.draw_series(LineSeries::new(values.iter().copied(), style))?;
+        Ok(())
+    }
+
+    /// Draws a straight dashed line that labels keep clear of.
+    pub(super) fn dashes(&mut self, panel: &mut Panel<B>, ends: [(f64, f64); 2]) -> Drawn<B> {
+        let points = ends.map(|end| self.locate(panel, end));
+        self.layout.add_line(&points);
+        panel.draw_series(DashedLineSeries::new(
+            ends,
+            4 * PX,
+            3 * PX,
+            stroke(INK, 1.0),
+        ))?;
+        Ok(())
+    }
+
+    /// Draws the limit of a goal on the vertical axis, and tints the values that miss it.
+    pub(super) fn horizontal_limit(&mut self, panel: &mut Panel<B>, limit: &Limit) -> Drawn<B> {
+        let x = panel.x_range();
+        let y = panel.y_range();
+        let beyond = if limit.is_minimum { y.start } else { y.end };
+
+        let corners = [(x.start, limit.at), (x.end, beyond)];
+        panel.draw_series([Rectangle::new(corners, missed())])?;
+        self.dashes(panel, [(x.start, limit.at), (x.end, limit.at)])
+    }
+
+    /// The same on the horizontal axis.
+    pub(super) fn vertical_limit(&mut self, panel: &mut Panel<B>, limit: &Limit) -> Drawn<B> {
+        let x = panel.x_range();
+        let y = panel.y_range();
+        let beyond = if limit.is_minimum { x.start } else { x.end };
+
+        let corners = [(limit.at, y.start), (beyond, y.end)];
+        panel.draw_series([Rectangle::new(corners, missed())])?;
+        self.dashes(panel, [(limit.at, y.start), (limit.at, y.end)])
+    }
+
+    /// Writes a label beside the line between two points, as near to the first as there is room.
+    pub(super) fn label_line(&mut self, from: Point, to: Point, label: &Label) -> Drawn<B> {
+        const SPOTS: [Spot; 4] = [
+            Spot::new(6, -12),
+            Spot::new(6, 12),
+            Spot::new(-6, -12),
+            Spot::new(-6, 12),
+        ];
+        const STEPS: i32 = 10;
+
+        for step in 0..=STEPS {
+            let x = from.0 + (to.0 - from.0) * step / STEPS;
+            let y = from.1 + (to.1 - from.1) * step / STEPS;
+            if self.label((x, y), &SPOTS, label)? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn tooltip(&mut self, frame: Frame, text: String) {
+        self.tooltips.push(Tooltip { frame, text });
+    }
+
+    fn paint_text(&self, (x, y): Point, align: HPos, label: &Label) -> Drawn<B> {
+        if label.text.is_empty() {
+            return Ok(());
+        }
+
+        // plotters centres small letters. One pixel lower, digits and capitals look centred.
+        let text = Text::new(label.text.as_str(), (x, y + PX), label.font.style(align));
+        self.area.draw(&text)
+    }
+}
+
+/// The area between the ends of the intervals of a curve.
+pub(super) fn band(curve: &[Sample], tone: Tone) -> Polygon<(f64, f64)> {
+    let lower = curve.iter().map(|sample| (sample.x, sample.low));
+    let upper = curve.iter().rev().map(|sample| (sample.x, sample.high));
+    let outline: Vec<(f64, f64)> = lower.chain(upper).collect();
+    Polygon::new(outline, tone.colour().mix(0.25))
+}
+
+/// The first `count` items, or all if there are fewer.
+pub(super) fn at_most<T>(count: usize, items: &[T]) -> &[T] {
+    &items[..items.len().min(count)]
+}
+
+/// The height of `count` rows.
+pub(super) fn rows(count: usize, row_height: i32) -> i32 {
+    i32::try_from(count).map_or(i32::MAX, |count| count.saturating_mul(row_height))
+}
+
+fn missed() -> ShapeStyle {
+    Tone::Failed.colour().mix(0.08).filled()
+}

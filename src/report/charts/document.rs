@@ -1,0 +1,130 @@
+//! One drawing in two wrappers: an element of a page, and an SVG file of its own.
+
+use maud::{PreEscaped, html};
+use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
+
+use super::canvas::{Canvas, Draw, Drawn, Tooltip, rows};
+use super::style::{IN_THE_DARK, INK, PX, SOFT, WIDTH};
+use super::typography::{Font, Label, is_printable};
+
+/// The space around the drawing in a file.
+pub(super) const MARGIN: i32 = 16 * PX;
+
+const HEADING_LINE: i32 = 23 * PX;
+const MAX_HEADING_LINES: usize = 4;
+
+/// The words above a chart.
+#[derive(Clone, Copy)]
+pub(super) struct Heading<'a> {
+    pub(super) title: &'a str,
+    pub(super) subtitle: &'a str,
+}
+
+impl Heading<'_> {
+    fn lines(self) -> Vec<Label> {
+        let mut lines = Font::title(INK).wrap(self.title, WIDTH, MAX_HEADING_LINES);
+        lines.extend(Font::regular(SOFT).wrap(self.subtitle, WIDTH, MAX_HEADING_LINES));
+        lines
+    }
+}
+
+impl Draw for Heading<'_> {
+    fn height(&self) -> i32 {
+        rows(self.lines().len(), HEADING_LINE) + 10 * PX
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let mut y = HEADING_LINE / 2;
+        for line in self.lines() {
+            canvas.write((0, y), HPos::Left, &line)?;
+            y += HEADING_LINE;
+        }
+        Ok(())
+    }
+}
+
+/// An `svg` element that scales with its parent.
+pub(super) fn element(heading: Heading, plot: &impl Draw) -> String {
+    let view = format!("0 0 {WIDTH} {}", plot.height());
+    let element = html! {
+        svg .chart viewBox=(view) role="img" aria-label=(printable(heading.title)) {
+            (PreEscaped(drawing(plot)))
+        }
+    };
+    element.into_string()
+}
+
+/// A whole SVG document.
+pub(super) fn file(heading: Heading, plot: &impl Draw) -> String {
+    let width = WIDTH + 2 * MARGIN;
+    let height = heading.height() + plot.height() + 2 * MARGIN;
+    let below_heading = MARGIN + heading.height();
+
+    let document = html! {
+        svg xmlns="http://www.w3.org/2000/svg" .chart width=(width / PX) height=(height / PX)
+            viewBox={ "0 0 " (width) " " (height) } role="img"
+            aria-label=(printable(heading.title))
+        {
+            style { (PreEscaped(style_sheet())) }
+            rect width=(width) height=(height) fill="#FFFFFF" {}
+            g transform={ "translate(" (MARGIN) " " (MARGIN) ")" } {
+                (PreEscaped(drawing(&heading)))
+            }
+            g transform={ "translate(" (MARGIN) " " (below_heading) ")" } {
+                (PreEscaped(drawing(plot)))
+            }
+        }
+    };
+    document.into_string() + "\n"
+}
+
+/// The CSS for charts. plotters writes colours as attributes, which any rule overrides.
+pub(crate) fn style_sheet() -> String {
+    let mut dark = String::new();
+    for (RGBColor(red, green, blue), replacement) in IN_THE_DARK {
+        for property in ["fill", "stroke"] {
+            let colour = format!("#{red:02X}{green:02X}{blue:02X}");
+            dark += &format!(".chart [{property}='{colour}']{{{property}:{replacement}}}");
+        }
+    }
+
+    // A font that is wider than Arial shrinks until its digits are as wide as Arial's.
+    format!(
+        ".chart,.chart svg{{overflow:visible;stroke-linejoin:round}}\
+         .chart text{{font-size-adjust:ch-width .556}}\
+         @media screen and (prefers-color-scheme:dark){{{dark}}}"
+    )
+}
+
+/// plotters' own document, followed by the tooltips, which it cannot write.
+fn drawing(plot: &impl Draw) -> String {
+    let mut svg = String::new();
+    let size = (WIDTH as u32, plot.height() as u32);
+    let mut canvas = Canvas::new(SVGBackend::with_string(&mut svg, size).into_drawing_area());
+    plot.draw(&mut canvas)
+        .expect("writing to a string cannot fail");
+
+    // The backend finishes its document when it is dropped.
+    let tooltips = std::mem::take(&mut canvas.tooltips);
+    drop(canvas);
+
+    for Tooltip { frame, text } in tooltips {
+        let tooltip = html! {
+            rect x=(frame.left) y=(frame.top) width=(frame.width())
+                height=(frame.bottom - frame.top) opacity="0"
+            {
+                title { (printable(&text)) }
+            }
+        };
+        svg += &tooltip.into_string();
+        svg.push('\n');
+    }
+    svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1)
+}
+
+fn printable(text: &str) -> String {
+    text.chars()
+        .filter(|&character| is_printable(character))
+        .collect()
+}

@@ -1,0 +1,212 @@
+//! Finds places for labels, so that they cover neither marks nor one another.
+
+use plotters::style::text_anchor::HPos;
+
+use super::style::PX;
+use super::typography::LINE;
+
+/// A place in the picture: the units from its left and from its top edge.
+pub(super) type Point = (i32, i32);
+
+/// The least distance between two texts in one line.
+const TEXT_GAP: i32 = 2 * PX;
+
+/// A rectangle in the picture.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Frame {
+    pub(super) left: i32,
+    pub(super) top: i32,
+    pub(super) right: i32,
+    pub(super) bottom: i32,
+}
+
+/// Where a label may stand, seen from what it names.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Spot {
+    /// Pixels to the right, up to the nearest edge of the label; to its centre if 0.
+    pub(super) right: i32,
+    /// Pixels down, to the middle of the label.
+    pub(super) down: i32,
+}
+
+/// What a picture already has.
+#[derive(Clone, Debug)]
+pub(super) struct Layout {
+    bounds: Frame,
+    texts: Vec<Frame>,
+    marks: Vec<Frame>,
+}
+
+impl Frame {
+    /// A square that reaches `radius` from a point.
+    pub(super) fn around((x, y): Point, radius: i32) -> Frame {
+        Frame {
+            left: x - radius,
+            top: y - radius,
+            right: x + radius,
+            bottom: y + radius,
+        }
+    }
+
+    /// The rectangle with these opposite corners.
+    pub(super) fn between((x, y): Point, (other_x, other_y): Point) -> Frame {
+        Frame {
+            left: x.min(other_x),
+            top: y.min(other_y),
+            right: x.max(other_x),
+            bottom: y.max(other_y),
+        }
+    }
+
+    /// The room of a line of text that is aligned at a point.
+    pub(super) fn of_text((x, y): Point, align: HPos, width: i32) -> Frame {
+        let left = match align {
+            HPos::Left => x,
+            HPos::Center => x - width / 2,
+            HPos::Right => x - width,
+        };
+        Frame::between((left, y - LINE / 2), (left + width, y + LINE / 2))
+    }
+
+    pub(super) fn width(self) -> i32 {
+        self.right - self.left
+    }
+
+    pub(super) fn overlaps(self, other: Frame) -> bool {
+        self.left < other.right
+            && other.left < self.right
+            && self.top < other.bottom
+            && other.top < self.bottom
+    }
+
+    pub(super) fn contains(self, other: Frame) -> bool {
+        self.left <= other.left
+            && other.right <= self.right
+            && self.top <= other.top
+            && other.bottom <= self.bottom
+    }
+}
+
+impl Spot {
+    pub(super) const HERE: Spot = Spot::new(0, 0);
+
+    /// Around a dot on a curve, the best first.
+    pub(super) const AROUND: [Spot; 12] = [
+        Spot::new(0, -17),
+        Spot::new(-6, -16),
+        Spot::new(6, -16),
+        Spot::new(0, 18),
+        Spot::new(6, 16),
+        Spot::new(-6, 16),
+        Spot::new(10, 0),
+        Spot::new(-10, 0),
+        Spot::new(-14, -12),
+        Spot::new(14, -12),
+        Spot::new(0, -32),
+        Spot::new(6, -32),
+    ];
+
+    pub(super) const fn new(right: i32, down: i32) -> Spot {
+        Spot { right, down }
+    }
+
+    pub(super) fn seen_from(self, (x, y): Point) -> Point {
+        (x + self.right * PX, y + self.down * PX)
+    }
+
+    /// A label extends away from what it names.
+    pub(super) fn align(self) -> HPos {
+        match self.right {
+            1.. => HPos::Left,
+            0 => HPos::Center,
+            _ => HPos::Right,
+        }
+    }
+
+    /// The end of a line from the mark to a label that is too far away to do without.
+    pub(super) fn leader_end(self, mark: Point) -> Option<Point> {
+        const FAR: i32 = 20;
+
+        if self.right.abs() < FAR {
+            return None;
+        }
+        let before_label = Spot::new(self.right - 2 * self.right.signum(), self.down);
+        Some(before_label.seen_from(mark))
+    }
+
+    fn frame(self, mark: Point, width: i32) -> Frame {
+        Frame::of_text(self.seen_from(mark), self.align(), width)
+    }
+}
+
+impl Layout {
+    pub(super) fn new(bounds: Frame) -> Layout {
+        Layout {
+            bounds,
+            texts: Vec::new(),
+            marks: Vec::new(),
+        }
+    }
+
+    pub(super) fn add_text(&mut self, frame: Frame) {
+        self.texts.push(Frame {
+            left: frame.left - TEXT_GAP,
+            right: frame.right + TEXT_GAP,
+            ..frame
+        });
+    }
+
+    /// Keeps later labels out of a frame.
+    pub(super) fn add_mark(&mut self, frame: Frame) {
+        self.marks.push(frame);
+    }
+
+    /// Keeps later labels off a line through these points.
+    pub(super) fn add_line(&mut self, points: &[Point]) {
+        for &[from, to] in points.array_windows() {
+            self.marks.extend(frames_along(from, to));
+        }
+    }
+
+    /// Reserves the first of the `spots` around a mark that has room for a label of this width.
+    pub(super) fn reserve(&mut self, mark: Point, spots: &[Spot], width: i32) -> Option<Spot> {
+        let spot = *spots
+            .iter()
+            .find(|spot| self.is_free(mark, **spot, width))?;
+
+        self.add_text(spot.frame(mark, width));
+        if let Some(end) = spot.leader_end(mark) {
+            self.add_line(&[mark, end]);
+        }
+        Some(spot)
+    }
+
+    fn is_free(&self, mark: Point, spot: Spot, width: i32) -> bool {
+        let frame = spot.frame(mark, width);
+        let mut taken = self.texts.iter().chain(&self.marks);
+        if !self.bounds.contains(frame) || taken.any(|other| other.overlaps(frame)) {
+            return false;
+        }
+
+        let Some(end) = spot.leader_end(mark) else {
+            return true;
+        };
+        let crosses_text = |part| self.texts.iter().any(|text| text.overlaps(part));
+        !frames_along(mark, end).any(crosses_text)
+    }
+}
+
+/// Small squares that cover a straight line.
+fn frames_along((x, y): Point, (end_x, end_y): Point) -> impl Iterator<Item = Frame> {
+    const STEP: i32 = 4 * PX;
+    const RADIUS: i32 = 3 * PX / 2;
+
+    let steps = (end_x - x).abs().max((end_y - y).abs()) / STEP + 1;
+    (0..=steps).map(move |step| {
+        let centre = (
+            x + (end_x - x) * step / steps,
+            y + (end_y - y) * step / steps,
+        );
+        Frame::around(centre, RADIUS)
+    })
+}

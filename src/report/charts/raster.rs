@@ -1,0 +1,86 @@
+//! Charts as PNG. plotters paints without smoothing, so each is painted in units, and then averaged
+//! down to twice its size in pixels.
+
+use std::sync::Once;
+
+use plotters::prelude::*;
+use plotters::style::register_font;
+
+use super::canvas::{Canvas, Draw, Drawn};
+use super::document::{Heading, MARGIN};
+use super::style::{PX, WIDTH};
+use super::typography::FAMILY;
+
+/// The units in a pixel of the file, in each direction.
+const SHRINK: usize = PX as usize / 2;
+/// Red, green and blue.
+const CHANNELS: usize = 3;
+
+/// The bytes of the file.
+pub(super) fn png(heading: Heading, plot: &impl Draw) -> Vec<u8> {
+    register_fonts();
+    let width = (WIDTH + 2 * MARGIN) as usize;
+    let height = (heading.height() + plot.height() + 2 * MARGIN) as usize;
+
+    let mut large = vec![u8::MAX; width * height * CHANNELS];
+    let backend = BitMapBackend::with_buffer(&mut large, (width as u32, height as u32));
+    paint(backend, heading, plot).expect("painting with the built-in fonts cannot fail");
+
+    let small = shrink(&large, width);
+    let size = ((width / SHRINK) as u32, (height / SHRINK) as u32);
+    encode(&small, size).expect("the pixels fill the picture")
+}
+
+/// An installed program cannot count on the fonts of its system.
+fn register_fonts() {
+    const FONTS: [(FontStyle, &[u8]); 2] = [
+        (FontStyle::Normal, include_bytes!("fonts/Inter-Regular.otf")),
+        (FontStyle::Bold, include_bytes!("fonts/Inter-Bold.otf")),
+    ];
+    static REGISTERED: Once = Once::new();
+
+    REGISTERED.call_once(|| {
+        for (weight, font) in FONTS {
+            let result = register_font(FAMILY, weight, font);
+            assert!(result.is_ok(), "the built-in fonts are valid");
+        }
+    });
+}
+
+fn paint<B: DrawingBackend>(backend: B, heading: Heading, plot: &impl Draw) -> Drawn<B> {
+    let area = backend.into_drawing_area();
+    let inside = area.margin(MARGIN, MARGIN, MARGIN, MARGIN);
+    let (top, rest) = inside.split_vertically(heading.height());
+
+    heading.draw(&mut Canvas::new(top))?;
+    plot.draw(&mut Canvas::new(rest))
+}
+
+/// The mean of each square of [`SHRINK`] units.
+fn shrink(large: &[u8], width: usize) -> Vec<u8> {
+    let mut small = Vec::new();
+    for band in large.chunks_exact(width * CHANNELS * SHRINK) {
+        let mut sums = vec![0; width / SHRINK * CHANNELS];
+        for row in band.chunks_exact(width * CHANNELS) {
+            for (column, unit) in row.chunks_exact(CHANNELS).enumerate() {
+                let first = column / SHRINK * CHANNELS;
+                sums[first] += usize::from(unit[0]);
+                sums[first + 1] += usize::from(unit[1]);
+                sums[first + 2] += usize::from(unit[2]);
+            }
+        }
+        small.extend(sums.iter().map(|sum| (sum / (SHRINK * SHRINK)) as u8));
+    }
+    small
+}
+
+fn encode(pixels: &[u8], (width, height): (u32, u32)) -> Result<Vec<u8>, png::EncodingError> {
+    let mut file = Vec::new();
+    let mut encoder = png::Encoder::new(&mut file, width, height);
+    encoder.set_color(png::ColorType::Rgb);
+
+    let mut writer = encoder.write_header()?;
+    writer.write_image_data(pixels)?;
+    writer.finish()?;
+    Ok(file)
+}

@@ -1,0 +1,263 @@
+//! A figure over the values of a setting, with the limit of its goal and the answer.
+
+use edgelag_core::base::math::log10;
+use plotters::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::axis::{Axis, TWO_DECADES, Tick};
+use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
+use super::layout::{Frame, Point, Spot};
+use super::style::{INK, PX, Tone, WIDTH, stroke};
+use super::typography::Font;
+use super::values::{Limit, Quantity, Sample, Value};
+
+const MAX_POINTS: usize = 1_000;
+/// More points are only a line.
+const MAX_DOTS: usize = 30;
+const TOP: i32 = 28 * PX;
+const BOTTOM: i32 = 250 * PX;
+/// The axis ends at this many times an upper limit, if values are far beyond it. They would
+/// otherwise flatten those that matter.
+const REACH: f64 = 1.5;
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Setting {
+    /// The title of the horizontal axis, such as `TTL`.
+    pub(crate) name: String,
+    pub(crate) quantity: Quantity,
+    pub(crate) tone: Tone,
+    pub(crate) limit: Option<Limit>,
+    /// In ascending order of the setting.
+    pub(crate) points: Vec<SettingPoint>,
+}
+
+/// The figure at one value of the setting.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct SettingPoint {
+    pub(crate) at: f64,
+    /// Such as `60 s`.
+    pub(crate) name: String,
+    pub(crate) value: Value,
+    /// The ends of the value's 95 % interval.
+    pub(crate) interval: Option<(f64, f64)>,
+    /// Whether the value misses its goal.
+    pub(crate) misses: bool,
+    /// Whether the answer recommends this value of the setting.
+    pub(crate) is_chosen: bool,
+}
+
+/// A point with its place on the axes.
+struct Dot<'a> {
+    point: &'a SettingPoint,
+    x: f64,
+    /// `None` if it lies above the panel.
+    y: Option<f64>,
+}
+
+impl Draw for Setting {
+    fn height(&self) -> i32 {
+        BOTTOM + TICK_ROW + TITLE_ROW
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let y = self.figure_axis();
+        let dots = self.dots(&y);
+        let x = setting_axis(&dots);
+        let frame = Canvas::<B>::frame_for(TOP..BOTTOM, &x, &y);
+        let mut panel = canvas.panel(frame, &x, &y)?;
+        let scale = if self.is_logarithmic() {
+            ", logarithmic"
+        } else {
+            ""
+        };
+        canvas.x_title(frame, &format!("{}{scale}", self.name))?;
+
+        if let Some(limit) = &self.limit {
+            canvas.horizontal_limit(&mut panel, limit)?;
+        }
+        self.draw_line(canvas, &mut panel, &dots)?;
+        for dot in &dots {
+            self.draw_dot(canvas, &mut panel, dot)?;
+        }
+
+        // The answer gets the best place, then the limit, then the other values.
+        let order = by_importance(&dots);
+        let chosen = dots.iter().filter(|dot| dot.point.is_chosen).count();
+        for dot in &order[..chosen] {
+            label_dot(canvas, &panel, dot)?;
+        }
+        if let Some(limit) = &self.limit {
+            let (_, level) = canvas.locate(&panel, (x.low(), limit.at));
+            let label = Font::regular(INK).fit(&limit.label, frame.width() - 12 * PX);
+            canvas.label_line((frame.left, level), (frame.right, level), &label)?;
+        }
+        for dot in at_most(MAX_DOTS, &order[chosen..]) {
+            label_dot(canvas, &panel, dot)?;
+        }
+        Ok(())
+    }
+}
+
+impl Setting {
+    fn shown(&self) -> &[SettingPoint] {
+        at_most(MAX_POINTS, &self.points)
+    }
+
+    fn is_logarithmic(&self) -> bool {
+        let [first, _, .., last] = self.shown() else {
+            return false;
+        };
+
+        // Evenly spaced values suit a linear axis, however small the first one is.
+        let middle = &self.shown()[self.shown().len() / 2];
+        first.at > 0.0 && last.at > TWO_DECADES * first.at && middle.at < last.at / 4.0
+    }
+
+    fn figure_axis(&self) -> Axis {
+        let points = self.shown().iter();
+        let mut values: Vec<f64> = points.filter_map(|point| point.value.number).collect();
+        let Some(limit) = &self.limit else {
+            return Axis::for_values(self.quantity, &values, 5);
+        };
+
+        let reach = REACH * limit.at;
+        let is_any_near = values.iter().any(|&value| value <= limit.at);
+        if !limit.is_minimum && limit.at > 0.0 && is_any_near {
+            values.retain(|&value| value <= 2.0 * reach);
+        }
+
+        let is_share = self.quantity == Quantity::Share;
+        values.push(if is_share {
+            reach.min(limit.at.max(1.0))
+        } else {
+            reach
+        });
+        Axis::for_values(self.quantity, &values, 5)
+    }
+
+    fn dots(&self, y: &Axis) -> Vec<Dot<'_>> {
+        let is_logarithmic = self.is_logarithmic();
+        let dots = self.shown().iter().map(|point| Dot {
+            point,
+            x: if is_logarithmic {
+                log10(point.at)
+            } else {
+                point.at
+            },
+            y: point.value.number.filter(|&number| number <= y.high()),
+        });
+        dots.collect()
+    }
+
+    /// The line skips values above the panel: drawn to its edge, it would have a false slope.
+    fn draw_line<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        panel: &mut Panel<B>,
+        dots: &[Dot],
+    ) -> Drawn<B> {
+        for stretch in dots.split(|dot| dot.y.is_none()) {
+            let samples: Vec<Sample> = stretch.iter().filter_map(Dot::sample).collect();
+            let points: Vec<(f64, f64)> = samples.iter().map(|at| (at.x, at.y)).collect();
+            if points.len() > 1 {
+                panel.draw_series([band(&samples, self.tone)])?;
+                canvas.curve(panel, &points, stroke(self.tone.colour(), 2.5))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn draw_dot<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        panel: &mut Panel<B>,
+        dot: &Dot,
+    ) -> Drawn<B> {
+        let at = dot.locate(canvas, panel);
+        let tone = if dot.point.misses {
+            Tone::Failed
+        } else {
+            self.tone
+        };
+
+        if dot.y.is_none() {
+            let (x, y) = at;
+            let arrow = [
+                (x, y - 6 * PX),
+                (x + 6 * PX, y + 5 * PX),
+                (x - 6 * PX, y + 5 * PX),
+            ];
+            canvas.area.draw(&Polygon::new(arrow, tone.colour()))?;
+        } else if dot.point.is_chosen {
+            let foot = (dot.x, panel.y_range().start);
+            let top = (dot.x, dot.y.unwrap_or_default());
+            canvas.curve(panel, &[top, foot], stroke(INK, 1.0))?;
+            canvas.area.draw(&Circle::new(at, 6 * PX, INK.filled()))?;
+        } else if self.shown().len() <= MAX_DOTS {
+            canvas
+                .area
+                .draw(&Circle::new(at, 4 * PX, tone.colour().filled()))?;
+        }
+
+        let text = format!("{}: {}", dot.point.name, dot.point.value.with_interval());
+        canvas.layout.add_mark(Frame::around(at, 6 * PX));
+        canvas.tooltip(Frame::around(at, 12 * PX), text);
+        Ok(())
+    }
+}
+
+impl Dot<'_> {
+    fn sample(&self) -> Option<Sample> {
+        let y = self.y?;
+        let (low, high) = self.point.interval.unwrap_or((y, y));
+        Some(Sample {
+            x: self.x,
+            y,
+            low,
+            high,
+        })
+    }
+
+    fn locate<B: DrawingBackend>(&self, canvas: &Canvas<B>, panel: &Panel<B>) -> Point {
+        canvas.locate(panel, (self.x, self.y.unwrap_or(panel.y_range().end)))
+    }
+}
+
+/// The answer, what lies above the panel, both ends, and then the rest.
+fn by_importance<'a, 'p>(dots: &'a [Dot<'p>]) -> Vec<&'a Dot<'p>> {
+    let mut order: Vec<(usize, &Dot)> = dots.iter().enumerate().collect();
+    order.sort_by_key(|&(position, dot)| {
+        let is_end = position == 0 || position + 1 == dots.len();
+        (!dot.point.is_chosen, dot.y.is_some(), !is_end)
+    });
+    order.into_iter().map(|(_, dot)| dot).collect()
+}
+
+/// The ticks are the values that were simulated.
+fn setting_axis(dots: &[Dot]) -> Axis {
+    let first = dots.first().map_or(0.0, |dot| dot.x);
+    let last = dots.last().map_or(0.0, |dot| dot.x);
+    let padding = if last > first {
+        (last - first) / 11.0
+    } else {
+        first.abs().max(1.0)
+    };
+
+    let order = by_importance(dots).into_iter();
+    let ticks = order.map(|dot| Tick::new(dot.x, &dot.point.name));
+    Axis::with_ticks(first - padding..last + padding, ticks.collect())
+}
+
+fn label_dot<B: DrawingBackend>(canvas: &mut Canvas<B>, panel: &Panel<B>, dot: &Dot) -> Drawn<B> {
+    let font = if dot.point.is_chosen {
+        Font::bold(INK)
+    } else if dot.point.misses {
+        Font::regular(Tone::Failed.ink())
+    } else {
+        Font::regular(INK)
+    };
+
+    let label = font.fit(&dot.point.value.text, WIDTH / 2);
+    canvas.label(dot.locate(canvas, panel), &Spot::AROUND, &label)?;
+    Ok(())
+}

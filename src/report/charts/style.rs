@@ -1,0 +1,98 @@
+//! The sizes and colours of all charts.
+
+use edgelag_core::case::Figure;
+use plotters::style::{Color, RGBColor, ShapeStyle};
+use serde::{Deserialize, Serialize};
+
+/// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
+pub(super) const PX: i32 = 10;
+/// The width of every chart. Text of 15 px still has 12.2 px on a phone of 390 px with margins of
+/// 16 px.
+pub(super) const WIDTH: i32 = 440 * PX;
+
+pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);
+pub(super) const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
+/// Axes and remarks.
+pub(super) const SOFT: RGBColor = RGBColor(0x59, 0x63, 0x6e);
+
+const NEUTRAL: RGBColor = RGBColor(0x66, 0x71, 0x7e);
+// Vermilion and blue are those of Okabe and Ito (2008), which colour-blind readers can tell apart.
+const OLD: RGBColor = RGBColor(0xd5, 0x5e, 0x00);
+const OLD_INK: RGBColor = RGBColor(0xa8, 0x44, 0x00);
+const NEW: RGBColor = RGBColor(0x00, 0x72, 0xb2);
+const NEW_INK: RGBColor = RGBColor(0x00, 0x5a, 0x8e);
+const FAILED: RGBColor = RGBColor(0xa0, 0x1a, 0x58);
+
+/// Each colour, and the one that replaces it in dark mode.
+pub(super) const IN_THE_DARK: [(RGBColor, &str); 9] = [
+    (PAPER, "#15181c"),
+    (INK, "#e8eaed"),
+    (SOFT, "#a3acb7"),
+    (NEUTRAL, "#97a2af"),
+    (OLD, "#f08a3c"),
+    (OLD_INK, "#f6a869"),
+    (NEW, "#56b4e9"),
+    (NEW_INK, "#8ccdf2"),
+    (FAILED, "#ff85b8"),
+];
+
+/// What a colour means, in every chart and table.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Tone {
+    /// Orange: an old value, or a stale read.
+    Old,
+    /// Blue: the new value, or a fresh read.
+    New,
+    /// Magenta: a failed operation, a lost write, or a missed goal.
+    Failed,
+    /// Grey: times, loads and costs.
+    #[default]
+    Neutral,
+}
+
+impl Tone {
+    /// The colour of the bars and lines of a figure.
+    pub(crate) fn of(figure: Figure) -> Tone {
+        match figure {
+            Figure::LostWrites
+            | Figure::FailedAfter
+            | Figure::FailedReads
+            | Figure::FailedWrites
+            | Figure::UnansweredFor
+            | Figure::LostUpdates => Tone::Failed,
+            Figure::OwnMissed | Figure::Stale | Figure::StaleFor(_) | Figure::WentBack => Tone::Old,
+            _ => Tone::Neutral,
+        }
+    }
+
+    /// For lines, bars and dots.
+    pub(super) fn colour(self) -> RGBColor {
+        match self {
+            Tone::Old => OLD,
+            Tone::New => NEW,
+            Tone::Failed => FAILED,
+            Tone::Neutral => NEUTRAL,
+        }
+    }
+
+    /// For text, which needs more contrast.
+    pub(super) fn ink(self) -> RGBColor {
+        match self {
+            Tone::Old => OLD_INK,
+            Tone::New => NEW_INK,
+            Tone::Failed => FAILED,
+            Tone::Neutral => INK,
+        }
+    }
+
+    /// For areas. It is translucent, and so suits light and dark paper.
+    pub(super) fn tint(self) -> ShapeStyle {
+        self.colour().mix(0.17).filled()
+    }
+}
+
+/// A line that is this many pixels wide.
+pub(super) fn stroke(colour: impl Color, pixels: f64) -> ShapeStyle {
+    colour.stroke_width((pixels * f64::from(PX)) as u32)
+}

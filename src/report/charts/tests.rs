@@ -1,0 +1,1 @@
+//! Charts hold for any data.

@@ -1,0 +1,241 @@
+//! Many cases by two figures, each as a named dot.
+
+use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
+use serde::{Deserialize, Serialize};
+
+use super::axis::Axis;
+use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, rows};
+use super::layout::{Frame, Layout, Point, Spot};
+use super::style::{INK, PAPER, PX, SOFT, Tone, WIDTH};
+use super::typography::{Font, LINE, Label};
+use super::values::{Limit, Quantity, Value};
+
+const MAX_DOTS: usize = 1_000;
+/// Further dots have their names only in tooltips.
+const MAX_NAMES: usize = 30;
+/// How often the names that found no place are tried again, before all others.
+const MAX_ROUNDS: usize = 30;
+const TOP: i32 = 40 * PX;
+
+/// Beside a dot, and then further away, with a line to it.
+const SPOTS: [Spot; 22] = [
+    Spot::new(9, 0),
+    Spot::new(9, -5),
+    Spot::new(9, 5),
+    Spot::new(-9, 0),
+    Spot::new(0, -16),
+    Spot::new(0, 16),
+    Spot::new(-9, -5),
+    Spot::new(-9, 5),
+    Spot::new(22, -12),
+    Spot::new(22, 12),
+    Spot::new(22, -22),
+    Spot::new(22, 22),
+    Spot::new(-22, -20),
+    Spot::new(-22, 20),
+    Spot::new(26, -36),
+    Spot::new(26, 36),
+    Spot::new(-26, -38),
+    Spot::new(-26, 38),
+    Spot::new(32, -54),
+    Spot::new(32, 54),
+    Spot::new(40, -72),
+    Spot::new(40, 72),
+];
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct TradeOff {
+    pub(crate) x: Dimension,
+    pub(crate) y: Dimension,
+    /// The most important first.
+    pub(crate) cases: Vec<NamedDot>,
+}
+
+/// The figure of an axis.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Dimension {
+    /// Such as `Stale reads`.
+    pub(crate) name: String,
+    pub(crate) quantity: Quantity,
+    pub(crate) limit: Option<Limit>,
+}
+
+/// A case. Infinite values lie at the end of their axis.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct NamedDot {
+    pub(crate) name: String,
+    pub(crate) x: Value,
+    pub(crate) y: Value,
+    pub(crate) tone: Tone,
+    /// Whether its name is bold.
+    pub(crate) stands_out: bool,
+}
+
+/// The name of a dot, which still needs a place.
+struct Name {
+    dot: Point,
+    label: Label,
+}
+
+impl Draw for TradeOff {
+    fn height(&self) -> i32 {
+        self.bottom() + TICK_ROW + TITLE_ROW
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let cases = at_most(MAX_DOTS, &self.cases);
+        let x = self
+            .x
+            .axis(cases.iter().map(|case| &case.x))
+            .with_lead(0.03);
+        let y = self.y.axis(cases.iter().map(|case| &case.y));
+        let frame = Canvas::<B>::frame_for(TOP..self.bottom(), &x, &y);
+        let mut panel = canvas.panel(frame, &x, &y)?;
+
+        let y_title = Font::regular(SOFT).fit(&self.y.title(&y), WIDTH);
+        canvas.write((0, LINE / 2), HPos::Left, &y_title)?;
+        canvas.x_title(frame, &self.x.title(&x))?;
+        self.draw_limits(canvas, &mut panel)?;
+
+        let mut names = Vec::new();
+        for case in cases {
+            let values = (
+                case.x.number.unwrap_or(x.high()),
+                case.y.number.unwrap_or(y.high()),
+            );
+            let dot = canvas.locate(&panel, values);
+            canvas.layout.add_mark(Frame::around(dot, 6 * PX));
+            canvas.tooltip(Frame::around(dot, 8 * PX), self.tooltip(case));
+            names.push(case.name_at(dot));
+        }
+
+        for name in best_order(&canvas.layout, at_most(MAX_NAMES, &names)) {
+            canvas.label(name.dot, &SPOTS, &name.label)?;
+        }
+        self.label_limits(canvas, &panel, frame)?;
+
+        // The dots cover the lines that lead to them.
+        for (case, name) in cases.iter().zip(&names).rev() {
+            canvas
+                .area
+                .draw(&Circle::new(name.dot, 6 * PX, PAPER.filled()))?;
+            canvas
+                .area
+                .draw(&Circle::new(name.dot, 5 * PX, case.tone.colour().filled()))?;
+        }
+        Ok(())
+    }
+}
+
+impl TradeOff {
+    /// More names need more room.
+    fn bottom(&self) -> i32 {
+        TOP + rows(self.cases.len().clamp(10, 18), 23 * PX)
+    }
+
+    fn tooltip(&self, case: &NamedDot) -> String {
+        format!(
+            "{}. {}: {}. {}: {}.",
+            case.name,
+            self.x.name,
+            case.x.with_interval(),
+            self.y.name,
+            case.y.with_interval()
+        )
+    }
+
+    fn draw_limits<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        panel: &mut Panel<B>,
+    ) -> Drawn<B> {
+        if let Some(limit) = &self.x.limit {
+            canvas.vertical_limit(panel, limit)?;
+        }
+        if let Some(limit) = &self.y.limit {
+            canvas.horizontal_limit(panel, limit)?;
+        }
+        Ok(())
+    }
+
+    fn label_limits<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        panel: &Panel<B>,
+        frame: Frame,
+    ) -> Drawn<B> {
+        let font = Font::regular(Tone::Failed.ink());
+        if let Some(limit) = &self.x.limit {
+            let (x, _) = canvas.locate(panel, (limit.at, 0.0));
+            let label = font.fit(&limit.label, WIDTH / 2);
+            canvas.label_line((x, frame.top), (x, frame.bottom), &label)?;
+        }
+        if let Some(limit) = &self.y.limit {
+            let (_, y) = canvas.locate(panel, (0.0, limit.at));
+            let label = font.fit(&limit.label, WIDTH / 2);
+            canvas.label_line((frame.right, y), (frame.left, y), &label)?;
+        }
+        Ok(())
+    }
+}
+
+impl Dimension {
+    fn axis<'a>(&self, values: impl Iterator<Item = &'a Value>) -> Axis {
+        let mut numbers: Vec<f64> = values.filter_map(|value| value.number).collect();
+        numbers.extend(self.limit.as_ref().map(|limit| limit.at));
+        Axis::for_values(self.quantity, &numbers, 6)
+    }
+
+    fn title(&self, axis: &Axis) -> String {
+        if axis.is_logarithmic() {
+            format!("{}, logarithmic", self.name)
+        } else {
+            self.name.clone()
+        }
+    }
+}
+
+impl NamedDot {
+    fn name_at(&self, dot: Point) -> Name {
+        let font = if self.stands_out {
+            Font::bold(INK)
+        } else {
+            Font::regular(INK)
+        };
+        Name {
+            dot,
+            label: font.fit(&self.name, WIDTH / 2),
+        }
+    }
+}
+
+/// An order in which as many names as possible find a place, and those as near to their dots as
+/// possible. Each round lets the name that fared worst choose first.
+fn best_order<'a>(layout: &Layout, names: &'a [Name]) -> Vec<&'a Name> {
+    /// A name that is left out weighs as much as this many pixels of distance.
+    const LEFT_OUT: i32 = 1_000;
+
+    let mut order: Vec<&Name> = names.iter().collect();
+    let mut best = order.clone();
+    let mut least_cost = i32::MAX;
+    for _ in 0..MAX_ROUNDS {
+        let mut trial = layout.clone();
+        let mut costs = Vec::new();
+        for name in &order {
+            let spot = trial.reserve(name.dot, &SPOTS, name.label.width());
+            costs.push(spot.map_or(LEFT_OUT, |spot| spot.right.abs() + spot.down.abs()));
+        }
+
+        let total = costs.iter().sum();
+        if total < least_cost {
+            least_cost = total;
+            best.clone_from(&order);
+        }
+        let Some(worst) = (1..order.len()).max_by_key(|&position| costs[position]) else {
+            break;
+        };
+        order[..=worst].rotate_right(1);
+    }
+    best
+}

@@ -1,0 +1,152 @@
+//! Texts in charts: their fonts, and how much room they take.
+
+use plotters::style::text_anchor::{HPos, Pos, VPos};
+use plotters::style::{FontDesc, FontStyle, RGBColor, TextStyle};
+
+use super::style::PX;
+
+/// These fonts have the same widths, and nearly every system has one of them.
+pub(super) const FAMILY: &str = "Arial,Helvetica,Liberation Sans,Arimo,Roboto,sans-serif";
+/// The height that a line of text takes.
+pub(super) const LINE: i32 = 18 * PX;
+
+const SIZE: i32 = 15 * PX;
+const TITLE_SIZE: i32 = 18 * PX;
+const ELLIPSIS: char = '…';
+
+/// How a text looks.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Font {
+    size: i32,
+    is_bold: bool,
+    colour: RGBColor,
+}
+
+/// One line of text.
+#[derive(Clone, Debug)]
+pub(super) struct Label {
+    pub(super) text: String,
+    pub(super) font: Font,
+}
+
+impl Font {
+    pub(super) fn regular(colour: RGBColor) -> Font {
+        Font {
+            size: SIZE,
+            is_bold: false,
+            colour,
+        }
+    }
+
+    pub(super) fn bold(colour: RGBColor) -> Font {
+        Font {
+            is_bold: true,
+            ..Font::regular(colour)
+        }
+    }
+
+    pub(super) fn title(colour: RGBColor) -> Font {
+        Font {
+            size: TITLE_SIZE,
+            ..Font::bold(colour)
+        }
+    }
+
+    /// The font for plotters, centred vertically on its point.
+    pub(super) fn style(self, align: HPos) -> TextStyle<'static> {
+        /// plotters' backends divide sizes by this.
+        const BACKEND_DIVISOR: f64 = 1.24;
+
+        let weight = if self.is_bold {
+            FontStyle::Bold
+        } else {
+            FontStyle::Normal
+        };
+        let size = f64::from(self.size) * BACKEND_DIVISOR;
+        let font = FontDesc::new(FAMILY.into(), size, weight);
+        font.color(&self.colour).pos(Pos::new(align, VPos::Center))
+    }
+
+    /// The text, or as much of its start as fits into `room`, with an ellipsis.
+    pub(super) fn fit(self, text: &str, room: i32) -> Label {
+        let mut kept = String::new();
+        let mut width = 0;
+        for character in text.chars().filter(|&character| is_printable(character)) {
+            kept.push(character);
+            width += self.advance(character);
+            if width <= room {
+                continue;
+            }
+
+            while width + self.advance(ELLIPSIS) > room
+                && let Some(last) = kept.pop()
+            {
+                width -= self.advance(last);
+            }
+            kept.push(ELLIPSIS);
+            break;
+        }
+
+        Label {
+            text: kept,
+            font: self,
+        }
+    }
+
+    /// The text in at most `max_lines` lines that fit into `room`.
+    pub(super) fn wrap(self, text: &str, room: i32, max_lines: usize) -> Vec<Label> {
+        let mut lines: Vec<String> = Vec::new();
+        for word in text.split(' ').filter(|word| !word.is_empty()) {
+            let is_last_line = lines.len() == max_lines;
+            match lines.last_mut() {
+                Some(line) if is_last_line || self.has_room_for(line, word, room) => {
+                    line.push(' ');
+                    line.push_str(word);
+                }
+                _ => lines.push(word.to_owned()),
+            }
+        }
+        lines.iter().map(|line| self.fit(line, room)).collect()
+    }
+
+    fn has_room_for(self, line: &str, word: &str, room: i32) -> bool {
+        let longer = format!("{line} {word}");
+        !self.fit(&longer, room).text.ends_with(ELLIPSIS)
+    }
+
+    /// A little more than the width of a character in Arial. plotters' own estimate counts bytes,
+    /// or asks the browser.
+    fn advance(self, character: char) -> i32 {
+        let percent = match character {
+            'i' | 'j' | 'l' | '\'' => 24,
+            'f' | 't' | 'I' | ' ' | '\u{a0}' | '.' | ',' | ':' | ';' | '/' | '[' | ']' => 29,
+            'r' | '-' | '(' | ')' | '"' => 36,
+            'c' | 'k' | 's' | 'v' | 'x' | 'y' | 'z' => 51,
+            'w' | 'A'..='L' | 'N'..='V' | 'X'..='Z' | '&' => 74,
+            'm' | 'M' | '%' => 89,
+            'W' | '@' => 102,
+            ' '..='~' | 'à'..='ÿ' => 58,
+            // Other scripts and symbols come from fonts that we do not know.
+            '\u{2000}'..='\u{2fff}' | '\u{1f000}'.. => 130,
+            _ => 105,
+        };
+        let percent = if self.is_bold { percent + 6 } else { percent };
+        percent * self.size / 100
+    }
+}
+
+impl Label {
+    pub(super) fn width(&self) -> i32 {
+        let characters = self.text.chars();
+        characters
+            .map(|character| self.font.advance(character))
+            .sum()
+    }
+}
+
+/// plotters escapes markup, but passes on characters that XML forbids or that reverse the text.
+pub(super) fn is_printable(character: char) -> bool {
+    let reverses = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let is_forbidden = character.is_control() || matches!(character, '\u{fffe}' | '\u{ffff}');
+    !reverses && !is_forbidden
+}

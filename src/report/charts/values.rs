@@ -1,0 +1,86 @@
+//! The numbers in the data of charts. JSON has no infinity, so all of them are finite.
+
+use edgelag_core::case::Unit;
+use serde::{Deserialize, Serialize};
+
+/// What the numbers of an axis mean.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Quantity {
+    /// From 0 to 1, shown in percent.
+    Share,
+    Seconds,
+    /// Its unit is in the title.
+    Number,
+}
+
+/// A value that stands at its mark, in the words of the answer.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Value {
+    /// `None` if it is infinite.
+    pub(crate) number: Option<f64>,
+    /// Such as `4.8 ms`.
+    pub(crate) text: String,
+    /// Such as `4.7 to 4.8 ms`; empty if the interval is unknown or within rounding.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) interval: String,
+}
+
+/// The limit of a goal.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Limit {
+    pub(crate) at: f64,
+    /// Whether values must stay above it. Otherwise they must stay below.
+    pub(crate) is_minimum: bool,
+    /// Such as `goal < 400 ms`.
+    pub(crate) label: String,
+}
+
+/// A point of a curve, with the 95 % interval of its height.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Sample {
+    pub(crate) x: f64,
+    pub(crate) y: f64,
+    pub(crate) low: f64,
+    pub(crate) high: f64,
+}
+
+impl Quantity {
+    pub(crate) fn of(unit: Unit) -> Quantity {
+        match unit {
+            Unit::Share => Quantity::Share,
+            Unit::Seconds => Quantity::Seconds,
+            _ => Quantity::Number,
+        }
+    }
+}
+
+impl Sample {
+    /// A point without any doubt.
+    pub(crate) fn exact(x: f64, y: f64) -> Sample {
+        Sample {
+            x,
+            y,
+            low: y,
+            high: y,
+        }
+    }
+}
+
+impl Value {
+    /// The text for a tooltip.
+    pub(crate) fn with_interval(&self) -> String {
+        if self.interval.is_empty() {
+            return self.text.clone();
+        }
+        format!("{} (95 % interval: {})", self.text, self.interval)
+    }
+}
+
+/// A finite number with the four digits that a chart can show. More would only fill `run.json`.
+pub(crate) fn for_drawing(number: f64) -> f64 {
+    if !number.is_finite() {
+        return 0.0;
+    }
+    format!("{number:.3e}").parse().unwrap_or(number)
+}
