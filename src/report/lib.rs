@@ -9,6 +9,7 @@ pub mod charts;
 mod contents;
 mod files;
 mod page;
+mod part;
 mod text;
 mod validation;
 mod verification;
@@ -29,8 +30,8 @@ pub use page::{
     COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash,
     embedded, head, page_sources, world_script,
 };
+pub use part::Part;
 pub use text::format::with_unit;
-pub use text::part::Part;
 pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{measured_name, validation, validation_chart, validation_json};
 pub use verification::Verification;

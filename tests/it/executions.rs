@@ -5,7 +5,7 @@ mod shortcuts;
 
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
-use edgelag_report::Bundle;
+use edgelag_report::{Bundle, Extent};
 use edgelag_scenario::Scenario;
 use edgelag_world::inspect::run_by_location;
 use edgelag_world::{Execution, Obstacle, run_trial};
@@ -28,8 +28,8 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
         .unwrap_or_else(|why| panic!("{why}"));
     let results = experiment::Results::of(&outcomes);
     let bundle = Bundle::new(scenario, &results);
-    let manifest = bundle.manifest(&scenario.cases, &[], &[], &[]);
-    let mut manifest: Value = serde_json::from_slice(&manifest).expect("it is written as JSON");
+    let mut manifest = bundle.description(&scenario.cases);
+    manifest["answer"] = serde_json::json!(bundle.answer(&bundle.decision(), Extent::Usual));
     for case in manifest["cases"].as_array_mut().expect("there are cases") {
         assert_eq!(case["execution"], execution.name());
         case.as_object_mut()

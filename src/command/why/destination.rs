@@ -12,7 +12,7 @@ use crate::report::create_page;
 use crate::source::{Subject, rerun};
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
-use edgelag_report::why::{REMEDIES_TITLE, Why, is_ours};
+use edgelag_report::why::{Why, is_ours};
 use edgelag_report::{Bundle, PAGE, ResultFile, manifest_json};
 
 /// A results folder to which the explanation is added.
@@ -108,7 +108,6 @@ impl Destination {
         args: &WhyArgs,
     ) -> Result<usize, CliError> {
         let files = why.files();
-        let parts = why.parts();
 
         let mut all_names = self.run_files();
         all_names.extend(files.iter().map(|(name, _)| name.clone()));
@@ -116,27 +115,13 @@ impl Destination {
             all_names.push(PAGE.to_owned());
         }
 
-        let manifest = if let Some(mut manifest) = self.manifest.clone() {
-            let run_parts = manifest["parts"].as_array().cloned().unwrap_or_default();
-            let kept_parts = run_parts.into_iter().filter(|part| !is_explanation(part));
-            let new_parts = parts.iter().map(|part| serde_json::json!(part));
-
-            manifest["files"] = all_names.into();
-            manifest["parts"] = kept_parts.chain(new_parts).collect();
-            manifest_json(manifest, &files)
-        } else {
-            // The folder has no finished run.
-            let loaded = &subject.loaded;
-            let results = Results::default();
-            let bundle = Bundle {
-                name: &loaded.name,
-                command: &command(subject, args),
-                inputs: &loaded.stored_inputs()?,
-                partial: true,
-                ..Bundle::new(&loaded.scenario, &results)
-            };
-            bundle.manifest(&[], &parts, &all_names, &files)
+        let mut manifest = match &self.manifest {
+            Some(manifest) => manifest.clone(),
+            None => manifest_without_run(subject, args)?,
         };
+        manifest["files"] = all_names.into();
+        manifest["parts"] = serde_json::json!(why.parts());
+        let manifest = manifest_json(&manifest);
 
         let page = create_page(self.folder.directory(), &manifest)?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
@@ -166,9 +151,18 @@ fn missing_folders(path: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Whether a part of the page, as a manifest stores it, belongs to an earlier explanation.
-fn is_explanation(part: &Value) -> bool {
-    part["title"] == REMEDIES_TITLE || part["picture"].as_str().is_some_and(is_ours)
+/// The manifest for a folder that has no finished run.
+fn manifest_without_run(subject: &Subject, args: &WhyArgs) -> Result<Value, CliError> {
+    let loaded = &subject.loaded;
+    let results = Results::default();
+    let bundle = Bundle {
+        name: &loaded.name,
+        command: &command(subject, args),
+        inputs: &loaded.stored_inputs()?,
+        partial: true,
+        ..Bundle::new(&loaded.scenario, &results)
+    };
+    Ok(bundle.description(&[]))
 }
 
 /// Whether a manifest belongs to the explained scenario.

@@ -1,30 +1,40 @@
 //! `run.json`: the description of a run, with everything that is needed to repeat it.
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::Bundle;
 use crate::answer::Extent;
 use crate::answer::illustration::Illustrations;
-use crate::contents::ResultFile;
-use crate::text::part::Part;
 use edgelag_core::base::Time;
 use edgelag_core::case::{Case, Population, TraceCounts};
-use edgelag_experiment::{CaseRun, Results, Status};
+use edgelag_experiment::{CaseRun, Decision, Results, Status};
 use edgelag_scenario::Variant;
 use edgelag_world::{Execution, Obstacle};
 
 impl Bundle<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.
     ///
-    /// `asked` are the cases that were to run, `parts` what the page shows, and `files` the names
-    /// of the other files in the folder. `pictures` contains the pictures of the parts.
-    pub fn manifest(
+    /// `files` are the names of the other files in the folder.
+    pub(super) fn manifest(
         &self,
-        asked: &[Case],
-        parts: &[Part],
+        decision: &Decision,
+        illustrations: &Illustrations,
         files: &[String],
-        pictures: &[ResultFile],
-    ) -> Vec<u8> {
+    ) -> Value {
+        let chosen = decision.verdict.chosen().iter();
+        let labels = chosen.map(|&case| decision.profiles[case].assessment.case.as_str());
+
+        let mut manifest = self.description(&self.scenario.cases);
+        manifest["files"] = json!(files);
+        manifest["answer"] = json!(self.answer(decision, Extent::Usual));
+        manifest["illustrations"] = json!(illustrations);
+        manifest["chosen"] = labels.collect();
+        manifest
+    }
+
+    /// The part of the manifest that says what was run, without answer, parts and files. `asked`
+    /// are the cases that were to run: none for a folder that only `why` writes.
+    pub fn description(&self, asked: &[Case]) -> Value {
         let Bundle {
             scenario, results, ..
         } = self;
@@ -45,22 +55,10 @@ impl Bundle<'_> {
             "seed": results.case_runs.first().map(|run| run.case(asked).seed),
             "generators": { "rand": "0.10.4", "rand_distr": "0.6.0", "generator": "SplitMix64" },
             "cases": cases,
-            "parts": parts,
-            "files": files,
+            "parts": [],
+            "files": [],
         });
 
-        // A folder that only `why` has written describes no run.
-        if !asked.is_empty() {
-            let decision = self.decision();
-            manifest["answer"] = json!(self.answer(&decision, Extent::Usual));
-            manifest["illustrations"] = json!(Illustrations::of(self.decided(&decision)));
-
-            let chosen = decision.verdict.chosen();
-            let labels = chosen
-                .iter()
-                .map(|&case| decision.profiles[case].assessment.case.as_str());
-            manifest["chosen"] = labels.collect();
-        }
         if !self.warnings.is_empty() {
             manifest["warnings"] = json!(self.warnings);
         }
@@ -76,40 +74,13 @@ impl Bundle<'_> {
         if results.checks().next().is_some() {
             manifest["goals"] = cases_by_status(results);
         }
-
-        manifest_json(manifest, pictures)
+        manifest
     }
 }
 
-/// Larger pictures, of thousands of cases, stay out of manifest and page: edgelag reads no manifest
-/// above 256 MiB.
-const MAX_PICTURE_BYTES: usize = 8 << 20;
-
-/// The text of a manifest, with the pictures that its parts show at the end. Those in `new` replace
-/// those that it has.
-pub fn manifest_json(mut manifest: Value, new: &[ResultFile]) -> Vec<u8> {
-    let mut pictures = Map::new();
-    for part in manifest["parts"].as_array().into_iter().flatten() {
-        let Some(name) = part["picture"].as_str() else {
-            continue;
-        };
-
-        let stored = manifest["pictures"].get(name);
-        if let Some(svg) = picture_json(new, name).or_else(|| stored.cloned()) {
-            pictures.insert(name.to_owned(), svg);
-        }
-    }
-
-    manifest["pictures"] = Value::Object(pictures);
+/// The text of a manifest.
+pub fn manifest_json(manifest: &Value) -> Vec<u8> {
     format!("{manifest:#}\n").into_bytes()
-}
-
-/// The text of the picture with this file name; `None` if it is missing or too large.
-fn picture_json(pictures: &[ResultFile], name: &str) -> Option<Value> {
-    let (_, svg) = pictures
-        .iter()
-        .find(|(file, svg)| file == name && svg.len() <= MAX_PICTURE_BYTES)?;
-    Some(String::from_utf8_lossy(svg).into())
 }
 
 fn variant_json(variant: &Variant) -> Value {

@@ -6,13 +6,14 @@ use crate::answer::illustration::Illustrations;
 use crate::answer::junit::junit;
 use crate::answer::{Answer, DecidedRun, Extent};
 use crate::contents::{Report, ResultFile};
+use crate::files;
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
-use crate::{files, why};
 use edgelag_core::base::parallel;
 use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Comparison, Decision, Results};
 use edgelag_scenario::Scenario;
+use manifest::manifest_json;
 
 /// The data from which the files of a results folder are generated.
 #[derive(Clone, Copy, Debug)]
@@ -105,24 +106,10 @@ impl<'a> Bundle<'a> {
     /// # Panics
     /// Only by a bug: if the page cannot parse the manifest that this function writes.
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
-        let scenario = self.scenario;
-        let explained = || {
-            self.results
-                .typical_read(scenario)
-                .map(|read| why::typical_read(self.name, scenario, &read))
-        };
-        let (mut files, explained) = parallel::join(
-            || self.report().tables(),
-            || (!self.partial).then(explained),
-        );
-        let mut parts = Vec::new();
-        if let Some((explanation, part)) = explained.flatten() {
-            files.extend(explanation);
-            parts.extend(part);
-        }
-
         let decision = self.decision();
-        let illustrations = Illustrations::of(self.decided(&decision));
+        let (mut files, illustrations) =
+            parallel::join(|| self.report().tables(), || self.illustrations(&decision));
+
         for chart in &illustrations.charts {
             files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
             if with_png && let Some(png) = chart.to_png() {
@@ -135,10 +122,15 @@ impl<'a> Bundle<'a> {
             .map(|(name, _)| name.clone())
             .chain([PAGE.into()])
             .collect();
-        let manifest = self.manifest(&scenario.cases, &parts, &names, &files);
+        let manifest = manifest_json(&self.manifest(&decision, &illustrations, &names));
         let content = PageContent::read(&manifest).expect("the page reads what was just written");
         files.push((PAGE.to_owned(), content.to_html()));
         (files, manifest)
+    }
+
+    /// The charts of the page.
+    fn illustrations(&self, decision: &Decision) -> Illustrations {
+        Illustrations::of(self.decided(decision))
     }
 }
 

@@ -6,8 +6,6 @@ mod embedded;
 mod head;
 mod world;
 
-use std::collections::BTreeMap;
-
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 use thiserror::Error;
@@ -15,11 +13,10 @@ use thiserror::Error;
 use crate::TABLES;
 use crate::answer::Answer;
 use crate::answer::illustration::Illustrations;
+use crate::part::Part;
 use crate::text::format::{NumberFormat, seconds};
 use crate::text::grid::Grid;
-use crate::text::part::Part;
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
-pub(crate) use embedded::svg_element;
 pub use embedded::{csp_hash, embedded};
 pub use head::head;
 pub use world::{WORLD_STYLE, world_script};
@@ -59,8 +56,6 @@ pub struct PageContent {
     illustrations: Illustrations,
     parts: Vec<Part>,
     files: Vec<String>,
-    /// SVG by file name.
-    pictures: BTreeMap<String, String>,
 }
 
 /// How much of a case was simulated.
@@ -138,7 +133,7 @@ impl PageContent {
                 @for part in parts {
                     details open[part.is_open] {
                         summary { (part.title) }
-                        (content(part, &self.pictures))
+                        (content(part))
                     }
                 }
                 (self.footer())
@@ -150,7 +145,7 @@ impl PageContent {
         html! {
             section #answer {
                 @if !part.title.is_empty() { h2 dir="auto" { (part.title) } }
-                (content(part, &self.pictures))
+                (content(part))
             }
         }
     }
@@ -237,16 +232,15 @@ fn is_table(name: &str) -> bool {
     TABLES.iter().any(|table| table.name == name)
 }
 
-/// The text, table and picture of a part.
-fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
+/// The text, table and chart of a part.
+fn content(part: &Part) -> Markup {
     html! {
         @for line in &part.lines { p dir="auto" { (with_code(line)) } }
         @if let Some(grid) = &part.table { (table(grid)) }
-        @if let Some(name) = &part.picture {
-            div .scroll .picture tabindex="0" role="region"
-                aria-label=(part.title) data-file=(name) {
-                @if let Some(svg) = pictures.get(name).and_then(|svg| svg_element(svg)) { (svg) }
-                @else { p { (name) " was not drawn by edgelag, or is too large for this page." } }
+        @if let Some(chart) = &part.chart {
+            figure {
+                figcaption { h2 { (chart.title) } p { (chart.subtitle) } }
+                (PreEscaped(chart.to_element()))
             }
         }
     }

@@ -4,5 +4,4 @@ pub(crate) mod format;
 pub(crate) mod grid;
 pub(crate) mod names;
 pub(crate) mod numbers;
-pub(crate) mod part;
 pub(crate) mod shell;

@@ -8,9 +8,9 @@ use serde_json::json;
 
 use crate::charts::engine::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
 use crate::charts::engine::{axis, lines};
+use crate::part::Part;
 use crate::text::format::{format_estimate, formatter, percentage_points};
 use crate::text::grid::{Cell, Grid};
-use crate::text::part::Part;
 use edgelag_core::case::{MetricName, MetricUnit, Stat};
 use edgelag_core::dist::PercentileKey;
 use edgelag_experiment::{Conformity, Validated, overall_validation};

@@ -19,10 +19,9 @@ pub use remedies::label as remedy_label;
 use crate::charts::engine;
 use crate::contents::ResultFile;
 use crate::files::csv_table::csv;
+use crate::part::Part;
 use crate::text::format::csv_text;
-use crate::text::part::Part;
-use edgelag_experiment::why::{Effect, Explanation, Ranking, TrialContext, TypicalRead};
-use edgelag_scenario::Scenario;
+use edgelag_experiment::why::{Effect, Explanation, Ranking, TrialContext};
 use read_context::ReadContext;
 
 /// The name of the table.
@@ -171,7 +170,6 @@ impl Why<'_> {
             parts.push(Part {
                 title: story.heading,
                 lines: story.sentences,
-                picture: Some(picture_name(position)),
                 is_open: self.remedies.is_some() && position == 0,
                 ..Part::default()
             });
@@ -249,37 +247,4 @@ impl TableRow<'_> {
             csv_text(self.options),
         ]
     }
-}
-
-/// The table and the diagram of a typical stale read of a run, and its part of the page.
-pub(super) fn typical_read(
-    name: &str,
-    scenario: &Scenario,
-    read: &TypicalRead,
-) -> (Vec<ResultFile>, Vec<Part>) {
-    let case = scenario.cases[read.case].in_trial(read.trial);
-    let why = Why {
-        scenario: name,
-        trial_context: TrialContext {
-            case,
-            single_case: &scenario.single_case(read.case, read.trial),
-            trial: read.trial,
-            files: &|_: &str| Err("no remedies are tested".to_owned()),
-        },
-        reads: std::slice::from_ref(&read.explanation),
-        remedies: None,
-    };
-
-    let mut parts = why.parts();
-    for part in &mut parts {
-        if !case.label.is_empty() {
-            let origin = format!("This read is from the case {}.", case.label);
-            part.lines.insert(0, origin);
-        }
-        part.lines.push(
-            "To rank the remedies for all stale reads, run `edgelag why` on this results folder."
-                .to_owned(),
-        );
-    }
-    (why.files(), parts)
 }

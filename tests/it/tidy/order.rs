@@ -85,6 +85,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "text",
             "contents",
             "charts",
+            "part",
             "answer",
             "files",
             "page",

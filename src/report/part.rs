@@ -1,8 +1,9 @@
-//! A section of a page besides the answer: a chart, an explanation, or the card of a validation.
+//! A section of a page besides the answer: an explanation, or the card of a validation.
 
 use serde::{Deserialize, Serialize};
 
-use super::grid::{Grid, escape_markdown};
+use crate::charts::Chart;
+use crate::text::grid::{Grid, escape_markdown};
 
 /// A part of a report.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
@@ -16,9 +17,9 @@ pub struct Part {
     /// A table below the text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) table: Option<Grid>,
-    /// The file name of an SVG picture.
+    /// A chart that illustrates the text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) picture: Option<String>,
+    pub(crate) chart: Option<Chart>,
     /// Whether the page shows it at once. Other parts open on request.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_open: bool,
