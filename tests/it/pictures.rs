@@ -5,10 +5,6 @@
 #[path = "../../src/report/charts/engine/font_widths.rs"]
 mod font_widths;
 
-use std::fs;
-
-use crate::repository::root;
-
 use font_widths::{BOLD_WIDTHS, REGULAR_WIDTHS, position};
 
 /// The units of the font in an em.
@@ -156,27 +152,4 @@ fn defects(svg: &str) -> Vec<String> {
 pub(crate) fn assert_clear_texts(name: &str, svg: &str) {
     let defects = defects(svg);
     assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
-}
-
-/// `goldens` checks the charts of the published scenarios when it draws them. Those of real systems
-/// cannot be drawn again without the systems.
-#[test]
-fn pictures_of_real_systems_have_clear_texts() {
-    let mut count = 0;
-    for system in fs::read_dir(root().join("results/validation")).unwrap() {
-        let folder = system.unwrap().path();
-        if !folder.is_dir() {
-            continue;
-        }
-
-        for file in fs::read_dir(folder).unwrap() {
-            let path = file.unwrap().path();
-            if path.extension().is_some_and(|extension| extension == "svg") {
-                let svg = fs::read_to_string(&path).unwrap();
-                assert_clear_texts(&path.display().to_string(), &svg);
-                count += 1;
-            }
-        }
-    }
-    assert!(count >= 32, "only {count} pictures of 32 systems");
 }

@@ -77,7 +77,7 @@ fn validated(measured: &str) -> Ran {
     folder.edgelag("validate s.toml measured.csv").run()
 }
 
-/// Twelve dots on two lines, and the verdict as title.
+/// Twelve pairs of bars, and the verdict as title.
 #[test]
 fn a_chart_shows_both() {
     let folder = Folder::empty()
@@ -89,10 +89,36 @@ fn a_chart_shows_both() {
         .exits(0)
         .stdout_eq(stored("validate/agreement"));
     let chart = folder.text("new/chart.svg");
-    assert!(
-        chart.contains("The simulation fits your measurements") && chart.contains("SIN read"),
-        "{chart}"
-    );
+    assert!(chart.contains("The simulation fits your measurements"));
+    assert!(chart.contains("<title>SIN read p50: measured "), "{chart}");
+    assert_eq!(chart.matches("<title>").count(), 12);
+    assert!(!chart.contains("Only in the table"));
+}
+
+/// 40 percentiles, of which only the last ten differ.
+#[test]
+fn a_chart_of_many_values_shows_those_that_differ_and_counts_the_rest() {
+    let mut header = "location,operation,count".to_owned();
+    let mut row = "SIN,read,50000".to_owned();
+    for percent in 50..90 {
+        let excess = if percent >= 80 { 500.0 } else { 0.0 };
+        let latency = as_modelled(80.0, f64::from(percent) / 100.0) + excess;
+        header += &format!(",p{percent}_ms");
+        row += &format!(",{latency}");
+    }
+
+    let folder = Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file("measured.csv", format!("{header}\n{row}\n"));
+    folder
+        .edgelag("validate s.toml measured.csv --chart chart.svg")
+        .run()
+        .exits(1);
+
+    let chart = folder.text("chart.svg");
+    assert_eq!(chart.matches("<title>").count(), 24);
+    assert!(chart.contains("<title>SIN read p85: measured "), "{chart}");
+    assert!(chart.contains("Only in the table: 16 agreeing values."));
 }
 
 #[test]

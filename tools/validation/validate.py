@@ -51,7 +51,7 @@ def parse_options():
     parser.add_argument("--short", action="store_true", help="validate two arrangements in about a minute")
     parser.add_argument("--list", action="store_true", help="list the arrangements")
     parser.add_argument("--seconds", type=float, help="duration of the measurement [default: horizon of the scenario]")
-    parser.add_argument("--out", type=pathlib.Path, help="write tables and charts to a folder per arrangement in OUT")
+    parser.add_argument("--out", type=pathlib.Path, help="write tables to a folder per arrangement in OUT")
     parser.add_argument("--edgelag", default=HERE.parent.parent / "target/release/edgelag", help="the edgelag program")
     options = parser.parse_args()
     if not (options.arrangement or options.all or options.short or options.list):

@@ -30,7 +30,7 @@ pub struct ValidateArgs {
     pub(crate) edits: OverrideArgs,
     #[command(flatten)]
     pub(crate) execution_args: ExecutionArgs,
-    /// File for a chart of the latencies, as SVG
+    /// File for a chart of measured against predicted values, as SVG
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) chart: Option<PathBuf>,
     /// Output format

@@ -9,6 +9,7 @@ pub(crate) mod bars;
 mod canvas;
 mod document;
 pub mod engine;
+pub(crate) mod fit;
 pub(crate) mod latency;
 mod layout;
 #[cfg(feature = "png")]
@@ -56,6 +57,7 @@ pub(crate) enum Plot {
     Timeline(timeline::Timeline),
     Setting(setting::Setting),
     TradeOff(trade_off::TradeOff),
+    Fit(fit::Fit),
 }
 
 impl Chart {
@@ -94,6 +96,7 @@ impl Draw for Plot {
             Plot::Timeline(plot) => plot.height(),
             Plot::Setting(plot) => plot.height(),
             Plot::TradeOff(plot) => plot.height(),
+            Plot::Fit(plot) => plot.height(),
         }
     }
 
@@ -105,6 +108,7 @@ impl Draw for Plot {
             Plot::Timeline(plot) => plot.draw(canvas),
             Plot::Setting(plot) => plot.draw(canvas),
             Plot::TradeOff(plot) => plot.draw(canvas),
+            Plot::Fit(plot) => plot.draw(canvas),
         }
     }
 }

@@ -2,20 +2,19 @@
 //! differences, and all values.
 
 mod causes;
+mod chart;
 mod groups;
 
 use serde_json::json;
 
-use crate::charts::engine::{self, Figure, Panel, Scale, Series, Shape, Tint, Unit};
-use crate::charts::engine::{axis, lines};
+use crate::charts::Chart;
 use crate::part::Part;
 use crate::text::format::{format_estimate, formatter, percentage_points};
 use crate::text::grid::{Cell, Grid};
-use edgelag_core::case::{MetricName, MetricUnit, Stat};
-use edgelag_core::dist::PercentileKey;
+use edgelag_core::case::{MetricUnit, Stat};
 use edgelag_experiment::{Conformity, Validated, overall_validation};
+use groups::groups;
 pub use groups::measured_name;
-use groups::{Group, groups};
 
 /// The sentences and the table of a comparison with measurements.
 pub fn validation(title: &str, values: &[Validated]) -> Part {
@@ -31,30 +30,10 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
     }
 }
 
-/// The latencies as an SVG picture, predicted percentiles as lines and measured ones as dots;
-/// `None` without percentiles.
-pub fn validation_chart(title: &str, values: &[Validated]) -> Option<String> {
-    let mut series = Vec::new();
-    for (position, group) in groups(values).into_iter().take(Tint::SYSTEMS).enumerate() {
-        if group.is_of(MetricName::Latency) {
-            series.extend(predicted_and_measured(group, Tint::System(position)));
-        }
-    }
-
-    let x = axis("Latency", Scale::Log, Unit::Seconds);
-    let y = axis(
-        "Share of operations answered within this latency",
-        Scale::Nines,
-        Unit::Share,
-    );
-    let panel = lines(x, y, series)?;
-
-    Some(engine::svg(&Figure {
-        title: sentences(values).swap_remove(0),
-        subtitle: title.to_owned(),
-        note: "lines: predicted · dots: measured".to_owned(),
-        panels: vec![Panel::Lines(panel)],
-    }))
+/// The measured values against the predicted ones, with the verdict as title. Of many values it
+/// shows those that fit worst, and counts the others.
+pub fn validation_chart(title: &str, values: &[Validated]) -> Chart {
+    chart::chart(sentences(values).swap_remove(0), title, values)
 }
 
 /// The verdict, its sentences and all values as JSON.
@@ -133,33 +112,4 @@ fn difference(value: &Validated) -> String {
     // An integer has no negative zero.
     let percent = (100.0 * (ratio - 1.0)).round() as i64;
     format!("{percent:+} %")
-}
-
-/// The two series of the percentiles of a latency.
-fn predicted_and_measured(group: Group, tint: Tint) -> [Series; 2] {
-    let mut predicted = Vec::new();
-    let mut measured = Vec::new();
-    for value in group.values {
-        if let Some(PercentileKey::At(share)) = PercentileKey::parse(&value.measured.stat) {
-            predicted.push((value.predicted.value, share));
-            measured.push((value.measured.estimate.value, share));
-        }
-    }
-
-    [
-        Series {
-            name: format!("{} {}", group.location(), group.operation()),
-            points: predicted,
-            band: Vec::new(),
-            shape: Shape::Line,
-            tint,
-        },
-        Series {
-            name: String::new(),
-            points: measured,
-            band: Vec::new(),
-            shape: Shape::Points,
-            tint,
-        },
-    ]
 }

@@ -1,4 +1,4 @@
-"""Tables and charts of a comparison."""
+"""The tables of a comparison."""
 
 import csv
 import dataclasses
@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import time
 
-from . import charts, curves, metrics
+from . import curves, metrics
 from .comparison import compare
 from .estimates import GROUPS, STUDENT, batches
 from .units import seconds
@@ -17,13 +17,14 @@ from .units import seconds
 PACKAGES = "redis-server postgresql-[0-9][0-9] mariadb-server etcd-server nats-server memcached nginx varnish".split()
 
 COLUMNS = ["metric", "unit", "predicted", "±", "measured", "±", "difference", "allowed", "verdict"]
+CURVE_COLUMNS = ["curve", "source", "time_s", "share", "standard_error"]
 
 
 @dataclasses.dataclass
 class Report:
     title: str
     rows: list
-    charts: dict    # file names with SVG
+    curves: list    # rows with the CURVE_COLUMNS
     facts: dict     # what is needed to judge the run and to repeat it
     was_disturbed: bool
 
@@ -45,8 +46,8 @@ class Report:
         with open(folder / "comparison.csv", "w", newline="") as file:
             csv.writer(file, lineterminator="\n").writerows([COLUMNS, *map(cells, self.rows)])
         (folder / "run.json").write_text(json.dumps(self.facts, indent=2, ensure_ascii=False) + "\n")
-        for name, chart in self.charts.items():
-            (folder / name).write_text(chart)
+        with open(folder / "curves.csv", "w", newline="") as file:
+            csv.writer(file, lineterminator="\n").writerows([CURVE_COLUMNS, *self.curves])
 
 
 def cells(row):
@@ -70,33 +71,35 @@ def create(scenario, predicted, measurement, duration, priority, confidence):
     return Report(
         title=scenario["title"],
         rows=compare(scenario, predicted, measured, confidence),
-        charts=draw(predicted, measured, duration),
+        curves=curve_rows(predicted, measured, duration),
         facts=facts(measurement, duration, priority),
         was_disturbed=measurement.was_disturbed)
 
 
-def draw(predicted, measured, duration):
-    """All charts for which there are operations, by file name."""
-    drawn = {}
-    if window := curves.visibility_window(predicted):
-        drawn["t-visibility.svg"] = charts.chart(
-            "Reads that return a version or a newer one", "time since the commit of the version",
-            *(list(curves.visibility(samples, window)) for samples in (predicted, measured)))
-    for name, subject, times in [
-        ("read-latency.svg", "Reads answered within a time", metrics.latencies("read")),
-        ("write-latency.svg", "Writes answered within a time", metrics.latencies("write")),
-        ("staleness-age.svg", "Stale reads up to an age of staleness", metrics.staleness_ages),
+def curve_rows(predicted, measured, duration):
+    """The points of all predicted and measured curves."""
+    window = curves.visibility_window(predicted)
+    rows = []
+    for source, samples in [("predicted", predicted), ("measured", measured)]:
+        for name, points in curves_of(samples, window, duration):
+            for point in points:
+                rows.append([name, source, *("" if number is None else f"{number:.6g}" for number in point)])
+    return rows
+
+
+def curves_of(samples, window, duration):
+    """The names and points of the curves for which there are operations."""
+    if window:
+        yield "t_visibility", curves.visibility(samples, window)
+    for name, times in [
+        ("read_latency", metrics.latencies("read")),
+        ("write_latency", metrics.latencies("write")),
+        ("staleness_age", metrics.staleness_ages),
     ]:
-        values = [[time for part in samples for time in times(part.operations)] for samples in (predicted, measured)]
-        if all(values):
-            drawn[name] = charts.chart(subject, "time", *map(curves.cumulative, values), finding=charts.medians)
-    for name, subject, count in [
-        ("stale-reads.svg", "Stale reads by time of the trial", curves.is_stale),
-        ("answers.svg", "Answered operations by time of the trial", curves.is_answered),
-    ]:
-        drawn[name] = charts.chart(
-            subject, "time", *(list(curves.timeline(samples, duration, count)) for samples in (predicted, measured)))
-    return drawn
+        if values := [time for sample in samples for time in times(sample.operations)]:
+            yield name, curves.cumulative(values)
+    yield "stale_reads", curves.timeline(samples, duration, curves.is_stale)
+    yield "answered", curves.timeline(samples, duration, curves.is_answered)
 
 
 def packages():

@@ -147,9 +147,8 @@ fn compare(predictions: Vec<Prediction>) -> Result<Vec<Validated>, CliError> {
 
 /// Prints the comparison, and writes its chart if the arguments ask for one.
 fn write_card(args: &ValidateArgs, loaded: &Loaded, values: &[Validated]) -> Result<(), CliError> {
-    if let Some(path) = &args.chart
-        && let Some(chart) = validation_chart(&loaded.scenario.title, values)
-    {
+    if let Some(path) = &args.chart {
+        let chart = validation_chart(&loaded.scenario.title, values).to_svg();
         write_named(path, |out| out.write_all(chart.as_bytes()))
             .map_err(CliError::on_path("writing", path))?;
     }

@@ -1,0 +1,179 @@
+//! Measured values against predicted ones, as pairs of bars.
+
+use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
+use serde::{Deserialize, Serialize};
+
+use super::axis::Axis;
+use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
+use super::layout::Frame;
+use super::style::{INK, PX, SOFT, Tone, WIDTH};
+use super::typography::{Font, LINE, Label};
+use super::values::Value;
+
+/// Whoever has more pairs chooses among them, and says so in [`Fit::footnote`].
+pub(crate) const MAX_PAIRS: usize = 24;
+
+const LEGEND_ROW: i32 = 30 * PX;
+const PAIR_ROW: i32 = 2 * LINE + GAP;
+const GAP: i32 = 8 * PX;
+const HALF_BAR: i32 = 6 * PX;
+const MAX_FOOTNOTE_LINES: usize = 3;
+
+/// Pairs in the order of their list.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Fit {
+    pub(crate) pairs: Vec<Pair>,
+    /// What is not shown; empty if everything is.
+    pub(crate) footnote: String,
+}
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Pair {
+    pub(crate) name: String,
+    /// Neighbours in the same block share a scale. Lines divide the blocks.
+    pub(crate) block: usize,
+    pub(crate) measured: Value,
+    pub(crate) predicted: Value,
+    /// Stands below the name, such as `differs`.
+    pub(crate) remark: String,
+    pub(crate) tone: Tone,
+}
+
+/// The columns between which the bars lie.
+#[derive(Clone, Copy)]
+struct BarColumn {
+    left: i32,
+    right: i32,
+}
+
+impl Draw for Fit {
+    fn height(&self) -> i32 {
+        LEGEND_ROW + rows(self.shown().len(), PAIR_ROW) + rows(self.footnote_lines().len(), LINE)
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        draw_legend(canvas)?;
+
+        let column = self.bar_column();
+        let mut top = LEGEND_ROW;
+        for block in self.shown().chunk_by(|a, b| a.block == b.block) {
+            let rule = [(0, top), (WIDTH, top + PX)];
+            canvas
+                .area
+                .draw(&Rectangle::new(rule, SOFT.mix(0.2).filled()))?;
+
+            let values = block.iter().flat_map(Pair::values);
+            let longest = values.filter_map(|value| value.number).fold(0.0, f64::max);
+            let scale = Axis::with_ticks(0.0..longest, Vec::new());
+            for pair in block {
+                pair.draw(canvas, top, &scale, column)?;
+                top += PAIR_ROW;
+            }
+        }
+
+        for line in self.footnote_lines() {
+            canvas.write((0, top + LINE / 2), HPos::Left, &line)?;
+            top += LINE;
+        }
+        Ok(())
+    }
+}
+
+impl Fit {
+    fn shown(&self) -> &[Pair] {
+        at_most(MAX_PAIRS, &self.pairs)
+    }
+
+    fn footnote_lines(&self) -> Vec<Label> {
+        Font::regular(SOFT).wrap(&self.footnote, WIDTH, MAX_FOOTNOTE_LINES)
+    }
+
+    fn bar_column(&self) -> BarColumn {
+        let pairs = self.shown().iter();
+        let names = pairs.clone().flat_map(Pair::name_labels);
+        let values = pairs.flat_map(Pair::values).map(value_label);
+
+        BarColumn {
+            left: names.map(|label| label.width()).max().unwrap_or(0) + GAP,
+            right: WIDTH - values.map(|label| label.width()).max().unwrap_or(0) - GAP,
+        }
+    }
+}
+
+impl Pair {
+    fn values(&self) -> [&Value; 2] {
+        [&self.measured, &self.predicted]
+    }
+
+    /// The two lines to the left of the bars. A long name takes both, unless there is a remark.
+    fn name_labels(&self) -> Vec<Label> {
+        const ROOM: i32 = WIDTH / 2;
+
+        let font = Font::regular(INK);
+        if self.remark.is_empty() {
+            return font.wrap(&self.name, ROOM, 2);
+        }
+        let remark = Font::bold(self.tone.ink()).fit(&self.remark, ROOM);
+        vec![font.fit(&self.name, ROOM), remark]
+    }
+
+    fn draw<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        top: i32,
+        scale: &Axis,
+        column: BarColumn,
+    ) -> Drawn<B> {
+        let first_line = top + (GAP + LINE) / 2;
+        let lines = [first_line, first_line + LINE];
+        for (label, y) in self.name_labels().iter().zip(lines) {
+            canvas.write((0, y), HPos::Left, label)?;
+        }
+
+        for ((value, (_, style)), y) in self.values().into_iter().zip(bars(self.tone)).zip(lines) {
+            let length = value.number.unwrap_or(scale.high());
+            let end = scale.map(&length, (column.left, column.right));
+            let corners = [(column.left, y - HALF_BAR), (end, y + HALF_BAR)];
+            canvas.area.draw(&Rectangle::new(corners, style))?;
+            canvas.write((end + GAP - PX, y), HPos::Left, &value_label(value))?;
+        }
+
+        let text = format!(
+            "{}: measured {}, predicted {}",
+            self.name,
+            self.measured.with_interval(),
+            self.predicted.with_interval()
+        );
+        canvas.tooltip(Frame::between((0, top), (WIDTH, top + PAIR_ROW)), text);
+        Ok(())
+    }
+}
+
+fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> Drawn<B> {
+    const SWATCH: i32 = 20 * PX;
+
+    let y = LINE / 2;
+    let mut left = 0;
+    for (name, style) in bars(Tone::Neutral) {
+        let corners = [(left, y - HALF_BAR), (left + SWATCH, y + HALF_BAR)];
+        canvas.area.draw(&Rectangle::new(corners, style))?;
+
+        let label = Font::regular(INK).fit(name, WIDTH);
+        canvas.write((left + SWATCH + GAP, y), HPos::Left, &label)?;
+        left += SWATCH + label.width() + 3 * GAP;
+    }
+    Ok(())
+}
+
+/// The names and looks of the two bars of a pair.
+fn bars(tone: Tone) -> [(&'static str, ShapeStyle); 2] {
+    [
+        ("measured", tone.colour().filled()),
+        ("predicted", tone.colour().mix(0.4).filled()),
+    ]
+}
+
+fn value_label(value: &Value) -> Label {
+    Font::regular(INK).fit(&value.text, WIDTH * 3 / 10)
+}
