@@ -28,21 +28,27 @@ pub(crate) fn assert_one_answer(folder: &Folder, ran: &Ran) {
         "{terminal}\n{answer:#?}"
     );
 
-    let mut texts = verdict(&answer);
+    // The page lays out a comparison as tiles, and its headline has no full stop.
+    let mut texts = Vec::new();
+    for statement in answer.verdict {
+        match statement {
+            Statement::Sentence(text) => texts.extend(text.split(". ").map(str::to_owned)),
+            Statement::Leaders(leaders) => {
+                texts.extend([leaders.label, leaders.names, leaders.value]);
+                texts.extend(leaders.drawback.into_iter().chain(leaders.worst));
+            }
+        }
+    }
     texts.extend(answer.warnings);
     for row in answer.tables.iter().flat_map(|table| &table.rows) {
-        texts.push(row.marked_name());
+        texts.push(row.marked_name().trim_start().to_owned());
         texts.extend(row.cells.iter().map(TableCell::marked_text));
     }
 
-    let page = folder.text("out/report.html");
-    let page = page
-        .replace("&lt;", "<")
-        .replace("&gt;", ">")
-        .replace("&quot;", "\"");
+    let page = crate::page::words(&folder.text("out/report.html"));
     let mut rest = page.as_str();
     for text in texts {
-        let Some((_, after)) = rest.split_once(&text) else {
+        let Some((_, after)) = rest.split_once(text.trim_end_matches('.')) else {
             panic!("the page lacks this, or has it too early: {text}");
         };
         rest = after;

@@ -1,7 +1,9 @@
-//! The report page: generated from `run.json` and the charts, with the answer of the terminal, and
+//! The report page: generated from `run.json`, with the answer of the terminal, and
 //! without external resources.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use edgelag_report::PageContent;
+use serde_json::Value;
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
@@ -28,6 +30,19 @@ fn between<'t>(text: &'t str, open: &str, close: &str) -> Vec<&'t str> {
                 .expect("split gives at least one part")
         })
         .collect()
+}
+
+/// The text of a page, without its markup and with ordinary spaces.
+pub(crate) fn words(page: &str) -> String {
+    let (_, body) = page.split_once("<body>").expect("a page has a body");
+    between(body, ">", "<")
+        .concat()
+        .replace('\u{a0}', " ")
+        .replace('\u{ad}', "")
+        .replace("&lt;", "<")
+        .replace("&gt;", ">")
+        .replace("&quot;", "\"")
+        .replace("&amp;", "&")
 }
 
 fn cells(csv: &[u8]) -> Vec<csv::StringRecord> {
@@ -76,33 +91,106 @@ fn a_comparison_has_a_page() {
     folder.edgelag("report both").run().exits(0);
     assert!(folder.bytes("both/report.html") == written);
     let page = folder.text("both/report.html");
-    assert!(page.contains("Differences between variants"));
+    assert!(words(&page).contains("The 2 systems"));
     assert!(page.contains("edgelag run small.toml other.toml --seed 7 --trials 4"));
 }
 
-/// Only the second system has a cache, so it is alone in the panel of hits. It keeps its colour,
-/// orange, in this panel as in those of stale reads and latency. The pointer shows its name with
-/// values.
+/// The reader of a page has no terminal, and finds the other cases in a fold.
 #[test]
-fn a_system_has_one_colour_and_shows_values_at_the_pointer() {
-    let plain = SMALL.replace("cache.edge = { ttl = \"2s\" }", "");
-    let folder = Folder::with_small().file("plain.toml", plain);
-    folder
-        .edgelag("run plain.toml small.toml -q -o both")
-        .run()
-        .exits(0);
-    let timeline = folder.text("both/timeline.svg");
-    let elements: Vec<&str> = timeline.lines().collect();
-    let is_orange = |line: &str| line.starts_with("<polyline") && line.contains("#D55E00");
-    // The dashes of a line follow each other.
-    let lines = elements
-        .chunk_by(|a, b| is_orange(a) && is_orange(b))
-        .filter(|dashes| is_orange(dashes[0]));
-    assert_eq!(lines.count(), 3 + 1, "three panels and the legend");
-    assert!(folder.text("both/report.html").contains("<title>small: "));
+fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
+    let folder = Folder::with_small();
+    let command = "run small.toml -q -o out --vary ttl=1s,2s,4s,8s --vary r=1,2,3 --require \
+                   stale_for<3s --minimise origin";
+    folder.edgelag(command).run().exits(0);
+    let page = folder.text("out/report.html");
+
+    let [grid] = between(&page, "<table class=\"settings", "</table>")[..] else {
+        panic!("there is one grid")
+    };
+    assert_eq!(grid.matches("<td class=").count(), 4 * 3);
+    assert_eq!(grid.matches("<td class=\"misses").count(), 2 * 3);
+
+    let words = words(&page);
+    assert!(words.contains("see \"All figures\" below") && !words.contains("-v "));
+    let fold = between(&page, "id=\"all-figures\"", "</table>")[0];
+    assert_eq!(fold.matches("scope=\"row\"").count(), 4 * 3);
 }
 
-/// The content security policy allows only the page's own style and script, and no requests.
+#[test]
+fn a_preset_lends_its_assumptions_but_not_its_question() {
+    let folder = Folder::empty().file("mine.toml", "extends = \"preset:etcd\"\n");
+    for (scenario, has_question) in [("mine.toml", false), ("preset:etcd", true)] {
+        let command = format!("run {scenario} -q -o out --trials 2");
+        folder.edgelag(&command).run().exits(0);
+
+        let page = folder.text("out/report.html");
+        assert_eq!(
+            page.contains("class=\"question\""),
+            has_question,
+            "{scenario}"
+        );
+        assert!(words(&page).contains("etcd: replication"), "{scenario}");
+    }
+}
+
+/// Appends `markup` to every text of a manifest, except those that name a variant of an enum.
+fn forge(value: &mut Value, markup: &str) {
+    match value {
+        Value::String(text) => text.push_str(markup),
+        Value::Array(items) => {
+            for item in items {
+                forge(item, markup);
+            }
+        }
+        Value::Object(fields) => {
+            for (key, field) in fields {
+                if !["mark", "tone", "quantity"].contains(&key.as_str()) {
+                    forge(field, markup);
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
+#[test]
+fn a_forged_manifest_puts_no_markup_into_the_page() {
+    let markup = "\"' forged=\"1\"></title></text></svg><script>x()</script><svg onload=x()><!--";
+    let folder = Folder::with_small().file("other.toml", SMALL.replace("\"2s\" }", "\"8s\" }"));
+    for options in [
+        "",
+        "other.toml",
+        "--vary ttl=1s,2s,4s",
+        "--vary ttl=1s,8s --vary r=1,2,3 --require stale_for<3s",
+        "--set namespace.kv.outages=[{replicas=['FRA','SIN'],at='8s',for='5s'}]",
+    ] {
+        let command = format!("run -q -o out small.toml {options}");
+        folder.edgelag(command.trim_end()).run().exits(0);
+        let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+        manifest["warnings"] = serde_json::json!(["`code` and words"]);
+        manifest["parts"] = serde_json::json!([{
+            "title": "", "lines": [""], "table": [["", ""], ["", ""]],
+            "chart": manifest["illustrations"]["charts"][0],
+        }]);
+        forge(&mut manifest, markup);
+
+        let content = PageContent::read(manifest.to_string().as_bytes()).unwrap();
+        let page = String::from_utf8(content.to_html()).unwrap();
+        assert!(page.contains("&lt;script&gt;"), "{options}");
+        for raw in [
+            "<script",
+            "<svg onload",
+            "<!--",
+            "forged=\"",
+            "</text></svg><",
+        ] {
+            assert!(!page.contains(raw), "{options}: {raw}");
+        }
+        assert_eq!(between(&page, "<a href=\"", "\""), ["run.json"]);
+    }
+}
+
+/// The content security policy allows only the page's own style, and no requests.
 #[test]
 fn the_page_allows_no_external_content() {
     let page = small().text("out/report.html");
@@ -112,21 +200,13 @@ fn the_page_allows_no_external_content() {
             BASE64_STANDARD.encode(Sha256::digest(text.as_bytes()))
         )
     };
-    let [script] = between(&page, "<script>", "</script>")[..] else {
-        panic!("there is one script")
-    };
-    assert!(
-        !script.contains("createElement") && !script.contains("innerHTML"),
-        "it draws nothing"
-    );
     let [style] = between(&page, "<style>", "</style>")[..] else {
         panic!("there is one style")
     };
     let policy = format!(
-        "default-src 'none'; style-src {}; script-src {}; img-src data:; base-uri 'none'; \
+        "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; \
          form-action 'none'",
-        hash(style),
-        hash(script)
+        hash(style)
     );
     let [written] = between(&page, "Content-Security-Policy\" content=\"", "\"")[..] else {
         panic!("there is one policy")
@@ -136,16 +216,7 @@ fn the_page_allows_no_external_content() {
         .match_indices("http")
         .filter(|(at, _)| !page[*at..].starts_with("http-equiv"));
     assert_eq!(links.count(), 0);
-    for loads in [
-        "@import",
-        "url(",
-        "fetch(",
-        "XMLHttpRequest",
-        "WebSocket",
-        "import(",
-        " style=\"",
-        " onclick=\"",
-    ] {
+    for loads in ["<script", "@import", "url(", " style=\"", " onclick=\""] {
         assert!(!page.contains(loads), "{loads}");
     }
 }
@@ -232,20 +303,4 @@ error: nowhere is not a results folder of edgelag: it is not a folder
             .add_stderr_to(&mut messages, manifest);
     }
     messages.assert_eq(stored("page/folders_without_results_are_refused"));
-}
-
-/// A dark ring marks the replicas, and one such dot is in the legend. An upper cache holds no copy
-/// of the data.
-#[test]
-fn the_map_marks_replicas_only() {
-    let upper = "cache.edge = { ttl = \"2s\" }\ncache.upper = { at = [\"NRT\"], ttl = \"2s\" }";
-    let scenario = SMALL.replace("cache.edge = { ttl = \"2s\" }", upper);
-    assert!(scenario.contains("NRT"), "{SMALL}");
-    let folder = Folder::empty().file("s.toml", scenario);
-    folder.edgelag("run s.toml -q -o out").run().exits(0);
-    let map = folder.text("out/map.svg");
-    let dark = map
-        .lines()
-        .filter(|line| line.starts_with("<circle") && line.contains("#1F2328"));
-    assert_eq!(dark.count(), 1 + 3);
 }

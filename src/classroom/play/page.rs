@@ -36,10 +36,10 @@ pub(super) fn page(start: &Value, engine: Engine) -> String {
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
     let style = [THEME, STYLE, WORLD_STYLE].concat();
     // The report is shown in a frame, which inherits this policy.
-    let [report_style, report_script] = page_sources();
+    let report_style = page_sources();
     let (compiled, sources) = engine.permissions();
     let policy = format!(
-        "default-src 'none'; script-src {} {report_script} {compiled}; style-src {} \
+        "default-src 'none'; script-src {} {compiled}; style-src {} \
          {report_style}; img-src data: blob:; {sources} frame-src blob:; base-uri 'none'; \
          form-action 'none'",
         csp_hash(&script),

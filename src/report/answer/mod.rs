@@ -3,13 +3,16 @@
 //! Nothing is decided here. [`Answer::new`] words a [`Decision`]; terminal, Markdown, JUnit and the
 //! page only lay the answer out, so they cannot differ.
 
+mod assumptions;
 mod choice;
+pub(crate) mod details;
 pub(crate) mod illustration;
 pub(crate) mod junit;
 pub(crate) mod live_figures;
 mod markdown;
 mod names;
 mod one_case;
+pub(crate) mod setting_grid;
 mod several_cases;
 mod simulated;
 mod statement;
@@ -27,11 +30,13 @@ use edgelag_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 
 use crate::text::numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
+pub(crate) use assumptions::own_question;
 use names::Names;
 pub use simulated::Fact;
 pub use statement::{Leaders, Statement};
 pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
 pub use tables::Extent;
+pub(crate) use text::{sentence_and_rest, unbreakable_pieces};
 use wording::Wording;
 
 /// What a run says to its reader. `run.json` stores it for the page.
@@ -74,6 +79,14 @@ impl<'a> DecidedRun<'a> {
         }
     }
 
+    /// The cases of the decision, in its order.
+    fn cases(&self) -> Vec<&'a Case> {
+        let profiles = self.decision.profiles.iter();
+        profiles
+            .map(|profile| &self.scenario.cases[profile.position])
+            .collect()
+    }
+
     fn partial_notice(&self) -> Option<String> {
         if !self.is_partial {
             return None;
@@ -104,29 +117,33 @@ impl Answer {
     pub(crate) fn new(run: DecidedRun, extent: Extent) -> Answer {
         let decision = run.decision;
         let wording = run.wording();
-        let positions = decision.profiles.iter().map(|profile| profile.position);
-        let cases: Vec<&Case> = positions
-            .map(|position| &run.scenario.cases[position])
-            .collect();
+        let cases = run.cases();
 
         let mut verdict = Vec::from_iter(run.partial_notice().map(Statement::Sentence));
         verdict.extend(verdict_in_words(&wording, &cases));
         let caveats = decision.caveats.iter();
         let warnings = caveats.map(|caveat| warnings::warning(&wording, caveat));
 
-        let mut tables = tables::tables(&wording, extent);
+        let mut tables = tables::tables(&wording, extent, usize::MAX);
         tables
             .blocks
             .extend(uncertainty::tables(&wording, run.results));
+
+        let mut remarks = Vec::new();
+        if tables.hidden > 0 {
+            let hidden = wording.names.count(tables.hidden);
+            remarks.push(format!("Not shown: {hidden}; -v prints all."));
+        }
+        remarks.extend(tables.constants);
 
         Answer {
             verdict,
             warnings: warnings
                 .chain(simulated::unequal_prices(&wording, &cases))
                 .collect(),
-            symbols: symbols(&tables.blocks, &tables.remarks),
+            symbols: symbols(&tables.blocks, &remarks),
             tables: tables.blocks,
-            remarks: tables.remarks,
+            remarks,
             simulated: simulated::facts(&wording, &cases, extent),
             accuracy: simulated::accuracy(&cases),
             suggests_why: matches!(&decision.profiles[..], [only] if only.number(Figure::Stale) > 0.0),

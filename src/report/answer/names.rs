@@ -133,6 +133,15 @@ impl Names {
         })
     }
 
+    /// The value of each key that varies, with its words; empty for systems and variants.
+    pub(super) fn settings(&self, case: usize) -> Vec<String> {
+        self.cases[case]
+            .settings
+            .iter()
+            .map(SettingName::text)
+            .collect()
+    }
+
     /// A number of cases, such as `7 systems`.
     pub(super) fn count(&self, count: usize) -> String {
         let plural = if count == 1 { "" } else { "s" };
@@ -271,11 +280,8 @@ impl CaseName {
             later_combinations *= axis.values.len();
         }
 
-        let mut texts = settings
-            .iter()
-            .map(|setting| format!("{}{}{}", setting.before, setting.value, setting.after));
         CaseName {
-            text: texts.join(", "),
+            text: settings.iter().map(SettingName::text).join(", "),
             is_label: false,
             settings,
         }
@@ -291,6 +297,10 @@ impl CaseName {
 }
 
 impl SettingName {
+    fn text(&self) -> String {
+        format!("{}{}{}", self.before, self.value, self.after)
+    }
+
     fn of(axis: &SweepAxis, value: &str, case: &Case) -> SettingName {
         let total = |rate: fn(&Stream) -> f64, after| SettingName {
             before: String::new(),

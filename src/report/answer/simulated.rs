@@ -218,7 +218,7 @@ fn common_store(cases: &[&Case]) -> String {
 }
 
 /// The places of the replicas first, then policy and caches.
-fn store(case: &Case) -> Vec<String> {
+pub(super) fn store(case: &Case) -> Vec<String> {
     let names: Vec<String> = replica_locations(case).map(place).unique().collect();
     let mut parts = vec![format!("in {}", list_or_count(&names))];
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthStr;
 
 use super::text::WIDTH;
+use crate::charts::Tone;
 use crate::text::grid::shorten;
 
 /// Longer names of rows lose their middle in a terminal, so that there is room for figures.
@@ -38,6 +39,9 @@ pub struct TableColumn {
     /// Whether it has the intervals of the column before it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_intervals: bool,
+    /// The colour of its bars; `None` if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tone: Option<Tone>,
 }
 
 /// A case or a figure with its values.
@@ -53,13 +57,19 @@ pub struct TableRow {
 }
 
 /// A value in a table.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct TableCell {
     /// The value with its unit, such as `≥179 s`.
     pub text: String,
     /// Whether the value misses a goal, or cannot be shown to meet it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<Mark>,
+    /// Its 95 % interval, such as `24 to 26 %`; empty if that is unknown or within rounding.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub interval: String,
+    /// The length of its bar, from 0 to 1; `None` without a value, and if rows are not cases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bar: Option<f64>,
 }
 
 /// A judgement beside a name or a value.
@@ -143,7 +153,10 @@ impl TableRow {
 
 impl TableCell {
     pub(super) fn plain(text: String) -> TableCell {
-        TableCell { text, mark: None }
+        TableCell {
+            text,
+            ..TableCell::default()
+        }
     }
 
     /// The value before its mark.
@@ -303,8 +316,8 @@ mod tests {
             ..TableColumn::titled(heading)
         };
         let cell = |text: &str, mark| TableCell {
-            text: text.to_owned(),
             mark,
+            ..TableCell::plain(text.to_owned())
         };
         let table = Table {
             has_cases_as_rows: true,

@@ -1,12 +1,14 @@
 //! The table of the answer: cases as rows, or the figures of a single case.
 
 use edgelag_core::case::{Figure, Period, Selection};
-use edgelag_experiment::{Incidents, Profile, Shown, Status, Verdict};
+use edgelag_experiment::{FigureValue, Incidents, Profile, Shown, Status, Verdict};
 use edgelag_scenario::text::escape;
 use itertools::Itertools;
 
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::wording::{Wording, label};
+use crate::charts::Tone;
+use crate::charts::values::for_drawing;
 use crate::text::names::city;
 use crate::text::numbers::{PER_MONTH, UNCERTAIN, interval, is_uncertain, limit};
 
@@ -23,27 +25,32 @@ pub enum Extent {
 #[derive(Default)]
 pub(super) struct Tables {
     pub(super) blocks: Vec<Table>,
-    pub(super) remarks: Vec<String>,
+    /// The number of cases that have no row.
+    pub(super) hidden: usize,
+    /// The sentence about the figures that all cases share.
+    pub(super) constants: Option<String>,
 }
 
-pub(super) fn tables(wording: &Wording, extent: Extent) -> Tables {
+/// Cases beyond `max_rows` are hidden.
+pub(super) fn tables(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     let decision = wording.decision;
     match &decision.verdict {
         Verdict::NoResults => Tables::default(),
         Verdict::OneCase(_) => Tables {
             blocks: of_one_case(wording, &decision.profiles[0], extent),
-            remarks: Vec::new(),
+            ..Tables::default()
         },
-        _ => of_cases(wording, extent),
+        _ => of_cases(wording, extent, max_rows),
     }
 }
 
-fn of_cases(wording: &Wording, extent: Extent) -> Tables {
+fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     let shown = &wording.decision.shown;
     let (cases, mut required, mut optional) = match extent {
         Extent::Usual => (&shown.cases, shown.required.clone(), shown.optional.clone()),
         Extent::Everything => (&shown.all_cases, figures(shown, extent), Vec::new()),
     };
+    let cases = &cases[..cases.len().min(max_rows)];
 
     let mut constant = Vec::new();
     for selections in [&mut required, &mut optional] {
@@ -71,12 +78,7 @@ fn of_cases(wording: &Wording, extent: Extent) -> Tables {
         rest = others;
     }
 
-    let mut remarks = Vec::new();
-    let hidden = shown.all_cases.len() - cases.len();
-    if hidden > 0 {
-        let hidden = wording.names.count(hidden);
-        remarks.push(format!("Not shown: {hidden}; -v prints all."));
-    }
+    let mut constants = None;
     if !constant.is_empty() {
         let first = &wording.decision.profiles[0];
         let constant = arranged(wording, &constant);
@@ -90,9 +92,14 @@ fn of_cases(wording: &Wording, extent: Extent) -> Tables {
         } else {
             "In all rows"
         };
-        remarks.push(format!("{all}: {}.", values.join(", ")));
+        constants = Some(format!("{all}: {}.", values.join(", ")));
     }
-    Tables { blocks, remarks }
+
+    Tables {
+        blocks,
+        hidden: shown.all_cases.len() - cases.len(),
+        constants,
+    }
 }
 
 fn figures(shown: &Shown, extent: Extent) -> Vec<Selection> {
@@ -103,10 +110,10 @@ fn figures(shown: &Shown, extent: Extent) -> Vec<Selection> {
     figures
 }
 
-fn is_constant(wording: &Wording, selection: &Selection) -> bool {
+pub(super) fn is_constant(wording: &Wording, selection: &Selection) -> bool {
     let profiles = wording.decision.profiles.iter();
     profiles
-        .map(|case| cell(wording, case, selection))
+        .map(|case| cell(wording, case, selection).marked_text())
         .all_equal()
 }
 
@@ -131,19 +138,31 @@ fn arranged(wording: &Wording, selections: &[Selection]) -> Vec<Selection> {
     selections
 }
 
-fn table_of_cases(wording: &Wording, cases: &[usize], selections: &[Selection]) -> Table {
+pub(super) fn table_of_cases(
+    wording: &Wording,
+    cases: &[usize],
+    selections: &[Selection],
+) -> Table {
     let decision = wording.decision;
+    let full_bars: Vec<f64> = selections
+        .iter()
+        .map(|selection| full_bar(&wording.profiles(cases), selection.figure, selections))
+        .collect();
+
     let mut rows = Vec::new();
     for &case in cases {
         let profile = &decision.profiles[case];
         let mut cells = Vec::new();
-        for selection in selections {
+        for (selection, full_bar) in selections.iter().zip(&full_bars) {
             let mut cell = if decision.shown.subjects.contains(selection) {
                 cell_without_interval(wording, profile, selection)
             } else {
                 cell(wording, profile, selection)
             };
             cell.text = cell.text.replace(PER_MONTH, "");
+            cell.bar = profile
+                .value(selection)
+                .map(|value| for_drawing((value.value() / full_bar).clamp(0.0, 1.0)));
             cells.push(cell);
         }
 
@@ -162,6 +181,31 @@ fn table_of_cases(wording: &Wording, cases: &[usize], selections: &[Selection]) 
             .collect(),
         rows,
     }
+}
+
+/// The value that fills a column with its bar. Columns that readers compare with each other have
+/// one scale, and values below the floor of their figure never look large.
+fn full_bar(profiles: &[&Profile], figure: Figure, columns: &[Selection]) -> f64 {
+    let has_same_scale = |other: Figure| match (figure, other) {
+        (Figure::Read(_), Figure::Read(_))
+        | (Figure::Write(_), Figure::Write(_))
+        | (Figure::FailedReads, Figure::FailedWrites)
+        | (Figure::FailedWrites, Figure::FailedReads) => true,
+        _ => figure == other,
+    };
+
+    let mut largest = figure.floor().max(f64::MIN_POSITIVE);
+    for column in columns
+        .iter()
+        .filter(|column| has_same_scale(column.figure))
+    {
+        let values = profiles.iter().filter_map(|profile| profile.value(column));
+        let finite = values
+            .map(FigureValue::value)
+            .filter(|number| number.is_finite());
+        largest = finite.fold(largest, f64::max);
+    }
+    largest
 }
 
 fn column(wording: &Wording, selection: &Selection) -> TableColumn {
@@ -203,6 +247,7 @@ fn column(wording: &Wording, selection: &Selection) -> TableColumn {
     TableColumn {
         period,
         goal: wishes.join(", "),
+        tone: Some(Tone::of(selection.figure)),
         ..TableColumn::titled(heading)
     }
 }
@@ -238,9 +283,12 @@ fn cell(wording: &Wording, profile: &Profile, selection: &Selection) -> TableCel
         _ => None,
     };
 
+    let value = profile.value(selection);
     TableCell {
         text: wording.reading(profile, selection),
         mark,
+        interval: value.map_or_else(String::new, |value| interval(selection.figure, value)),
+        bar: None,
     }
 }
 
@@ -355,13 +403,9 @@ fn table_of_figures(wording: &Wording, profile: &Profile, selections: &[Selectio
     let mut rows = Vec::new();
     for selection in selections {
         let figure = selection.figure;
-        let range = profile
-            .value(selection)
-            .map(|value| interval(figure, value));
-        let cells = vec![
-            cell(wording, profile, selection),
-            TableCell::plain(range.unwrap_or_default()),
-        ];
+        let mut value = cell(wording, profile, selection);
+        let range = TableCell::plain(std::mem::take(&mut value.interval));
+        let cells = vec![value, range];
         rows.push(row(wording.label_with_period(selection), cells));
 
         if *selection == Selection::of(figure)

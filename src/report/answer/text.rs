@@ -30,6 +30,19 @@ pub(super) fn first_that_fits(forms: impl IntoIterator<Item = String>, width: us
     found.unwrap_or_default()
 }
 
+/// The first sentence of a text with its punctuation, and the rest. A sentence does not end within
+/// a quoted name, or after an abbreviation such as that in "St. Louis".
+pub(crate) fn sentence_and_rest(text: &str) -> (&str, &str) {
+    for (position, _) in text.match_indices(' ') {
+        let before = &text[..position];
+        let is_quoted = before.matches('"').count() % 2 == 1;
+        if before.ends_with(['.', '?']) && !before.ends_with("St.") && !is_quoted {
+            return (before, &text[position + 1..]);
+        }
+    }
+    (text, "")
+}
+
 /// Breaks a text into lines of at most [`WIDTH`] columns, each but the first with `indent`.
 ///
 /// It breaks between two sentences or clauses if that is enough, and never within a figure.
@@ -97,7 +110,7 @@ fn clauses(text: &str) -> Vec<String> {
 }
 
 /// The words of a text; those of a figure such as `read p99 150 ms` are one piece.
-fn unbreakable_pieces(text: &str) -> Vec<String> {
+pub(crate) fn unbreakable_pieces(text: &str) -> Vec<String> {
     pieces(text, belong_together)
 }
 
@@ -140,6 +153,12 @@ mod tests {
         let first = "During the fault, 3.2 % of reads are stale, for up to 111 s after a write.";
         let second = "Main cause: edge caches.";
         assert_eq!(wrap(&format!("{first} {second}"), ""), [first, second]);
+    }
+
+    #[test]
+    fn a_name_does_not_end_a_sentence() {
+        let first = "Only \"no. 1\" in St. Louis meets the goal.";
+        assert_eq!(sentence_and_rest(&format!("{first} Why?")), (first, "Why?"));
     }
 
     #[test]

@@ -1,36 +1,48 @@
-//! `report.html`: the parts of a report as one page that needs no other file.
+//! `report.html`: the answer of a run as one page that needs no other file, and has no script.
+//!
+//! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
+//! and all of them are escaped.
 
-mod answer;
 mod assets;
 mod embedded;
+mod folds;
 mod head;
+mod prose;
+mod simulated;
+mod tables;
+mod verdict;
 mod world;
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 use thiserror::Error;
 
-use crate::TABLES;
 use crate::answer::Answer;
+use crate::answer::details::Details;
 use crate::answer::illustration::Illustrations;
+use crate::charts::{self, Chart};
 use crate::part::Part;
-use crate::text::format::{NumberFormat, seconds};
-use crate::text::grid::Grid;
+use crate::text::grid::shorten;
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
 pub use embedded::{csp_hash, embedded};
+use folds::VariantText;
 pub use head::head;
+use prose::{heading, unbroken, with_code};
+use tables::Intervals;
+use verdict::MAX_QUESTION_CHARACTERS;
 pub use world::{WORLD_STYLE, world_script};
 
 /// The file name of the page.
 pub const PAGE: &str = "report.html";
 
-const STYLE: &str = concat!(include_str!("theme.css"), include_str!("style.css"));
-const SCRIPT: &str = include_str!("charts.js");
+fn style() -> String {
+    [THEME, include_str!("style.css"), &charts::style_sheet()].concat()
+}
 
-/// The source expressions that the Content Security Policy of the page permits for its style and
-/// its script. A page that shows it in a frame must permit them, too.
-pub fn page_sources() -> [String; 2] {
-    [csp_hash(STYLE), csp_hash(SCRIPT)]
+/// The source expression that the Content Security Policy of the page permits for its style. A page
+/// that shows it in a frame must permit it, too.
+pub fn page_sources() -> String {
+    csp_hash(&style())
 }
 
 /// An error in `run.json` that prevents the page from being generated.
@@ -45,26 +57,22 @@ pub struct PageContent {
     scenario: String,
     title: String,
     question: String,
+    /// About the scenario.
     #[serde(default)]
     warnings: Vec<String>,
     command: String,
-    seed: Option<u64>,
-    cases: Vec<CaseInfo>,
-    /// `None` in a folder that only `why` has written, whose first part takes its place.
+    /// `None` in a folder that only `why` has written.
     answer: Option<Answer>,
+    #[serde(default)]
+    details: Details,
     #[serde(default)]
     illustrations: Illustrations,
     parts: Vec<Part>,
     files: Vec<String>,
-}
-
-/// How much of a case was simulated.
-#[derive(Debug, Deserialize)]
-struct CaseInfo {
-    trials: u64,
-    warmup_s: f64,
-    horizon_s: f64,
-    locations: u64,
+    #[serde(default)]
+    resolved: String,
+    #[serde(default)]
+    variants: Vec<VariantText>,
 }
 
 impl PageContent {
@@ -81,199 +89,114 @@ impl PageContent {
         })
     }
 
-    /// The whole page in UTF-8, with its style, its script and its pictures.
+    /// The whole page in UTF-8, with its style and its charts.
     pub fn to_html(&self) -> Vec<u8> {
-        let [style, script] = page_sources();
         let policy = format!(
-            "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri \
-             'none'; form-action 'none'"
+            "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
+            page_sources()
         );
 
         let document = html! {
             (DOCTYPE)
             html lang="en" {
-                (head(&format!("{} · edgelag", self.heading()), &policy, STYLE))
-                body {
-                    (self.main())
-                    (chart_controls())
-                    script { (PreEscaped(SCRIPT)) }
-                }
+                (head(&format!("{} · edgelag", self.name()), &policy, &style()))
+                body { (self.main()) }
             }
         };
         document.into_string().into_bytes()
     }
 
-    fn heading(&self) -> &str {
-        if self.title.is_empty() {
+    fn name(&self) -> String {
+        let name = if self.title.is_empty() {
             &self.scenario
         } else {
             &self.title
-        }
+        };
+        shorten(name, MAX_QUESTION_CHARACTERS)
     }
 
     fn main(&self) -> Markup {
-        let mut parts = self.parts.iter();
-        let answer = match &self.answer {
-            Some(stored) => Some(answer::answer(stored)),
-            None => parts.next().map(|first| self.part_as_answer(first)),
-        };
+        let name = self.name();
+        let of_parts = self.parts.iter().filter_map(|part| part.chart.as_ref());
+        let charts: Vec<&Chart> = self.illustrations.charts.iter().chain(of_parts).collect();
 
         html! {
             main {
-                h1 dir="auto" { (self.heading()) }
-                @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
-                @if let Some(answer) = answer { (answer) }
-                @if !self.warnings.is_empty() { (notice(&self.warnings)) }
-                @for chart in &self.illustrations.charts {
-                    figure {
-                        figcaption { h2 { (chart.title) } p { (chart.subtitle) } }
-                        (PreEscaped(chart.to_element()))
+                header {
+                    p .brand { b { "edgelag" } " · " bdi { (name) } }
+                    @if let Some(answer) = &self.answer {
+                        (verdict::verdict(answer, &name, &self.question))
+                    } @else {
+                        (verdict::headline(&name))
+                        @for note in &self.warnings { p .warning { (with_code(note)) } }
                     }
                 }
-                @for part in parts {
-                    details open[part.is_open] {
-                        summary { (part.title) }
-                        (content(part))
-                    }
+                @if let Some(answer) = &self.answer { (self.evidence(answer)) }
+                @for section in &self.parts { (part(section)) }
+                div .folds {
+                    (folds::all_figures(&self.details.all_figures))
+                    (folds::scenario(&self.resolved, &self.variants))
+                    (folds::downloads(&self.files, &charts))
                 }
-                (self.footer())
+                footer {
+                    "Simulated with edgelag " (self.edgelag) ". Ranges and bands are 95\u{a0}% \
+                     confidence intervals. Repeat: " code { (self.command) }
+                }
             }
         }
     }
 
-    fn part_as_answer(&self, part: &Part) -> Markup {
+    /// The charts, the table, and what was simulated.
+    fn evidence(&self, answer: &Answer) -> Markup {
+        let details = &self.details;
+        let Illustrations { charts, sentences } = &self.illustrations;
+        let has_figures = !answer.tables.is_empty() || !details.remarks.is_empty();
+        let mut tables = answer.tables.iter();
+        let is_narrow = tables.all(|table| !table.has_cases_as_rows && table.columns.len() <= 3);
+
         html! {
-            section #answer {
-                @if !part.title.is_empty() { h2 dir="auto" { (part.title) } }
-                (content(part))
+            @if let Some(grid) = &details.grid { (tables::setting_grid(grid)) }
+            @if !charts.is_empty() {
+                div .columns .charts { @for chart in charts { (figure(chart)) } }
             }
-        }
-    }
-
-    /// What was run, and the files with all numbers.
-    fn footer(&self) -> Markup {
-        html! {
-            footer {
-                @if !self.cases.is_empty() {
-                    p {
-                        @if let Some(seed) = self.seed { "Seed " (seed) " · " }
-                        (self.extent_of_run())
-                    }
-                }
-                p { "Repeat it: " code { (self.command) } }
-                p {
-                    "All numbers, beside this page: "
-                    @for name in self.files.iter().filter(|name| is_table(name)) {
-                        a href=(name) { (name) } " "
-                    }
-                }
-                p {
-                    "Simulated with edgelag " (self.edgelag)
-                    ". Intervals cover 95 % over independent trials."
-                }
+            @if !sentences.is_empty() {
+                div .sentences { @for sentence in sentences { p { (unbroken(sentence)) } } }
             }
-        }
-    }
-
-    /// `10 trials of 10 min, including 60 s of warm-up · 3 to 12 locations`.
-    fn extent_of_run(&self) -> String {
-        let count: NumberFormat = |count| count.to_string();
-        let trials = self.range_over_cases(|case| case.trials as f64, count);
-        let horizon = self.range_over_cases(|case| case.horizon_s, seconds);
-        let warmup = self.range_over_cases(|case| case.warmup_s, seconds);
-        let locations = self.range_over_cases(|case| case.locations as f64, count);
-
-        format!(
-            "{trials} trials of {horizon}, including {warmup} of warm-up · {locations} locations"
-        )
-    }
-
-    /// `3 to 12`, or a single value if the cases agree.
-    fn range_over_cases(&self, value: fn(&CaseInfo) -> f64, format: NumberFormat) -> String {
-        let values = self.cases.iter().map(value);
-        let least = format(values.clone().fold(f64::INFINITY, f64::min));
-        let most = format(values.fold(0.0, f64::max));
-
-        if least == most {
-            most
-        } else {
-            format!("{least} to {most}")
-        }
-    }
-}
-
-fn notice(warnings: &[String]) -> Markup {
-    html! {
-        div .notice {
-            b { "Read this before you trust the results" }
-            ul {
-                @for warning in warnings { li dir="auto" { (with_code(warning)) } }
-            }
-        }
-    }
-}
-
-/// What the script needs for charts: the buttons that it copies to each, and the tooltip.
-fn chart_controls() -> Markup {
-    html! {
-        template {
-            p .tools {
-                button disabled { "Zoom out" }
-                button { "Zoom in" }
-                "Point for values. Click a colour to select it."
-            }
-        }
-        div #pointed hidden dir="auto" {}
-    }
-}
-
-/// Whether a name is that of a table. The list of files may be forged.
-fn is_table(name: &str) -> bool {
-    TABLES.iter().any(|table| table.name == name)
-}
-
-/// The text, table and chart of a part.
-fn content(part: &Part) -> Markup {
-    html! {
-        @for line in &part.lines { p dir="auto" { (with_code(line)) } }
-        @if let Some(grid) = &part.table { (table(grid)) }
-        @if let Some(chart) = &part.chart {
-            figure {
-                figcaption { h2 { (chart.title) } p { (chart.subtitle) } }
-                (PreEscaped(chart.to_element()))
-            }
-        }
-    }
-}
-
-fn table(grid: &Grid) -> Markup {
-    let mut rows = grid.rows.iter();
-    let headings = rows.next().map(Vec::as_slice).unwrap_or_default();
-
-    html! {
-        div .scroll tabindex="0" role="region" aria-label="Table" {
-            table {
-                thead { tr { @for heading in headings { th scope="col" { (heading.text) } } } }
-                tbody {
-                    @for row in rows {
-                        tr {
-                            @if let Some(name) = row.first() {
-                                th scope="row" dir="auto" { (name.text) }
-                            }
-                            @for value in row.iter().skip(1) { td dir="auto" { (value.text) } }
+            div .columns[has_figures && is_narrow] {
+                @if has_figures {
+                    section #table {
+                        (heading(&details.title, &details.subtitle))
+                        @for block in &answer.tables {
+                            (tables::table(block, Intervals::InTooltips))
                         }
+                        (tables::legend(&details.remarks, &answer.symbols))
                     }
                 }
+                (simulated::simulated(answer, details, &self.warnings))
             }
         }
     }
 }
 
-/// A text whose parts in backticks are code.
-pub(crate) fn with_code(text: &str) -> Markup {
+fn figure(chart: &Chart) -> Markup {
     html! {
-        @for (backticks_before, piece) in text.split('`').enumerate() {
-            @if backticks_before % 2 == 1 { code { (piece) } } @else { (piece) }
+        figure {
+            figcaption { (heading(&chart.title, &chart.subtitle)) }
+            (PreEscaped(chart.to_element()))
+        }
+    }
+}
+
+/// The words of a part, beside its chart.
+fn part(part: &Part) -> Markup {
+    html! {
+        div .part .columns[part.chart.is_some()] {
+            section {
+                (heading(&part.title, ""))
+                @for line in &part.lines { p dir="auto" { (with_code(line)) } }
+                @if let Some(grid) = &part.table { (tables::plain_table(grid)) }
+            }
+            @if let Some(chart) = &part.chart { (figure(chart)) }
         }
     }
 }

@@ -1,0 +1,152 @@
+//! What the page has room for besides the answer: every figure, each store, the grid of settings.
+
+use edgelag_core::case::{Better, Case};
+use edgelag_scenario::{Preset, preset_named};
+use indexmap::IndexMap;
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use super::assumptions::{assumed_topics, common_preset};
+use super::names::CaseKind;
+use super::setting_grid::SettingGrid;
+use super::simulated::{Fact, store};
+use super::table::Table;
+use super::tables::{Extent, Tables, tables};
+use super::text::list;
+use super::wording::{Wording, label};
+use super::{DecidedRun, symbols};
+
+/// Further cases are only in `summary.csv`, so that a page stays small enough to send.
+const MAX_CASES: usize = 100;
+
+/// The additions of the page to the answer. `run.json` stores them.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Details {
+    /// The heading of the table, such as `8 of 56 placements`.
+    pub(crate) title: String,
+    /// How to read its bars; may be empty.
+    pub(crate) subtitle: String,
+    /// In place of the remarks of the answer, which speak to the user of a terminal.
+    pub(crate) remarks: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) grid: Option<SettingGrid>,
+    /// The store of each system or variant, if they differ.
+    pub(crate) stores: Vec<Fact>,
+    /// What the presets in use assume.
+    pub(crate) assumptions: Vec<String>,
+    pub(crate) all_figures: AllFigures,
+}
+
+/// The table with every figure.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct AllFigures {
+    pub(crate) tables: Vec<Table>,
+    pub(crate) remarks: Vec<String>,
+    pub(crate) symbols: Vec<String>,
+}
+
+impl Details {
+    /// `command` is the one that repeats the run.
+    pub(crate) fn of(run: DecidedRun, command: &str) -> Details {
+        let wording = run.wording();
+        let usual = tables(&wording, Extent::Usual, usize::MAX);
+        let all = tables(&wording, Extent::Everything, MAX_CASES);
+        let all_remarks = remarks(&wording, &all, "see summary.csv");
+
+        Details {
+            title: title(&wording, usual.hidden),
+            subtitle: direction(&wording, &usual.blocks),
+            remarks: remarks(&wording, &usual, "see \"All figures\" below"),
+            grid: SettingGrid::of(&wording),
+            stores: stores(&wording, &run.cases()),
+            assumptions: assumptions(run, &wording, command),
+            all_figures: AllFigures {
+                symbols: symbols(&all.blocks, &all_remarks),
+                tables: all.blocks,
+                remarks: all_remarks,
+            },
+        }
+    }
+}
+
+fn title(wording: &Wording, hidden: usize) -> String {
+    let count = wording.decision.profiles.len();
+    match (count, hidden) {
+        (..=1, _) => "The figures".to_owned(),
+        (_, 0) => format!("The {}", wording.names.count(count)),
+        _ => format!("{} of {}", count - hidden, wording.names.count(count)),
+    }
+}
+
+/// Whether short bars are good.
+fn direction(wording: &Wording, blocks: &[Table]) -> String {
+    if !blocks.iter().any(|block| block.has_cases_as_rows) {
+        return String::new();
+    }
+
+    let shown = &wording.decision.shown;
+    let columns = || blocks.iter().flat_map(|block| &block.columns);
+    let exceptions: Vec<String> = (shown.required.iter().chain(&shown.optional))
+        .filter(|selection| selection.figure.better() != Better::Lower)
+        .map(label)
+        .filter(|label| columns().any(|column| column.heading == *label))
+        .unique()
+        .collect();
+
+    if exceptions.is_empty() {
+        "Shorter bars are better.".to_owned()
+    } else {
+        format!("Shorter bars are better, except for {}.", list(&exceptions))
+    }
+}
+
+/// `advice` says where the hidden cases are.
+fn remarks(wording: &Wording, tables: &Tables, advice: &str) -> Vec<String> {
+    let mut remarks = Vec::new();
+    if tables.hidden > 0 {
+        let hidden = wording.names.count(tables.hidden);
+        remarks.push(format!("Not shown: {hidden}; {advice}."));
+    }
+    remarks.extend(tables.constants.clone());
+    remarks
+}
+
+/// The names of settings and placements already say how their stores differ.
+fn stores(wording: &Wording, cases: &[&Case]) -> Vec<Fact> {
+    let has_names = matches!(wording.names.kind(), CaseKind::System | CaseKind::Variant);
+    if !has_names || cases.iter().map(|case| store(case)).all_equal() {
+        return Vec::new();
+    }
+
+    let shown = wording.decision.shown.cases.iter().take(MAX_CASES);
+    shown
+        .map(|&case| Fact::new(wording.names.plain(case), store(cases[case]).join("; ")))
+        .collect()
+}
+
+fn assumptions(run: DecidedRun, wording: &Wording, command: &str) -> Vec<String> {
+    let mut presets: Vec<&Preset> = Vec::new();
+    if wording.names.kind() == CaseKind::System {
+        let cases = run.cases().into_iter();
+        presets.extend(cases.filter_map(|case| preset_named(case.label.split(' ').next()?)));
+    }
+    presets.extend(common_preset(run.scenario, command));
+
+    // Presets that assume the same share a line.
+    let mut by_topics: IndexMap<String, Vec<String>> = IndexMap::new();
+    for preset in presets.iter().unique_by(|preset| preset.name) {
+        if let Some(topics) = assumed_topics(preset) {
+            by_topics
+                .entry(topics)
+                .or_default()
+                .push(preset.title.to_owned());
+        }
+    }
+
+    let mut lines = Vec::new();
+    for (topics, titles) in by_topics {
+        lines.push(format!("{}: {topics}.", titles.join(", ")));
+    }
+    lines
+}

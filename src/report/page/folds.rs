@@ -1,0 +1,84 @@
+//! The three folds at the end of the page: all figures, the scenario, and the files.
+
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use super::tables::{Intervals, legend, table};
+use crate::TABLES;
+use crate::answer::details::AllFigures;
+use crate::charts::Chart;
+
+/// The texts of further variants are only in `run.json`.
+const MAX_VARIANTS: usize = 20;
+
+/// One of several scenarios that are compared.
+#[derive(Debug, Deserialize)]
+pub(super) struct VariantText {
+    name: String,
+    resolved: String,
+}
+
+pub(super) fn all_figures(all: &AllFigures) -> Markup {
+    html! {
+        @if !all.tables.is_empty() || !all.remarks.is_empty() {
+            details #all-figures {
+                summary { "All figures, with 95\u{a0}% intervals" }
+                @for block in &all.tables { (table(block, Intervals::BelowValues)) }
+                (legend(&all.remarks, &all.symbols))
+            }
+        }
+    }
+}
+
+/// `resolved` is the whole scenario; if it is empty, each variant has a text of its own.
+pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Markup {
+    html! {
+        details {
+            summary { "The scenario file" }
+            p .soft { "With the settings of the command, and of the files that it extends." }
+            @if resolved.is_empty() {
+                @for variant in variants.iter().take(MAX_VARIANTS) {
+                    h3 dir="auto" { (variant.name) }
+                    pre { (variant.resolved) }
+                }
+                @if variants.len() > MAX_VARIANTS { p .soft { "The others are in run.json." } }
+            } @else {
+                pre { (resolved) }
+            }
+        }
+    }
+}
+
+pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
+    html! {
+        details {
+            summary { "Data and charts to download" }
+            p .soft { "These files are in the results folder, beside this page." }
+            dl .files {
+                @for name in files {
+                    @if let Some(about) = description(name, charts) {
+                        dt { a href=(name) { (name) } }
+                        dd { (about) }
+                    }
+                }
+                dt { a href="run.json" { "run.json" } }
+                dd { "The data of this page, and everything that is needed to repeat the run." }
+            }
+        }
+    }
+}
+
+/// `None` unless the file is a table or a chart. The list of files and the names of charts may be
+/// forged, and must not lead anywhere else.
+fn description(file: &str, charts: &[&Chart]) -> Option<String> {
+    if let Some(table) = TABLES.iter().find(|table| table.name == file) {
+        return Some(table.about.replace('`', ""));
+    }
+
+    let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"))?;
+    let is_plain = name
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    let chart = charts.iter().find(|chart| is_plain && chart.name == name)?;
+    Some(chart.title.clone())
+}

@@ -1,0 +1,32 @@
+//! Texts on the page.
+
+use itertools::Itertools;
+use maud::{Markup, html};
+
+use crate::answer::unbreakable_pieces;
+
+/// A text in which no line ends within a figure, such as between a number and its unit.
+pub(super) fn unbroken(text: &str) -> String {
+    let pieces = unbreakable_pieces(text);
+    pieces
+        .iter()
+        .map(|piece| piece.replace(' ', "\u{a0}"))
+        .join(" ")
+}
+
+/// A text whose parts in backticks are code.
+pub(super) fn with_code(text: &str) -> Markup {
+    html! {
+        @for (backticks_before, piece) in text.split('`').enumerate() {
+            @if backticks_before % 2 == 1 { code { (piece) } } @else { (unbroken(piece)) }
+        }
+    }
+}
+
+/// The title of a section, and how to read it.
+pub(super) fn heading(title: &str, subtitle: &str) -> Markup {
+    html! {
+        h2 dir="auto" { (unbroken(title)) }
+        @if !subtitle.is_empty() { p .subtitle dir="auto" { (unbroken(subtitle)) } }
+    }
+}

@@ -1,0 +1,105 @@
+//! The top of the page: the question, and the verdict in the words of the terminal.
+
+use maud::{Markup, html};
+
+use super::prose::unbroken;
+use crate::answer::{Answer, Leaders, Statement, sentence_and_rest};
+use crate::text::grid::shorten;
+
+/// A longer title or question loses its middle, so that it cannot push the answer off the screen.
+pub(super) const MAX_QUESTION_CHARACTERS: usize = 300;
+
+/// The words of a headline that take the colour of old values, with the share before them.
+const STALE: &str = "\u{a0}% of reads are stale";
+
+/// `title` is the headline of a comparison that has no question.
+pub(super) fn verdict(answer: &Answer, title: &str, question: &str) -> Markup {
+    let question = shorten(question, MAX_QUESTION_CHARACTERS);
+    let mut sentences = Vec::new();
+    let mut leaders = Vec::new();
+    for statement in &answer.verdict {
+        match statement {
+            Statement::Sentence(text) => sentences.push(text.as_str()),
+            Statement::Leaders(line) => leaders.push(line),
+        }
+    }
+
+    let (above, first, below) = match sentences.first() {
+        Some(text) => {
+            let (first, rest) = sentence_and_rest(text);
+            (question.as_str(), first, rest)
+        }
+        None if question.is_empty() => ("", title, ""),
+        None => around_question(&question),
+    };
+
+    html! {
+        @if !above.is_empty() { p .question dir="auto" { (unbroken(above)) } }
+        (headline(first.trim_end_matches('.')))
+        @if !below.is_empty() { p .lead dir="auto" { (unbroken(below)) } }
+        @for text in sentences.iter().skip(1) { p .lead dir="auto" { (unbroken(text)) } }
+        @if !leaders.is_empty() {
+            div .tiles { @for line in leaders { (tile(line)) } }
+        }
+        @for warning in &answer.warnings {
+            p .warning dir="auto" { b { "Warning:" } " " (unbroken(warning)) }
+        }
+    }
+}
+
+/// The first sentence that asks something, between the text before and after it. Without one, the
+/// whole text is in the middle.
+fn around_question(text: &str) -> (&str, &str, &str) {
+    let mut rest = text;
+    while !rest.is_empty() {
+        let (sentence, after) = sentence_and_rest(rest);
+        if sentence.ends_with('?') {
+            return (text[..text.len() - rest.len()].trim_end(), sentence, after);
+        }
+        rest = after;
+    }
+    ("", text, "")
+}
+
+/// The longer it is, the smaller are its letters.
+pub(super) fn headline(text: &str) -> Markup {
+    let size = match text.chars().count() {
+        ..=56 => "short",
+        57..=110 => "medium",
+        _ => "long",
+    };
+
+    let text = unbroken(text);
+    html! {
+        h1 class=(size) dir="auto" {
+            @if let Some((before, after)) = text.split_once(STALE) {
+                @let share_start = before.rfind(' ').map_or(0, |space| space + 1);
+                (before[..share_start]) span .old { (before[share_start..]) (STALE) } (after)
+            } @else {
+                (text)
+            }
+        }
+    }
+}
+
+fn tile(leaders: &Leaders) -> Markup {
+    /// More characters would take three lines in large letters.
+    const MAX_LARGE: usize = 20;
+
+    html! {
+        div .tile {
+            p .label {
+                (unbroken(&leaders.label))
+                @if !leaders.period.is_empty() { " " small { (leaders.period.to_lowercase()) } }
+            }
+            p .names .long[leaders.names.chars().count() > MAX_LARGE] dir="auto" {
+                (unbroken(&leaders.names))
+            }
+            p .value {
+                b { (unbroken(&leaders.value)) }
+                @if let Some(drawback) = &leaders.drawback { ", but " (unbroken(drawback)) }
+            }
+            @if let Some(worst) = &leaders.worst { p .worst { "Worst: " (unbroken(worst)) } }
+        }
+    }
+}
