@@ -1,5 +1,5 @@
 #!/bin/sh
-# Generates src/report/charts/engine/fonts/Inter-*.otf: Inter 4.0 beta 7 (SIL Open Font License
+# Generates src/report/charts/fonts/Inter-*.otf: Inter 4.0 beta 7 (SIL Open Font License
 # 1.1, no reserved font name), reduced to ASCII, Latin-1 and the punctuation of
 # the charts. The results are committed; run this only to change the character
 # set.
@@ -8,7 +8,7 @@
 #   tools/fonts.sh
 set -eu
 from=${FONTS:-/usr/share/fonts/opentype/inter}
-to=$(dirname "$0")/../src/report/charts/engine/fonts
+to=$(dirname "$0")/../src/report/charts/fonts
 chars=U+0020-007E,U+00A0-00FF
 chars=$chars,U+2013,U+2014,U+2018,U+2019,U+201C,U+201D,U+2026 # – — ‘ ’ “ ” …
 chars=$chars,U+2212,U+2264,U+2265,U+03BC,U+2192,U+221E,U+0394 # − ≤ ≥ μ → ∞ Δ

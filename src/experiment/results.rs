@@ -33,7 +33,7 @@ pub struct Results {
     pub assessments: Vec<Assessment>,
     /// The estimates for which a formula is known.
     pub theory: Vec<TheoryRow>,
-    /// The key with the stale read that the report page explains, from the first case that has any.
+    /// The key with the stale read that the page of a single case explains.
     pub stale_key: Option<StaleKey>,
 }
 

@@ -35,7 +35,7 @@ pub(super) struct StaleRead {
 pub(super) struct Answer {
     heading: String,
     sentences: Vec<String>,
-    /// The space-time diagram.
+    /// The chart of the read.
     svg: String,
     /// The share of stale reads and the best remedy, if remedies were ranked.
     verdict: Option<String>,

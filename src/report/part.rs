@@ -20,9 +20,6 @@ pub struct Part {
     /// A chart that illustrates the text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) chart: Option<Chart>,
-    /// Whether the page shows it at once. Other parts open on request.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) is_open: bool,
 }
 
 impl Part {

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use snapbox::str;
 
-use crate::edgelag::{Folder, Ran};
+use crate::edgelag::{Folder};
 use crate::snapshot::{Transcript, stored};
 
 /// A file outside the folder that must not change.
@@ -115,66 +115,35 @@ error: reading out: it is a symbolic link; links are not followed
     assert_eq!(folder.text("mine.txt"), MINE);
 }
 
-/// Runs `report` with a manifest whose page shows these pictures in addition to the real ones.
-fn report_showing(folder: &Folder, pictures: &[&str]) -> Ran {
+/// The page is drawn from data, so neither markup nor the name of a file brings anything into it.
+#[test]
+fn the_page_takes_no_markup_from_a_manifest() {
+    const FORGED: &str = "</text></svg><svg x='>' onload='forged()'><script>forged()</script>";
+
+    let folder = results().file("out/notes.svg", "secret");
     let mut manifest: serde_json::Value =
         serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
-    let parts = manifest["parts"].as_array_mut().unwrap();
-    parts.extend(
-        pictures
-            .iter()
-            .map(|&name| serde_json::json!({ "title": "x", "picture": name })),
-    );
+    let period = serde_json::json!({ "from": -1e308, "to": 1e308, "tone": "old", "label": FORGED });
+    let step = |lane: u64| serde_json::json!({ "at": 0, "lane": lane, "tone": "old", "text": FORGED });
+    let story = serde_json::json!({
+        "length": 1e308,
+        "length_text": FORGED,
+        "lanes": [{ "name": FORGED, "periods": vec![period; 1000] }],
+        "steps": ([vec![step(u64::MAX)], vec![step(0); 1000]].concat()),
+    });
+    manifest["pictures"] = serde_json::json!({ "notes.svg": FORGED });
+    manifest["parts"] = serde_json::json!([{
+        "title": "x",
+        "picture": "notes.svg",
+        "chart": { "name": "notes", "title": FORGED, "subtitle": FORGED, "plot": { "story": story } },
+    }]);
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
-    folder.edgelag("report out").run()
-}
 
-/// The page is meant to be shared, so it contains only edgelag's charts.
-#[test]
-fn the_page_embeds_no_other_file() {
-    let folder = results().file("cost.svg", "secret");
-    let shown = || {
-        fs::read_to_string(folder.at("out/report.html"))
-            .unwrap()
-            .matches("<svg ")
-            .count()
-    };
-    let before = shown();
-    fs::write(folder.at("out/notes.svg"), "secret").unwrap();
-    let absolute = folder.at("cost.svg");
-    let pictures = [
-        "../cost.svg",
-        absolute.to_str().unwrap(),
-        "notes.svg",
-        "/dev/zero",
-        "../out/notes.svg",
-    ];
-    report_showing(&folder, &pictures).exits(0);
-    assert_eq!(shown(), before);
-}
-
-/// A forged picture can neither act nor hide the parts that follow it.
-#[test]
-fn forged_pictures_are_left_out() {
-    let folder = results();
-    let mut manifest: serde_json::Value =
-        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
-    for forged in [
-        r#"<svg id="forged" onload="x()"></svg>"#,
-        r#"<svg id="forged"><rect x="0"STYLE="fill:url(//a.example)"/></svg>"#,
-        r#"<svg id="forged"><text xlink:HREF="//a.example"/></svg>"#,
-        r#"<svg id="forged"></svg><title></svg>"#,
-        r#"<svg id="forged" a="></svg>"#,
-        r#"<svg id="forged"><script></script></svg>"#,
-    ] {
-        manifest["pictures"]["causes.svg"] = forged.into();
-        fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
-        folder.edgelag("report out").run().exits(0);
-        let page = folder.text("out/report.html");
-        assert!(
-            !page.contains("id=\"forged") && page.contains("causes.svg was not drawn by edgelag"),
-            "{forged}"
-        );
+    folder.edgelag("report out").run().exits(0);
+    let page = folder.text("out/report.html");
+    assert!(page.contains("&lt;/text&gt;"));
+    for foreign in ["<svg x=", "<script>forged", "secret"] {
+        assert!(!page.contains(foreign), "{foreign}");
     }
 }
 

@@ -451,7 +451,7 @@ fn the_playground_draws_the_read_of_each_lesson() {
     assert!(tiers.contains("Marseille at 815.735 s"));
 }
 
-/// The space-time diagram of the read that the playground features; `None` if it is not stale.
+/// The chart of the read that the playground features; `None` if it is not stale.
 fn diagram(lesson: &Lesson) -> Option<String> {
     // A recording names the case, the trial and the key of its reads.
     let mut recording = ask_playground(lesson, "record", json!({}));

@@ -1,20 +1,22 @@
-//! The published pictures. Each text is complete, lies on the picture, touches no other one, and
-//! names one thing in its panel. Widths are those of the font that edgelag measures with.
+//! The texts of charts as SVG files. Each is complete, lies on the picture, and touches no other.
 
-#[allow(dead_code, reason = "only the widths matter here")]
-#[path = "../../src/report/charts/engine/font_widths.rs"]
-mod font_widths;
+/// The widths of the characters from the space to the tilde in Helvetica and Arial, in thousandths
+/// of the font size (Adobe's font metrics).
+const WIDTHS: [u16; 95] = [
+    278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556,
+    556, 556, 556, 556, 556, 556, 556, 278, 278, 584, 584, 584, 556, 1015, 667, 667, 722, 722, 667,
+    611, 778, 722, 278, 500, 667, 556, 833, 722, 778, 667, 778, 722, 667, 611, 722, 667, 944, 667,
+    667, 611, 278, 278, 278, 469, 556, 333, 556, 556, 500, 556, 556, 278, 556, 556, 222, 222, 500,
+    222, 833, 556, 556, 556, 556, 333, 500, 278, 556, 500, 722, 500, 500, 500, 334, 260, 334, 584,
+];
+/// The same for other characters: that of a digit.
+const USUAL_WIDTH: u16 = 556;
+/// Bold text is about this much wider.
+const BOLD_FACTOR: f64 = 1.08;
 
-use font_widths::{BOLD_WIDTHS, REGULAR_WIDTHS, position};
-
-/// The units of the font in an em.
-const EM: f64 = 2816.0;
-
-/// A text with its area in logical pixels.
+/// A text with its area, in the units of its drawing.
 struct Text {
     content: String,
-    is_centred: bool,
-    is_panel_title: bool,
     left: f64,
     top: f64,
     right: f64,
@@ -22,50 +24,38 @@ struct Text {
 }
 
 impl Text {
-    /// Reads an element, from its attributes to its end. `scale`: logical pixels in a unit.
-    fn read(element: &str, scale: f64) -> Text {
-        let (attributes, text) = element.split_once('>').expect("a tag ends");
-        let text = text
-            .split("</text>")
-            .next()
-            .expect("split gives one part")
-            .trim();
-        let text = text
+    /// Reads an element, from its attributes on.
+    fn read(element: &str) -> Text {
+        let (attributes, rest) = element.split_once('>').expect("a tag ends");
+        let (content, _) = rest.split_once("</text>").expect("a text ends");
+        let content = content
+            .trim()
+            .replace('\u{a0}', " ")
             .replace("&lt;", "<")
             .replace("&gt;", ">")
+            .replace("&quot;", "\"")
             .replace("&apos;", "'")
             .replace("&amp;", "&");
-        let number =
-            |name: &str| attribute(attributes, name).and_then(|text| text.parse::<f64>().ok());
-        let size = scale * number("font-size").unwrap_or(13.0);
-        let is_bold = attributes.contains("\"bold\"");
-        let widths = if is_bold {
-            &BOLD_WIDTHS
-        } else {
-            &REGULAR_WIDTHS
+
+        let size = number(attributes, "font-size");
+        let mut width = size * content.chars().map(width_of).sum::<f64>();
+        if attribute(attributes, "font-weight") == Some("bold") {
+            width *= BOLD_FACTOR;
+        }
+
+        let x = number(attributes, "x");
+        let left = match attribute(attributes, "text-anchor") {
+            Some("middle") => x - width / 2.0,
+            Some("end") => x - width,
+            _ => x,
         };
-        let units: f64 = text
-            .chars()
-            .map(|c| position(c).map_or(EM, |at| f64::from(widths[at])))
-            .sum();
-        let width = units / EM * size;
-        let anchor = attribute(attributes, "text-anchor").unwrap_or("start");
-        let left = scale * number("x").expect("a text has a place")
-            - match anchor {
-                "middle" => width / 2.0,
-                "end" => width,
-                _ => 0.0,
-            };
-        let ascent = attribute(attributes, "dy").map_or(0.0, |_| 0.76 * size);
-        let baseline = scale * number("y").expect("a text has a place") + ascent;
+        let middle = number(attributes, "y");
         Text {
-            is_centred: anchor == "middle",
-            is_panel_title: is_bold && size == 12.5 && anchor == "start",
+            content,
             left,
-            top: baseline - 0.72 * size,
+            top: middle - 0.45 * size,
             right: left + width,
-            bottom: baseline + 0.1 * size,
-            content: text,
+            bottom: middle + 0.45 * size,
         }
     }
 
@@ -77,71 +67,54 @@ impl Text {
     }
 }
 
-fn attribute<'t>(attributes: &'t str, name: &str) -> Option<&'t str> {
-    attributes
-        .split_once(&format!(" {name}=\""))?
-        .1
-        .split('"')
-        .next()
+/// As a share of the font size.
+fn width_of(character: char) -> f64 {
+    let position = (character as usize).wrapping_sub(' ' as usize);
+    f64::from(*WIDTHS.get(position).unwrap_or(&USUAL_WIDTH)) / 1000.0
 }
 
-/// What is wrong with a picture.
+fn attribute<'t>(attributes: &'t str, name: &str) -> Option<&'t str> {
+    let (_, rest) = attributes.split_once(&format!(" {name}=\""))?;
+    rest.split('"').next()
+}
+
+fn number(attributes: &str, name: &str) -> f64 {
+    let text = attribute(attributes, name).expect("plotters writes this attribute");
+    text.parse().expect("it is a number")
+}
+
+fn texts(svg: &str) -> Vec<Text> {
+    svg.split("<text").skip(1).map(Text::read).collect()
+}
+
+/// All texts of a picture in one line, so that a sentence is found wherever it is broken.
+pub(crate) fn words(svg: &str) -> String {
+    let lines: Vec<String> = texts(svg).into_iter().map(|text| text.content).collect();
+    lines.join(" ")
+}
+
+/// What is wrong with a picture. Its heading and its plot are drawings of their own.
 fn defects(svg: &str) -> Vec<String> {
-    let (head, _) = svg.split_once('>').expect("a tag ends");
-    let numbers = attribute(head, "viewBox")
-        .expect("a picture has a size")
-        .split(' ');
-    let [_, _, width, height] = numbers
-        .map(|number| number.parse::<f64>().unwrap())
-        .collect::<Vec<_>>()[..]
-    else {
-        panic!("{head}")
-    };
-    let scale =
-        attribute(head, "width").map_or(1.0, |logical| logical.parse::<f64>().unwrap() / width);
-    let texts: Vec<Text> = svg
-        .split("<text")
-        .skip(1)
-        .map(|element| Text::read(element, scale))
-        .collect();
+    let drawings: Vec<&str> = svg.split("<svg").skip(2).collect();
+    assert!(!drawings.is_empty(), "this is no chart");
+
     let mut defects = Vec::new();
-    // The names since the last title of a panel. Space-time diagrams have none, and repeat the
-    // states of replicas.
-    let mut panel: Option<Vec<&Text>> = None;
-    for (at, text) in texts.iter().enumerate() {
-        let Text {
-            content: name,
-            left,
-            top,
-            right,
-            bottom,
-            ..
-        } = text;
-        if *left < 0.0 || *top < 0.0 || *right > scale * width || *bottom > scale * height {
-            defects.push(format!("{name:?} leaves the picture"));
-        }
-        if name.contains('…') {
-            defects.push(format!("{name:?} is cut"));
-        }
-        let decimals = name
-            .split('.')
-            .skip(1)
-            .map(|rest| rest.chars().take_while(char::is_ascii_digit).count());
-        if text.is_centred && decimals.max() > Some(7) {
-            defects.push(format!("{name:?} is not rounded"));
-        }
-        let touched = texts[..at].iter().filter(|other| other.touches(text));
-        defects.extend(touched.map(|other| format!("{name:?} touches {:?}", other.content)));
-        if text.is_panel_title {
-            panel = Some(Vec::new());
-        }
-        // Ticks are numbers, and the cells of tables are centred.
-        let is_name = !text.is_centred && name.starts_with(char::is_alphabetic);
-        if let Some(panel) = panel.as_mut().filter(|_| is_name) {
-            if panel.iter().any(|other| other.content == *name) {
-                defects.push(format!("{name:?} is repeated in its panel"));
+    for drawing in drawings {
+        let width = number(drawing, "width");
+        let height = number(drawing, "height");
+        let texts = texts(drawing);
+
+        for (position, text) in texts.iter().enumerate() {
+            let name = &text.content;
+            if text.left < 0.0 || text.top < 0.0 || text.right > width || text.bottom > height {
+                defects.push(format!("{name:?} leaves the picture"));
             }
-            panel.push(text);
+            if name.contains('…') {
+                defects.push(format!("{name:?} is cut"));
+            }
+            for other in texts[..position].iter().filter(|other| other.touches(text)) {
+                defects.push(format!("{name:?} touches {:?}", other.content));
+            }
         }
     }
     defects

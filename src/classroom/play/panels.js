@@ -62,7 +62,7 @@ async function showWorld(element, { scenario: { name, text } }, ask) {
   return true;
 }
 
-/** The explanation of a stale read: the space-time diagram with its title, what happened, and the remedies. */
+/** The explanation of a stale read: the chart with its title, what happened, and the remedies. */
 function explained({ heading, sentences, svg, verdict, remedies }) {
   const url = URL.createObjectURL(new Blob([svg], { type: "image/svg+xml" }));
   const image = h("img", { src: url, alt: heading, onload: () => URL.revokeObjectURL(url) });

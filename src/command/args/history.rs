@@ -43,7 +43,7 @@ pub struct VerifyArgs {
         "linearizability", "sessions", "read_your_writes", "monotonic_reads",
         "monotonic_writes", "writes_follow_reads"])]
     pub(crate) require: Vec<String>,
-    /// File for a space-time diagram of the first violation, as SVG
+    /// File for a chart of the first violation, as SVG
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) chart: Option<PathBuf>,
     /// Output format

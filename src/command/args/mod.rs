@@ -55,7 +55,7 @@ pub enum Command {
     ///
     /// Then explains the most overdue stale read of one trial: the missed write, and the version
     /// that each cache and replica held. --location, --key, --namespace and --at select others.
-    /// Writes why.csv and a space-time diagram of each read (why-1.svg, ...) into the results folder.
+    /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
     Why(WhyArgs),
     /// Combine shards or saved trials into results; recreate the page
     ///

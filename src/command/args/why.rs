@@ -55,7 +55,7 @@ pub struct WhyArgs {
     /// Number of threads; does not change the results [default: number of cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     pub threads: Option<u16>,
-    /// Output folder for why.csv and the diagrams [default: DIR, or results/SCENARIO]
+    /// Output folder for why.csv and the charts [default: DIR, or results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Write into a folder that contains other files; replace only files with the same names

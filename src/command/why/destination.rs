@@ -13,7 +13,7 @@ use crate::source::{Subject, rerun};
 use edgelag_core::base::Span;
 use edgelag_experiment::Results;
 use edgelag_report::why::{Why, is_ours};
-use edgelag_report::{Bundle, PAGE, ResultFile, manifest_json};
+use edgelag_report::{Bundle, Chart, PAGE, ResultFile, manifest_json};
 
 /// A results folder to which the explanation is added.
 pub(crate) struct Destination {
@@ -120,7 +120,7 @@ impl Destination {
             None => manifest_without_run(subject, args)?,
         };
         manifest["files"] = all_names.into();
-        manifest["parts"] = serde_json::json!(why.parts());
+        manifest["parts"] = serde_json::json!(why.parts(&charts_of_run(&manifest)));
         let manifest = manifest_json(&manifest);
 
         let page = create_page(self.folder.directory(), &manifest)?;
@@ -149,6 +149,11 @@ fn missing_folders(path: &Path) -> Vec<PathBuf> {
         .take_while(|folder| !folder.as_os_str().is_empty() && !folder.exists())
         .map(Path::to_owned)
         .collect()
+}
+
+/// The charts that the page of a manifest shows before its parts.
+fn charts_of_run(manifest: &Value) -> Vec<Chart> {
+    serde_json::from_value(manifest["illustrations"]["charts"].clone()).unwrap_or_default()
 }
 
 /// The manifest for a folder that has no finished run.

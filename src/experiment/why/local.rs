@@ -18,7 +18,7 @@ pub struct LocalEntry {
     /// The number of the sub-cache of the edge that this read reached.
     pub(super) edge_sub: u16,
     /// How the edge cache answered it.
-    pub(super) edge_source: AnswerSource,
+    pub edge_source: AnswerSource,
 }
 
 /// The entry of the local cache that answered a read; `None` if no local cache did.

@@ -2,7 +2,7 @@
 
 use super::local::local_entry;
 use super::routing::ServingLocation;
-use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
+use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time, Version};
 use edgelag_core::case::{Namespace, UpperTier};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
@@ -119,9 +119,19 @@ impl ValuePath {
         let mut path = ValuePath::default();
         match value.source {
             AnswerSource::Hit | AnswerSource::Revalidating | AnswerSource::StaleIfError => {
-                path.edge = find_entry(steps, value.snapshot, left, |tier, location, sub| {
+                let is_this_cache = |tier, location, sub| {
                     tier == Tier::Edge && location == edge && sub == value.sub
-                });
+                };
+                path.edge = find_entry(steps, value.snapshot, left, is_this_cache);
+
+                // The refresh may have stored the same value again while the answer travelled.
+                if value.source == AnswerSource::Revalidating
+                    && let Some(begun) = find_start(steps, value.request)
+                {
+                    let before = begun.earlier_by(Span::from_nanos(1));
+                    let expired = find_entry(steps, value.snapshot, before, is_this_cache);
+                    path.edge = expired.or(path.edge);
+                }
                 path.origin = path.edge.and_then(|entry| entry.by);
             }
             AnswerSource::Coalesced => {
@@ -201,6 +211,16 @@ fn find_entry(
             }
             _ => None,
         })
+}
+
+/// When an answered read began.
+fn find_start(steps: &[Step], read: RequestTrace) -> Option<Time> {
+    steps.iter().find_map(|step| match step.what {
+        StepKind::Answered {
+            trace_id, begun, ..
+        } if trace_id == read => Some(begun),
+        _ => None,
+    })
 }
 
 fn find_joined_fetch(steps: &[Step], request: RequestTrace, cache: Tier) -> Option<RequestTrace> {

@@ -6,7 +6,7 @@ use crate::answer::illustration::Illustrations;
 use crate::answer::junit::junit;
 use crate::answer::{Answer, DecidedRun, Extent};
 use crate::contents::{Report, ResultFile};
-use crate::files;
+use crate::{files, why};
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
 use edgelag_core::base::parallel;
@@ -130,7 +130,16 @@ impl<'a> Bundle<'a> {
 
     /// The charts of the page.
     fn illustrations(&self, decision: &Decision) -> Illustrations {
-        Illustrations::of(self.decided(decision))
+        let mut illustrations = Illustrations::of(self.decided(decision));
+
+        // After an interruption, nobody wants to wait for another simulation.
+        if !self.partial {
+            illustrations.add_explanation(|| {
+                let read = self.results.typical_read(self.scenario)?;
+                Some(why::typical_chart(self.scenario, &read))
+            });
+        }
+        illustrations
     }
 }
 

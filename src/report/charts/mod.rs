@@ -15,6 +15,7 @@ mod layout;
 #[cfg(feature = "png")]
 mod raster;
 pub(crate) mod setting;
+pub(crate) mod story;
 mod style;
 #[cfg(test)]
 mod tests;
@@ -58,6 +59,7 @@ pub(crate) enum Plot {
     Setting(setting::Setting),
     TradeOff(trade_off::TradeOff),
     Fit(fit::Fit),
+    Story(story::Story),
 }
 
 impl Chart {
@@ -97,6 +99,7 @@ impl Draw for Plot {
             Plot::Setting(plot) => plot.height(),
             Plot::TradeOff(plot) => plot.height(),
             Plot::Fit(plot) => plot.height(),
+            Plot::Story(plot) => plot.height(),
         }
     }
 
@@ -109,6 +112,7 @@ impl Draw for Plot {
             Plot::Setting(plot) => plot.draw(canvas),
             Plot::TradeOff(plot) => plot.draw(canvas),
             Plot::Fit(plot) => plot.draw(canvas),
+            Plot::Story(plot) => plot.draw(canvas),
         }
     }
 }

@@ -368,8 +368,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "why.csv",
-        about: "Explanations of stale reads, one row per sentence. Runs explain one read; \
-                `edgelag why` adds remedies.",
+        about: "Explanations of stale reads, one row per sentence. `edgelag why` writes it, \
+                with the remedies.",
         groups: &[
             CASE,
             NAMESPACE,
@@ -379,7 +379,7 @@ pub static TABLES: &[TableFile] = &[
             ),
             &column(
                 "number",
-                "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`",
+                "Number of the read, counted from 1; its chart is `why-NUMBER.svg`",
             ),
             &column(
                 "kind",

@@ -1,19 +1,19 @@
-//! Which guarantees a history keeps: the verdicts, and the witnesses in words and as a space-time
-//! diagram.
+//! Which guarantees a history keeps: the verdicts, and the witnesses in words and as a chart.
 
-mod diagram;
+mod witness;
 mod wording;
 
 use itertools::Itertools;
 use serde_json::{Value, json};
 
+use crate::charts::story::MAX_STEPS;
 use edgelag_core::base::words::pluralize;
 use edgelag_experiment::Conformity;
 use edgelag_measurements::{Finding, History, Record};
 use wording::{Narrator, reason, result, title};
 
 /// Longer witnesses help nobody; only JSON has all their operations.
-const MAX_OPERATIONS: usize = 30;
+const MAX_OPERATIONS: usize = MAX_STEPS;
 
 /// Resolves the seeming contradiction of a linearizable history that violates a weaker guarantee.
 const LINEARIZABLE_BUT_VIOLATED: &str = "Linearizability ignores versions, and operations that \
@@ -73,14 +73,14 @@ impl Verification<'_> {
         format!("{document:#}\n")
     }
 
-    /// The first witness that is short enough as an SVG picture, with a line for each client;
+    /// The first witness that is short enough as an SVG picture, with a lane for each client;
     /// `None` without such a witness.
     pub fn to_svg(&self) -> Option<String> {
         let finding = self
             .findings
             .iter()
             .find(|finding| (1..=MAX_OPERATIONS).contains(&finding.witness.len()))?;
-        diagram::witness_svg(self.history, finding)
+        Some(witness::chart(self.history, finding)?.to_svg())
     }
 
     /// One sentence that names the guarantees with the worst verdict.

@@ -7,10 +7,7 @@ use edgelag_experiment::why::{Reason, SelectedRead};
 /// The heading: identifies the read and says how stale it was.
 pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {
     let facts = context.facts;
-    let namespace = match context.case.namespaces.len() {
-        1 => String::new(),
-        _ => format!(" of {}", context.namespace().name),
-    };
+    let namespace = context.of_namespace();
     let served_in = match served_elsewhere(context) {
         Some(location) => format!(", served in {},", context.location_name(location)),
         None => String::new(),

@@ -1,9 +1,9 @@
 //! Words and draws what `why` found: the ranking of remedies, and the story of each stale read with
-//! its space-time diagram.
+//! its chart.
 
 mod caches;
+mod chart;
 mod detour;
-mod diagram;
 mod heading;
 mod json;
 mod not_stale;
@@ -16,19 +16,22 @@ mod terminal;
 pub use not_stale::without_stale_reads;
 pub use remedies::label as remedy_label;
 
-use crate::charts::engine;
+use crate::answer::illustration::STORY;
+use crate::charts::Chart;
 use crate::contents::ResultFile;
 use crate::files::csv_table::csv;
 use crate::part::Part;
 use crate::text::format::csv_text;
-use edgelag_experiment::why::{Effect, Explanation, Ranking, TrialContext};
-use read_context::ReadContext;
+use crate::text::names::city;
+use edgelag_experiment::why::{Effect, Explanation, Ranking, TrialContext, TypicalRead};
+use edgelag_scenario::Scenario;
+use read_context::{ReadContext, format_time};
 
 /// The name of the table.
 pub const TABLE: &str = "why.csv";
 
 /// The title of the part of the page that has the remedies.
-pub const REMEDIES_TITLE: &str = "Remedies for stale reads";
+const REMEDIES_TITLE: &str = "Remedies for stale reads";
 
 /// Some stale reads of one trial, and the remedies for all.
 #[derive(Clone, Copy)]
@@ -73,9 +76,12 @@ pub fn is_ours(name: &str) -> bool {
     name == TABLE || number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
-/// The name of the diagram of the read at a position.
-fn picture_name(position: usize) -> String {
-    format!("why-{}.svg", position + 1)
+/// The chart of a typical stale read, for the page of a run.
+pub(crate) fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
+    let case = scenario.cases[read.case].in_trial(read.trial);
+    let context = ReadContext::of(case, &read.explanation.facts);
+    let subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
+    chart::chart(&context, STORY.to_owned(), subtitle)
 }
 
 impl Why<'_> {
@@ -129,24 +135,37 @@ impl Why<'_> {
         }
     }
 
-    /// The space-time diagram of a read of the trial, as SVG.
+    /// The chart of a read of the trial, as SVG.
     pub fn diagram(&self, read: &Explanation) -> String {
-        let context = ReadContext::of(self.trial_context.case, &read.facts);
-        let title = heading::heading(&context, read.pick);
-        engine::space_time_svg(&diagram::diagram(&context, &title))
+        self.chart(read, 1).to_svg()
     }
 
-    /// The table, and a diagram for each read.
+    /// `number` counts the explained reads from 1.
+    fn chart(&self, read: &Explanation, number: usize) -> Chart {
+        let context = ReadContext::of(self.trial_context.case, &read.facts);
+        let subtitle = format!(
+            "The read in {} at {}, key {}{}, to scale",
+            city(context.client_location()),
+            format_time(read.facts.read.begun),
+            context.key_name(),
+            context.of_namespace()
+        );
+        chart::chart(&context, format!("why-{number}"), subtitle)
+    }
+
+    /// The table, and a chart for each read.
     pub fn files(&self) -> Vec<ResultFile> {
         let mut files = vec![self.table()];
-        for (position, read) in self.reads.iter().enumerate() {
-            files.push((picture_name(position), self.diagram(read).into_bytes()));
+        for (number, read) in (1..).zip(self.reads) {
+            let chart = self.chart(read, number);
+            files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
         }
         files
     }
 
-    /// The parts of the page: the remedies, and each read.
-    pub fn parts(&self) -> Vec<Part> {
+    /// The parts of the page: the remedies, and each read. A read gets no second chart if it is
+    /// among those that the page has `shown` already.
+    pub fn parts(&self, shown: &[Chart]) -> Vec<Part> {
         let mut parts = Vec::new();
 
         if let Some(verdict) = self.verdict() {
@@ -160,17 +179,18 @@ impl Why<'_> {
             parts.push(Part {
                 title: REMEDIES_TITLE.to_owned(),
                 lines,
-                is_open: true,
                 ..Part::default()
             });
         }
 
-        for (position, read) in self.reads.iter().enumerate() {
+        for (number, read) in (1..).zip(self.reads) {
             let story = self.story(read);
+            let chart = self.chart(read, number);
+            let is_new = shown.iter().all(|other| other.plot != chart.plot);
             parts.push(Part {
                 title: story.heading,
                 lines: story.sentences,
-                is_open: self.remedies.is_some() && position == 0,
+                chart: is_new.then_some(chart),
                 ..Part::default()
             });
         }

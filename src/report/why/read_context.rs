@@ -27,6 +27,14 @@ impl<'a> ReadContext<'a> {
         &self.case.namespaces[self.facts.read.namespace]
     }
 
+    /// Such as ` of sessions`; empty if the case has no other namespace.
+    pub(super) fn of_namespace(&self) -> String {
+        match self.case.namespaces.len() {
+            1 => String::new(),
+            _ => format!(" of {}", self.namespace().name),
+        }
+    }
+
     /// The name of the key, shortened if it is long.
     pub(super) fn key_name(&self) -> String {
         let name = &self.facts.key_name;

@@ -49,7 +49,7 @@ fn explanations_are_part_of_the_results() {
         "{names:?}"
     );
     assert_eq!(listed(&folder, "results/small"), names);
-    let changed = ["run.json", "report.html", "why.csv", "why-1.svg"];
+    let changed = ["run.json", "report.html"];
     let kept = |(name, _): &&(String, Vec<u8>)| !changed.contains(&name.as_str());
     for (name, bytes) in before.iter().filter(kept) {
         assert!(
@@ -494,7 +494,7 @@ warning: the repeated trial differs from the one in the results folder; the expl
 "#]]);
 }
 
-/// Names are escaped in the text, the table and the diagrams.
+/// Names are escaped in the text, the table and the charts.
 #[test]
 fn hostile_names_are_escaped() {
     let names = [

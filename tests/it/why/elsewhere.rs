@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::pictures::words;
 use crate::edgelag::Folder;
 
 /// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
@@ -86,7 +87,7 @@ fn read_in_sin(folder: &Folder) -> u64 {
     p + 12 * SECOND
 }
 
-/// The complete explanation of the read in SIN: table, diagram and JSON.
+/// The complete explanation of the read in SIN: table, chart and JSON.
 fn explain(folder: &Folder, read: u64) -> (Vec<String>, String, Value) {
     let command = format!("why hand.toml --location SIN --at {read}ns");
     folder.edgelag(&command).run().exits(0);
@@ -166,7 +167,7 @@ fn a_redirected_read_is_explained() {
     );
     says(&lines, "(--set 'fault={}').");
     assert!(
-        svg.contains("serves the read") && svg.contains("the read reaches FRA"),
+        words(&svg).contains("An outage redirects the read to Frankfurt."),
         "{svg}"
     );
     assert_eq!(json["served_at"], "FRA");
@@ -216,7 +217,7 @@ fn a_hedged_read_is_explained() {
         ),
     );
     says(&lines, "(--set 'client.reader={");
-    assert!(svg.contains("the hedged read reaches FRA"), "{svg}");
+    assert!(words(&svg).contains("Its hedged read to Frankfurt is answered first."), "{svg}");
     assert_eq!(
         (&json["served_at"], &json["detours"][0]["why"]),
         (&"FRA".into(), &"hedged".into())

@@ -1,12 +1,18 @@
 //! The stale read that a run explains on its report page.
 
+use std::fs;
+
 use edgelag_experiment::Results;
+use edgelag_experiment::why::TrialContext;
+use edgelag_report::why::Why;
+use serde_json::Value;
 
 use super::with_outages_and_caches;
 use crate::edgelag::Folder;
+use crate::pictures::assert_clear_texts;
 
 /// Explains reads of random scenarios of all policies with faults. Each is in the history as a
-/// stale read.
+/// stale read, and has a chart whose texts can be read.
 #[test]
 fn a_run_explains_a_stale_read_under_any_policy() {
     let mut explained = 0;
@@ -16,21 +22,45 @@ fn a_run_explains_a_stale_read_under_any_policy() {
         };
         let facts = &read.explanation.facts;
         assert!(facts.behind > 0 && facts.missed.committed <= facts.read.begun);
+
+        let why = Why {
+            scenario: "random",
+            trial_context: TrialContext {
+                case: sample.scenario().cases[read.case].in_trial(read.trial),
+                single_case: &sample.scenario().single_case(read.case, read.trial),
+                trial: read.trial,
+                files: &|_: &str| Err("no file is needed".to_owned()),
+            },
+            reads: &[],
+            remedies: None,
+        };
+        assert_clear_texts("the chart", &why.diagram(&read.explanation));
         explained += 1;
     });
     assert!(explained > 30, "{explained}");
 }
 
-/// The page shows the diagram, and says how to rank remedies.
+/// A run writes the chart of its page, and nothing else about the read.
 #[test]
-fn the_page_of_a_run_shows_a_diagram() {
+fn the_page_of_a_single_case_shows_a_stale_read() {
     let folder = Folder::with_small();
-    folder.edgelag("run small.toml -q").run().exits(0);
-    let table = folder.text("results/small/why.csv");
-    assert!(table.contains("A typical one of the first "), "{table}");
-    assert!(!table.contains(",remedy,"));
-    let page = folder.text("results/small/report.html");
-    assert!(page.contains("data-file=\"why-1.svg\"") && page.contains("edgelag why"));
+    let explains = |name: &str| {
+        let names = folder.names(name);
+        assert!(!names.iter().any(|name| name.starts_with("why")), "{names:?}");
+
+        let page = folder.text(&format!("{name}/report.html"));
+        let has_file = names.contains(&"story.svg".to_owned());
+        assert_eq!(page.contains("One typical stale read"), has_file);
+        has_file
+    };
+
+    folder.edgelag("run small.toml -q -o one").run().exits(0);
+    assert!(explains("one"));
+
+    let several = folder.edgelag("run small.toml -q -o several --vary ttl=1s,2s");
+    several.run().exits(0);
+    assert!(!explains("several"));
+
     let strict = folder
         .edgelag("run small.toml -q -o strict")
         .set("namespace.kv.cache={}");
@@ -38,5 +68,25 @@ fn the_page_of_a_run_shows_a_diagram() {
         .set("namespace.kv.replication.quorum.r=2")
         .run()
         .exits(0);
-    assert!(!folder.names("strict").contains(&"why.csv".to_owned()));
+    assert!(!explains("strict"));
+}
+
+#[test]
+fn why_draws_no_read_that_the_page_already_shows() {
+    let folder = Folder::with_small();
+    let explained_manifest = || -> Value {
+        folder.edgelag("why out -q --at 10s").run().exits(0);
+        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap()
+    };
+    folder.edgelag("run small.toml -q -o out").run().exits(0);
+
+    // Makes the explained read that of the run.
+    let mut manifest = explained_manifest();
+    let chart = manifest["parts"][1]["chart"].clone();
+    assert!(chart.is_object());
+    manifest["illustrations"]["charts"][1] = chart;
+    fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
+
+    let part = &explained_manifest()["parts"][1];
+    assert!(part["lines"].is_array() && part["chart"].is_null(), "{part}");
 }

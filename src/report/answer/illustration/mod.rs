@@ -21,11 +21,15 @@ use source::{Shown, Source};
 /// More charts would hide the table.
 const MAX_CHARTS: usize = 4;
 
+/// The name of the chart of a typical stale read.
+pub(crate) const STORY: &str = "story";
+
 /// The names that charts of a run can have, which are also those of their files.
-pub(crate) const CHART_NAMES: [&str; 10] = [
+pub(crate) const CHART_NAMES: [&str; 11] = [
     incidents::FAILURES,
     incidents::LOAD,
     one_case::VISIBILITY,
+    STORY,
     one_case::LATENCY,
     one_case::CAUSES,
     cities::NAMES[0],
@@ -73,11 +77,13 @@ impl Illustrations {
         all
     }
 
-    /// Adds a chart that explains the one on old and new values, beside it, if there is room.
-    pub(crate) fn add_explanation(&mut self, chart: Chart) {
+    /// Adds a chart that explains the one on old and new values, beside it. Explaining takes a
+    /// simulation, so `explain` is only called if there is room for its chart.
+    pub(crate) fn add_explanation(&mut self, explain: impl FnOnce() -> Option<Chart>) {
         let mut names = self.charts.iter().map(|chart| &chart.name);
         if let Some(position) = names.position(|name| name == one_case::VISIBILITY)
             && self.charts.len() < MAX_CHARTS
+            && let Some(chart) = explain()
         {
             self.charts.insert(position + 1, chart);
         }

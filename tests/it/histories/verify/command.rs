@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use snapbox::str;
 
 use super::csv;
+use crate::pictures::{assert_clear_texts, words};
 use crate::edgelag::Folder;
 use crate::snapshot::{Transcript, assert_text, stored};
 
@@ -49,7 +50,7 @@ Violation of linearizability: The last read returns a value that had been replac
 
 "#]],
     );
-    assert!(folder.text("w.svg").contains("(key x, line 4)"));
+    assert!(words(&folder.text("w.svg")).contains("(key x, line 4)"));
     let json = folder
         .edgelag("history verify --history h.csv --format json")
         .run()
@@ -302,20 +303,21 @@ Violation of read your writes: A client writes a key, and then reads an older ve
     );
 }
 
-/// The history of the guide. A cut in the first bar would leave no room for its label.
+/// The history of the guide. The first bar is too short for its label, which stands beside it.
 #[test]
-fn the_time_axis_is_not_cut_within_a_usual_operation() {
+fn the_chart_names_each_operation_and_has_a_scale() {
     let folder =
         with_history("A w x light 0 20; A w x dark 50 ?; B r x dark 60 70; B r x light 80 90");
     folder
         .edgelag("history verify --history h.csv --chart w.svg")
         .run()
         .exits(1);
-    let svg = folder.text("w.svg").replace("&quot;", "\"");
+    let svg = words(&folder.text("w.svg"));
     assert_eq!(
         svg.matches("writes \"light\"").count(),
         2,
         "in the bar and in the list: {svg}"
     );
-    assert!(svg.contains("80 ns"), "{svg}");
+    assert!(svg.contains("0.09 µs"), "{svg}");
+    assert_clear_texts("the witness", &folder.text("w.svg"));
 }

@@ -1,0 +1,121 @@
+//! The chart of one stale read: what each place on its way held, and the steps that made it stale.
+
+mod cache;
+mod draft;
+mod replicas;
+
+use super::detour::served_elsewhere;
+use super::read_context::ReadContext;
+use crate::charts::{Chart, Plot, Tone};
+use cache::{Cache, PurgeFault};
+use draft::Draft;
+use edgelag_core::base::Time;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::truth::{AnswerSource, Cause};
+use edgelag_experiment::why::RedirectionReason;
+
+/// The lanes follow the old value: from the replicas through the caches to the reader.
+pub(super) fn chart(context: &ReadContext, name: String, subtitle: String) -> Chart {
+    let caches = Cache::on_the_way(context);
+    let mut draft = Draft::new(*context);
+
+    add_write(&mut draft, &caches);
+    replicas::add(&mut draft);
+    for (position, cache) in caches.iter().enumerate() {
+        cache.add_to(&mut draft, position + 1 == caches.len());
+    }
+    add_read(&mut draft);
+
+    Chart {
+        name,
+        title: format!("Stale because {}", reason(context, &caches)),
+        subtitle,
+        plot: Plot::Story(draft.finish()),
+    }
+}
+
+/// Completes "Stale because".
+fn reason(context: &ReadContext, caches: &[Cache]) -> &'static str {
+    let cause = context.facts.cause;
+    let blamed = caches.iter().find(|cache| cache.cause() == cause);
+    if let Some(fault) = blamed.and_then(|cache| cache.purge_fault(context)) {
+        return match fault {
+            PurgeFault::Lost => "a purge is lost",
+            PurgeFault::Early => "the old value arrives after the purge",
+            PurgeFault::Late => "the purge is still on its way",
+        };
+    }
+
+    match cause {
+        Cause::EdgeCache => "the cache keeps the old value",
+        Cause::UpperCache => "the second-tier cache keeps the old value",
+        Cause::LocalCache => "the local cache keeps the old value",
+        Cause::NegativeEntry => "a cache keeps \"not found\"",
+        Cause::Revalidating => "the cache answers first and refreshes later",
+        Cause::StaleIfError => "the cache cannot refresh its expired entry",
+        Cause::Coalesced => "the read shares an older fetch",
+        Cause::ReplicaBehind => replicas::reason(context),
+        Cause::LostWrite => "a failure destroys the write",
+        Cause::ChangeStream => "the change feed lags behind",
+    }
+}
+
+/// The lane against which all others are stale.
+fn add_write(draft: &mut Draft, caches: &[Cache]) {
+    let context = draft.context;
+    let missed = &context.facts.missed;
+
+    draft.begin_lane("What a read should return".to_owned());
+    draft.old_value(Time::MIN..missed.committed);
+    draft.new_value(missed.committed..Time::NEVER);
+
+    let writer = draft.city(missed.record.location);
+    let mut text = match missed.record.kind {
+        _ if missed.is_expiry => "The value expires in the store.".to_owned(),
+        OpKind::Delete => format!("A delete from {writer} commits."),
+        _ => format!("A write from {writer} commits."),
+    };
+    let mut faults = caches.iter().map(|cache| cache.purge_fault(&context));
+    if faults.any(|fault| fault == Some(PurgeFault::Lost)) {
+        text += " Its purge is lost on the way.";
+    }
+    draft.step(missed.committed, Tone::Neutral, text);
+}
+
+/// The stale read: in the lane of the cache beside the reader, or else in a lane of its own.
+fn add_read(draft: &mut Draft) {
+    let context = draft.context;
+    let facts = context.facts;
+    let read = &facts.read;
+    let reader = draft.city(read.location);
+
+    let is_hit = facts.value_path.edge.is_some() || matches!(facts.source, AnswerSource::Local(_));
+    let (at, action) = if is_hit {
+        (facts.served.arrived, "gets")
+    } else {
+        draft.begin_lane(format!("Reader in {reader}"));
+        draft.period(read.begun..read.ended, Tone::Neutral, "waits");
+        draft.old_value(read.ended..Time::NEVER);
+        draft.include(read.ended);
+        (read.begun, "starts a read that returns")
+    };
+
+    let mut text = format!(
+        "{}, a reader in {reader} {action} {}.",
+        draft.when_capitalised(read.begun),
+        draft.the_old_value()
+    );
+    if let Some(location) = served_elsewhere(&context) {
+        let server = draft.city(location);
+        let mut detours = facts.served.detours.iter();
+        if detours.any(|detour| matches!(detour.why, RedirectionReason::Hedged { .. })) {
+            text += &format!(" Its hedged read to {server} is answered first.");
+        } else {
+            text += &format!(" An outage redirects the read to {server}.");
+        }
+    }
+    if facts.source == AnswerSource::Coalesced || facts.cause == Cause::Coalesced {
+        text += " It shares the answer to an earlier read.";
+    }
+    draft.step(at, Tone::Old, text);
+}
