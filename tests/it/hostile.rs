@@ -10,7 +10,7 @@ use std::process::Command;
 
 use snapbox::str;
 
-use crate::edgelag::{Folder};
+use crate::edgelag::Folder;
 use crate::snapshot::{Transcript, stored};
 
 /// A file outside the folder that must not change.
@@ -124,7 +124,8 @@ fn the_page_takes_no_markup_from_a_manifest() {
     let mut manifest: serde_json::Value =
         serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
     let period = serde_json::json!({ "from": -1e308, "to": 1e308, "tone": "old", "label": FORGED });
-    let step = |lane: u64| serde_json::json!({ "at": 0, "lane": lane, "tone": "old", "text": FORGED });
+    let step =
+        |lane: u64| serde_json::json!({ "at": 0, "lane": lane, "tone": "old", "text": FORGED });
     let story = serde_json::json!({
         "length": 1e308,
         "length_text": FORGED,

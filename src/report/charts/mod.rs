@@ -8,7 +8,6 @@ mod axis;
 pub(crate) mod bars;
 mod canvas;
 mod document;
-pub mod engine;
 pub(crate) mod fit;
 pub(crate) mod latency;
 mod layout;

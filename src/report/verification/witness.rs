@@ -65,7 +65,10 @@ fn free_lane(lanes: &mut Vec<Lane>, client: &str, from: f64) -> usize {
     let is_free = |lane: &Lane| {
         lane.periods.len() < MAX_PINS && lane.periods.iter().all(|period| period.to <= from)
     };
-    if let Some(position) = lanes.iter().position(|lane| lane.name == name && is_free(lane)) {
+    if let Some(position) = lanes
+        .iter()
+        .position(|lane| lane.name == name && is_free(lane))
+    {
         return position;
     }
 

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use crate::pictures::words;
 use crate::edgelag::Folder;
+use crate::pictures::words;
 
 /// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
 /// 4 s through caches with a TTL of 11.5 s. Round trips between any two locations take 100 ms, and
@@ -217,7 +217,10 @@ fn a_hedged_read_is_explained() {
         ),
     );
     says(&lines, "(--set 'client.reader={");
-    assert!(words(&svg).contains("Its hedged read to Frankfurt is answered first."), "{svg}");
+    assert!(
+        words(&svg).contains("Its hedged read to Frankfurt is answered first."),
+        "{svg}"
+    );
     assert_eq!(
         (&json["served_at"], &json["detours"][0]["why"]),
         (&"FRA".into(), &"hedged".into())

@@ -46,7 +46,10 @@ fn the_page_of_a_single_case_shows_a_stale_read() {
     let folder = Folder::with_small();
     let explains = |name: &str| {
         let names = folder.names(name);
-        assert!(!names.iter().any(|name| name.starts_with("why")), "{names:?}");
+        assert!(
+            !names.iter().any(|name| name.starts_with("why")),
+            "{names:?}"
+        );
 
         let page = folder.text(&format!("{name}/report.html"));
         let has_file = names.contains(&"story.svg".to_owned());
@@ -88,5 +91,8 @@ fn why_draws_no_read_that_the_page_already_shows() {
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
 
     let part = &explained_manifest()["parts"][1];
-    assert!(part["lines"].is_array() && part["chart"].is_null(), "{part}");
+    assert!(
+        part["lines"].is_array() && part["chart"].is_null(),
+        "{part}"
+    );
 }

@@ -59,7 +59,11 @@ impl Cache {
         }
         if let Some(entry) = path.edge {
             let left = local.map_or(facts.served.left, |local| local.since);
-            caches.push(Cache::shared(Tier::Edge, &entry, edge_had_expired.then_some(left)));
+            caches.push(Cache::shared(
+                Tier::Edge,
+                &entry,
+                edge_had_expired.then_some(left),
+            ));
         }
         caches.extend(local.map(|entry| Cache {
             shared: None,
@@ -176,7 +180,12 @@ impl Cache {
         let context = draft.context;
         draft.period(valid_until..held_until, Tone::Old, "expired");
 
-        for step in context.facts.steps.iter().filter(|step| step.at >= held_until) {
+        for step in context
+            .facts
+            .steps
+            .iter()
+            .filter(|step| step.at >= held_until)
+        {
             if let StepKind::Filled {
                 snapshot,
                 expires: Some(expires),

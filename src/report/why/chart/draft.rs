@@ -169,9 +169,15 @@ impl<'a> Draft<'a> {
             return format!("at the moment of the {event}");
         }
         if time < missed.committed {
-            return format!("{} before the {event}", duration(missed.committed.since(time)));
+            return format!(
+                "{} before the {event}",
+                duration(missed.committed.since(time))
+            );
         }
-        format!("{} after the {event}", duration(time.since(missed.committed)))
+        format!(
+            "{} after the {event}",
+            duration(time.since(missed.committed))
+        )
     }
 
     pub(super) fn when_capitalised(&self, time: Time) -> String {

@@ -49,7 +49,11 @@ pub(super) fn add(draft: &mut Draft) {
     // With caches, one answer is enough, and none if it was right when it was given.
     let is_behind = facts.snapshot.read_at >= facts.missed.committed;
     let is_cached = has_cache(&context);
-    let answers_shown = if is_cached { usize::from(is_behind) } else { shown.len() };
+    let answers_shown = if is_cached {
+        usize::from(is_behind)
+    } else {
+        shown.len()
+    };
 
     let arrivals = shown.iter().filter_map(|source| arrival(&context, *source));
     let mut first_arrival = arrivals.min().filter(|_| is_behind && !is_cached);
@@ -202,7 +206,9 @@ fn add_lane(draft: &mut Draft, holder: ReplicaReceipt) {
 
     let changes = changes(&draft.context, holder);
     for (position, change) in changes.iter().enumerate() {
-        let end = changes.get(position + 1).map_or(Time::NEVER, |next| next.at);
+        let end = changes
+            .get(position + 1)
+            .map_or(Time::NEVER, |next| next.at);
         match change.state {
             State::Old => draft.old_value(change.at..end),
             State::New => draft.new_value(change.at..end),

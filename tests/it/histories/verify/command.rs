@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 use snapbox::str;
 
 use super::csv;
-use crate::pictures::{assert_clear_texts, words};
 use crate::edgelag::Folder;
+use crate::pictures::{assert_clear_texts, words};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 const STALE: &str = "A w x a 0 1000000; A w x b 2000000 3000000; B r x a 4000000 5000000";
