@@ -5,8 +5,9 @@
 
 A comment `<!-- output: PARTS -->` before a `text` block names what the block shows of the output of the `sh` block
 above it. PARTS is `all`, or paragraphs, counted from 1: `2` or, for lines 1 to 4 of paragraph 2, `2:1-4`. Omitted
-parts appear as `…`. After a comment `<!-- table: NAME -->` comes a table from tables.py. With --check nothing is
-written, and the exit code is 1 if a page is out of date.
+parts appear as `…`. After `<!-- published: SCENARIO PARTS -->`, the block shows such parts of a published answer;
+after `<!-- tables: FILE NAME... -->`, these tables of a scenario. After `<!-- table: NAME -->` comes a table from
+tables.py. With --check nothing is written, and the exit code is 1 if a page is out of date.
 """
 
 import argparse
@@ -17,12 +18,14 @@ import subprocess
 import sys
 from pathlib import Path
 
+import screenshots
 from tables import TABLES
 
 ROOT = Path(__file__).resolve().parent.parent
 IMAGES = ROOT / "docs/src/images"
 PICTURE_SOURCES = [ROOT / "results/published", ROOT / "target/guide"]
 BLOCK = re.compile(r"^```sh\n(.*?)^```$|^(<!-- output: (.*?) -->\n\n?```text\n)(.*?)^```$", re.M | re.S)
+QUOTE = re.compile(r"^(<!-- (published|tables): (\S+) (.*?) -->\n```\w+\n).*?^```$", re.M | re.S)
 TABLE = re.compile(r"^(<!-- table: (\S+) -->\n\n)(?:\|.*\n)*", re.M)
 
 
@@ -63,6 +66,22 @@ def excerpt(output, parts):
     return "\n\n".join(shown) + "\n"
 
 
+def scenario_tables(text, names):
+    """The tables of a scenario that have these names, each with its keys."""
+    tables = {table.split("]", 1)[0].lstrip("["): table.strip() for table in re.split(r"^(?=\[)", text, flags=re.M)}
+    return "\n\n".join(tables[name] for name in names) + "\n"
+
+
+def quotation(block):
+    """A block that quotes a file of the repository."""
+    start, kind, name, parts = block.groups()
+    if kind == "published":
+        text = excerpt((ROOT / "results/published" / name / "answer.txt").read_text(), parts)
+    else:
+        text = scenario_tables((ROOT / name).read_text(), parts.split())
+    return f"{start}{text}```"
+
+
 def updated(page, binary):
     """The text of a page with the outputs of today."""
     output = ""
@@ -74,7 +93,8 @@ def updated(page, binary):
             return block[0]
         return f"{block[2]}{excerpt(output, block[3])}```"
 
-    return TABLE.sub(lambda table: table[1] + TABLES[table[2]](), BLOCK.sub(replace, page))
+    page = QUOTE.sub(quotation, BLOCK.sub(replace, page))
+    return TABLE.sub(lambda table: table[1] + TABLES[table[2]](), page)
 
 
 def main():
@@ -101,6 +121,12 @@ def main():
             old.append(path)
             if not options.check:
                 shutil.copyfile(source, path)
+    # The README's first command has just written this page.
+    report = ROOT / "results/quickstart/report.html"
+    if not screenshots.are_current(report, IMAGES):
+        old.extend(screenshots.files(IMAGES))
+        if not options.check:
+            screenshots.take(report, IMAGES)
     for path in old:
         print(f"{'out of date' if options.check else 'updated'}: {path.relative_to(ROOT)}")
     return 1 if options.check and old else 0

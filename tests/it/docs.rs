@@ -37,21 +37,16 @@ fn prose(text: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// The targets of `[text](target)` and `![text](target)`.
+/// The targets of `[text](target)` and `![text](target)`, and the sources of pictures in HTML.
 fn links(text: &str) -> Vec<String> {
-    let targets = text
-        .split("](")
-        .skip(1)
-        .filter_map(|rest| rest.split_once(')'));
-    targets
-        .map(|(target, _)| {
-            target
-                .split_whitespace()
-                .next()
-                .unwrap_or_default()
-                .to_owned()
-        })
-        .collect()
+    let mut links = Vec::new();
+    for (start, end) in [("](", ')'), (" src=\"", '"'), (" srcset=\"", '"')] {
+        for rest in text.split(start).skip(1) {
+            let target = rest.split_once(end).map(|(target, _)| target);
+            links.extend(target.and_then(|target| target.split_whitespace().next()).map(str::to_owned));
+        }
+    }
+    links
 }
 
 /// The anchors of a page's headings, as GitHub and mdBook make them.
@@ -137,4 +132,19 @@ fn architecture_names_existing_files() {
     }
     assert!(count > 50, "only {count} names were found");
     assert!(missing.is_empty(), "{missing:?}");
+}
+
+/// A figure in a sentence would go out of date unnoticed. Those in blocks are generated.
+#[test]
+fn the_sentences_of_the_readme_have_no_results() {
+    let text = fs::read_to_string(root().join("README.md")).unwrap();
+    let prose = prose(&text).replace("95 % intervals", "intervals");
+
+    let words: Vec<&str> = prose.split_whitespace().collect();
+    for [number, next] in words.array_windows() {
+        let unit = next.trim_end_matches(['.', ',', ';', ':', ')']);
+        let is_result = number.ends_with(|c: char| c.is_ascii_digit())
+            && ["%", "ms", "s", "seconds", "USD"].contains(&unit);
+        assert!(!is_result, "{number} {next}");
+    }
 }

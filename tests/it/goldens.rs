@@ -196,7 +196,7 @@ fn capacity_plan_cheapest() {
     assert_reproduced("capacity-plan-cheapest");
 }
 
-/// The README shows the exact output of its first command.
+/// The README shows the exact verdict of its first command.
 #[test]
 fn the_readme_shows_the_current_output() {
     let folder = Folder::empty();
@@ -207,10 +207,11 @@ fn the_readme_shows_the_current_output() {
         .run()
         .exits(0);
     let readme = fs::read_to_string(root().join("README.md")).unwrap();
+    let printed = ran.stdout();
+    let (verdict, _) = printed.split_once("\n\n").unwrap();
     assert!(
-        readme.contains(ran.stdout().trim_end()),
-        "the README should show:\n{}",
-        ran.stdout()
+        readme.contains(verdict),
+        "the README should show:\n{verdict}"
     );
 }
 
@@ -233,27 +234,5 @@ fn the_guide_shows_the_current_verdicts() {
         page.contains(&printed[..end]),
         "compare-policies.md should show:\n{}",
         &printed[..end]
-    );
-}
-
-/// The share of stale reads in the text of the README matches the published results.
-#[test]
-fn the_readme_states_the_current_share_of_stale_reads() {
-    let summary =
-        fs::read_to_string(root().join("results/published/quickstart/summary.csv")).unwrap();
-    let row = summary
-        .lines()
-        .find(|row| row.contains(",preferences,*,read,stale_rate,rate,"));
-    let cells: Vec<&str> = row.expect("it is an estimate").split(',').collect();
-    let cell = |at: usize| 100.0 * cells[at].parse::<f64>().expect("it is a number");
-    let (value, low, high) = (cell(7), cell(9), cell(10));
-    let half = (high - low) / 2.0;
-    let interval = format!(
-        "({value:.1} % ± {half:.1} points at 95 % confidence, over ten independent trials)"
-    );
-    let readme = fs::read_to_string(root().join("README.md")).unwrap();
-    assert!(
-        readme.contains(&interval),
-        "the README should say: {interval}"
     );
 }

@@ -1,0 +1,44 @@
+"""The README's pictures of the report, light and dark. Taking them needs Chromium.
+
+Their pixels differ between versions of the browser. So a file beside them says which page they show.
+"""
+
+import hashlib
+import subprocess
+
+# So narrow that the text stays readable if a phone shrinks the picture. It ends below the first chart.
+WIDTH, HEIGHT = 500, 640
+# The values of Chromium's setting `preferredColorScheme`.
+SCHEMES = {"report-dark.png": 0, "report-light.png": 1}
+FINGERPRINT = "report.sha256"
+
+
+def files(folder):
+    """The paths of the pictures."""
+    return [folder / name for name in SCHEMES]
+
+
+def fingerprint(page):
+    return hashlib.sha256(page.read_bytes()).hexdigest() + "\n"
+
+
+def are_current(page, folder):
+    """Whether the pictures in the folder show this page."""
+    stored = folder / FINGERPRINT
+    return stored.exists() and stored.read_text() == fingerprint(page)
+
+
+def take(page, folder):
+    """Replaces the pictures in the folder by new ones of this page."""
+    for name, scheme in SCHEMES.items():
+        options = [
+            "--headless",
+            "--no-sandbox",
+            "--hide-scrollbars",
+            "--force-device-scale-factor=2",
+            f"--window-size={WIDTH},{HEIGHT}",
+            f"--blink-settings=preferredColorScheme={scheme}",
+            f"--screenshot={folder / name}",
+        ]
+        subprocess.run(["chromium", *options, page.as_uri()], check=True, capture_output=True)
+    (folder / FINGERPRINT).write_text(fingerprint(page))
