@@ -48,6 +48,8 @@ mod calibrate;
 mod cards;
 /// Stores that return after a fault.
 mod catch_up;
+/// Charts hold for any data.
+mod charts;
 /// Names and populations of cities.
 mod cities;
 /// Scenarios with exact results.

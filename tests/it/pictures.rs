@@ -49,7 +49,12 @@ impl Text {
             Some("end") => x - width,
             _ => x,
         };
-        let middle = number(attributes, "y");
+        // The labels of a horizontal axis hang below their point; all others are centred on it.
+        let y = number(attributes, "y");
+        let middle = match attribute(attributes, "dy") {
+            Some("0.76em") => y + 0.45 * size,
+            _ => y,
+        };
         Text {
             content,
             left,
@@ -109,9 +114,6 @@ fn defects(svg: &str) -> Vec<String> {
             if text.left < 0.0 || text.top < 0.0 || text.right > width || text.bottom > height {
                 defects.push(format!("{name:?} leaves the picture"));
             }
-            if name.contains('…') {
-                defects.push(format!("{name:?} is cut"));
-            }
             for other in texts[..position].iter().filter(|other| other.touches(text)) {
                 defects.push(format!("{name:?} touches {:?}", other.content));
             }
@@ -122,7 +124,16 @@ fn defects(svg: &str) -> Vec<String> {
 
 /// Asserts that the texts of a picture have no [`defects`].
 #[track_caller]
-pub(crate) fn assert_clear_texts(name: &str, svg: &str) {
+pub(crate) fn assert_texts_have_room(name: &str, svg: &str) {
     let defects = defects(svg);
     assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
+}
+
+/// Asserts the same, and that none of them had to be shortened for that.
+#[track_caller]
+pub(crate) fn assert_clear_texts(name: &str, svg: &str) {
+    assert_texts_have_room(name, svg);
+    for text in texts(svg) {
+        assert!(!text.content.contains('…'), "{name}: {:?} is cut", text.content);
+    }
 }

@@ -13,7 +13,7 @@ use super::typography::{Font, LINE, Label};
 use super::values::{Limit, Sample};
 
 /// The height of the labels below a horizontal axis.
-pub(super) const TICK_ROW: i32 = 26 * PX;
+pub(super) const TICK_ROW: i32 = 28 * PX;
 /// The height of the title below those.
 pub(super) const TITLE_ROW: i32 = 22 * PX;
 /// The distance between an axis and its labels.
@@ -100,7 +100,10 @@ impl<B: DrawingBackend> Canvas<B> {
             .disable_x_mesh()
             .bold_line_style(stroke(SOFT.mix(0.2), 1.0))
             .axis_style(TRANSPARENT)
-            .set_all_tick_mark_size(TICK_GAP)
+            // The marks are invisible, but set the distance of the labels. Those below must keep
+            // clear of the lowest one beside the panel.
+            .set_tick_mark_size(LabelAreaPosition::Left, TICK_GAP)
+            .set_tick_mark_size(LabelAreaPosition::Bottom, TICK_GAP + 3 * PX / 2)
             .label_style(Font::regular(SOFT).style(HPos::Left))
             .y_label_offset(PX)
             .draw()?;

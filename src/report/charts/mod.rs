@@ -16,8 +16,6 @@ mod raster;
 pub(crate) mod setting;
 pub(crate) mod story;
 mod style;
-#[cfg(test)]
-mod tests;
 pub(crate) mod timeline;
 pub(crate) mod trade_off;
 mod typography;

@@ -1,1 +1,0 @@
-//! Charts hold for any data.
