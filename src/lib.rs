@@ -41,7 +41,7 @@
 //! | Feature | Adds |
 //! |---|---|
 //! | `command` | the program `edgelag`; on by default |
-//! | `png` | PNG charts among the files of the results |
+//! | `png` | PNG charts among the files of the results; part of `command` |
 
 #[doc(inline)]
 pub use edgelag_api::{

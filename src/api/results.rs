@@ -94,7 +94,7 @@ impl Results {
         self.findings.is_partial
     }
 
-    /// The content of a file that the command writes: `summary.csv`, `latency_cdf.csv`,
+    /// The content of a file that the command writes: `summary.csv`, `latency.csv`,
     /// `report.html`, `run.json`, …
     pub fn file(&self, name: &str) -> Option<&[u8]> {
         self.files()

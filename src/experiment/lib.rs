@@ -5,7 +5,6 @@
 mod curves;
 mod decision;
 mod faults;
-mod map;
 pub mod recording;
 mod results;
 mod run;
@@ -17,8 +16,8 @@ mod validation;
 pub mod why;
 
 pub use curves::{
-    CausePoint, CurvePoint, Curves, LatencyClass, SpreadPoint, TimelineMetric, TimelinePoint,
-    VisibilityPoint, curves,
+    CausePoint, CurvePoint, Curves, LatencyClass, TimelineMetric, TimelinePoint, VisibilityPoint,
+    curves,
 };
 pub use decision::assessment::Assessment;
 pub use decision::caveats::Caveat;
@@ -37,9 +36,9 @@ pub use decision::search::{Search, SearchResult};
 pub use decision::shown::Shown;
 pub use decision::verdict::Verdict;
 pub use edgelag_measurements::Observation;
-pub use faults::intervals::{FAULT_LABELS, FaultInterval, fault_label};
+pub use faults::Faults;
+pub use faults::intervals::{FaultInterval, fault_label};
 pub use faults::recovery::{Recovery, RecoveryMetric};
-pub use map::{Link, Map, MapLocation, Usage, maps};
 pub use results::{CaseRun, Results};
 pub use run::run;
 pub use scope::Scope;

@@ -7,7 +7,7 @@ use crate::decision::checks::Check;
 use crate::decision::compare::{Comparison, Side, compare_sides};
 use crate::decision::conclusion::Decision;
 use crate::decision::profile::CaseResults;
-use crate::map::{Map, maps};
+use crate::faults::Faults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::theory::{TheoryRow, beside_theory};
 use crate::trials::CaseTrials;
@@ -27,8 +27,8 @@ pub struct Results {
     pub summary: Summary,
     /// The curves, by case and namespace.
     pub curves: Vec<Curves>,
-    /// The maps, by case and namespace.
-    pub maps: Vec<Map>,
+    /// The faults, by case and namespace.
+    pub faults: Vec<Faults>,
     /// How each case does against its goals, in the order of `case_runs`.
     pub assessments: Vec<Assessment>,
     /// The estimates for which a formula is known.
@@ -104,7 +104,7 @@ impl Results {
             case_runs: vec![CaseRun::of(outcome)],
             summary,
             curves,
-            maps: maps(outcome),
+            faults: Faults::of(outcome),
             assessments: vec![Assessment::of(outcome)],
             theory,
             stale_key: StaleKey::of(outcome),
@@ -126,7 +126,7 @@ impl Results {
         self.case_runs.extend(more.case_runs);
         self.summary.append(more.summary);
         self.curves.extend(more.curves);
-        self.maps.extend(more.maps);
+        self.faults.extend(more.faults);
         self.assessments.extend(more.assessments);
         self.theory.extend(more.theory);
         if self.stale_key.is_none() {

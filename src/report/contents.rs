@@ -1,6 +1,6 @@
 //! The data from which tables and charts are made.
 
-use edgelag_core::case::SweepAxis;
+use edgelag_core::case::{Case, SweepAxis};
 use edgelag_experiment::{Comparison, Results};
 
 /// A result file: its name and its content.
@@ -19,7 +19,9 @@ pub struct Report<'a> {
     pub results: &'a Results,
     /// The differences of the variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
-    /// The axes of a sweep; empty for other commands.
+    /// All cases of the scenario, also those without results.
+    pub cases: &'a [Case],
+    /// The axes of a sweep; empty without one.
     pub axes: &'a [SweepAxis],
 }
 

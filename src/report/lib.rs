@@ -1,5 +1,4 @@
-//! Words the answer of a run, and creates its files: tables, charts and the report page. Charts are
-//! drawn from the rows of the tables.
+//! Words the answer of a run, and creates its files: tables, charts and the report page.
 //!
 //! Each module uses only those before it in `tests/it/tidy/order.rs`.
 
@@ -21,7 +20,7 @@ pub use answer::{
 };
 pub use bundle::Bundle;
 pub use bundle::manifest::manifest_json;
-pub use charts::{Chart, HAS_PNG, Tone};
+pub use charts::{Chart, Tone};
 pub use contents::{Report, ResultFile};
 pub use files::columns::{Column, TABLES, TableFile};
 pub use files::history::{HistoryColumns, WriteEnd, write_history};
@@ -36,15 +35,43 @@ pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{measured_name, validation, validation_chart, validation_json};
 pub use verification::Verification;
 
-/// Whether edgelag writes files with this name into a results folder, apart from the manifest.
+/// Earlier versions wrote these tables and charts. A run replaces them like its own.
+const FORMER_TABLES: [&str; 7] = [
+    "latency_cdf.csv",
+    "staleness_cdf.csv",
+    "propagation.csv",
+    "spread.csv",
+    "locations.csv",
+    "links.csv",
+    "sweep.csv",
+];
+const FORMER_CHARTS: [&str; 11] = [
+    "map",
+    "tradeoff",
+    "pareto",
+    "comparison",
+    "latency_cdf",
+    "staleness_cdf",
+    "propagation",
+    "locations",
+    "cases",
+    "cost",
+    "sweep",
+];
+
+/// Whether edgelag writes or wrote files with this name into a results folder, apart from the
+/// manifest.
 pub fn is_result(name: &str) -> bool {
     name == PAGE
         || TABLES.iter().any(|table| table.name == name)
+        || FORMER_TABLES.contains(&name)
         || is_chart(name)
         || why::is_ours(name)
 }
 
 fn is_chart(file: &str) -> bool {
     let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"));
-    name.is_some_and(|name| answer::illustration::CHART_NAMES.contains(&name))
+    name.is_some_and(|name| {
+        answer::illustration::CHART_NAMES.contains(&name) || FORMER_CHARTS.contains(&name)
+    })
 }

@@ -190,7 +190,7 @@ fn settings_without_effect_on_rates_do_not_change_results() {
             .edgelag("run case.toml --quiet --out out")
             .run()
             .exits(0);
-        ["summary.csv", "timeline.csv", "latency_cdf.csv"]
+        ["summary.csv", "timeline.csv", "latency.csv"]
             .map(|name| folder.text(&format!("out/{name}")))
     };
     let plain = files("arrivals.poisson = \"3/s\"");
@@ -203,14 +203,14 @@ fn settings_without_effect_on_rates_do_not_change_results() {
         assert!(files(same) == plain, "{same}");
     }
 
-    let [summary, timeline, latency_cdf] = files(
+    let [summary, timeline, latency] = files(
         "arrivals.poisson = '3/s'\nflash.none = { key = 1, at = '5s', for = '90s', factor = 1 }",
     );
     let of_incidents = [",before\n", ",during\n", ",after\n", ",unanswered_for,"];
     let remainder = [
         without_rows(&summary, &of_incidents),
         without_rows(&timeline, &[",origin_requests,"]),
-        latency_cdf,
+        latency,
     ];
     assert!(remainder == plain);
 

@@ -154,15 +154,12 @@ fn latency(data: &mut Data) -> Value {
     fn class(data: &mut Data) -> Value {
         json!({ "up_to": data.maybe(|data| data.text().into()), "share": data.value() })
     }
-    let histogram = |data: &mut Data| {
-        json!({ "name": data.text(), "percentiles": data.text(), "classes": data.list(class) })
-    };
+    let histogram = |data: &mut Data| json!({ "name": data.text(), "percentiles": data.text(), "classes": data.list(class) });
     json!({ "histograms": data.short_list(histogram) })
 }
 
 fn bars(data: &mut Data) -> Value {
-    let bar =
-        |data: &mut Data| json!({ "name": data.text(), "value": data.value(), "remark": data.text() });
+    let bar = |data: &mut Data| json!({ "name": data.text(), "value": data.value(), "remark": data.text() });
     json!({ "tone": data.tone(), "bars": data.list(bar) })
 }
 
@@ -207,9 +204,7 @@ fn setting(data: &mut Data) -> Value {
 }
 
 fn trade_off(data: &mut Data) -> Value {
-    let dimension = |data: &mut Data| {
-        json!({ "name": data.text(), "quantity": data.quantity(), "limit": data.maybe(Data::limit) })
-    };
+    let dimension = |data: &mut Data| json!({ "name": data.text(), "quantity": data.quantity(), "limit": data.maybe(Data::limit) });
     let dot = |data: &mut Data| {
         json!({
             "name": data.text(),

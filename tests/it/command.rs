@@ -5,6 +5,7 @@ mod results;
 mod resuming;
 
 use std::fs;
+use std::io::Cursor;
 use std::process::Command;
 
 use serde_json::Value;
@@ -297,11 +298,7 @@ mix = { read = 0.8, write = 0.2 }
 #[test]
 fn results_do_not_depend_on_threads_or_environment() {
     let folder = Folder::empty().file("busy.toml", BUSY);
-    let run = if cfg!(feature = "png") {
-        "run busy.toml --png"
-    } else {
-        "run busy.toml"
-    };
+    let run = "run busy.toml --png";
     folder
         .edgelag(&format!("{run} --threads 1 -o one"))
         .run()
@@ -329,24 +326,32 @@ fn results_do_not_depend_on_threads_or_environment() {
     assert_same(&folder.results("many"), &one);
 }
 
-/// PNG charts need a feature that is off by default.
+/// The program has no library that could find the fonts of its system, and still writes the titles.
 #[test]
-fn png_charts_are_drawn_or_refused() {
-    let folder = Folder::with_small();
-    let ran = folder.edgelag("run small.toml --png -o out").run();
-    if cfg!(feature = "png") {
-        ran.exits(0);
-        assert!(
-            folder.names("out").contains(&"latency.png".to_owned()),
-            "{:?}",
-            folder.names("out")
-        );
-    } else {
-        ran.exits(2).stderr_eq(str![[r#"
-error: this edgelag draws no PNG charts
-  = help: cargo install --path . --features png
+fn png_charts_are_valid_and_need_no_system_fonts() {
+    const WIDTH: usize = 2 * 472;
+    const TITLE_HEIGHT: usize = 2 * 40;
 
-"#]]);
+    let packages = fs::read_to_string(root().join("Cargo.lock")).unwrap();
+    for finder in ["font-kit", "fontconfig", "fontdb"] {
+        assert!(!packages.contains(finder), "{finder}");
+    }
+
+    let folder = Folder::with_small();
+    folder.edgelag("run small.toml --png -o out").run().exits(0);
+    let names = folder.names("out");
+    assert!(names.contains(&"latency.svg".to_owned()), "{names:?}");
+
+    for chart in names.iter().filter_map(|name| name.strip_suffix(".svg")) {
+        let file = Cursor::new(folder.bytes(&format!("out/{chart}.png")));
+        let mut reader = png::Decoder::new(file).read_info().unwrap();
+        let mut pixels = vec![0; reader.output_buffer_size().unwrap()];
+        let frame = reader.next_frame(&mut pixels).unwrap();
+        assert_eq!(frame.width as usize, WIDTH, "{chart}");
+
+        let title = &pixels[..TITLE_HEIGHT * frame.line_size];
+        let dark = title.iter().filter(|&&channel| channel < 128).count();
+        assert!((1000..title.len() / 4).contains(&dark), "{chart}: {dark}");
     }
 }
 

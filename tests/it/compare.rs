@@ -85,11 +85,6 @@ fn identical_variants_have_no_difference() {
             "{}",
             ran.stdout()
         );
-        assert!(
-            !folder
-                .names(&format!("results/{out}"))
-                .contains(&"comparison.svg".to_owned())
-        );
     }
 }
 
@@ -262,7 +257,7 @@ fn comparisons_do_not_depend_on_threads() {
         .exits(0)
         .prints_nothing();
     let (one, two) = (folder.results("one"), folder.results("two"));
-    assert!(one.iter().any(|(name, _)| name == "comparison.svg"));
+    assert!(one.iter().any(|(name, _)| name == "comparison.csv"));
     for ((name, a), (other, b)) in one.iter().zip(&two) {
         assert!(name == other && a == b, "{name} differs from {other}");
     }

@@ -15,6 +15,7 @@ use rand::RngExt;
 use crate::edgelag::Folder;
 use crate::generator::{Sample, Scenarios};
 use crate::lab::{FindByName, all_rows, load, load_with};
+use crate::repository::has_extension;
 
 fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
     experiment::run(&scenario.cases, 2, execution, &|_| true).expect("it applies")
@@ -341,14 +342,18 @@ fn costs_are_reported_and_compared() {
         .exits(0)
         .sentences();
     assert!(told.contains("=as it is (0.01 %), but cost "), "{told}");
-    let names = folder.names("out");
-    assert!(names.contains(&"cost.svg".to_owned()), "{names:?}");
     let rows = folder.text("out/comparison.csv");
     let row = rows
         .lines()
         .find(|row| row.contains(",*,*,cost,per_month,USD,"))
         .expect("it is compared");
     assert!(row.contains(",b lower,"), "{row}");
-    assert!(!folder.text("out/cost.svg").contains("<script"));
+    for chart in folder
+        .names("out")
+        .iter()
+        .filter(|name| has_extension(name, "svg"))
+    {
+        assert!(!folder.text(&format!("out/{chart}")).contains("<script"));
+    }
     assert!(!folder.text("out/report.html").contains("<script>alert"));
 }

@@ -43,7 +43,11 @@ fn links(text: &str) -> Vec<String> {
     for (start, end) in [("](", ')'), (" src=\"", '"'), (" srcset=\"", '"')] {
         for rest in text.split(start).skip(1) {
             let target = rest.split_once(end).map(|(target, _)| target);
-            links.extend(target.and_then(|target| target.split_whitespace().next()).map(str::to_owned));
+            links.extend(
+                target
+                    .and_then(|target| target.split_whitespace().next())
+                    .map(str::to_owned),
+            );
         }
     }
     links

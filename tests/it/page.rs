@@ -45,16 +45,6 @@ pub(crate) fn words(page: &str) -> String {
         .replace("&amp;", "&")
 }
 
-fn cells(csv: &[u8]) -> Vec<csv::StringRecord> {
-    let mut reader = csv::ReaderBuilder::new()
-        .has_headers(false)
-        .from_reader(csv);
-    reader
-        .records()
-        .map(|row| row.expect("it is a table"))
-        .collect()
-}
-
 #[test]
 fn the_page_is_a_function_of_the_other_files() {
     let folder = small();
@@ -270,7 +260,7 @@ fn the_page_stays_below_its_size_limit() {
         .edgelag("run --quiet --trials 2 --out out")
         .arg(root().join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("horizon=40s").run().exits(0);
-    assert_eq!(cells(&folder.bytes("out/locations.csv")).len(), 1 + 344);
+    assert!(folder.text("out/run.json").contains("\"locations\": 344"));
     let size = folder.bytes("out/report.html").len();
     assert!(size < 500_000, "{size} bytes");
 }

@@ -12,6 +12,7 @@ use edgelag_world::Execution;
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::{FindByName, load, load_with, run, try_load};
 use crate::places::tables::{Row, Tables};
+use crate::places::{REQUEST, round_trip};
 use crate::scenario_text::{ScenarioText, scenario};
 
 const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
@@ -27,7 +28,7 @@ fn contains(estimate: Estimate, value: f64) -> bool {
     interval.is_some_and(|(low, high)| low <= value && value <= high)
 }
 
-/// Without jitter, each read from Sydney takes the round trip of `links.csv`, whatever the seed.
+/// Without jitter, each read from Sydney takes the typical round trip, whatever the seed.
 #[test]
 fn all_trials_and_seeds_have_the_typical_round_trip() {
     for seed in [1, 2] {
@@ -40,7 +41,7 @@ fn all_trials_and_seeds_have_the_typical_round_trip() {
             .readers("SYD", "20/s");
         let tables = Tables::of(&text.text());
 
-        let round_trip = tables.rows("links.csv", "use", "read")[0].number("rtt_s");
+        let round_trip = round_trip(&load(&text.text()).cases[0], REQUEST, "SYD", "FRA");
         for row in tables.rows("summary.csv", "metric", "latency") {
             // Coordinator and replica are both in Frankfurt, at most 0.1 ms apart.
             let excess = row.number("value") - round_trip;
@@ -233,7 +234,7 @@ fn the_range_over_futures_is_that_of_their_own_percentiles() {
     );
 }
 
-/// Law: each percentile of `summary.csv` with ten values beyond it is a point of `latency_cdf.csv`,
+/// Law: each percentile of `summary.csv` with ten values beyond it is a point of `latency.csv`,
 /// with the same value and interval.
 #[test]
 fn the_summary_and_the_curve_agree_on_each_percentile() {
@@ -247,7 +248,7 @@ fn the_summary_and_the_curve_agree_on_each_percentile() {
 
     for text in [geographic, uncertain] {
         let tables = Tables::of(&text);
-        let curve = tables.all("latency_cdf.csv");
+        let curve = tables.all("latency.csv");
 
         let mut compared = 0;
         for row in tables.rows("summary.csv", "metric", "latency") {

@@ -134,6 +134,10 @@ pub(crate) fn assert_texts_have_room(name: &str, svg: &str) {
 pub(crate) fn assert_clear_texts(name: &str, svg: &str) {
     assert_texts_have_room(name, svg);
     for text in texts(svg) {
-        assert!(!text.content.contains('…'), "{name}: {:?} is cut", text.content);
+        assert!(
+            !text.content.contains('…'),
+            "{name}: {:?} is cut",
+            text.content
+        );
     }
 }

@@ -1,15 +1,35 @@
-//! Tables of single locations: they add up to the total, the map matches the scenario, and writes
+//! Tables of single locations: they add up to the total, distances match the scenario, and writes
 //! propagate as the caches allow.
 
 pub(crate) mod tables;
 
 use std::collections::BTreeMap;
 
+use edgelag_core::base::{LocationIx, Time};
+use edgelag_core::case::Case;
+use edgelag_core::model::network::Leg;
 use edgelag_core::observe::LogHistogram;
 
 use crate::generator::Scenarios;
+use crate::lab::{load, load_with_file, trials};
 use crate::scenario_text::scenario;
 use tables::{Row, Tables};
+
+/// The legs between a client and its coordinator or cache.
+pub(crate) const REQUEST: [Leg; 2] = [Leg::Request, Leg::Response];
+
+/// The typical time of two legs between the locations with these names, in seconds.
+pub(crate) fn round_trip(case: &Case, legs: [Leg; 2], from: &str, to: &str) -> f64 {
+    let time = case
+        .network
+        .median_round_trip(legs, location(case, from), location(case, to));
+    time.as_secs_f64()
+}
+
+fn location(case: &Case, name: &str) -> LocationIx {
+    let position = case.locations.iter().position(|known| known.name == name);
+    LocationIx::from_position(position.expect("it is there"))
+}
 
 /// The steps of curves of single locations: five per decade from one microsecond on.
 fn is_step(seconds: f64) -> bool {
@@ -81,10 +101,10 @@ fn locations_add_up_to_the_total() {
             stale += all[0];
         }
 
-        let overdue = tables.rows("staleness_cdf.csv", "measure", "overdue_s");
+        let overdue = tables.rows("staleness.csv", "measure", "overdue_s");
         tried[0] += distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
 
-        let behind = tables.rows("staleness_cdf.csv", "at_most", "0");
+        let behind = tables.rows("staleness.csv", "at_most", "0");
         tried[1] += distributions_add_up(
             &behind,
             &["namespace", "measure"],
@@ -92,8 +112,8 @@ fn locations_add_up_to_the_total() {
             "share_of_reads",
         );
 
-        let spread = tables.all("propagation.csv");
-        tried[2] += distributions_add_up(&spread, &["namespace"], "t_s", "share_of_locations");
+        let spread = tables.rows("visibility.csv", "source", "locations");
+        tried[2] += distributions_add_up(&spread, &["namespace"], "t_s", "p_fresh");
 
         tried[3] += visibility_adds_up(&tables);
         tried[4] += timelines_add_up(&tables);
@@ -109,7 +129,7 @@ fn visibility_adds_up(tables: &Tables) -> usize {
     let fresh_and_all = |row: &Row| [row.number("p_fresh") * row.number("n"), row.number("n")];
     let mut tried = 0;
     for (source, all, places) in tables.sums("visibility.csv", "source", fresh_and_all) {
-        if source != "threshold" {
+        if source == "reads" || source == "probe" {
             assert_eq!(all[1], places[1], "{source}");
             assert_adds_up(places[0], all[0], all[1], &source);
             tried += 1;
@@ -135,27 +155,33 @@ fn timelines_add_up(tables: &Tables) -> usize {
     tried
 }
 
-/// At no location does a displayed write take longer than the longest recorded time.
+/// The writes among which `why` looks for a typical stale read: at no location does one of them take
+/// longer than the longest recorded time.
 #[test]
-fn displayed_writes_are_included_in_the_counts() {
-    let mut shown = 0;
+fn sampled_writes_are_included_in_the_counts() {
+    let mut checked = 0;
     Scenarios::simultaneous_events().check(60, |sample| {
-        let tables = Tables::of(&sample.text());
-        let propagation = tables.all("propagation.csv");
-        for row in tables.all("spread.csv") {
-            assert!(row.number("committed_s") >= row.number("began_s"));
-            assert_eq!(row.text("trial"), "0");
+        let text = sample.text();
+        let curves = Tables::of(&text).rows("visibility.csv", "source", "locations");
+        let case = &sample.scenario().cases[0];
 
-            let last_point = propagation.iter().rfind(|point| {
-                point.text("namespace") == row.text("namespace")
-                    && point.text("location") == row.text("location")
-            });
-            let longest = last_point.expect("it is counted there").number("t_s");
-            assert!(row.number("serves_after_s") <= longest * 1.001 + 1e-6);
-            shown += 1;
+        for (namespace, tally) in case.namespaces.iter().zip(&trials(&text)[0].namespaces) {
+            for write in tally.spread.by_time_taken() {
+                assert!(write.committed >= write.began);
+
+                for (&reader, since) in namespace.visibility.readers.iter().zip(&write.since) {
+                    let last_point = curves.iter().rfind(|point| {
+                        point.text("namespace") == namespace.name
+                            && point.text("location") == case.locations[reader].name
+                    });
+                    let longest = last_point.expect("it is counted there").number("t_s");
+                    assert!(since.since(write.committed).as_secs_f64() <= longest * 1.001 + 1e-6);
+                    checked += 1;
+                }
+            }
         }
     });
-    assert!(shown > 100, "{shown} rows");
+    assert!(checked > 100, "{checked} times");
 }
 
 /// By hand: a city reads its key every second. A fetch takes 100 ms, and entries are valid for ten
@@ -175,42 +201,33 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
         .visibility("writes = 1, delays = []")
         .clients("readers", "a b", "arrivals.every = '1s'")
         .writers("c", "0.2/s");
-    let tables = Tables::of(&text.text());
-    let rows = tables.all("spread.csv");
-    assert_eq!(rows.len(), 4, "two writes at two places");
-    for location in ["a", "b"] {
-        let here: Vec<&Row> = rows
-            .iter()
-            .filter(|row| row.text("location") == location)
-            .collect();
-        let picks: Vec<&str> = here.iter().map(|row| row.text("pick")).collect();
-        assert_eq!(picks, ["typical", "slowest"]);
-        for row in &here {
-            assert_eq!(
-                (row.text("from"), row.text("key"), row.text("trial")),
-                ("c", "0", "0")
-            );
-            assert!((row.number("committed_s") - row.number("began_s") - 0.05).abs() < 1e-6);
+    let text = text.text();
+    let case = &load(&text).cases[0];
+    let trials = trials(&text);
+    let writes = trials[0].namespaces[0].spread.by_time_taken();
+
+    let mut longest = 0.0_f64;
+    for write in writes {
+        assert_eq!(write.from, location(case, "c"));
+        assert_eq!(write.since.len(), 2, "two places have readers");
+        assert!((write.committed.since(write.began).as_secs_f64() - 0.05).abs() < 1e-6);
+
+        for &since in &write.since {
             // The phase of this city's client within each second.
-            let old_goes = row.number("committed_s") + row.number("serves_after_s");
-            let phase = (old_goes - 10.1) % 11.0;
+            let phase = (since.since(Time::ZERO).as_secs_f64() - 10.1) % 11.0;
             assert!(
-                row.number("serves_after_s") == 0.0 || (0.0..1.0).contains(&phase),
+                since == write.committed || (0.0..1.0).contains(&phase),
                 "{phase} s"
             );
+            longest = longest.max(since.since(write.committed).as_secs_f64());
         }
     }
-    let slowest = |row: &&Row| row.text("pick") == "slowest";
-    let longest = rows
-        .iter()
-        .filter(slowest)
-        .map(|row| row.number("serves_after_s"))
-        .fold(0.0, f64::max);
     assert!(
         (9.0..10.1).contains(&longest),
         "of 32 writes one is made soon after a fill: {longest} s"
     );
-    let followed = tables.all("propagation.csv");
+
+    let followed = Tables::of(&text).rows("visibility.csv", "source", "locations");
     assert!(followed.iter().any(|row| row.text("location") == "b"));
     assert!(
         followed.iter().all(|row| row.text("location") != "hub"),
@@ -218,7 +235,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
     );
 }
 
-const MAP: &str = r#"
+const TIERS: &str = r#"
 seed = 1
 trials = 1
 horizon = "10s"
@@ -244,41 +261,24 @@ mix.write = 1
 "#;
 
 /// By hand: London and the location in Chad use the upper tier in Frankfurt, Tokyo the one in
-/// Singapore. The latter reads from the nearest replica, which is Frankfurt (10,300 km, compared
-/// with 15,500 km to Virginia). Frankfurt is also the primary, which sends writes to the two
-/// others.
+/// Singapore.
 #[test]
-fn the_map_matches_the_scenario() {
-    let tables = Tables::of(MAP);
-    let location =
-        |row: &Row| ["location", "kind", "role", "upper"].map(|name| row.text(name).to_owned());
-    let locations: Vec<[String; 4]> = tables.all("locations.csv").iter().map(location).collect();
-    assert_eq!(
-        locations,
-        [
-            ["FRA", "edge", "primary upper", ""],
-            ["nowhere", "region", "replica", ""],
-            ["aws:us-east-1", "region", "replica", ""],
-            ["SIN", "edge", "upper", ""],
-            ["LHR", "edge", "", "FRA"],
-            ["NRT", "edge", "", "SIN"],
-            ["'=cell()", "edge", "", "FRA"],
-        ]
-    );
-    let link = |row: &Row| ["from", "to", "use"].map(|name| row.text(name).to_owned());
-    let links: Vec<[String; 3]> = tables.all("links.csv").iter().map(link).collect();
-    assert_eq!(
-        links,
-        [
-            ["LHR", "FRA", "upper"],
-            ["NRT", "SIN", "upper"],
-            ["'=cell()", "FRA", "upper"],
-            ["SIN", "FRA", "read"],
-            ["NRT", "FRA", "write"],
-            ["FRA", "nowhere", "replication"],
-            ["FRA", "aws:us-east-1", "replication"],
-        ]
-    );
+fn readers_use_the_nearest_upper_tier() {
+    let case = &load(TIERS).cases[0];
+    let upper = case.namespaces[0].upper.as_ref().unwrap();
+
+    for (reader, expected) in [("LHR", "FRA"), ("NRT", "SIN"), ("=cell()", "FRA")] {
+        let serving = upper.serving[location(case, reader)];
+        assert_eq!(upper.at[usize::from(serving)], location(case, expected));
+    }
+}
+
+#[test]
+fn outages_are_listed_and_tables_without_rows_are_not_written() {
+    let without_outage = Tables::of(&TIERS.replace("outages", "# outages"));
+    assert!(without_outage.has("summary.csv") && !without_outage.has("faults.csv"));
+
+    let tables = Tables::of(TIERS);
     let outage = |row: &Row| {
         ["trial", "location", "kind", "from_s", "to_s"].map(|name| row.text(name).to_owned())
     };
@@ -290,14 +290,10 @@ fn the_map_matches_the_scenario() {
 /// along the great circle. The test calculates distances by the spherical law of cosines.
 #[test]
 fn links_have_the_delay_of_the_geographic_model() {
-    let tables = Tables::of(MAP);
-    let places = tables.all("locations.csv");
+    let case = &load(TIERS).cases[0];
     let radians = |name: &str| {
-        let row = places
-            .iter()
-            .find(|row| row.text("location") == name)
-            .expect("it is there");
-        ["latitude", "longitude"].map(|degrees| row.number(degrees).to_radians())
+        let place = case.locations[location(case, name)].coordinates.unwrap();
+        [place.latitude_deg(), place.longitude_deg()].map(f64::to_radians)
     };
     let ([lat_a, lon_a], [lat_b, lon_b]) = (radians("LHR"), radians("FRA"));
     let cosine = lat_a.sin() * lat_b.sin() + lat_a.cos() * lat_b.cos() * (lon_a - lon_b).cos();
@@ -306,38 +302,20 @@ fn links_have_the_delay_of_the_geographic_model() {
         (hundreds_of_km - 6.54).abs() < 0.02,
         "654 km, by any table of flights"
     );
-    let links = tables.all("links.csv");
-    let link = links
-        .iter()
-        .find(|row| row.text("from") == "LHR")
-        .expect("it is there");
-    assert!((link.number("rtt_s") * 1e3 - 0.75 - 2.05 * hundreds_of_km).abs() < 1e-3);
+
+    let millis = round_trip(case, REQUEST, "LHR", "FRA") * 1e3;
+    assert!((millis - 0.75 - 2.05 * hundreds_of_km).abs() < 1e-3);
 }
 
-/// Legs with separate delays: 10 ms there and 30 ms back. Without faults there is no table of
-/// faults.
+/// Legs with separate delays: 10 ms there and 30 ms back.
 #[test]
 fn links_have_the_delays_of_their_legs() {
-    let text = MAP.replace("network.rtt.geo = { profile = \"backbone\" }", "network.legs = { request.constant = \"10ms\", response.constant = \"30ms\", write_request.constant = \"5ms\" }");
-    let text: String = text
-        .lines()
-        .filter(|line| !line.starts_with("outages"))
-        .map(|line| format!("{line}\n"))
-        .collect();
-    let tables = Tables::of(&text);
-    let links = tables.all("links.csv");
-    let of = |usage: &str| {
-        links
-            .iter()
-            .find(|row| row.text("use") == usage)
-            .expect("there is one")
-            .number("rtt_s")
-    };
-    assert_eq!(
-        (of("upper"), of("write"), of("replication")),
-        (0.04, 0.04, 0.005)
-    );
-    assert!(!tables.has("faults.csv"));
+    let text = TIERS.replace("network.rtt.geo = { profile = \"backbone\" }", "network.legs = { request.constant = \"10ms\", response.constant = \"30ms\", write_request.constant = \"5ms\" }");
+    let case = &load(&text).cases[0];
+
+    assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.04);
+    let replication = [Leg::WriteRequest, Leg::WriteAck];
+    assert_eq!(round_trip(case, replication, "FRA", "nowhere"), 0.005);
 }
 
 /// The round trip between London and Frankfurt is 10 ms measured in London and 30 ms measured in
@@ -360,13 +338,10 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
     "#;
     let matrix =
         "from,to,rtt_ms\nLHR,FRA,10\nFRA,LHR,30\nFRA,FRA,0\nLHR,CDG,8\nCDG,LHR,40\nCDG,FRA,5\n";
+    let case = &load_with_file(text, matrix).cases[0];
+    assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.02);
+
     let tables = Tables::with_file(text, matrix);
-    let links = tables.rows("links.csv", "use", "read");
-    let round_trips: Vec<_> = links
-        .iter()
-        .map(|row| (row.text("to"), row.number("rtt_s")))
-        .collect();
-    assert_eq!(round_trips, [("FRA", 0.02)]);
     let latency = tables.rows("summary.csv", "metric", "latency");
     let mean = latency
         .iter()

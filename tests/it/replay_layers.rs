@@ -105,8 +105,8 @@ fn large_traces_work_with_shares() {
         .run()
         .exits(0);
     assert_eq!(
-        folder.text("merged/sweep.csv"),
-        folder.text("whole/sweep.csv")
+        folder.text("merged/summary.csv"),
+        folder.text("whole/summary.csv")
     );
     let folder = folder.file("t.csv", TRACE);
     let error = folder

@@ -14,14 +14,13 @@ use crate::places::tables::{Row, Tables};
 /// A table with intervals: the column of the estimate, and a test for rows that are shares.
 type TableOfShares = (&'static str, &'static str, fn(&Row) -> bool);
 
-const TABLES: [TableOfShares; 7] = [
+const TABLES: [TableOfShares; 6] = [
     ("summary.csv", "value", |row| {
         row.text("unit") == "1" && row.text("stat") == "rate"
     }),
-    ("latency_cdf.csv", "latency_s", |_| false),
-    ("staleness_cdf.csv", "share_of_reads", |_| true),
+    ("latency.csv", "latency_s", |_| false),
+    ("staleness.csv", "share_of_reads", |_| true),
     ("visibility.csv", "p_fresh", |_| true),
-    ("propagation.csv", "share_of_locations", |_| true),
     ("causes.csv", "share_of_reads", |_| true),
     ("timeline.csv", "value", |row| {
         row.text("unit") == "1" && row.text("metric") != "queue_length"

@@ -81,14 +81,15 @@ fn a_sweep_has_a_column_for_each_axis() {
     folder.edgelag("run s.toml -o sweep").run().exits(0);
     let names = folder.names("sweep");
     assert!(
-        names.contains(&"sweep.svg".to_owned()) && !names.contains(&"trials.edgelag".to_owned())
+        names.contains(&"summary.csv".to_owned()) && !names.contains(&"trials.edgelag".to_owned())
     );
-    let table = folder.text("sweep/sweep.csv");
-    let header = "scenario,case,namespace.kv.replication.quorum.w,client.users.arrivals.poisson,\
-                  namespace,location,op,";
-    assert!(table.starts_with(header), "{table}");
-    assert!(
-        table.contains("s,w=2 poisson=10/s,2,10,kv,*,read,stale_rate,rate,"),
-        "{table}"
-    );
+
+    let table = folder.text("sweep/summary.csv");
+    let header = table.lines().next().unwrap();
+    let axes = ",phase,namespace.kv.replication.quorum.w,client.users.arrivals.poisson";
+    assert!(header.ends_with(axes), "{header}");
+
+    let start = "s,w=2 poisson=10/s,kv,*,read,stale_rate,rate,";
+    let row = table.lines().find(|row| row.starts_with(start)).unwrap();
+    assert!(row.ends_with(",*,2,10"), "{row}");
 }

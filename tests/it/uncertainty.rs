@@ -91,8 +91,8 @@ fn a_fault_with_an_uncertain_start_differs_between_trials() {
         .text();
     let scenario = load(&text.replace("1000s", "200s"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
-    let maps = experiment::maps(&outcomes[0]);
-    let found: Vec<f64> = maps[0].faults.iter().map(|fault| fault.from).collect();
+    let faults = experiment::Faults::of(&outcomes[0]);
+    let found: Vec<f64> = faults[0].intervals.iter().map(|fault| fault.from).collect();
     assert_eq!(found, scenario.cases[0].uncertainty.inputs[0].numbers);
 }
 

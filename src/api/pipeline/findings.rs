@@ -85,15 +85,10 @@ impl Pipeline<'_> {
 impl Findings {
     /// The data for files and reports, yet without a name, a command, warnings and inputs.
     pub fn bundle<'a>(&'a self, scenario: &'a Scenario) -> Bundle<'a> {
-        let mut bundle = Bundle {
+        Bundle {
             comparison: self.comparison.as_ref(),
             partial: self.is_partial,
             ..Bundle::new(scenario, &self.results)
-        };
-        // A case finds its values on the axes by its position, so all cases are needed.
-        if self.results.case_runs.len() == scenario.cases.len() {
-            bundle.axes = &scenario.axes;
         }
-        bundle
     }
 }

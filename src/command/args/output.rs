@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args as ClapArgs, ValueEnum, ValueHint};
-use edgelag_report::HAS_PNG;
 
 use crate::failure::CliError;
 use crate::folder::{ForeignFiles, ResultsFolder};
@@ -61,14 +60,8 @@ impl OutputArgs {
         }
     }
 
-    /// Opens the results folder, unless the options ask for files that this build cannot write.
+    /// Opens the results folder. Files of others in it are an error without `--force`.
     pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
-        if self.png && !HAS_PNG {
-            let help = "cargo install --path . --features png";
-            return Err(CliError::user(format!(
-                "this edgelag draws no PNG charts\n  = help: {help}"
-            )));
-        }
         ResultsFolder::open(folder, ForeignFiles::from_force(self.force))
     }
 }

@@ -46,8 +46,6 @@ pub struct Curves {
     pub causes: Vec<CausePoint>,
     /// Metrics over simulated time.
     pub timeline: Vec<TimelinePoint>,
-    /// The propagation of a typical write and of the slowest of a sample.
-    pub spread: Vec<SpreadPoint>,
     /// The curves of each location with data; their own `locations` are empty.
     pub locations: Vec<Curves>,
 }
@@ -161,32 +159,6 @@ pub struct TimelinePoint {
     pub estimate: Estimate,
 }
 
-/// When one location starts to serve one write.
-#[derive(Clone, PartialEq, Debug)]
-pub struct SpreadPoint {
-    /// `typical` or `slowest`: the sampled write of the first trial with the median or the longest
-    /// time until all locations serve it.
-    pub pick: &'static str,
-    /// The number of the trial, from 0.
-    pub trial: u32,
-    /// The name of the key in its trace, or its number in the namespace, from 0.
-    pub key: String,
-    /// The version number.
-    pub version: u32,
-    /// The location of the write.
-    pub from: String,
-    /// When the client started the write (an update: its get), in seconds since the start of the
-    /// trial. If the client had timed out, when the coordinator started it.
-    pub began: f64,
-    /// When the write committed, in seconds since the start of the trial.
-    pub committed: f64,
-    /// The serving location.
-    pub location: String,
-    /// The time in seconds from the commit until the location permanently serves the write or a
-    /// newer one; 0 if it does so from the commit.
-    pub after: f64,
-}
-
 /// The curves of all namespaces of an outcome.
 pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
     (0..outcome.case.namespaces.len())
@@ -237,7 +209,6 @@ impl<'a> CurveSource<'a> {
             propagation: self.propagation.of_pairs(sample),
             causes: causes::everywhere(&totals, sample),
             timeline: timeline::everywhere(tallies, sample, case.pooling()),
-            spread: propagation::typical_and_slowest(self.outcome, self.index),
             locations: locations.collect(),
         }
     }
@@ -261,7 +232,6 @@ impl<'a> CurveSource<'a> {
             propagation: self.propagation.of_location(location, &sample),
             causes: causes::of_location(&tallies, &sample),
             timeline: timeline::of_location(&tallies, &self.tallies[0].timeline, &sample),
-            spread: Vec::new(),
             locations: Vec::new(),
         })
     }

@@ -1,13 +1,13 @@
-//! How writes spread: the share that each location serves by some time, and single writes.
+//! How writes spread: the share that each location serves by some time.
 
 use std::collections::BTreeSet;
 
+use super::CurvePoint;
 use super::grid::grid;
-use super::{CurvePoint, SpreadPoint};
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::base::{LocationIx, Span};
 use edgelag_core::case::MetricName;
-use edgelag_core::observe::{LogHistogram, SpreadWrite};
+use edgelag_core::observe::LogHistogram;
 use edgelag_core::stats::{Histogram, Redistribution, Resolution};
 
 /// The distribution of `stale_for` at each location of a case. If it is partly hidden, the curves
@@ -100,46 +100,4 @@ impl Propagation {
         }
         points
     }
-}
-
-/// A typical write and the slowest one of the sample of the first trial; empty without samples.
-pub(super) fn typical_and_slowest(outcome: &CaseTrials, namespace: usize) -> Vec<SpreadPoint> {
-    let sample = outcome.trials[0].namespaces[namespace]
-        .spread
-        .by_time_taken();
-    let Some(&slowest) = sample.last() else {
-        return Vec::new();
-    };
-    let typical = sample[(sample.len() - 1) / 2];
-
-    let mut points = write_points(outcome, namespace, "typical", typical);
-    points.extend(write_points(outcome, namespace, "slowest", slowest));
-    points
-}
-
-/// For each location with readers, the time from which it serves a write.
-fn write_points(
-    outcome: &CaseTrials,
-    namespace: usize,
-    pick: &'static str,
-    write: &SpreadWrite,
-) -> Vec<SpreadPoint> {
-    let case = outcome.case;
-    let readers = &case.namespaces[namespace].visibility.readers;
-
-    let mut points = Vec::new();
-    for (&reader, since) in readers.iter().zip(&write.since) {
-        points.push(SpreadPoint {
-            pick,
-            trial: outcome.numbers[0],
-            key: case.key_name(NamespaceIx::from_position(namespace), write.key),
-            version: write.version.number(),
-            from: case.locations[write.from].name.clone(),
-            began: write.began.since(Time::ZERO).as_secs_f64(),
-            committed: write.committed.since(Time::ZERO).as_secs_f64(),
-            location: case.locations[reader].name.clone(),
-            after: since.since(write.committed).as_secs_f64(),
-        });
-    }
-    points
 }

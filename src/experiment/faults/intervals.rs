@@ -1,4 +1,4 @@
-//! The times of faults, for tables and charts.
+//! The times of faults, and their labels.
 
 use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
@@ -27,8 +27,8 @@ const MAX_NAMED: usize = 3;
 /// Stands in labels for all locations.
 const ANY_LOCATION: &str = "any";
 
-/// The labels of faults in charts and on the report page, by kind. `*` stands for the location.
-pub const FAULT_LABELS: [(&str, &str); 11] = [
+/// The labels of faults, by kind. `*` stands for the location.
+const FAULT_LABELS: [(&str, &str); 11] = [
     ("outage", "* down"),
     ("site-down", "* down"),
     ("link-down", "* down"),
@@ -42,21 +42,11 @@ pub const FAULT_LABELS: [(&str, &str); 11] = [
     ("changes-paused", "changes paused"),
 ];
 
-impl FaultInterval {
-    /// The label in charts.
-    pub fn label(&self) -> String {
-        label(self.kind, &self.location)
-    }
-}
-
 /// What a fault does, with its locations, such as `FRA down`.
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
-    label(fault.kind, &location_text(case, fault, namespace))
-}
-
-fn label(kind: &str, location: &str) -> String {
-    let known = FAULT_LABELS.iter().find(|(known, _)| *known == kind);
-    known.map_or("*", |(_, label)| label).replace('*', location)
+    let known = FAULT_LABELS.iter().find(|(kind, _)| *kind == fault.kind);
+    let label = known.map_or("*", |(_, label)| label);
+    label.replace('*', &location_text(case, fault, namespace))
 }
 
 /// The occurrences of the faults that affect a namespace.

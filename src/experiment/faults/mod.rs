@@ -3,3 +3,37 @@
 mod baseline;
 pub(crate) mod intervals;
 pub(crate) mod recovery;
+
+use crate::trials::CaseTrials;
+use edgelag_core::base::NamespaceIx;
+use intervals::{FaultInterval, fault_intervals};
+use recovery::{Recovery, recoveries};
+
+/// The faults that affect one namespace in one case.
+#[derive(Clone, Debug)]
+pub struct Faults {
+    /// The label of the case; empty if there is only one.
+    pub case: String,
+    /// The namespace.
+    pub namespace: String,
+    /// When each fault occurs.
+    pub intervals: Vec<FaultInterval>,
+    /// The recovery from each fault.
+    pub recoveries: Vec<Recovery>,
+}
+
+impl Faults {
+    /// For each namespace of a case.
+    pub fn of(outcome: &CaseTrials) -> Vec<Faults> {
+        let mut all = Vec::new();
+        for (position, namespace) in outcome.case.namespaces.iter().enumerate() {
+            all.push(Faults {
+                case: outcome.case.label.clone(),
+                namespace: namespace.name.clone(),
+                intervals: fault_intervals(outcome, NamespaceIx::from_position(position)),
+                recoveries: recoveries(outcome, position),
+            });
+        }
+        all
+    }
+}

@@ -10,7 +10,6 @@ use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
 use crate::{files, why};
 use edgelag_core::base::parallel;
-use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Comparison, Decision, Results};
 use edgelag_scenario::Scenario;
 use manifest::manifest_json;
@@ -30,8 +29,6 @@ pub struct Bundle<'a> {
     pub results: &'a Results,
     /// The differences between variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
-    /// The axes of a sweep; empty without one.
-    pub axes: &'a [SweepAxis],
     /// The files that the scenario names.
     pub inputs: &'a [ScenarioInput],
     /// Whether trials are missing.
@@ -48,7 +45,6 @@ impl<'a> Bundle<'a> {
             command: "",
             results,
             comparison: None,
-            axes: &[],
             inputs: &[],
             partial: false,
         }
@@ -97,7 +93,8 @@ impl<'a> Bundle<'a> {
             trials: trials.max().unwrap_or(0),
             results: self.results,
             comparison: self.comparison,
-            axes: self.axes,
+            cases: &self.scenario.cases,
+            axes: &self.scenario.axes,
         }
     }
 

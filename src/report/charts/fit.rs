@@ -125,7 +125,7 @@ impl Pair {
         scale: &Axis,
         column: BarColumn,
     ) -> Drawn<B> {
-        let first_line = top + (GAP + LINE) / 2;
+        let first_line = top + GAP / 2 + LINE / 2;
         let lines = [first_line, first_line + LINE];
         for (label, y) in self.name_labels().iter().zip(lines) {
             canvas.write((0, y), HPos::Left, label)?;

@@ -30,9 +30,6 @@ use document::Heading;
 pub(crate) use document::style_sheet;
 pub use style::Tone;
 
-/// Whether this build can draw PNG charts.
-pub const HAS_PNG: bool = cfg!(feature = "png");
-
 /// A chart with its words.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Chart {
@@ -65,7 +62,7 @@ impl Chart {
         document::file(self.heading(), &self.plot)
     }
 
-    /// The same as a PNG file, at twice the size; `None` without [`HAS_PNG`].
+    /// The same as a PNG file, at twice the size; `None` without the feature `png`.
     pub fn to_png(&self) -> Option<Vec<u8>> {
         #[cfg(feature = "png")]
         return Some(raster::png(self.heading(), &self.plot));

@@ -40,7 +40,8 @@ const fn column(name: &'static str, meaning: &'static str) -> [Column; 1] {
 /// Stands for one column for each key that a sweep varies.
 const AXES: Columns = &column(
     "KEY",
-    "The value of each key that the sweep varies: one column per key",
+    "One column for each key that a sweep varies, with its value in this case. Numbers are in \
+     seconds, bytes or 1/s",
 );
 
 const SCENARIO: Columns = &column("scenario", "Name of the scenario");
@@ -95,8 +96,8 @@ const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "summary.csv",
-        about: "One row per estimate.",
-        groups: &[PLACE, OP, FIGURE, SAMPLE, PHASE],
+        about: "One row per estimate: each figure of the answer, and many more.",
+        groups: &[PLACE, OP, FIGURE, SAMPLE, PHASE, AXES],
     },
     TableFile {
         name: "trials.csv",
@@ -104,8 +105,8 @@ pub static TABLES: &[TableFile] = &[
         groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N, PHASE],
     },
     TableFile {
-        name: "latency_cdf.csv",
-        about: "Cumulative distribution of latency.",
+        name: "latency.csv",
+        about: "How long operations take: the cumulative distribution of latency.",
         groups: &[
             PLACE,
             OP,
@@ -118,8 +119,9 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "staleness_cdf.csv",
-        about: "Cumulative distribution of staleness.",
+        name: "staleness.csv",
+        about: "How old the values are that reads return: the cumulative distribution of \
+                staleness.",
         groups: &[
             PLACE,
             &column(
@@ -136,12 +138,14 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "visibility.csv",
-        about: "Probability that a read is fresh, by the time since the commit (t-visibility).",
+        about: "How soon a write is seen: the probability that a read is fresh, by the time since \
+                the commit (t-visibility).",
         groups: &[
             PLACE,
             &column(
                 "source",
-                "Source of the estimate: `threshold`, `probe` or `reads`",
+                "`locations` (the share of them that serve the write from then on, as in the \
+                 chart), `reads`, `probe` or `threshold`",
             ),
             &column(
                 "from",
@@ -151,19 +155,6 @@ pub static TABLES: &[TableFile] = &[
             &column(
                 "p_fresh",
                 "Probability that the read returns that version or a newer one",
-            ),
-            SAMPLE,
-        ],
-    },
-    TableFile {
-        name: "propagation.csv",
-        about: "Share of locations that serve a write, by the time since its commit.",
-        groups: &[
-            PLACE,
-            &column("t_s", "Seconds since the commit"),
-            &column(
-                "share_of_locations",
-                "Share of locations that serve the write; at one location: share of writes",
             ),
             SAMPLE,
         ],
@@ -200,64 +191,8 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "spread.csv",
-        about: "How two single writes reach the locations: a typical write and the slowest one in \
-                a sample.",
-        groups: &[
-            SCOPE,
-            &column("pick", "`typical` or `slowest`"),
-            TRIAL,
-            &column(
-                "key",
-                "Name of the key in its trace, or its number, counted from 0",
-            ),
-            &column("version", "Number of the version"),
-            &column("from", "Location of the write"),
-            &column(
-                "began_s",
-                "When its client started it, in seconds since the start of the trial",
-            ),
-            &column("committed_s", "When it committed"),
-            &column("location", "Location that serves it"),
-            &column(
-                "serves_after_s",
-                "Seconds from the commit until the location serves this version or a newer one",
-            ),
-        ],
-    },
-    TableFile {
-        name: "locations.csv",
-        about: "Locations and their roles.",
-        groups: &[
-            SCOPE,
-            &column("location", "Location"),
-            &column("latitude", "Latitude in degrees; empty if unknown"),
-            &column("longitude", "Longitude in degrees; empty if unknown"),
-            &column("kind", "`region` or `edge`"),
-            &column(
-                "role",
-                "`primary`, `replica` and `upper` (upper cache), separated by a space",
-            ),
-            &column("upper", "Location whose upper cache serves its reads"),
-        ],
-    },
-    TableFile {
-        name: "links.csv",
-        about: "Pairs of locations that exchange messages.",
-        groups: &[
-            SCOPE,
-            &column("from", "Location that sends requests"),
-            &column("to", "Location that answers them"),
-            &column(
-                "use",
-                "`read`, `write`, `upper` (reads from the upper cache) or `replication`",
-            ),
-            &column("rtt_s", "Median round trip in seconds, without jitter"),
-        ],
-    },
-    TableFile {
         name: "faults.csv",
-        about: "Faults and outages. Written if there are any.",
+        about: "When faults and outages begin and end.",
         groups: &[
             SCOPE,
             &column("trial", "Trial, counted from 0; `*` for all trials"),
@@ -336,7 +271,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "comparison.csv",
-        about: "Differences between variants. Written by `edgelag run`.",
+        about: "Differences of each system or variant from the first one, paired by trial.",
         groups: &[
             NAMESPACE,
             LOCATION,
@@ -357,13 +292,6 @@ pub static TABLES: &[TableFile] = &[
                  `no significant difference` or `identical`",
             ),
             TRIALS_NEEDED,
-        ],
-    },
-    TableFile {
-        name: "sweep.csv",
-        about: "Key figures by the values of the sweep.",
-        groups: &[
-            SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
         ],
     },
     TableFile {
@@ -431,10 +359,18 @@ pub(crate) fn header(name: &str, axes: &[SweepAxis]) -> Vec<String> {
     let mut names = Vec::new();
     for column in table.columns() {
         if column.name == AXES[0].name {
-            names.extend(axes.iter().map(|axis| csv_text(&axis.path)));
+            names.extend(axes.iter().map(|axis| axis_heading(table, axis)));
         } else {
             names.push(column.name.to_owned());
         }
     }
     names
+}
+
+/// A key such as `trials` must not hide the column of that name.
+fn axis_heading(table: &TableFile, axis: &SweepAxis) -> String {
+    if table.columns().any(|column| column.name == axis.path) {
+        return format!("sweep.{}", axis.path);
+    }
+    csv_text(&axis.path)
 }

@@ -10,6 +10,7 @@ const CANNOT_FAIL: &str = "memory can be written, and each line has the columns 
 pub(super) struct CsvTable {
     name: String,
     writer: csv::Writer<Vec<u8>>,
+    has_rows: bool,
 }
 
 impl CsvTable {
@@ -20,17 +21,24 @@ impl CsvTable {
 
     /// The same for a table with a column for each axis of a sweep.
     pub(super) fn with_axes(name: &str, axes: &[SweepAxis]) -> CsvTable {
-        let mut table = CsvTable {
+        let mut writer = csv::Writer::from_writer(Vec::new());
+        writer.write_record(header(name, axes)).expect(CANNOT_FAIL);
+        CsvTable {
             name: name.to_owned(),
-            writer: csv::Writer::from_writer(Vec::new()),
-        };
-        table.add(header(name, axes));
-        table
+            writer,
+            has_rows: false,
+        }
     }
 
     /// Appends a line, which must have a cell for each column.
     pub(super) fn add(&mut self, cells: impl IntoIterator<Item = String>) {
         self.writer.write_record(cells).expect(CANNOT_FAIL);
+        self.has_rows = true;
+    }
+
+    /// Whether it has more than its header.
+    pub(super) fn has_rows(&self) -> bool {
+        self.has_rows
     }
 
     pub(super) fn finish(self) -> ResultFile {

@@ -2,12 +2,12 @@
 
 use super::csv_table::CsvTable;
 use super::line::Line;
-use crate::contents::{Report, ResultFile};
+use crate::contents::Report;
 use crate::text::format::{NumberFormat, csv_instant, csv_number, csv_number_short};
 use edgelag_experiment::{Curves, TimelinePoint};
 
-pub(super) fn latency_cdf(report: &Report) -> ResultFile {
-    let mut table = CsvTable::new("latency_cdf.csv");
+pub(super) fn latency(report: &Report) -> CsvTable {
+    let mut table = CsvTable::new("latency.csv");
     for curves in all_curves(report) {
         for (op, points) in &curves.latency {
             for point in points {
@@ -19,11 +19,11 @@ pub(super) fn latency_cdf(report: &Report) -> ResultFile {
             }
         }
     }
-    table.finish()
+    table
 }
 
-pub(super) fn staleness_cdf(report: &Report) -> ResultFile {
-    let mut table = CsvTable::new("staleness_cdf.csv");
+pub(super) fn staleness(report: &Report) -> CsvTable {
+    let mut table = CsvTable::new("staleness.csv");
     for curves in all_curves(report) {
         for (measure, points) in [("overdue_s", &curves.overdue), ("behind", &curves.behind)] {
             for point in points {
@@ -35,12 +35,21 @@ pub(super) fn staleness_cdf(report: &Report) -> ResultFile {
             }
         }
     }
-    table.finish()
+    table
 }
 
-pub(super) fn visibility(report: &Report) -> ResultFile {
+pub(super) fn visibility(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("visibility.csv");
     for curves in all_curves(report) {
+        for point in &curves.propagation {
+            let line = key_of(report, curves)
+                .plain("locations")
+                .plain("*")
+                .plain(csv_instant(point.at))
+                .estimate(&point.estimate, format_of(curves));
+            table.add(line);
+        }
+
         for point in &curves.visibility {
             let line = key_of(report, curves)
                 .plain(point.source)
@@ -50,23 +59,10 @@ pub(super) fn visibility(report: &Report) -> ResultFile {
             table.add(line);
         }
     }
-    table.finish()
+    table
 }
 
-pub(super) fn propagation(report: &Report) -> ResultFile {
-    let mut table = CsvTable::new("propagation.csv");
-    for curves in all_curves(report) {
-        for point in &curves.propagation {
-            let line = key_of(report, curves)
-                .plain(csv_instant(point.at))
-                .estimate(&point.estimate, format_of(curves));
-            table.add(line);
-        }
-    }
-    table.finish()
-}
-
-pub(super) fn causes(report: &Report) -> ResultFile {
+pub(super) fn causes(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("causes.csv");
     for curves in all_curves(report) {
         for point in &curves.causes {
@@ -78,11 +74,11 @@ pub(super) fn causes(report: &Report) -> ResultFile {
             table.add(line);
         }
     }
-    table.finish()
+    table
 }
 
 /// The timelines of namespaces, then those of servers.
-pub(super) fn timeline(report: &Report) -> ResultFile {
+pub(super) fn timeline(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("timeline.csv");
     for curves in all_curves(report) {
         for point in &curves.timeline {
@@ -102,7 +98,7 @@ pub(super) fn timeline(report: &Report) -> ResultFile {
             }
         }
     }
-    table.finish()
+    table
 }
 
 fn timeline_line(key: Line, point: &TimelinePoint, format: NumberFormat) -> Line {
@@ -110,27 +106,6 @@ fn timeline_line(key: Line, point: &TimelinePoint, format: NumberFormat) -> Line
         .number(point.to)
         .plain(point.metric.name())
         .estimate_with_unit(&point.estimate, point.metric.unit(), format)
-}
-
-pub(super) fn spread(report: &Report) -> ResultFile {
-    let mut table = CsvTable::new("spread.csv");
-    for curves in &report.curves {
-        for point in &curves.spread {
-            let line = Line::of_case(report.scenario, &curves.case)
-                .name(&curves.namespace)
-                .plain(point.pick)
-                .plain(point.trial)
-                .name(&point.key)
-                .plain(point.version)
-                .name(&point.from)
-                .number(point.began)
-                .number(point.committed)
-                .name(&point.location)
-                .number(point.after);
-            table.add(line);
-        }
-    }
-    table.finish()
 }
 
 /// All curves of each case and namespace: first over all locations, then for each location.

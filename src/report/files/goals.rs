@@ -1,8 +1,8 @@
 //! `goals.csv`: how each case does against each goal, and its objective.
 
-use super::csv_table::csv;
+use super::csv_table::CsvTable;
 use super::line::Line;
-use crate::contents::{Report, ResultFile};
+use crate::contents::Report;
 use crate::text::format::csv_number;
 use edgelag_core::case::{Objective, Selection};
 use edgelag_experiment::{Assessment, Check, FigureValue, Regret, regrets};
@@ -19,23 +19,18 @@ struct GoalRow<'r> {
     regret: Option<Regret>,
 }
 
-/// The table; `None` without goals and objective.
-pub(super) fn table(report: &Report) -> Option<ResultFile> {
-    let mut lines = Vec::new();
+pub(super) fn table(report: &Report) -> CsvTable {
+    let mut table = CsvTable::new("goals.csv");
     for (assessment, regret) in report.assessments.iter().zip(regrets(&report.assessments)) {
         for check in &assessment.checks {
-            lines.push(GoalRow::of_check(assessment, check).to_line(report, assessment));
+            table.add(GoalRow::of_check(assessment, check).to_line(report, assessment));
         }
         if let Some(objective) = &assessment.objective_definition {
             let row = GoalRow::of_objective(assessment, objective, regret);
-            lines.push(row.to_line(report, assessment));
+            table.add(row.to_line(report, assessment));
         }
     }
-
-    if lines.is_empty() {
-        return None;
-    }
-    Some(csv("goals.csv", lines))
+    table
 }
 
 impl<'r> GoalRow<'r> {

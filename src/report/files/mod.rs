@@ -3,10 +3,10 @@
 pub(crate) mod columns;
 pub(crate) mod csv_table;
 mod curves;
+mod faults;
 mod goals;
 pub(crate) mod history;
 mod line;
-mod map;
 pub(crate) mod scenario_input;
-pub(crate) mod sweep;
+mod sweep;
 pub(crate) mod tables;

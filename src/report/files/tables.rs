@@ -2,55 +2,51 @@
 
 use super::csv_table::CsvTable;
 use super::line::Line;
-use super::{curves, goals, map, sweep};
+use super::{curves, faults, goals, sweep};
 use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 use edgelag_core::base::parallel;
-use edgelag_experiment::{Comparison, Row};
+use edgelag_experiment::Row;
 
-/// The tables that every report has. They are the large ones, so they are written in parallel.
-const ALWAYS: [fn(&Report) -> ResultFile; 8] = [
+/// In the order in which they are listed.
+const WRITERS: [fn(&Report) -> CsvTable; 11] = [
     summary,
-    curves::latency_cdf,
-    curves::staleness_cdf,
+    goals::table,
+    comparison,
+    trials,
+    curves::latency,
+    curves::staleness,
     curves::visibility,
-    curves::propagation,
     curves::causes,
     curves::timeline,
-    curves::spread,
+    faults::intervals,
+    faults::recoveries,
 ];
 
-/// All tables for which the report has data, in the order in which they are listed.
+/// The tables that have rows.
 pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
-    let mut files = Vec::new();
-    files.extend(report.comparison.map(comparison));
-    files.extend(goals::table(report));
-    if !report.axes.is_empty() {
-        files.push(sweep::table(report));
-    }
-
-    let cases = report.summary.cases();
-    if cases.iter().any(|case| !case.trials.is_empty()) {
-        files.push(trials(report));
-    }
-
-    files.extend(parallel::map(&ALWAYS, |table| table(report)));
-    files.extend(map::tables(report));
-    files
+    let tables = parallel::map(&WRITERS, |write| write(report));
+    tables
+        .into_iter()
+        .filter(CsvTable::has_rows)
+        .map(CsvTable::finish)
+        .collect()
 }
 
-fn summary(report: &Report) -> ResultFile {
-    let mut table = CsvTable::new("summary.csv");
+fn summary(report: &Report) -> CsvTable {
+    let swept = sweep::cells_by_case(report);
+
+    let mut table = CsvTable::with_axes("summary.csv", report.axes);
     for row in report.summary.rows_with_phases() {
         let line = key_of(report, row)
             .estimate_with_unit(&row.estimate, row.unit(), csv_number)
             .name(&row.scope().phase_or_star());
-        table.add(line);
+        table.add(line.into_iter().chain(swept[&*row.case].clone()));
     }
-    table.finish()
+    table
 }
 
-fn trials(report: &Report) -> ResultFile {
+fn trials(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("trials.csv");
     for trial in report.summary.cases().iter().flat_map(|case| &case.trials) {
         for row in &trial.rows {
@@ -63,12 +59,12 @@ fn trials(report: &Report) -> ResultFile {
             table.add(line);
         }
     }
-    table.finish()
+    table
 }
 
-fn comparison(comparison: &Comparison) -> ResultFile {
+fn comparison(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("comparison.csv");
-    for pair in &comparison.rows {
+    for pair in report.comparison.iter().flat_map(|all| &all.rows) {
         let line = Line::default()
             .scope(pair.a.scope())
             .measure(pair.a.measure())
@@ -83,7 +79,7 @@ fn comparison(comparison: &Comparison) -> ResultFile {
             .optional(pair.difference.additional_trials);
         table.add(line);
     }
-    table.finish()
+    table
 }
 
 /// The columns that say what a row estimates.

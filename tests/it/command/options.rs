@@ -43,8 +43,8 @@ fn varied_values_give_the_results_of_a_sweep() {
     folder.edgelag("run s-varied.toml -o sweep").run().exits(0);
 
     assert_eq!(
-        folder.text("results/s-varied/sweep.csv"),
-        folder.text("sweep/sweep.csv")
+        folder.text("results/s-varied/summary.csv"),
+        folder.text("sweep/summary.csv")
     );
     let manifest = folder.text("results/s-varied/run.json");
     assert!(manifest.contains(&format!("edgelag {varied} --trials")));

@@ -63,6 +63,23 @@ fn a_rerun_replaces_what_the_last_one_left() {
     assert_eq!(assert_complete(&folder, "out")["seed"], 8);
 }
 
+#[test]
+fn a_rerun_removes_the_files_of_earlier_versions() {
+    let folder = Folder::with_small();
+    folder.edgelag("run small.toml -o out").run().exits(0);
+
+    let mut manifest = assert_complete(&folder, "out");
+    for name in ["latency_cdf.csv", "sweep.csv", "map.svg", "tradeoff.png"] {
+        fs::write(folder.at("out").join(name), "old").unwrap();
+        manifest["files"].as_array_mut().unwrap().push(name.into());
+    }
+    fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
+
+    folder.edgelag("run small.toml -o out").run().exits(0);
+    assert_complete(&folder, "out");
+    assert!(!folder.at("out/map.svg").exists());
+}
+
 /// BI086: a folder with other files is refused unless forced. Even then only edgelag's own files
 /// are replaced.
 #[test]

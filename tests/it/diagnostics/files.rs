@@ -145,6 +145,10 @@ fn names_are_escaped_for_each_file_format() {
         ("namespace.kv", "namespace.\"=kv & <b>\""),
         ("namespace = \"kv\"", "namespace = \"=kv & <b>\""),
     ]);
+    // Charts name a namespace only if there is another one.
+    let text = text
+        + "\n[namespace.other]\nkeys.count = 1\nreplicas = ['IAD']\nreplication.single = {}\n\
+           [client.others]\nat = '$(id)'\nnamespace = 'other'\narrivals.poisson = '20/s'\n";
     let folder = Folder::empty().file(
         "@x.toml",
         format!("title = \"<script>alert(2)</script>\"\n{text}"),
@@ -173,7 +177,9 @@ fn names_are_escaped_for_each_file_format() {
         "RFC 4180"
     );
     assert!(
-        folder.text("out/locations.svg").contains("&lt;script&gt;"),
+        folder
+            .text("out/latency.svg")
+            .contains("=kv &amp; &lt;b&gt;"),
         "shown as written"
     );
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_experiment as experiment;
-use edgelag_report::Bundle;
+use edgelag_report::{Bundle, TABLES};
 use edgelag_world::Execution;
 
 use crate::lab::load_with_file;
@@ -54,8 +54,12 @@ impl Tables {
         self.0.contains_key(name)
     }
 
+    /// A table without rows has no file.
     pub(crate) fn all(&self, name: &str) -> Vec<Row> {
-        let mut reader = csv::Reader::from_reader(&self.0[name][..]);
+        assert!(TABLES.iter().any(|table| table.name == name), "{name}");
+        let content = self.0.get(name).map_or(&[][..], Vec::as_slice);
+
+        let mut reader = csv::Reader::from_reader(content);
         let rows = reader
             .deserialize()
             .map(|row| Row(row.expect("it is written as CSV")));

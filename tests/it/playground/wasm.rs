@@ -57,7 +57,7 @@ fn ask_wasm(requests: &[Value]) -> Vec<Value> {
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
 fn before_release_the_engine_for_browsers_gives_the_same_results() {
     let run = |name: &str, text: &str, trials: u32| {
-        let files = ["summary.csv", "latency_cdf.csv", "report.html"];
+        let files = ["summary.csv", "latency.csv", "report.html"];
         json!({ "request": "run", "name": name, "text": text, "trials": trials, "files": files })
     };
     let of_text = |request: &str| json!({ "request": request, "name": "quickstart", "text": include_str!("../../../scenarios/quickstart.toml") });

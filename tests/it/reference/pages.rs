@@ -58,13 +58,31 @@ pub(super) fn exit_codes() -> String {
     page
 }
 
+const CHARTS: &str = "
+## Charts
+
+A run has at most four of these. A chart whose values would not differ is a sentence on the page.
+
+| File | Shows | Data |
+|---|---|---|
+| `visibility.svg` | How long the old value lasts after a write | `visibility.csv`, source `locations` |
+| `story.svg` | How one typical read became stale | `run.json` |
+| `latency.svg` | How long reads and writes take | `latency.csv` |
+| `causes.svg` | Why reads are stale | `causes.csv` |
+| `stale-by-city.svg`, `by-city.svg` | Stale reads, or another figure, in each city | `summary.csv` |
+| `timeline.svg`, `load.svg` | Failures and load during a fault or a peak | `timeline.csv` |
+| `setting-1.svg`, `setting-2.svg` | A figure over the values of a sweep | `summary.csv` |
+| `trade-off.svg` | Two figures of many systems or cases | `summary.csv` |
+";
+
 /// The tables of a results folder with their columns.
 pub(super) fn files() -> String {
     let about = "The command `run` writes these files into the \
-                 results folder. CSV files are UTF-8, with a comma between cells and a point in \
-                 decimals.";
+                 results folder. Start with `report.html`. A table without rows is not written. \
+                 CSV files are UTF-8, with a comma between cells and a point in decimals.";
     let mut page = head("Files", about);
     page += "\n| File | Content |\n|---|---|\n";
+    page += "| `report.html` | The answer with its charts on one page; works offline. |\n";
     for table in TABLES {
         let anchor = anchor(table.name);
         let _ = writeln!(
@@ -74,12 +92,11 @@ pub(super) fn files() -> String {
             cell(table.about)
         );
     }
-    page += "| `*.svg` | Charts, drawn from the tables. With `--png` also as PNG, if edgelag was \
-             built with `--features png`. |\n";
-    page +=
-        "| `report.html` | All tables and charts on one page for the browser; works offline. |\n";
+    page += "| `*.svg` | The [charts](#charts) of the page, one in each file. With `--png` also as PNG. |\n";
     page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it, and \
              all that the page shows. |\n";
+    page += CHARTS;
+
     for table in TABLES {
         let _ = write!(
             page,

@@ -200,7 +200,6 @@ warning: the results are partial: 3 of 12 trials
     };
     assert!(!rows("whole/summary.csv").is_empty());
     assert_eq!(rows("results/s/summary.csv"), rows("whole/summary.csv"));
-    assert!(!folder.names("results/s").contains(&"sweep.csv".to_owned()));
 }
 
 /// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS

@@ -74,7 +74,6 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "theory",
             "why",
             "recording",
-            "map",
             "results",
             "validation",
         ],

@@ -8,14 +8,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ._table import Table, as_html, as_text, read_table, swept_keys
+from ._table import Table, as_html, as_text, printable, read_table, swept_keys
 
 # How to get the tables that not all results have.
 HINTS = {
     "trials": "pass each_trial=True",
     "goals": "pass require=[…], minimise=… or maximise=…",
     "comparison": "pass on=[…] or several scenarios",
-    "sweep": "pass vary={…}",
+    "sweep": 'use summary.where(location="*"), which has a column for each varied key',
 }
 
 
@@ -26,15 +26,17 @@ class Picture:
     name: str
     svg: str = field(repr=False)
 
-    def _repr_svg_(self) -> str:
-        return self.svg
+    def _repr_html_(self) -> str:
+        # As an image, a chart from somebody else's folder can neither run scripts nor load anything.
+        source = base64.b64encode(self.svg.encode()).decode()
+        return f'<img alt="{html.escape(self.name)}" src="data:image/svg+xml;base64,{source}">'
 
 
 class Results:
     """The content of a results folder, in memory: later runs into the same folder do not change it.
 
-    Each CSV file is an attribute that gives a `Table`: `summary`, `sweep`, `goals`, `trials`, `latency_cdf` and the
-    others in `tables`. Each table with cases has a column for each varied key.
+    Each CSV file is an attribute that gives a `Table`: `summary`, `goals`, `trials`, `latency` and the others
+    in `tables`. Each table with cases has a column for each varied key.
     """
 
     def __init__(self, files: dict[str, bytes], exit_code: int | None = None) -> None:
@@ -49,7 +51,7 @@ class Results:
     @property
     def answer(self) -> str:
         """The main findings in sentences, one per line."""
-        return "\n".join(_sentence(line) for line in self._stored_answer().get("verdict", []))
+        return "\n".join(printable(_sentence(line)) for line in self._stored_answer().get("verdict", []))
 
     @property
     def chosen(self) -> list[str]:
@@ -69,9 +71,9 @@ class Results:
 
     @property
     def pictures(self) -> dict[str, Picture]:
-        """The charts by name, such as "map" or "latency_cdf"."""
+        """The charts by name, such as "latency" or "visibility"."""
         names = (name.removesuffix(".svg") for name in self.files if name.endswith(".svg"))
-        return {name: Picture(name, self.files[f"{name}.svg"].decode()) for name in names}
+        return {name: Picture(name, self.files[f"{name}.svg"].decode(errors="replace")) for name in names}
 
     def __getattr__(self, name: str) -> Table:
         # pickle and notebooks look for special names, also before __init__ has run.
@@ -80,14 +82,10 @@ class Results:
         if name not in self.tables:
             missing = "goals" if name == "best" else name
             hint = HINTS.get(missing, f"there are {', '.join(self.tables)}")
-            raise AttributeError(f"these results have no table {missing!r}; {hint}")
+            raise AttributeError(f"these results have no table {missing!r}; {printable(hint)}")
         if name not in self._tables:
             table = read_table(self.files[f"{name}.csv"])
-            if name == "sweep":
-                table._hint = (
-                    ". results.sweep has only the rows of all locations together; results.summary has all estimates"
-                )
-            needs_keys = "sweep" in self.tables and "case" in table and name != "sweep"
+            needs_keys = "summary" in self.tables and "case" in table and name != "summary"
             self._tables[name] = self._with_swept_keys(table) if needs_keys else table
         return self._tables[name]
 
@@ -95,10 +93,10 @@ class Results:
         return [*super().__dir__(), *self.tables]
 
     def _with_swept_keys(self, table: Table) -> Table:
-        sweep, columns = self.sweep, list(table.items())
+        summary, columns = self.summary, list(table.items())
         keys = []
-        for key in swept_keys(list(sweep)):
-            value = dict(zip(sweep["case"], sweep[key]))
+        for key in swept_keys(list(summary)):
+            value = dict(zip(summary["case"], summary[key]))
             keys.append((f"sweep.{key}" if key in table else key, [value.get(case) for case in table["case"]]))
         after_case = list(table).index("case") + 1
         return Table(columns[:after_case] + keys + columns[after_case:])
@@ -113,18 +111,14 @@ class Results:
         return []
 
     def __repr__(self) -> str:
-        parts = [self.answer, as_text(self._overview_rows()), f"Tables: {', '.join(self.tables)}"]
+        parts = [self.answer, as_text(self._overview_rows()), printable(f"Tables: {', '.join(self.tables)}")]
         return "\n\n".join(part for part in parts if part)
 
     def _repr_html_(self) -> str:
         parts = [f"<p>{html.escape(line)}</p>" for line in self.answer.splitlines()]
         if rows := self._overview_rows():
             parts.append(as_html(rows))
-        for part in self.manifest["parts"]:
-            if part.get("is_open") and part.get("picture") in self.files:
-                # As an image, a chart from somebody else's folder cannot run scripts.
-                source = base64.b64encode(self.files[part["picture"]]).decode()
-                parts.append(f'<img alt="{html.escape(part["title"])}" src="data:image/svg+xml;base64,{source}">')
+        parts.extend(picture._repr_html_() for picture in self.pictures.values())
         for title, names in [("Tables", self.tables), ("Pictures", list(self.pictures))]:
             parts.append(f"<p><small>{title}: {html.escape(', '.join(names))}</small></p>")
         return "".join(parts)

@@ -4,16 +4,19 @@ import csv
 import html
 import io
 import math
+import re
 from collections.abc import Sequence
 from typing import Any
 
 # Columns of texts that can be empty or look like numbers: the unit "1", a variant "2024".
 TEXTS = frozenset(
-    "scenario case namespace location unit a b from to role upper fault key reason symbols source outcome settings".split()
+    "scenario case namespace location unit a b from fault key reason symbols source outcome settings".split()
 )
 # Columns of counts. All other numbers are floats, also if they happen to be whole.
 COUNTS = frozenset("trial trials n stale_reads version number interim_analyses".split())
 SHOWN_ROWS = 10
+# Characters that command a terminal, or reverse the text after them.
+CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 
 
 class Table(dict[str, list[Any]]):
@@ -22,8 +25,6 @@ class Table(dict[str, list[Any]]):
     Names are `str`, counts `int`, and other numbers `float`, in seconds, bytes, 1/s or shares from 0 to 1. A missing
     number is NaN. The guide describes all columns in "Files". As for any dict, `len` counts the columns.
     """
-
-    _hint = ""  # Where to look for rows that this table does not have.
 
     def rows(self) -> list[dict[str, Any]]:
         """Each row as a dict."""
@@ -47,11 +48,9 @@ class Table(dict[str, list[Any]]):
             if name in ("metric", "stat", "op", "location", "namespace", "phase") and column:
                 for absent in (value for value in values if value not in column):
                     known = ", ".join(dict.fromkeys(column))
-                    raise KeyError(f"no row has the {name} {absent!r}; there are {known}{self._hint}")
+                    raise KeyError(f"no row has the {name} {absent!r}; there are {known}")
             keep = [at for at in keep if column[at] in values]
-        selected = Table({name: [column[at] for at in keep] for name, column in self.items()})
-        selected._hint = self._hint
-        return selected
+        return Table({name: [column[at] for at in keep] for name, column in self.items()})
 
     def _length(self) -> int:
         return len(next(iter(self.values()), []))
@@ -74,8 +73,14 @@ class Table(dict[str, list[Any]]):
         return f"{as_html(self._head())}<p>{self._size()}</p>"
 
 
+def printable(text: str) -> str:
+    """A text from a results folder, which may be somebody else's, with its control characters as escapes."""
+    return CONTROLS.sub(lambda control: control[0].encode("unicode_escape").decode(), text)
+
+
 def as_text(rows: list[list[str]]) -> str:
     """Rows with aligned columns."""
+    rows = [[printable(cell) for cell in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(*rows)]
     return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
 
@@ -99,11 +104,10 @@ def read_table(content: bytes) -> Table:
 
 
 def swept_keys(columns: list[str]) -> list[str]:
-    """The columns that sweep.csv has for the keys of the sweep."""
-    if columns[:2] != ["scenario", "case"] or "metric" not in columns:
+    """The columns that summary.csv has for the keys of a sweep: those after its own."""
+    if "phase" not in columns or "stat" not in columns:
         return []
-    ends = [at for at, name in enumerate(columns) if name in ("namespace", "status", "goal")]
-    return columns[2 : min(ends, default=2)]
+    return columns[columns.index("phase") + 1 :]
 
 
 def _column(name: str, cells: list[str], is_swept: bool) -> list[Any]:

@@ -58,7 +58,7 @@ class Commands(InFolder):
     def test_swept_keys_are_columns_in_base_units(self):
         values = {TTL: [timedelta(milliseconds=500), "1min"], "namespace.kv.keys.count": numpy.array([2, 3])}
         results = edgelag.run("plan.toml", vary=values, set={"trials": 2})
-        for table in (results.sweep, results.summary, results.goals, results.latency_cdf):
+        for table in (results.summary, results.goals, results.latency):
             points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
             self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
             self.assertEqual(points["ttl=1min count=2"], (60, 2))
@@ -105,8 +105,8 @@ class Commands(InFolder):
             results.trials
         with self.assertRaisesRegex(KeyError, "stale_rate"):
             results.summary.where(metric="stale")
-        with self.assertRaisesRegex(KeyError, "results.summary has all"):
-            edgelag.run("plan.toml", set={"trials": 2}).sweep.where(location="SIN")
+        with self.assertRaisesRegex(AttributeError, "use summary.where"):
+            results.sweep
 
     def test_warnings_point_to_the_call(self):
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial") as caught:

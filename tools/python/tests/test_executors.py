@@ -77,7 +77,7 @@ class Executors(InFolder):
         until = 'stale_rate{op="read"} ± 3%'
         with ProcessPoolExecutor(2) as executor:
             results = edgelag.run("plan.toml", until=until, options=[ALL], executor=executor, tasks=2, out="results")
-        self.assertGreater(max(results.sweep["trials"]), 12)
+        self.assertGreater(max(results.summary["trials"]), 12)
         self.assert_same_as_program("results", "run", "plan.toml", ALL, f"--until={until}")
 
     def test_attempts_are_bounded_and_the_call_resumes(self):

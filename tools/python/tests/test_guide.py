@@ -42,8 +42,7 @@ class Guide(InFolder):
         for kind, part in [
             ("text/html", "<progress"),
             ("text/html", "of reads are stale"),
-            ("text/html", "<img"),
-            ("image/svg+xml", "<svg"),
+            ("text/html", '<img alt="latency"'),
             ("image/png", ""),
         ]:
             self.assertTrue(any(kind == it and part in content for it, content in shown), (kind, part))

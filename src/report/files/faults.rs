@@ -1,0 +1,48 @@
+//! The tables of faults: when they occur, and the recovery from each.
+
+use super::csv_table::CsvTable;
+use super::line::Line;
+use crate::contents::Report;
+use crate::text::format::csv_number;
+use edgelag_experiment::Faults;
+
+pub(super) fn intervals(report: &Report) -> CsvTable {
+    let mut table = CsvTable::new("faults.csv");
+    for faults in &report.faults {
+        for interval in &faults.intervals {
+            let trial = match interval.trial {
+                Some(number) => number.to_string(),
+                None => "*".to_owned(),
+            };
+            let line = key_of(report, faults)
+                .plain(trial)
+                .name(&interval.location)
+                .plain(interval.kind)
+                .number(interval.from)
+                .number(interval.to);
+            table.add(line);
+        }
+    }
+    table
+}
+
+pub(super) fn recoveries(report: &Report) -> CsvTable {
+    let mut table = CsvTable::new("recovery.csv");
+    for faults in &report.faults {
+        for recovery in &faults.recoveries {
+            let line = key_of(report, faults)
+                .name(&recovery.fault)
+                .plain(recovery.kind)
+                .plain(recovery.metric.name())
+                .plain(recovery.stat.name())
+                .estimate_with_unit(&recovery.estimate, recovery.metric.unit(), csv_number);
+            table.add(line);
+        }
+    }
+    table
+}
+
+/// The columns that say whose faults these are.
+fn key_of(report: &Report, faults: &Faults) -> Line {
+    Line::of_case(report.scenario, &faults.case).name(&faults.namespace)
+}
