@@ -5,6 +5,7 @@
 
 mod check;
 mod controls;
+mod draw;
 mod edit;
 mod explain;
 mod library;
@@ -30,6 +31,8 @@ enum Request {
     Set(edit::Change),
     /// Runs a scenario.
     Run(run::Order),
+    /// Draws a chart.
+    Draw(draw::Order),
     /// Records what happens to one key, for the moving world.
     Record(ScenarioText),
     /// Simulates the readers of "Catch the old value".
@@ -74,6 +77,7 @@ pub fn answer(request: &[u8], is_wanted: impl Fn() -> bool + Sync) -> Vec<u8> {
         Ok(Request::Run(order)) => {
             run::run(&order, is_wanted).and_then(|results| to_json(&results))
         }
+        Ok(Request::Draw(order)) => to_json(&draw::draw(&order)),
         Ok(Request::Record(scenario)) => {
             explain::record_world(&scenario).and_then(|it| to_json(&it))
         }

@@ -85,26 +85,27 @@ fn the_library_is_valid() {
     }
 }
 
+/// The request to explain the stale read that the moving world of [`SMALL`] shows first.
+fn request_to_explain() -> Value {
+    let recording = ask(&json!({ "request": "record", "name": "small", "text": SMALL }));
+    let featured = recording["featured"].as_u64().expect("a read is stale");
+    let read = &recording["operations"][featured as usize];
+    let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
+
+    let mut request = json!({
+        "request": "explain", "name": "small", "text": SMALL,
+        "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,
+    });
+    for key in ["case", "trial", "namespace", "key"] {
+        request[key] = recording[key].clone();
+    }
+    request
+}
+
 /// The stale read that the moving world shows first can be explained, with its diagram.
 #[test]
 fn stale_reads_of_the_moving_world_are_explained() {
-    let scenario = json!({ "name": "small", "text": SMALL });
-    let with = |request: &str, more: Value| {
-        let mut all = scenario.clone();
-        let fields = all.as_object_mut().expect("it is an object");
-        fields.insert("request".to_owned(), request.into());
-        fields.extend(more.as_object().expect("it is an object").clone());
-        ask(&all)
-    };
-    let recording = with("record", json!({}));
-    let read =
-        &recording["operations"][recording["featured"].as_u64().expect("a read is stale") as usize];
-    let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
-    let mut selected = json!({ "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true });
-    for key in ["case", "trial", "namespace", "key"] {
-        selected[key] = recording[key].clone();
-    }
-    let answer = with("explain", selected);
+    let answer = ask(&request_to_explain());
     assert!(answer["sentences"][0].is_string(), "{answer}");
     assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
     assert!(

@@ -1,5 +1,6 @@
 //! Rules for the source tree that no lint can check.
 
+mod colours;
 mod order;
 
 use std::fs;

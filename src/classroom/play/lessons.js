@@ -212,8 +212,9 @@ class Lessons {
     const answer = isSetting ? ["Answer", number.right] : ["Simulation", simulated];
     const most = Math.max(this.prediction, answer[1]) || 1;
     const row = ([name, value]) => {
-      const bar = s("rect", { width: `${Math.max((100 * value) / most, 0.5)}%`, height: "100%", rx: 3 });
-      return [h("span", {}, name), s("svg", { "aria-hidden": "true" }, bar), h("b", {}, `${short(value)} ${number.unit}`)];
+      const bar = h("i");
+      bar.style.width = `${Math.max((100 * value) / most, 0.5)}%`;
+      return [h("span", {}, name), bar, h("b", {}, `${short(value)} ${number.unit}`)];
     };
     return h("div", { class: "bars" }, [["You", this.prediction], answer].flatMap(row));
   }

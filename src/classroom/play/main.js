@@ -17,6 +17,10 @@ class Playground {
       onMove: (control, at, isFinal) => this.move(control, at, isFinal),
       onSweep: (control) => this.sweep(control),
     });
+    this.curves = new Curves(byId("curves"), {
+      ask: (request) => this.checker.ask(request),
+      onChoose: (run) => this.returnTo(run),
+    });
     this.panels = new Panels(byId("panels"), (request) => this.sweeper.ask(request));
     this.lessons = new Lessons(byId("lesson"), byId("solved"), library.lessons, {
       onReveal: () => {
@@ -37,6 +41,7 @@ class Playground {
     Object.assign(this, { tried: [], shown: new Set(), choices: new Map(), moved: null, edition: 0, group: 0 });
     Object.assign(this, { present: null, before: null, pendingMove: null, isMoving: false, lastMove: null });
     for (const id of ["figures", "goals"]) byId(id).replaceChildren();
+    this.curves.show([], null);
   }
 
   /** Opens a scenario of the page. */
@@ -178,17 +183,8 @@ class Playground {
     const now = keyFigures(present.estimates, group);
     const last = before && keyFigures(present.isFinal ? before.estimates : before.quick, group);
     const { earlierSetting } = this;
-    const control = present.scenario.checked.controls.find(({ path }) => path === this.moved);
-    showFigures(byId("figures"), {
-      now,
-      before: last,
-      shown: this.shown,
-      dots: (name) => (control ? this.dots(control, group, name) : []),
-      choices: control?.choices ?? [],
-      choose: (run) => this.change(run.scenario, "Back to an earlier setting"),
-      isFinal: present.isFinal,
-      earlierSetting,
-    });
+    showFigures(byId("figures"), { now, before: last, shown: this.shown, isFinal: present.isFinal, earlierSetting });
+    this.showCurves(group);
     showGoals(byId("goals"), present.goals, this.lessons.entry !== null);
     document.documentElement.classList.toggle("moved", earlierSetting !== null);
     if (earlierSetting) {
@@ -201,6 +197,19 @@ class Playground {
       : `${present.trials} of ${checked.trials} trials`;
     this.report(`${trials}, with 95 % intervals`);
     if (present.isFinal) byId("effect").textContent = last && what ? changeInWords(what, now, last) : "";
+  }
+
+  /** Shows the figures over the settings of the control that was moved last. */
+  showCurves(group) {
+    const control = this.present.scenario.checked.controls.find(({ path }) => path === this.moved);
+    const figures = control ? FIGURES.filter(({ name }) => this.shown.has(name)) : [];
+    const curves = figures.map((figure) => ({ figure, dots: this.dots(control, group, figure.name) }));
+    this.curves.show(curves, control);
+  }
+
+  async returnTo(run) {
+    await this.change(run.scenario, "Back to an earlier setting");
+    this.save(true);
   }
 
   /**
@@ -322,6 +331,7 @@ function download(name, content, type) {
 
 function addButtons(page) {
   themeButton();
+  byId("theme").addEventListener("click", passThemeOn);
   byId("share").addEventListener("click", async () => {
     await page.save(false);
     // The path of a file on this disk means nothing elsewhere.

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::engine::{self, Engine, data};
 use edgelag_playground::library;
+use edgelag_report::charts;
 use edgelag_report::{
     COMMON_SCRIPTS, THEME, WORLD_STYLE, csp_hash, embedded, head, page_sources, world_script,
 };
@@ -14,7 +15,7 @@ use edgelag_scenario::SCHEMA;
 const STYLE: &str = concat!(include_str!("play.css"), include_str!("presentation.css"));
 
 /// The script files of this page.
-const SCRIPTS: [&str; 12] = [
+const SCRIPTS: [&str; 13] = [
     engine::SCRIPT,
     include_str!("runs.js"),
     include_str!("address.js"),
@@ -22,6 +23,7 @@ const SCRIPTS: [&str; 12] = [
     include_str!("completion.js"),
     include_str!("controls.js"),
     include_str!("figures.js"),
+    include_str!("curves.js"),
     include_str!("panels.js"),
     include_str!("lessons.js"),
     include_str!("presentation.js"),
@@ -34,7 +36,7 @@ const SCRIPTS: [&str; 12] = [
 pub(super) fn page(start: &Value, engine: Engine) -> String {
     let scripts = [&world_script(), COMMON_SCRIPTS, &SCRIPTS.concat()].concat();
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
-    let style = [THEME, STYLE, WORLD_STYLE].concat();
+    let style = [THEME, STYLE, WORLD_STYLE, &charts::style_sheet()].concat();
     // The report is shown in a frame, which inherits this policy.
     let report_style = page_sources();
     let (compiled, sources) = engine.permissions();
@@ -111,6 +113,7 @@ fn body() -> Markup {
                 p #effect .unseen role="status" {}
                 ul #goals {}
                 ul #warnings {}
+                div #curves hidden {}
                 div #panels {}
             }
         }

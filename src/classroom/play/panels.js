@@ -14,8 +14,16 @@ function showReport(element, { files }) {
   const url = URL.createObjectURL(new Blob([files[REPORT]], { type: "text/html" }));
   const frame = h("iframe", { title: "Report", src: url });
   frame.addEventListener("load", () => URL.revokeObjectURL(url), { once: true });
+  frame.addEventListener("load", passThemeOn);
   element.replaceChildren(frame);
   return true;
+}
+
+/** Gives the report the theme that was chosen on this page. Not all browsers do that themselves. */
+function passThemeOn() {
+  const { theme } = document.documentElement.dataset;
+  const report = document.querySelector("#report iframe")?.contentDocument?.documentElement;
+  if (theme && report) report.dataset.theme = theme;
 }
 
 /** Waits until an element is visible. */

@@ -1,7 +1,7 @@
 // The figures as a picture to send to others, in the size of link previews.
 
-const PICTURE = { width: 1200, height: 630, margin: 56 };
-const PAINTED = ["fill", "stroke", "stroke-width", "opacity"];
+const PICTURE = { width: 1200, height: 630, margin: 56, curve: 520, tile: 160 };
+const PAINTED = ["fill", "stroke", "stroke-width", "stroke-linejoin", "opacity", "overflow"];
 
 /** A copy of an SVG element with the styles of the page as attributes. */
 function withStyles(element) {
@@ -25,7 +25,7 @@ function brokenInto(text, width, size, most) {
   return lines.map((line) => fitted(line, width, size, true));
 }
 
-/** The title, the present settings and the tiles of all figures. */
+/** The title, the present settings, the first tiles, and the first curve if there is one. */
 function picture({ title, settings }) {
   const { width, height, margin } = PICTURE;
   const inner = width - 2 * margin;
@@ -38,24 +38,29 @@ function picture({ title, settings }) {
   const parts = lines.map((line, at) => text(line, margin, 96 + 52 * at, 44, ink, bold));
   const below = 96 + 52 * lines.length;
   parts.push(text(fitted(settings, inner, 22), margin, below - 8, 22, soft));
+
+  const curve = document.querySelector("#curves:not([hidden]) .curve:not([hidden]) .chart");
+  if (curve) {
+    const left = width - margin - PICTURE.curve;
+    const place = { x: left, y: below + 48, width: PICTURE.curve, height: height - below - 84 };
+    parts.push(text(fitted(curve.ariaLabel, PICTURE.curve, 20, true), left, below + 40, 20, ink, bold));
+    parts.push(fill(withStyles(curve), { ...place, preserveAspectRatio: "xMinYMin" }, []));
+  }
+
   const tiles = [...document.querySelectorAll(".tile")].slice(0, 4);
-  const step = inner / tiles.length;
+  const columns = curve ? 2 : tiles.length;
+  const step = (curve ? inner - PICTURE.curve : inner) / columns;
   tiles.forEach((tile, at) => {
-    const x = margin + at * step;
-    const y = below + 40;
+    const x = margin + (at % columns) * step;
+    const y = below + 24 + Math.floor(at / columns) * PICTURE.tile;
     const content = (selector) => tile.querySelector(selector).textContent;
     const line = (selector, size, isBold) => fitted(content(selector), step - 24, size, isBold);
     parts.push(s("path", { d: `M${x} ${y}h${step - 24}`, stroke: ink, "stroke-width": 3 }));
     parts.push(text(line("h3", 20, true), x, y + 34, 20, ink, bold));
     parts.push(text(line(".value", 46, true), x, y + 88, 46, ink, bold));
     parts.push(text(line(".interval", 17), x, y + 118, 17, soft));
-    const trail = tile.querySelector(".trail");
-    if (!trail) return;
-    const copy = withStyles(trail);
-    for (const [name, value] of Object.entries({ x, y: y + 136, width: step - 24, height: 130 }))
-      copy.setAttribute(name, value);
-    parts.push(copy);
   });
+
   parts.push(text("edgelag playground: simulated, with 95 % intervals", margin, height - 36, 18, soft));
   const size = { xmlns: SVG, width, height, viewBox: `0 0 ${width} ${height}` };
   return s("svg", size, s("rect", { width, height, fill: paper }), ...parts);

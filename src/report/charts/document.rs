@@ -14,6 +14,11 @@ pub(super) const MARGIN: i32 = 16 * PX;
 const HEADING_LINE: i32 = 23 * PX;
 const MAX_HEADING_LINES: usize = 4;
 
+/// The CSS apart from colours. A font that is wider than Arial shrinks until its digits are as wide
+/// as Arial's.
+const SHAPES: &str = ".chart,.chart svg{overflow:visible;stroke-linejoin:round}\
+                      .chart text{font-size-adjust:ch-width .556}";
+
 /// The words above a chart.
 #[derive(Clone, Copy)]
 pub(super) struct Heading<'a> {
@@ -66,7 +71,7 @@ pub(super) fn file(heading: Heading, plot: &impl Draw) -> String {
             viewBox={ "0 0 " (width) " " (height) } role="img"
             aria-label=(printable(heading.title))
         {
-            style { (PreEscaped(style_sheet())) }
+            style { (PreEscaped(file_style_sheet())) }
             rect width=(width) height=(height) fill="#FFFFFF" {}
             g transform={ "translate(" (MARGIN) " " (MARGIN) ")" } {
                 (PreEscaped(drawing(&heading)))
@@ -79,22 +84,29 @@ pub(super) fn file(heading: Heading, plot: &impl Draw) -> String {
     document.into_string() + "\n"
 }
 
-/// The CSS for charts. plotters writes colours as attributes, which any rule overrides.
-pub(crate) fn style_sheet() -> String {
-    let mut dark = String::new();
-    for (RGBColor(red, green, blue), replacement) in IN_THE_DARK {
+/// The CSS in a file. Programs other than browsers skip a media query, but fail on `light-dark()`.
+fn file_style_sheet() -> String {
+    let dark = colour_rules(|_, dark| dark.to_owned());
+    format!("{SHAPES}@media screen and (prefers-color-scheme:dark){{{dark}}}")
+}
+
+/// The CSS for the charts of a page. They follow its `color-scheme`, which a switch may change.
+pub fn style_sheet() -> String {
+    SHAPES.to_owned() + &colour_rules(|light, dark| format!("light-dark({light},{dark})"))
+}
+
+/// Replaces each colour, given its light and dark form. plotters writes colours as attributes,
+/// which any rule overrides.
+fn colour_rules(replace: fn(&str, &str) -> String) -> String {
+    let mut rules = String::new();
+    for (RGBColor(red, green, blue), dark) in IN_THE_DARK {
+        let light = format!("#{red:02X}{green:02X}{blue:02X}");
+        let replacement = replace(&light, dark);
         for property in ["fill", "stroke"] {
-            let colour = format!("#{red:02X}{green:02X}{blue:02X}");
-            dark += &format!(".chart [{property}='{colour}']{{{property}:{replacement}}}");
+            rules += &format!(".chart [{property}='{light}']{{{property}:{replacement}}}");
         }
     }
-
-    // A font that is wider than Arial shrinks until its digits are as wide as Arial's.
-    format!(
-        ".chart,.chart svg{{overflow:visible;stroke-linejoin:round}}\
-         .chart text{{font-size-adjust:ch-width .556}}\
-         @media screen and (prefers-color-scheme:dark){{{dark}}}"
-    )
+    rules
 }
 
 /// plotters' own document, followed by the tooltips, which it cannot write.

@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 
 use canvas::{Canvas, Draw, Drawn};
 use document::Heading;
-pub(crate) use document::style_sheet;
+pub use document::style_sheet;
 pub use style::Tone;
 
 /// A chart with its words.
@@ -71,7 +71,7 @@ impl Chart {
     }
 
     /// An `svg` element without the title, for a page that has the [`style_sheet`].
-    pub(crate) fn to_element(&self) -> String {
+    pub fn to_element(&self) -> String {
         document::element(self.heading(), &self.plot)
     }
 

@@ -50,6 +50,11 @@ struct Playground {
 pub(super) const FINISHED: &str =
     "/^\\d+ trials,/.test(document.getElementById('state').textContent)";
 
+const QUICKSTART_TTL: &str = "namespace.preferences.cache.edge.ttl";
+
+/// The values of the first curve.
+const FIRST_CURVE: &str = "(document.querySelector('.plot').dataset.values ?? '').split(',')";
+
 impl Playground {
     fn open(scenario: &str) -> Playground {
         let browser = Browser::start();
@@ -90,6 +95,15 @@ impl Playground {
         ));
     }
 
+    /// Chooses the figure of the first curve.
+    fn pick_curve(&self, name: &str) {
+        self.browser.eval(&format!(
+            "const list = document.querySelector('.curve select');
+             list.value = {name:?};
+             list.dispatchEvent(new Event('change'));"
+        ));
+    }
+
     /// The console is empty, and the page asked only its own server.
     fn assert_silent(&self) {
         assert_eq!(self.browser.console(), Vec::<String>::new());
@@ -124,6 +138,39 @@ fn the_playground_gives_the_published_results() {
     page.browser
         .wait_for("document.querySelector('#report iframe')");
     page.assert_silent();
+}
+
+/// A page with the engine for browsers needs no server, and shows the same report.
+#[test]
+#[ignore = "needs Chromium and the engine of tools/wasm/build.sh"]
+fn before_release_a_page_with_the_engine_shows_the_same_report() {
+    let page = Playground::open("quickstart");
+    let report = || {
+        page.browser.click("#report-tab");
+        let body = "document.querySelector('#report iframe')?.contentDocument.body";
+        page.browser.wait_for(&format!(
+            "{body}?.querySelector('.chart') && {body}.ownerDocument.readyState === 'complete'"
+        ));
+        page.eval(&format!("{body}.innerHTML"))
+    };
+    let native = report();
+
+    let write = page
+        .folder
+        .edgelag("play -o page.html --only-playground --engine");
+    let write = write.arg(root().join("target/wasm/engine.wasm"));
+    write
+        .arg(root().join("scenarios/quickstart.toml"))
+        .run()
+        .exits(0);
+    page.browser.open(&page.folder.at("page.html"), DESK);
+    page.browser.wait_for(FINISHED);
+    assert!(report() == native, "the reports differ");
+
+    page.slide(QUICKSTART_TTL, 2);
+    page.browser
+        .wait_for("document.querySelector('.curve .chart')");
+    assert_eq!(page.browser.console(), Vec::<String>::new());
 }
 
 /// A slider changes the figures. Its link shows the same results, and Back returns to the earlier
@@ -179,14 +226,53 @@ fn figures_belong_to_their_setting() {
         Value::Null
     );
     page.browser.click("[data-path$=ttl] + .sweep");
-    let dots = "[...document.querySelectorAll('[data-figure=\"Write p99\"] .dot .target')]";
-    page.browser.wait_for(&format!("{dots}.length > 2"));
-    assert_eq!(
-        page.eval(&format!(
-            "new Set({dots}.map((it) => it.getAttribute('cy'))).size"
-        )),
-        1
-    );
+    page.browser.wait_for(&format!("{FIRST_CURVE}.length > 2"));
+    page.pick_curve("Write p99");
+    page.browser
+        .wait_for("document.querySelector('.plot').textContent.startsWith('The same at all')");
+    assert_eq!(page.eval(&format!("new Set({FIRST_CURVE}).size")), 1);
+    page.assert_silent();
+}
+
+/// The dots of a curve are the settings tried so far, and a click returns to one.
+#[test]
+#[ignore = "needs Chromium"]
+fn a_dot_of_a_curve_leads_to_its_setting() {
+    let page = Playground::open("quickstart");
+    let before = page.figure("Stale reads");
+    page.slide(QUICKSTART_TTL, 2);
+    page.browser.wait_for(&format!(
+        "{FINISHED} && {FIRST_CURVE}[0] === '{before}' && document.querySelector('.curve .chart')"
+    ));
+    assert!(page.figure("Stale reads") > before);
+
+    page.browser.click(".curve .chart > rect");
+    let value = "document.querySelector('[data-figure=\"Stale reads\"]').dataset.value";
+    page.browser
+        .wait_for(&format!("Number({value}) === {before}"));
+    page.assert_silent();
+}
+
+/// Curves and the report in its frame obey the switch of the page, although the system stays light.
+#[test]
+#[ignore = "needs Chromium"]
+fn charts_follow_the_switch_of_themes() {
+    let page = Playground::open("quickstart");
+    page.slide(QUICKSTART_TTL, 2);
+    page.browser.click("#report-tab");
+
+    let report = "document.querySelector('#report iframe')?.contentDocument";
+    let wait_for_ink = |colour: &str| {
+        for document in ["document", report] {
+            let text = format!("{document}?.querySelector('.chart text[fill=\"#1F2328\"]')");
+            page.browser.wait_for(&format!(
+                "{text} && getComputedStyle({text}).fill === '{colour}'"
+            ));
+        }
+    };
+    wait_for_ink("rgb(31, 35, 40)");
+    page.browser.click("#theme");
+    wait_for_ink("rgb(232, 234, 237)");
     page.assert_silent();
 }
 

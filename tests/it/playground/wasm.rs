@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
-use super::ask;
+use super::{ask, request_to_explain};
 use crate::repository::root;
 
 /// Answers each line of the standard input with a line.
@@ -50,9 +50,9 @@ fn ask_wasm(requests: &[Value]) -> Vec<Value> {
         .collect()
 }
 
-/// All tables of scenarios with quorums, caches, faults, variants and different clients. The last
-/// digits of `exp` may differ between the platforms, but draws are rounded to nanoseconds, which
-/// nearly always hides that.
+/// Tables and charts of scenarios with quorums, caches, faults, variants and different clients. The
+/// last digits of `exp` may differ between the platforms, but draws are rounded to nanoseconds,
+/// which nearly always hides that. The engine gets no imports, so it fails if it needs any.
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
 fn before_release_the_engine_for_browsers_gives_the_same_results() {
@@ -64,6 +64,7 @@ fn before_release_the_engine_for_browsers_gives_the_same_results() {
     let requests = [
         of_text("check"),
         of_text("record"),
+        request_to_explain(),
         run(
             "quickstart",
             include_str!("../../../scenarios/quickstart.toml"),
@@ -82,6 +83,16 @@ fn before_release_the_engine_for_browsers_gives_the_same_results() {
         run(
             "partition",
             include_str!("../../../scenarios/partition.toml"),
+            1,
+        ),
+        run(
+            "edge-cache-ttl",
+            include_str!("../../../scenarios/edge-cache-ttl.toml"),
+            1,
+        ),
+        run(
+            "policies-side-by-side",
+            include_str!("../../../scenarios/policies-side-by-side.toml"),
             1,
         ),
         run(

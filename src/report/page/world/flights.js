@@ -20,7 +20,7 @@ const SHARE_BELOW_STORES = 0.1;
 /** The size of a usual note, with a margin. */
 const NOTE_SIZE = { w: 100, h: 24 };
 /** How long a note stays, in seconds of playback. */
-const NOTE_SECONDS = { stale: 3.2, anomaly: 3.2, write: 2, fresh: 1, failed: 2 };
+const NOTE_SECONDS = { stale: 3.2, anomaly: 3.2, overwrite: 3.2, write: 2, fresh: 1, failed: 2 };
 
 /** The position on a path after a share of its points. */
 function pointAt(path, share) {
@@ -152,7 +152,7 @@ class Flights {
       const { location } = moment.operation;
       const other = latest.get(location);
       // A fresh read replaces the note of a bad one only when that could be read.
-      const isBad = ["stale", "anomaly"].includes(other?.moment.look);
+      const isBad = ["stale", "anomaly", "overwrite"].includes(other?.moment.look);
       if (isBad && moment.look === "fresh" && other.age < NOTE_SECONDS.fresh) continue;
       latest.set(location, { moment, age });
     }
@@ -174,7 +174,8 @@ class Flights {
     const texts = {
       fresh: `reads ${value}`,
       stale: `reads old ${value}`,
-      anomaly: operation.overwritten ? `v${operation.overwritten.version} is lost` : `back to ${value}`,
+      anomaly: `back to ${value}`,
+      overwrite: `v${operation.overwritten?.version} is lost`,
       write: `writes ${value}`,
       failed: `${operation.kind} fails`,
     };

@@ -58,7 +58,7 @@ function operationMoments(replay) {
       if (operation.overwritten) {
         const [base, lost] = [versionName(operation.base.version), operation.overwritten.version];
         const text = `Version ${version} has committed. Its client had read ${base}, so it overwrites version ${lost} unseen.`;
-        moments.push({ at: committed, text, operation, look: "anomaly" });
+        moments.push({ at: committed, text, operation, look: "overwrite" });
       } else if (committed !== null)
         moments.push({ at: committed, text: `Version ${version} has committed.`, operation, look: "commit" });
     } else if (ended !== null && failure === null) {

@@ -155,9 +155,12 @@ class Strip {
   mark(operation, row) {
     if (row === undefined || operation.ended === null) return [];
     const [x, y] = [this.x(operation.kind === "read" ? operation.ended : operation.begun), row * ROW_HEIGHT + 8];
-    if (operation.kind !== "read")
-      return [s("path", { class: "write-mark", d: STORE_SHAPES.replica(4), transform: `translate(${x} ${y})` })];
-    if (operation.behind === 0) return [s("path", { class: "read-mark", d: `M${x} ${y - 4}V${y + 4}` })];
+    const outcome = operation.failure === null ? "" : " failed";
+    if (operation.kind !== "read") {
+      const transform = `translate(${x} ${y})`;
+      return [s("path", { class: `write-mark${outcome}`, d: STORE_SHAPES.replica(4), transform })];
+    }
+    if (!operation.behind) return [s("path", { class: `read-mark${outcome}`, d: `M${x} ${y - 4}V${y + 4}` })];
     return [
       s(
         "g",

@@ -1,6 +1,7 @@
 //! "Catch the old value" in a browser. Motion is reduced, so no test waits for an animation.
 
 mod class;
+mod picture;
 mod scenes;
 mod stored;
 mod truth;
