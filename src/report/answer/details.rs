@@ -1,5 +1,7 @@
 //! What the page has room for besides the answer: every figure, each store, the grid of settings.
 
+use std::collections::BTreeSet;
+
 use edgelag_core::case::{Better, Case};
 use edgelag_scenario::{Preset, preset_named};
 use indexmap::IndexMap;
@@ -7,7 +9,7 @@ use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use super::assumptions::{assumed_topics, common_preset};
-use super::names::CaseKind;
+use super::names::{CaseKind, place, replica_locations};
 use super::setting_grid::SettingGrid;
 use super::simulated::{Fact, store};
 use super::table::Table;
@@ -31,10 +33,10 @@ pub(crate) struct Details {
     pub(crate) remarks: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) grid: Option<SettingGrid>,
-    /// The store of each system or variant, if they differ.
+    /// The regions of each system or variant, if they differ.
     pub(crate) stores: Vec<Fact>,
     /// What the presets in use assume.
-    pub(crate) assumptions: Vec<String>,
+    pub(crate) assumptions: Vec<Fact>,
     pub(crate) all_figures: AllFigures,
 }
 
@@ -112,20 +114,19 @@ fn remarks(wording: &Wording, tables: &Tables, advice: &str) -> Vec<String> {
     remarks
 }
 
-/// The names of settings and placements already say how their stores differ.
+/// The places of the replicas, if they differ. The names of placements already have them.
 fn stores(wording: &Wording, cases: &[&Case]) -> Vec<Fact> {
     let has_names = matches!(wording.names.kind(), CaseKind::System | CaseKind::Variant);
-    if !has_names || cases.iter().map(|case| store(case)).all_equal() {
+    let places = |case: &&Case| replica_locations(case).map(place).collect::<BTreeSet<_>>();
+    if !has_names || cases.iter().map(places).all_equal() {
         return Vec::new();
     }
 
-    let shown = wording.decision.shown.cases.iter().take(MAX_CASES);
-    shown
-        .map(|&case| Fact::new(wording.names.plain(case), store(cases[case]).join("; ")))
-        .collect()
+    let shown = wording.decision.shown.cases.iter();
+    merged(shown.map(|&case| (wording.names.plain(case), store(cases[case]).remove(0))))
 }
 
-fn assumptions(run: DecidedRun, wording: &Wording, command: &str) -> Vec<String> {
+fn assumptions(run: DecidedRun, wording: &Wording, command: &str) -> Vec<Fact> {
     let mut presets: Vec<&Preset> = Vec::new();
     if wording.names.kind() == CaseKind::System {
         let cases = run.cases().into_iter();
@@ -133,20 +134,19 @@ fn assumptions(run: DecidedRun, wording: &Wording, command: &str) -> Vec<String>
     }
     presets.extend(common_preset(run.scenario, command));
 
-    // Presets that assume the same share a line.
-    let mut by_topics: IndexMap<String, Vec<String>> = IndexMap::new();
-    for preset in presets.iter().unique_by(|preset| preset.name) {
-        if let Some(topics) = assumed_topics(preset) {
-            by_topics
-                .entry(topics)
-                .or_default()
-                .push(preset.title.to_owned());
-        }
+    let presets = presets.into_iter().unique_by(|preset| preset.name);
+    merged(presets.filter_map(|preset| Some((preset.title, assumed_topics(preset)?))))
+}
+
+/// One line for each text, with all the names that have it.
+fn merged<'a>(lines: impl Iterator<Item = (&'a str, String)>) -> Vec<Fact> {
+    let mut by_text: IndexMap<String, Vec<&str>> = IndexMap::new();
+    for (name, text) in lines {
+        by_text.entry(text).or_default().push(name);
     }
 
-    let mut lines = Vec::new();
-    for (topics, titles) in by_topics {
-        lines.push(format!("{}: {topics}.", titles.join(", ")));
-    }
+    let lines = by_text.into_iter();
     lines
+        .map(|(text, names)| Fact::new(&names.join(", "), text))
+        .collect()
 }

@@ -139,32 +139,44 @@ impl PageContent {
                     (folds::downloads(&self.files, &charts))
                 }
                 footer {
-                    "Simulated with edgelag " (self.edgelag) ". Ranges and bands are 95\u{a0}% \
-                     confidence intervals. Repeat: " code { (self.command) }
+                    p {
+                        "Simulated with edgelag " (self.edgelag) ". "
+                        "Bands in charts are 95\u{a0}% confidence intervals."
+                    }
+                    p { "Repeat: " code { (self.command) } }
                 }
             }
         }
     }
 
-    /// The charts, the table, and what was simulated.
+    /// The charts, the table, and what was simulated, in two columns.
     fn evidence(&self, answer: &Answer) -> Markup {
         let details = &self.details;
         let Illustrations { charts, sentences } = &self.illustrations;
-        let has_figures = !answer.tables.is_empty() || !details.remarks.is_empty();
-        let mut tables = answer.tables.iter();
-        let is_narrow = tables.all(|table| !table.has_cases_as_rows && table.columns.len() <= 3);
+        let has_table = !answer.tables.is_empty() || !details.remarks.is_empty();
+        let is_narrow = has_table && answer.tables.iter().all(tables::is_narrow);
+
+        // A narrow table stands beside the last chart if that has no neighbour, or else beside what
+        // was simulated.
+        let has_gap = charts.len() % 2 == 1;
+        let fills_gap = is_narrow && has_gap;
+        let sentences =
+            html! { @for sentence in sentences { p .sentence { (unbroken(sentence)) } } };
 
         html! {
             @if let Some(grid) = &details.grid { (tables::setting_grid(grid)) }
-            @if !charts.is_empty() {
-                div .columns .charts { @for chart in charts { (figure(chart)) } }
-            }
-            @if !sentences.is_empty() {
-                div .sentences { @for sentence in sentences { p { (unbroken(sentence)) } } }
-            }
-            div .columns[has_figures && is_narrow] {
-                @if has_figures {
-                    section #table {
+            div .columns {
+                @for (position, chart) in charts.iter().enumerate() {
+                    @let is_last = position + 1 == charts.len();
+                    @let is_alone = is_last && has_gap && !fills_gap;
+                    figure .alone[is_alone] .paired[!is_last || !has_gap] {
+                        (captioned(chart))
+                        @if is_last && has_gap { (sentences) }
+                    }
+                }
+                @if !has_gap { div .wide { (sentences) } }
+                @if has_table {
+                    section #table .wide[!is_narrow] {
                         (heading(&details.title, &details.subtitle))
                         @for block in &answer.tables {
                             (tables::table(block, Intervals::InTooltips))
@@ -172,18 +184,18 @@ impl PageContent {
                         (tables::legend(&details.remarks, &answer.symbols))
                     }
                 }
-                (simulated::simulated(answer, details, &self.warnings))
+                section .wide[!is_narrow || fills_gap] {
+                    (simulated::simulated(answer, details, &self.warnings))
+                }
             }
         }
     }
 }
 
-fn figure(chart: &Chart) -> Markup {
+fn captioned(chart: &Chart) -> Markup {
     html! {
-        figure {
-            figcaption { (heading(&chart.title, &chart.subtitle)) }
-            (PreEscaped(chart.to_element()))
-        }
+        figcaption { (heading(&chart.title, &chart.subtitle)) }
+        (PreEscaped(chart.to_element()))
     }
 }
 
@@ -196,7 +208,7 @@ fn part(part: &Part) -> Markup {
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }
                 @if let Some(grid) = &part.table { (tables::plain_table(grid)) }
             }
-            @if let Some(chart) = &part.chart { (figure(chart)) }
+            @if let Some(chart) = &part.chart { figure { (captioned(chart)) } }
         }
     }
 }

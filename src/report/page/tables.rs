@@ -13,8 +13,8 @@ use crate::charts::Tone;
 use crate::text::format::capitalised;
 use crate::text::grid::Grid;
 
-/// With more columns of values, a phone shows each row in two lines.
-const MAX_COLUMNS_IN_A_LINE: usize = 7;
+/// About as many characters of values fit the width of a phone.
+const PHONE_CHARACTERS: usize = 49;
 
 /// Where a table has the intervals of its values.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,20 +25,33 @@ pub(super) enum Intervals {
 }
 
 pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
-    let count = table.columns.len();
     let is_of_cases = table.has_cases_as_rows;
     let has_bars = is_of_cases && intervals == Intervals::InTooltips;
     let has_goals = table.columns.iter().any(|column| !column.goal.is_empty());
 
     html! {
         table .cases[is_of_cases] .figures[!is_of_cases] .bars[has_bars] .has-goals[has_goals]
-            .stacked[is_of_cases || count > 3] .crowded[count > MAX_COLUMNS_IN_A_LINE]
+            .stacked[!is_narrow(table)] .crowded[is_crowded(table)]
         {
             @if is_of_cases { colgroup { col width=(width_of_names(table)); } }
             thead { (periods(&table.columns)) (headings(table)) }
             tbody { @for case in &table.rows { (row(case, &table.columns, intervals)) } }
         }
     }
+}
+
+/// Whether a table fits a phone as it is, and so half of a desk.
+pub(super) fn is_narrow(table: &Table) -> bool {
+    !table.has_cases_as_rows && table.columns.len() <= 3
+}
+
+/// Whether a phone needs two lines for the values of a row.
+fn is_crowded(table: &Table) -> bool {
+    let cells = table.rows.iter().flat_map(|row| &row.cells);
+    let widest = cells.map(|cell| cell.text.width()).max().unwrap_or(0);
+
+    // Headings need six characters. Values of more than eight are words, which wrap.
+    table.columns.len() * widest.clamp(6, 8) > PHONE_CHARACTERS
 }
 
 /// In pixels. Longer names wrap.

@@ -1,6 +1,7 @@
 //! The top of the page: the question, and the verdict in the words of the terminal.
 
 use maud::{Markup, html};
+use unicode_width::UnicodeWidthStr;
 
 use super::prose::unbroken;
 use crate::answer::{Answer, Leaders, Statement, sentence_and_rest};
@@ -8,6 +9,9 @@ use crate::text::grid::shorten;
 
 /// A longer title or question loses its middle, so that it cannot push the answer off the screen.
 pub(super) const MAX_QUESTION_CHARACTERS: usize = 300;
+
+/// If the names in a tile have more characters, all tiles have smaller letters.
+const MAX_LARGE_NAMES: usize = 20;
 
 /// The words of a headline that take the colour of old values, with the share before them.
 const STALE: &str = "\u{a0}% of reads are stale";
@@ -39,7 +43,9 @@ pub(super) fn verdict(answer: &Answer, title: &str, question: &str) -> Markup {
         @if !below.is_empty() { p .lead dir="auto" { (unbroken(below)) } }
         @for text in sentences.iter().skip(1) { p .lead dir="auto" { (unbroken(text)) } }
         @if !leaders.is_empty() {
-            div .tiles { @for line in leaders { (tile(line)) } }
+            div .tiles .long[leaders.iter().any(|line| line.names.width() > MAX_LARGE_NAMES)] {
+                @for line in leaders { (tile(line)) }
+            }
         }
         @for warning in &answer.warnings {
             p .warning dir="auto" { b { "Warning:" } " " (unbroken(warning)) }
@@ -83,18 +89,13 @@ pub(super) fn headline(text: &str) -> Markup {
 }
 
 fn tile(leaders: &Leaders) -> Markup {
-    /// More characters would take three lines in large letters.
-    const MAX_LARGE: usize = 20;
-
     html! {
         div .tile {
             p .label {
                 (unbroken(&leaders.label))
                 @if !leaders.period.is_empty() { " " small { (leaders.period.to_lowercase()) } }
             }
-            p .names .long[leaders.names.chars().count() > MAX_LARGE] dir="auto" {
-                (unbroken(&leaders.names))
-            }
+            p .names { (unbroken(&leaders.names)) }
             p .value {
                 b { (unbroken(&leaders.value)) }
                 @if let Some(drawback) = &leaders.drawback { ", but " (unbroken(drawback)) }

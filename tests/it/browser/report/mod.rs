@@ -131,3 +131,33 @@ fn the_pages_of_odd_scenarios_are_readable() {
     }
     assert!(all.is_empty(), "{}", all.join("\n"));
 }
+
+/// The other tests would pass, too, if the script found nothing.
+#[test]
+#[ignore = "needs Chromium"]
+fn the_faults_of_a_spoiled_page_are_found() {
+    let folder = Folder::with_small();
+    run(&folder, Path::new("small.toml"), "");
+
+    let label = "<text x='4300' y='200' font-size='50'>far too small</text>";
+    let additions = format!(
+        "<p class='lead'>99.9 % of reads are stale</p><svg width='2000' height='900'></svg>\
+         <svg class='chart' viewBox='0 0 4400 400'>{label}{label}</svg></header>"
+    );
+    let page = folder
+        .text("out/report.html")
+        .replace("</header>", &additions);
+    let folder = folder.file("out/report.html", page);
+
+    let found = faults(&Browser::start(), &folder, "spoiled").join("\n");
+    for fault in [
+        "begins at",
+        "sideways",
+        "small\" has 4.",
+        "leaves",
+        "overlap",
+        "no table has",
+    ] {
+        assert!(found.contains(fault), "{fault}: {found}");
+    }
+}

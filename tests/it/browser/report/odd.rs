@@ -35,7 +35,12 @@ pub(super) fn scenarios() -> Vec<Odd> {
             hostile_names() + &hostile_variants(),
             "",
         ),
-        odd("everything-fails", SMALL.replace(CACHE, OUTAGE), ""),
+        odd("endless-outage", SMALL.replace(CACHE, OUTAGE), ""),
+        odd(
+            "everything-fails",
+            SMALL.replace(CACHE, "timeout = '1ms'"),
+            "--set r=2",
+        ),
         odd(
             "never-fresh",
             SMALL.replace(CACHE, "cache.edge.ttl = '1000h'"),
@@ -44,7 +49,7 @@ pub(super) fn scenarios() -> Vec<Odd> {
         odd(
             "constant-values",
             without_network,
-            "--vary timeout=5s,6s,7s",
+            "--vary namespace.kv.timeout=5s,6s,7s",
         ),
         odd("60-variants", many_variants(), ""),
         odd("many-namespaces", many_namespaces(), ""),
