@@ -9,6 +9,8 @@ use super::table::{Mark, TableCell, TableColumn, TableRow};
 use super::tables::{is_constant, table_of_cases};
 use super::wording::Wording;
 
+/// If the second key has more values, the key with fewer values gets the columns.
+const ROOMY_COLUMNS: usize = 4;
 /// A phone has no room for more.
 const MAX_COLUMNS: usize = 7;
 const MAX_ROWS: usize = 20;
@@ -52,11 +54,8 @@ impl SettingGrid {
         }
 
         let values = |key: usize| pairs.iter().map(|pair| &pair[key]).collect::<IndexSet<_>>();
-        let (down, across) = if values(1).len() > MAX_COLUMNS {
-            (1, 0)
-        } else {
-            (0, 1)
-        };
+        let is_turned = values(1).len() > values(0).len().max(ROOMY_COLUMNS);
+        let (down, across) = if is_turned { (1, 0) } else { (0, 1) };
         let (names, columns) = (values(down), values(across));
         if columns.len() > MAX_COLUMNS || names.len() > MAX_ROWS {
             return None;

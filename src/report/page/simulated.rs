@@ -34,7 +34,7 @@ pub(super) fn simulated(answer: &Answer, details: &Details, notes: &[String]) ->
             }
             @for note in notes {
                 dt { "Note" }
-                dd { (with_code(note)) }
+                dd { (with_code(&capitalised(note))) }
             }
         }
     }

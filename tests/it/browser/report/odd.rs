@@ -61,7 +61,7 @@ pub(super) fn scenarios() -> Vec<Odd> {
         odd(
             "wide-grid",
             SMALL.to_owned(),
-            "--vary ttl=1s,2s,8s --vary keys.count=1,2,5,10,100,1000,10000 --require stale<30%",
+            "--vary ttl=1s,2s,3s,4s,6s,8s --vary keys.count=1,2,5,10,100,1000,10000 --require stale<30%",
         ),
     ]
 }
