@@ -416,7 +416,7 @@ fn an_unsuitable_folder_is_refused() {
     folder.edgelag("run small.toml -q").run().exits(0);
 
     let mut older: Value = serde_json::from_str(&folder.text("results/small/run.json")).unwrap();
-    older.as_object_mut().unwrap().remove("cases");
+    older.as_object_mut().unwrap().remove("title");
     fs::write(folder.at("results/small/run.json"), older.to_string()).unwrap();
     folder
         .edgelag("why results/small")
@@ -424,7 +424,7 @@ fn an_unsuitable_folder_is_refused() {
         .exits(2)
         .prints_nothing()
         .stderr_like(str![[r#"
-error: in results/small: run.json: invalid, or written by another version of edgelag: missing field `cases` at line 1 column [..]
+error: in results/small: run.json: invalid, or written by another version of edgelag: missing field `title` at line 1 column [..]
   = help: run the scenario again, or choose another folder with --out
 
 "#]]);
