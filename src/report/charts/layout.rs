@@ -110,6 +110,11 @@ impl Spot {
         Spot { right, down }
     }
 
+    /// In pixels, along the axes.
+    pub(super) fn distance(self) -> i32 {
+        self.right.abs() + self.down.abs()
+    }
+
     pub(super) fn seen_from(self, (x, y): Point) -> Point {
         (x + self.right * PX, y + self.down * PX)
     }

@@ -11,15 +11,15 @@ use super::style::{INK, PAPER, PX, SOFT, Tone, WIDTH};
 use super::typography::{Font, LINE, Label};
 use super::values::{Limit, Quantity, Value};
 
-const MAX_DOTS: usize = 1_000;
+const MAX_DOTS: usize = 100;
 /// Further dots have their names only in tooltips.
 const MAX_NAMES: usize = 30;
 /// How often the names that found no place are tried again, before all others.
 const MAX_ROUNDS: usize = 30;
 const TOP: i32 = 40 * PX;
 
-/// Beside a dot, and then further away, with a line to it.
-const SPOTS: [Spot; 22] = [
+/// The places beside a dot, the best first.
+const BESIDE: [Spot; 8] = [
     Spot::new(9, 0),
     Spot::new(9, -5),
     Spot::new(9, 5),
@@ -28,20 +28,6 @@ const SPOTS: [Spot; 22] = [
     Spot::new(0, 16),
     Spot::new(-9, -5),
     Spot::new(-9, 5),
-    Spot::new(22, -12),
-    Spot::new(22, 12),
-    Spot::new(22, -22),
-    Spot::new(22, 22),
-    Spot::new(-22, -20),
-    Spot::new(-22, 20),
-    Spot::new(26, -36),
-    Spot::new(26, 36),
-    Spot::new(-26, -38),
-    Spot::new(-26, 38),
-    Spot::new(32, -54),
-    Spot::new(32, 54),
-    Spot::new(40, -72),
-    Spot::new(40, 72),
 ];
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -93,7 +79,7 @@ impl Draw for TradeOff {
         let frame = Canvas::<B>::frame_for(TOP..self.bottom(), &x, &y);
         let mut panel = canvas.panel(frame, &x, &y)?;
 
-        let y_title = Font::regular(SOFT).fit(&self.y.title(&y), WIDTH);
+        let y_title = Font::regular(SOFT).fit(&self.y.title(&y), WIDTH * 13 / 20);
         canvas.write((0, LINE / 2), HPos::Left, &y_title)?;
         canvas.x_title(frame, &self.x.title(&x))?;
         self.draw_limits(canvas, &mut panel)?;
@@ -110,9 +96,7 @@ impl Draw for TradeOff {
             names.push(case.name_at(dot));
         }
 
-        for name in best_order(&canvas.layout, at_most(MAX_NAMES, &names)) {
-            canvas.label(name.dot, &SPOTS, &name.label)?;
-        }
+        draw_names(canvas, &names)?;
         self.label_limits(canvas, &panel, frame)?;
 
         // The dots cover the lines that lead to them.
@@ -131,7 +115,7 @@ impl Draw for TradeOff {
 impl TradeOff {
     /// More names need more room.
     fn bottom(&self) -> i32 {
-        TOP + rows(self.cases.len().clamp(10, 18), 23 * PX)
+        TOP + rows(self.cases.len().clamp(10, 18), 27 * PX)
     }
 
     fn tooltip(&self, case: &NamedDot) -> String {
@@ -210,9 +194,42 @@ impl NamedDot {
     }
 }
 
+/// Names as many dots as there is room for, and counts the others.
+fn draw_names<B: DrawingBackend>(canvas: &mut Canvas<B>, names: &[Name]) -> Drawn<B> {
+    let spots = spots();
+    let row_of_count = Frame::between((0, 0), (WIDTH, LINE));
+    canvas.layout.add_mark(row_of_count);
+
+    let mut unnamed = names.len();
+    for name in best_order(&canvas.layout, at_most(MAX_NAMES, names), &spots) {
+        if canvas.label(name.dot, &spots, &name.label)? {
+            unnamed -= 1;
+        }
+    }
+
+    if unnamed == 0 {
+        return Ok(());
+    }
+    let count = Font::regular(SOFT).fit(&format!("{unnamed} unnamed"), WIDTH * 3 / 10);
+    canvas.write((WIDTH, LINE / 2), HPos::Right, &count)
+}
+
+/// Beside a dot, and then further and further away, with a line to it.
+fn spots() -> Vec<Spot> {
+    let mut further = Vec::new();
+    for right in [24, 48, 84, -24, -48] {
+        for down in (-99..=99).step_by(9) {
+            further.push(Spot::new(right, down));
+        }
+    }
+
+    further.sort_by_key(|spot| spot.distance());
+    [&BESIDE[..], &further].concat()
+}
+
 /// An order in which as many names as possible find a place, and those as near to their dots as
 /// possible. Each round lets the name that fared worst choose first.
-fn best_order<'a>(layout: &Layout, names: &'a [Name]) -> Vec<&'a Name> {
+fn best_order<'a>(layout: &Layout, names: &'a [Name], spots: &[Spot]) -> Vec<&'a Name> {
     /// A name that is left out weighs as much as this many pixels of distance.
     const LEFT_OUT: i32 = 1_000;
 
@@ -223,8 +240,8 @@ fn best_order<'a>(layout: &Layout, names: &'a [Name]) -> Vec<&'a Name> {
         let mut trial = layout.clone();
         let mut costs = Vec::new();
         for name in &order {
-            let spot = trial.reserve(name.dot, &SPOTS, name.label.width());
-            costs.push(spot.map_or(LEFT_OUT, |spot| spot.right.abs() + spot.down.abs()));
+            let spot = trial.reserve(name.dot, spots, name.label.width());
+            costs.push(spot.map_or(LEFT_OUT, Spot::distance));
         }
 
         let total = costs.iter().sum();

@@ -107,7 +107,7 @@ fn latency_title(source: &Source, profile: &Profile) -> String {
         |figure: Figure| Some(source.wording.value(&figure.into(), profile.value(figure)?));
     match (median(Figure::READ_P50), median(Figure::WRITE_P50)) {
         (Some(read), Some(write)) if source.case(0).namespaces.len() == 1 => {
-            format!("The median read takes {read}, a write {write}")
+            format!("Median read {read}, median write {write}")
         }
         _ => "How long operations take".to_owned(),
     }
