@@ -80,6 +80,8 @@ mod goldens;
 mod histories;
 /// Untrusted folders and files.
 mod hostile;
+/// The charts that a run gets, and their numbers.
+mod illustrations;
 /// Isolated writes.
 mod isolated;
 /// Invariants of every scenario.

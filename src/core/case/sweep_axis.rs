@@ -1,8 +1,5 @@
 //! The keys that a sweep varies, for tables and charts.
 
-/// Values get a logarithmic scale if the largest is at least this many times the smallest.
-const MIN_RATIO_FOR_LOG_SCALE: f64 = 20.0;
-
 /// A key that a sweep varies.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SweepAxis {
@@ -20,14 +17,6 @@ pub struct SweepAxis {
 }
 
 impl SweepAxis {
-    /// Whether a logarithmic scale fits better: all values are positive, and far apart.
-    pub fn suits_log_scale(&self) -> bool {
-        let smallest = self.numbers.iter().copied().fold(f64::MAX, f64::min);
-        let largest = self.numbers.iter().copied().fold(f64::MIN, f64::max);
-
-        smallest > 0.0 && largest >= MIN_RATIO_FOR_LOG_SCALE * smallest
-    }
-
     /// The index in `values` of this key's value in a case.
     ///
     /// Cases are numbered like an odometer, with the last axis turning fastest.

@@ -91,7 +91,7 @@ impl Spot {
     pub(super) const HERE: Spot = Spot::new(0, 0);
 
     /// Around a dot on a curve, the best first.
-    pub(super) const AROUND: [Spot; 12] = [
+    pub(super) const AROUND: [Spot; 13] = [
         Spot::new(0, -17),
         Spot::new(-6, -16),
         Spot::new(6, -16),
@@ -102,6 +102,7 @@ impl Spot {
         Spot::new(-10, 0),
         Spot::new(-14, -12),
         Spot::new(14, -12),
+        Spot::new(-19, -10),
         Spot::new(0, -32),
         Spot::new(6, -32),
     ];

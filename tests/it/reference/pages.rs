@@ -72,7 +72,7 @@ A run has at most four of these. A chart whose values would not differ is a sent
 | `stale-by-city.svg`, `by-city.svg` | Stale reads, or another figure, in each city | `summary.csv` |
 | `timeline.svg`, `load.svg` | Failures and load during a fault or a peak | `timeline.csv` |
 | `setting-1.svg`, `setting-2.svg` | A figure over the values of a sweep | `summary.csv` |
-| `trade-off.svg` | Two figures of many systems or cases | `summary.csv` |
+| `trade-off.svg`, `trade-off-median.svg` | Two figures of many systems or cases; the same with read p50 for read p99 | `summary.csv` |
 ";
 
 /// The tables of a results folder with their columns.

@@ -45,6 +45,9 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
     if source.run.decision.profiles.len() > 1 {
         subtitle += &format!(" with {}", source.wording.names.called(case));
     }
+    if selection.namespace.is_none() && source.case(case).namespaces.len() > 1 {
+        subtitle += ", of the namespace that is worst in each city";
+    }
     let title = title(source, selection, &values);
     if values.len() > MAX_BARS {
         subtitle += &format!(

@@ -25,7 +25,7 @@ const MAX_CHARTS: usize = 4;
 pub(crate) const STORY: &str = "story";
 
 /// The names that charts of a run can have, which are also those of their files.
-pub(crate) const CHART_NAMES: [&str; 11] = [
+pub(crate) const CHART_NAMES: [&str; 12] = [
     incidents::FAILURES,
     incidents::LOAD,
     one_case::VISIBILITY,
@@ -36,7 +36,8 @@ pub(crate) const CHART_NAMES: [&str; 11] = [
     cities::NAMES[1],
     setting::NAMES[0],
     setting::NAMES[1],
-    trade_off::NAME,
+    trade_off::NAMES[0],
+    trade_off::NAMES[1],
 ];
 
 /// The charts of a run.
@@ -107,7 +108,7 @@ fn of_cases(source: &Source) -> Vec<Shown> {
     if decision.is_ordered {
         shown.extend(setting::charts(source).into_iter().map(Shown::Chart));
     } else {
-        shown.extend(trade_off::chart(source).map(Shown::Chart));
+        shown.extend(trade_off::charts(source).into_iter().map(Shown::Chart));
     }
 
     let mut subjects = decision.shown.subjects.iter();

@@ -26,6 +26,8 @@ const MAX_NAMESPACES: usize = 3;
 pub(super) fn visibility(source: &Source) -> Option<Shown> {
     let longest = source.profile(0).value(Figure::MAX_STALENESS)?;
     if longest.value() == 0.0 && !longest.is_at_least {
+        // Without an answered read, there is nothing to be glad about.
+        source.profile(0).value(Figure::Stale)?;
         let sentence = "Once a write has committed, no read returns the old value.";
         return Some(Shown::Sentence(sentence.to_owned()));
     }

@@ -1,6 +1,6 @@
 //! Two figures over the values of the one number that varies.
 
-use edgelag_core::case::Selection;
+use edgelag_core::case::{Figure, Selection};
 use edgelag_experiment::{Status, Verdict};
 
 use super::source::Source;
@@ -11,7 +11,8 @@ use crate::text::format::capitalised;
 
 pub(super) const NAMES: [&str; 2] = ["setting-1", "setting-2"];
 
-/// First the figure that decides, then the objective or the next one of the table.
+/// First the figure that decides and the objective. Without those, the gravest figure and what it
+/// costs, and then the others of the table.
 pub(super) fn charts(source: &Source) -> Vec<Chart> {
     let decision = source.run.decision;
     let deciding = match &decision.verdict {
@@ -28,8 +29,17 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         .required
         .iter()
         .chain(&decision.shown.optional);
+    let gravest = of_table.clone().take(1);
+    let cost = of_table
+        .clone()
+        .filter(|selection| selection.figure == Figure::Cost);
 
-    let candidates = deciding.into_iter().chain(objective).chain(of_table);
+    let candidates = deciding
+        .into_iter()
+        .chain(objective)
+        .chain(gravest)
+        .chain(cost)
+        .chain(of_table);
     let varying = source.two_that_vary(candidates.cloned(), 2);
     let named = NAMES.into_iter().zip(varying);
     named

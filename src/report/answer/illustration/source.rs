@@ -116,7 +116,8 @@ impl<'a> Source<'a> {
         found
     }
 
-    fn varies(&self, selection: &Selection, least: usize) -> bool {
+    /// Whether at least `least` cases have a value of a figure, and these do not all read the same.
+    pub(super) fn varies(&self, selection: &Selection, least: usize) -> bool {
         let profiles = self.run.decision.profiles.iter();
         let values = profiles.filter_map(|profile| profile.value(selection));
         let texts: Vec<String> = values

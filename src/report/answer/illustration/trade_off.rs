@@ -11,30 +11,45 @@ use crate::charts::trade_off::{Dimension, NamedDot, TradeOff};
 use crate::charts::values::Quantity;
 use crate::charts::{Chart, Plot, Tone};
 
-pub(super) const NAME: &str = "trade-off";
+/// The chart by the figures of the verdict, and the one by the median in place of read p99.
+pub(super) const NAMES: [&str; 2] = ["trade-off", "trade-off-median"];
 
 /// Fewer cases are easier to compare in the table.
 const LEAST_CASES: usize = 5;
 /// The chart has this many of the first cases of the table.
 const MAX_CASES: usize = 100;
 
-/// `None` for few cases, for settings and placements, and unless two figures differ.
-pub(super) fn chart(source: &Source) -> Option<Chart> {
-    let decision = source.run.decision;
-    if !matches!(
+/// None for few cases, for settings and placements, and unless two figures differ.
+pub(super) fn charts(source: &Source) -> Vec<Chart> {
+    let has_names = matches!(
         source.wording.names.kind(),
         CaseKind::System | CaseKind::Variant
-    ) {
-        return None;
+    );
+    if !has_names {
+        return Vec::new();
     }
+    let Some((x, y)) = figures(source) else {
+        return Vec::new();
+    };
 
-    let (x, y) = figures(source)?;
+    let mut charts = Vec::from_iter(chart(source, NAMES[0], &x, &y));
+
+    // Below 99 % of hits, p99 is the time of a miss. By itself, it would make every cache look slow.
+    let median = Selection::of(Figure::READ_P50);
+    if y == Selection::of(Figure::READ_P99) && x != median && source.varies(&median, LEAST_CASES) {
+        charts.extend(chart(source, NAMES[1], &x, &median));
+    }
+    charts
+}
+
+fn chart(source: &Source, name: &str, x: &Selection, y: &Selection) -> Option<Chart> {
+    let decision = source.run.decision;
     let mut cases = decision.shown.all_cases.clone();
     cases.retain(|&case| {
         let profile = source.profile(case);
         !profile.assessment.is_forbidden()
-            && profile.value(&x).is_some()
-            && profile.value(&y).is_some()
+            && profile.value(x).is_some()
+            && profile.value(y).is_some()
     });
     cases.truncate(MAX_CASES);
     if cases.len() < 2 {
@@ -45,16 +60,16 @@ pub(super) fn chart(source: &Source) -> Option<Chart> {
     let bold = if has_goals {
         decision.verdict.chosen().to_vec()
     } else {
-        unbeaten(&decision.profiles, &cases, [&x, &y])
+        unbeaten(&decision.profiles, &cases, [x, y])
     };
     cases.sort_by_key(|case| !bold.contains(case));
     let dots: Vec<NamedDot> = cases
         .iter()
-        .filter_map(|&case| dot(source, case, [&x, &y], &bold))
+        .filter_map(|&case| dot(source, case, [x, y], &bold))
         .collect();
 
     let names = &source.wording.names;
-    let both = format!("{} and {}", label(&x), label(&y));
+    let both = format!("{} and {}", label(x), label(y));
     let (title, bold_means) = match bold[..] {
         _ if has_goals => (format!("The {}s by {both}", names.noun()), "the answer"),
         [only] => (
@@ -68,12 +83,12 @@ pub(super) fn chart(source: &Source) -> Option<Chart> {
     };
 
     Some(Chart {
-        name: NAME.to_owned(),
+        name: name.to_owned(),
         title,
         subtitle: subtitle(source, &dots, bold_means),
         plot: Plot::TradeOff(TradeOff {
-            x: dimension(source, &x),
-            y: dimension(source, &y),
+            x: dimension(source, x),
+            y: dimension(source, y),
             cases: dots,
         }),
     })
