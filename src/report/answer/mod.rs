@@ -139,7 +139,7 @@ impl Answer {
         Answer {
             verdict,
             warnings: warnings
-                .chain(simulated::unequal_prices(&wording, &cases))
+                .chain(simulated::unequal_terms(&wording, &cases))
                 .collect(),
             symbols: symbols(&tables.blocks, &remarks),
             tables: tables.blocks,

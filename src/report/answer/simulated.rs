@@ -441,8 +441,27 @@ fn unpriced_traffic(wording: &Wording, cases: &[&Case]) -> String {
     }
 }
 
-/// A warning if the cheapest cases lack a part of the bill that others have.
-pub(super) fn unequal_prices(wording: &Wording, cases: &[&Case]) -> Option<String> {
+/// Warnings about rankings of the verdict that do not compare like with like.
+pub(super) fn unequal_terms(wording: &Wording, cases: &[&Case]) -> Vec<String> {
+    let warnings = [
+        unequal_regions(wording, cases),
+        unequal_prices(wording, cases),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+fn unequal_regions(wording: &Wording, cases: &[&Case]) -> Option<String> {
+    let mut subjects = wording.decision.shown.subjects.iter();
+    let ranks_latency =
+        subjects.any(|subject| matches!(subject.figure, Figure::Read(_) | Figure::Write(_)));
+    if !ranks_latency || wording.names.kind() != CaseKind::System || !regions_differ(cases) {
+        return None;
+    }
+    Some("the systems are in different regions, which affects latency.".to_owned())
+}
+
+/// Only if the cheapest cases lack a part of the bill that others have.
+fn unequal_prices(wording: &Wording, cases: &[&Case]) -> Option<String> {
     let decision = wording.decision;
     let mut cheapest = match &decision.verdict {
         Verdict::Differences(all) => all
@@ -462,8 +481,16 @@ pub(super) fn unequal_prices(wording: &Wording, cases: &[&Case]) -> Option<Strin
         return None;
     }
 
+    let is_priced = |case: usize| decision.profiles[case].value(Figure::Cost).is_some();
+    let incomplete = (0..cases.len()).filter(|&case| is_priced(case) && !is_complete(case));
+    let others = match incomplete.count().saturating_sub(cheapest.len()) {
+        0 => String::new(),
+        count => format!(" and {count} more"),
+    };
     let names = wording.names.group(&cheapest, "and");
-    Some(format!("the price of {names} leaves out traffic to users."))
+    Some(format!(
+        "cost is without traffic to users for {names}{others}."
+    ))
 }
 
 fn has_price_of_traffic(namespace: &Namespace) -> bool {
