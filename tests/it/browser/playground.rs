@@ -146,14 +146,20 @@ fn the_playground_gives_the_published_results() {
 fn before_release_a_page_with_the_engine_shows_the_same_report() {
     let page = Playground::open("quickstart");
     let report = || {
+        // The page of a file may not look into its frame, so this keeps what it puts there.
+        page.browser.eval(
+            "const create = URL.createObjectURL;
+             URL.createObjectURL = (blob) => {
+               if (blob.type === 'text/html') window.keptReport = blob;
+               return create(blob);
+             };",
+        );
         page.browser.click("#report-tab");
-        let body = "document.querySelector('#report iframe')?.contentDocument.body";
-        page.browser.wait_for(&format!(
-            "{body}?.querySelector('.chart') && {body}.ownerDocument.readyState === 'complete'"
-        ));
-        page.eval(&format!("{body}.innerHTML"))
+        page.browser.wait_for("window.keptReport");
+        page.eval("keptReport.text()")
     };
     let native = report();
+    assert!(native.as_str().is_some_and(|page| page.contains("<svg")));
 
     let write = page
         .folder

@@ -115,6 +115,9 @@ fn before_release_the_engine_for_browsers_gives_the_same_results() {
             let is_same = answer["files"][name] == *file;
             assert!(is_same, "{}: {name} differs", request["name"]);
         }
+        for (field, value) in native.as_object().into_iter().flatten() {
+            assert_eq!(answer[field], *value, "{field} of {}", request["request"]);
+        }
         assert!(*answer == native, "{} differs", request["request"]);
     }
 }
