@@ -108,8 +108,22 @@ fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
 
 #[test]
 fn a_preset_lends_its_assumptions_but_not_its_question() {
-    let folder = Folder::empty().file("mine.toml", "extends = \"preset:etcd\"\n");
-    for (scenario, has_question) in [("mine.toml", false), ("preset:etcd", true)] {
+    let own = "# Question: is it mine?\ntitle = 'Mine'\nextends = 'bare.toml'\n";
+    let store = SMALL.lines().filter(|line| !line.starts_with("replica"));
+    let variants = store.collect::<Vec<_>>().join("\n")
+        + "\n[variant.a]\nextends = 'preset:etcd'\n[variant.b]\nextends = 'preset:consul'\n";
+    let folder = Folder::with_small()
+        .file("bare.toml", "extends = 'preset:etcd'\n")
+        .file("own.toml", own)
+        .file("variants.toml", variants);
+
+    for (scenario, has_question) in [
+        ("preset:etcd", true),
+        ("bare.toml", false),
+        ("own.toml", true),
+        ("variants.toml", false),
+        ("small.toml --on etcd", false),
+    ] {
         let command = format!("run {scenario} -q -o out --trials 2");
         folder.edgelag(&command).run().exits(0);
 
@@ -120,6 +134,52 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
             "{scenario}"
         );
         assert!(words(&page).contains("etcd: replication"), "{scenario}");
+    }
+}
+
+#[test]
+fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
+    let folder = Folder::empty();
+    let command = "run preset:consul --on etcd-serializable -q -o out --trials 2";
+    folder.edgelag(command).run().exits(0);
+
+    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let [fact] = &manifest["details"]["assumptions"].as_array().unwrap()[..] else {
+        panic!("{}", manifest["details"]["assumptions"])
+    };
+    assert!(fact["label"].as_str().unwrap().starts_with("etcd "));
+    assert!(fact["text"].as_str().unwrap().contains("replication"));
+}
+
+#[test]
+fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
+    let folder = Folder::empty();
+    let run = folder.edgelag("run -q -o out --trials 2");
+    let run = run.arg(root().join("scenarios/capacity-plan.toml"));
+    run.set("warmup=10s").set("horizon=30s").run();
+    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    assert_eq!(manifest["answer"]["tables"].as_array().unwrap().len(), 2);
+
+    let page = folder.text("out/report.html");
+    let section = between(&page, "id=\"table\"", "</section>")[0];
+    assert_eq!(section.matches("<table").count(), 1);
+    assert!(section.contains("Failed reads") && section.contains("Peak server load"));
+    assert!(!section.contains("class=\"fresh\""));
+}
+
+#[test]
+fn the_page_contains_the_files_of_its_charts() {
+    let folder = small();
+    let page = folder.text("out/report.html");
+    let links = between(&page, "<a download=\"", "\">");
+    assert!(links.len() > 1);
+
+    for link in links {
+        let (file, data) = link
+            .split_once("\" href=\"data:image/svg+xml;base64,")
+            .unwrap();
+        let svg = BASE64_STANDARD.decode(data).unwrap();
+        assert!(svg == folder.bytes(&format!("out/{file}")), "{file}");
     }
 }
 
@@ -202,10 +262,8 @@ fn the_page_allows_no_external_content() {
         panic!("there is one policy")
     };
     assert_eq!(written, policy);
-    let links = page
-        .match_indices("http")
-        .filter(|(at, _)| !page[*at..].starts_with("http-equiv"));
-    assert_eq!(links.count(), 0);
+    // Base64 can spell `http`, but has no colon.
+    assert!(!page.contains("http:") && !page.contains("https:"));
     for loads in ["<script", "@import", "url(", " style=\"", " onclick=\""] {
         assert!(!page.contains(loads), "{loads}");
     }
@@ -261,6 +319,7 @@ fn the_page_stays_below_its_size_limit() {
         .arg(root().join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("horizon=40s").run().exits(0);
     assert!(folder.text("out/run.json").contains("\"locations\": 344"));
+    assert!(words(&folder.text("out/report.html")).contains("In 344 cities"));
     let size = folder.bytes("out/report.html").len();
     assert!(size < 500_000, "{size} bytes");
 }

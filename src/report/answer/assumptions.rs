@@ -1,7 +1,6 @@
-//! The presets behind a run, and what they assume about their systems.
+//! What the presets behind a run assume about their systems.
 
-use edgelag_scenario::text::Document;
-use edgelag_scenario::{Preset, Scenario, compositions, preset_named, presets};
+use edgelag_scenario::Preset;
 use itertools::Itertools;
 
 use super::text::list;
@@ -21,52 +20,13 @@ const TOPICS: [(&str, &str); 7] = [
     ("site", "server speed"),
 ];
 
-/// The question of a scenario called `name`; empty if it is that of a preset that the scenario
-/// extends, which asks about another workload.
-pub(crate) fn own_question<'a>(scenario: &'a Scenario, name: &str) -> &'a str {
-    match source_of_question(scenario) {
-        Some(preset) if preset.name != name => "",
-        _ => &scenario.question,
-    }
-}
-
-fn all_presets() -> impl Iterator<Item = &'static Preset> {
-    presets().iter().chain(compositions())
-}
-
-fn source_of_question(scenario: &Scenario) -> Option<&'static Preset> {
-    // Only few presets have all its words, so that only few are parsed.
-    let question = &scenario.question;
-    let has_its_words = |text: &str| question.split(' ').all(|word| text.contains(word));
-
-    all_presets().find(|preset| {
-        !question.is_empty()
-            && has_its_words(preset.text)
-            && Document::parse(preset.name, preset.text)
-                .is_ok_and(|document| document.question().as_ref() == Some(question))
-    })
-}
-
-/// The preset that all cases are built on. A scenario does not keep the names of its bases, but its
-/// command, its title or its question can show them.
-pub(super) fn common_preset(scenario: &Scenario, command: &str) -> Option<&'static Preset> {
-    let mut words = command.split(' ').tuple_windows();
-    let in_command = words.find_map(|(before, word)| match before {
-        "--on" => preset_named(word),
-        _ => preset_named(word.strip_prefix("preset:")?),
-    });
-    let title = format!("\ntitle = \"{}\"", scenario.title);
-
-    in_command
-        .or_else(|| all_presets().find(|preset| preset.text.contains(&title)))
-        .or_else(|| source_of_question(scenario))
-}
-
 /// The parts of the system in which a preset or its bases assume a value, such as `caching and
 /// server speed`; `None` if there are none.
-pub(super) fn assumed_topics(preset: &Preset) -> Option<String> {
-    let bases = std::iter::successors(Some(preset), |preset| base(preset));
-    let keys: Vec<String> = bases.flat_map(|preset| assumed_keys(preset.text)).collect();
+pub(super) fn assumed_topics(chain: &[&Preset]) -> Option<String> {
+    let keys: Vec<String> = chain
+        .iter()
+        .flat_map(|preset| assumed_keys(preset.text))
+        .collect();
 
     let topics = keys.iter().filter_map(|key| {
         let mut topics = TOPICS.iter();
@@ -75,11 +35,6 @@ pub(super) fn assumed_topics(preset: &Preset) -> Option<String> {
     let topics = topics.sorted().dedup();
     let names: Vec<String> = topics.map(|topic| TOPICS[topic].1.to_owned()).collect();
     (!names.is_empty()).then(|| list(&names))
-}
-
-fn base<'a>(preset: &Preset) -> Option<&'a Preset> {
-    let (_, rest) = preset.text.split_once("\nextends = \"preset:")?;
-    preset_named(rest.split('"').next()?)
 }
 
 /// The dotted keys that have the marker in their line, or in the comment above them.

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use edgelag_core::case::{Better, Case};
-use edgelag_scenario::{Preset, preset_named};
+use edgelag_scenario::Scenario;
 use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use super::assumptions::{assumed_topics, common_preset};
+use super::assumptions::assumed_topics;
 use super::names::{CaseKind, place, replica_locations};
 use super::setting_grid::SettingGrid;
 use super::simulated::{Fact, store};
@@ -49,8 +49,7 @@ pub(crate) struct AllFigures {
 }
 
 impl Details {
-    /// `command` is the one that repeats the run.
-    pub(crate) fn of(run: DecidedRun, command: &str) -> Details {
+    pub(crate) fn of(run: DecidedRun) -> Details {
         let wording = run.wording();
         let usual = tables(&wording, Extent::Usual, usize::MAX);
         let all = tables(&wording, Extent::Everything, MAX_CASES);
@@ -62,7 +61,7 @@ impl Details {
             remarks: remarks(&wording, &usual, "see \"All figures\" below"),
             grid: SettingGrid::of(&wording),
             stores: stores(&wording, &run.cases()),
-            assumptions: assumptions(run, &wording, command),
+            assumptions: assumptions(run.scenario),
             all_figures: AllFigures {
                 symbols: symbols(&all.blocks, &all_remarks),
                 tables: all.blocks,
@@ -126,16 +125,9 @@ fn stores(wording: &Wording, cases: &[&Case]) -> Vec<Fact> {
     merged(shown.map(|&case| (wording.names.plain(case), store(cases[case]).remove(0))))
 }
 
-fn assumptions(run: DecidedRun, wording: &Wording, command: &str) -> Vec<Fact> {
-    let mut presets: Vec<&Preset> = Vec::new();
-    if wording.names.kind() == CaseKind::System {
-        let cases = run.cases().into_iter();
-        presets.extend(cases.filter_map(|case| preset_named(case.label.split(' ').next()?)));
-    }
-    presets.extend(common_preset(run.scenario, command));
-
-    let presets = presets.into_iter().unique_by(|preset| preset.name);
-    merged(presets.filter_map(|preset| Some((preset.title, assumed_topics(preset)?))))
+fn assumptions(scenario: &Scenario) -> Vec<Fact> {
+    let chains = scenario.preset_chains.iter();
+    merged(chains.filter_map(|chain| Some((chain.first()?.title, assumed_topics(chain)?))))
 }
 
 /// One line for each text, with all the names that have it.

@@ -30,7 +30,6 @@ use edgelag_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 
 use crate::text::numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
-pub(crate) use assumptions::own_question;
 use names::Names;
 pub use simulated::Fact;
 pub use statement::{Leaders, Statement};

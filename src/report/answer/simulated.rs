@@ -137,11 +137,14 @@ fn users(wording: &Wording, cases: &[&Case]) -> String {
 
 fn cities(case: &Case) -> String {
     let locations = clients(case).flat_map(|population| &population.at);
-    let names = places(case, locations.copied());
-    if names.len() > MAX_CITIES {
+    let locations: Vec<LocationIx> = locations.copied().unique().collect();
+    let names = places(case, locations.iter().copied());
+
+    // Two cities can share a name, so the names must not be counted.
+    if locations.len() > MAX_CITIES {
         let are_cities = names.iter().all(|name| !name.starts_with('"'));
         let noun = if are_cities { "cities" } else { "places" };
-        format!("in {} {noun}", names.len())
+        format!("in {} {noun}", locations.len())
     } else {
         format!("in {}", list(&names))
     }

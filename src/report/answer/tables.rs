@@ -69,14 +69,7 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
 
     // There is a second block only if what must be shown does not fit.
     let columns = arranged(wording, &columns);
-    let mut blocks = Vec::new();
-    let mut rest = &columns[..];
-    while !rest.is_empty() {
-        let fitting = (2..=rest.len()).take_while(|&count| table(&rest[..count]).fits());
-        let (first, others) = rest.split_at(fitting.last().unwrap_or(1));
-        blocks.push(table(first));
-        rest = others;
-    }
+    let blocks = split(&table(&columns));
 
     let mut constants = None;
     if !constant.is_empty() {
@@ -100,6 +93,28 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
         hidden: shown.all_cases.len() - cases.len(),
         constants,
     }
+}
+
+/// Blocks that fit a terminal. Their bars keep the scales of the whole, as the page joins them.
+fn split(whole: &Table) -> Vec<Table> {
+    let block = |start: usize, end: usize| {
+        let mut block = whole.clone();
+        block.columns = whole.columns[start..end].to_vec();
+        for row in &mut block.rows {
+            row.cells = row.cells[start..end].to_vec();
+        }
+        block
+    };
+
+    let mut blocks = Vec::new();
+    let mut start = 0;
+    while start < whole.columns.len() {
+        let fitting = (start + 2..=whole.columns.len()).take_while(|&end| block(start, end).fits());
+        let end = fitting.last().unwrap_or(start + 1);
+        blocks.push(block(start, end));
+        start = end;
+    }
+    blocks
 }
 
 fn figures(shown: &Shown, extent: Extent) -> Vec<Selection> {

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::Bundle;
+use crate::answer::Extent;
 use crate::answer::details::Details;
 use crate::answer::illustration::Illustrations;
-use crate::answer::{Extent, own_question};
 use edgelag_core::base::Time;
 use edgelag_core::case::{Case, Population, TraceCounts};
 use edgelag_experiment::{CaseRun, Decision, Results, Status};
@@ -28,7 +28,7 @@ impl Bundle<'_> {
         let mut manifest = self.description(&self.scenario.cases);
         manifest["files"] = json!(files);
         manifest["answer"] = json!(self.answer(decision, Extent::Usual));
-        manifest["details"] = json!(Details::of(self.decided(decision), self.command));
+        manifest["details"] = json!(Details::of(self.decided(decision)));
         manifest["illustrations"] = json!(illustrations);
         manifest["chosen"] = labels.collect();
         manifest
@@ -49,7 +49,7 @@ impl Bundle<'_> {
             "edgelag": env!("CARGO_PKG_VERSION"),
             "scenario": self.name,
             "title": scenario.title,
-            "question": own_question(scenario, self.name),
+            "question": scenario.question,
             "command": self.command,
             "partial": self.partial,
             "cases_asked": asked.len(),

@@ -1,9 +1,10 @@
 //! The three folds at the end of the page: all figures, the scenario, and the files.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use super::tables::{Intervals, legend, table};
+use super::tables::{Intervals, joined, legend, table};
 use crate::TABLES;
 use crate::answer::details::AllFigures;
 use crate::charts::Chart;
@@ -23,7 +24,7 @@ pub(super) fn all_figures(all: &AllFigures) -> Markup {
         @if !all.tables.is_empty() || !all.remarks.is_empty() {
             details #all-figures {
                 summary { "All figures, with 95\u{a0}% intervals" }
-                @for block in &all.tables { (table(block, Intervals::BelowValues)) }
+                @for block in &joined(&all.tables) { (table(block, Intervals::BelowValues)) }
                 (legend(&all.remarks, &all.symbols))
             }
         }
@@ -53,7 +54,20 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
     html! {
         details {
             summary { "Data and charts to download" }
-            p .soft { "These files are in the results folder, beside this page." }
+            @if !charts.is_empty() {
+                p .soft { "The charts are part of this page." }
+                dl .files {
+                    @for chart in charts.iter().filter(|chart| is_plain(&chart.name)) {
+                        @let file = format!("{}.svg", chart.name);
+                        dt { a download=(file) href=(data_url(chart)) { (file) } }
+                        dd { (chart.title) }
+                    }
+                }
+            }
+            p .soft {
+                "The tables and other files are beside this page, in the results folder. "
+                "Their links do not work if the page was sent alone."
+            }
             dl .files {
                 @for name in files {
                     @if let Some(about) = description(name, charts) {
@@ -68,17 +82,24 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
     }
 }
 
-/// `None` unless the file is a table or a chart. The list of files and the names of charts may be
-/// forged, and must not lead anywhere else.
+fn data_url(chart: &Chart) -> String {
+    let encoded = BASE64_STANDARD.encode(chart.to_svg());
+    format!("data:image/svg+xml;base64,{encoded}")
+}
+
+/// The names of charts may be forged, and must not lead to another folder or site.
+fn is_plain(name: &str) -> bool {
+    name.bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}
+
+/// `None` unless the file is a table or the PNG of a chart: the list of files may be forged.
 fn description(file: &str, charts: &[&Chart]) -> Option<String> {
     if let Some(table) = TABLES.iter().find(|table| table.name == file) {
         return Some(table.about.replace('`', ""));
     }
 
-    let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"))?;
-    let is_plain = name
-        .bytes()
-        .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-    let chart = charts.iter().find(|chart| is_plain && chart.name == name)?;
+    let name = file.strip_suffix(".png").filter(|name| is_plain(name))?;
+    let chart = charts.iter().find(|chart| chart.name == name)?;
     Some(chart.title.clone())
 }

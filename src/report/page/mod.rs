@@ -153,8 +153,9 @@ impl PageContent {
     fn evidence(&self, answer: &Answer) -> Markup {
         let details = &self.details;
         let Illustrations { charts, sentences } = &self.illustrations;
-        let has_table = !answer.tables.is_empty() || !details.remarks.is_empty();
-        let is_narrow = has_table && answer.tables.iter().all(tables::is_narrow);
+        let blocks = tables::joined(&answer.tables);
+        let has_table = !blocks.is_empty() || !details.remarks.is_empty();
+        let is_narrow = has_table && blocks.iter().all(tables::is_narrow);
 
         // A narrow table stands beside the last chart if that has no neighbour, or else beside what
         // was simulated.
@@ -178,7 +179,7 @@ impl PageContent {
                 @if has_table {
                     section #table .wide[!is_narrow] {
                         (heading(&details.title, &details.subtitle))
-                        @for block in &answer.tables {
+                        @for block in &blocks {
                             (tables::table(block, Intervals::InTooltips))
                         }
                         (tables::legend(&details.remarks, &answer.symbols))
@@ -201,10 +202,13 @@ fn captioned(chart: &Chart) -> Markup {
 
 /// The words of a part, beside its chart.
 fn part(part: &Part) -> Markup {
+    // The title of a read goes on with its details, which would fill four bold lines.
+    let (title, subtitle) = part.title.split_once(": ").unwrap_or((&part.title, ""));
+
     html! {
         div .part .columns[part.chart.is_some()] {
             section {
-                (heading(&part.title, ""))
+                (heading(title, subtitle))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }
                 @if let Some(grid) = &part.table { (tables::plain_table(grid)) }
             }

@@ -16,12 +16,38 @@ use crate::text::grid::Grid;
 /// About as many characters of values fit the width of a phone.
 const PHONE_CHARACTERS: usize = 49;
 
+/// More columns leave no room for bars on a desk.
+const MAX_COLUMNS: usize = 8;
+
 /// Where a table has the intervals of its values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Intervals {
     InTooltips,
     /// They take the place of the bars.
     BelowValues,
+}
+
+/// Joins the blocks into which a table was split for the terminal, as far as a page has room.
+pub(super) fn joined(blocks: &[Table]) -> Vec<Table> {
+    let mut tables: Vec<Table> = Vec::new();
+    for block in blocks {
+        let Some(table) = tables.last_mut().filter(|table| can_join(table, block)) else {
+            tables.push(block.clone());
+            continue;
+        };
+
+        table.columns.extend_from_slice(&block.columns);
+        for (row, continuation) in table.rows.iter_mut().zip(&block.rows) {
+            row.cells.extend_from_slice(&continuation.cells);
+        }
+    }
+    tables
+}
+
+fn can_join(left: &Table, right: &Table) -> bool {
+    let left_names = left.rows.iter().map(|row| &row.name);
+    let right_names = right.rows.iter().map(|row| &row.name);
+    left_names.eq(right_names) && left.columns.len() + right.columns.len() <= MAX_COLUMNS
 }
 
 pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
@@ -118,7 +144,7 @@ fn cell(cell: &TableCell, column: &TableColumn, intervals: Intervals) -> Markup 
     let class = match cell.mark {
         Some(mark) => Some(class_of_mark(mark)),
         None if column.has_intervals => Some("interval"),
-        None if cell.bar == Some(0.0) && tone != Tone::Neutral => Some("zero"),
+        None if cell.bar == Some(0.0) && tone == Tone::Old => Some("fresh"),
         None => None,
     };
     let bar = cell

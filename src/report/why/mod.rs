@@ -32,6 +32,9 @@ pub const TABLE: &str = "why.csv";
 
 /// The title of the part of the page that has the remedies.
 const REMEDIES_TITLE: &str = "Remedies for stale reads";
+/// For the page, which has the same figures from the run.
+const OWN_TRIALS: &str =
+    "This section rests on trials of its own, so its figures can differ a little from a run's.";
 
 /// Some stale reads of one trial, and the remedies for all.
 #[derive(Clone, Copy)]
@@ -172,9 +175,15 @@ impl Why<'_> {
             let mut lines = vec![verdict];
             for line in self.remedy_lines() {
                 let mark = if line.is_recommended { "✓ " } else { "" };
-                lines.push(format!("{mark}{}", line.text));
+                let text = line.text.replace(
+                    &format!("({})", line.options),
+                    &format!("(`{}`)", line.options),
+                );
+                lines.push(format!("{mark}{text}"));
             }
-            lines.extend(self.remedies.and_then(remedies::basis));
+            if let Some(basis) = self.remedies.and_then(remedies::basis) {
+                lines.push(format!("{basis} {OWN_TRIALS}"));
+            }
             lines.extend(self.advice());
             parts.push(Part {
                 title: REMEDIES_TITLE.to_owned(),

@@ -76,6 +76,7 @@ pub(super) fn resolve_variants(
     Ok(Scenario {
         title: title.unwrap_or_default(),
         question: question.flatten().unwrap_or_default(),
+        preset_chains: super::preset_chains(variants.iter().map(|variant| &variant.document)),
         cases,
         axes: Vec::new(),
         variants: variants.iter().map(ParsedVariant::to_variant).collect(),

@@ -36,6 +36,7 @@ use crate::check::size_limits::{check_counts, check_total_size};
 use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::check::warnings::workload::omitted_writes;
 use crate::offered_load::set_mean_busy;
+use crate::presets::{Preset, preset_named};
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
@@ -66,6 +67,9 @@ pub struct Scenario {
     pub title: String,
     /// Its question, in one line, from the comment at the top of the text; may be empty.
     pub question: String,
+    /// The presets that its cases are built on, each once: a preset, followed by those that it
+    /// extends. A preset whose store was replaced by that of another system does not count.
+    pub preset_chains: Vec<Vec<&'static Preset>>,
     /// Its cases: the points of a sweep in order, the variants, or the whole scenario.
     pub cases: Vec<Case>,
     /// The swept keys, the fastest-varying one last; empty without a sweep.
@@ -95,6 +99,19 @@ impl Scenario {
         title.unwrap_or_default().clone_into(&mut self.title);
         self.question = document.question().unwrap_or_default();
     }
+}
+
+fn preset_chains<'d>(
+    documents: impl IntoIterator<Item = &'d Document>,
+) -> Vec<Vec<&'static Preset>> {
+    let chains: IndexSet<&Vec<String>> = documents
+        .into_iter()
+        .flat_map(|document| &document.preset_chains)
+        .collect();
+
+    let presets =
+        |names: &Vec<String>| names.iter().filter_map(|name| preset_named(name)).collect();
+    chains.into_iter().map(presets).collect()
 }
 
 /// One variant of a comparison, as a scenario of its own.
@@ -280,6 +297,7 @@ fn load_sweep(
     Ok(Scenario {
         title,
         question: document.question().unwrap_or_default(),
+        preset_chains: preset_chains([&*document]),
         cases,
         axes: sweep.axes,
         variants: Vec::new(),

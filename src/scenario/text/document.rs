@@ -24,6 +24,8 @@ pub struct Document {
     sources: SourceMap,
     /// Always a table.
     root: Node,
+    /// The presets among the texts, by name. Each list is a preset, followed by its bases.
+    pub(crate) preset_chains: Vec<Vec<String>>,
 }
 
 impl Document {
@@ -47,9 +49,11 @@ impl Document {
             return Err(LoadError::in_text(name, text, error));
         }
 
+        let preset = name.strip_prefix("preset:");
         Ok(Self {
             sources: SourceMap::single(name, text),
             root,
+            preset_chains: Vec::from_iter(preset.map(|name| vec![name.to_owned()])),
         })
     }
 
@@ -108,9 +112,12 @@ impl Document {
     }
 
     /// The question in the comment at the top of the scenario. If there is none, the question is
-    /// inherited from the extended scenario.
+    /// inherited from an extended file, but not from a preset, which asks about another workload.
     pub fn question(&self) -> Option<String> {
-        self.sources.texts().find_map(question)
+        let mut texts = self.sources.named_texts();
+        let (_, own) = texts.next()?;
+        let mut files = texts.filter(|(name, _)| !name.starts_with("preset:"));
+        question(own).or_else(|| files.find_map(|(_, text)| question(text)))
     }
 
     /// Layers `over` on `base`: tables are merged key by key, everything else is replaced. Places
@@ -119,6 +126,7 @@ impl Document {
         let mut merged = Document {
             sources: over.sources,
             root: base.root,
+            preset_chains: [over.preset_chains, base.preset_chains].concat(),
         };
         let offset = merged.sources.append(base.sources);
         merged.root.shift(offset);

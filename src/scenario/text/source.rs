@@ -90,6 +90,12 @@ impl SourceMap {
         self.sources.iter().map(|source| &*source.text)
     }
 
+    /// The name and the content of each text, the top layer first.
+    pub(super) fn named_texts(&self) -> impl Iterator<Item = (&str, &str)> {
+        let sources = self.sources.iter();
+        sources.map(|source| (&*source.name, &*source.text))
+    }
+
     /// The offset at which the next text starts. One offset stays unused after each text, so that a
     /// place at the end of a text cannot be mistaken for the start of the next text.
     fn next_start(&self) -> usize {

@@ -75,8 +75,19 @@ fn run(folder: &Folder, scenario: &Path, options: &str) {
     );
 }
 
-/// Checks every third published scenario, so that three tests share the time.
-fn check_published(first: usize) {
+/// Shortens the runs that take several seconds. Those with faults or peaks need their whole length.
+fn shortening(name: &str) -> &'static str {
+    match name {
+        "capacity-plan" | "global-kv" => "--set warmup=10s --set horizon=30s",
+        "capacity-plan-cheapest" | "policies-side-by-side" => "--set warmup=30s --set horizon=2min",
+        "edge-cache-ttl" | "pbs" => "--set horizon=20min",
+        _ => "",
+    }
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_published_pages_are_readable() {
     let browser = Browser::start();
     let scenarios = root().join("scenarios");
     let entries = std::fs::read_dir(&scenarios).expect("the folder exists");
@@ -87,30 +98,13 @@ fn check_published(first: usize) {
     names.sort();
 
     let mut all = Vec::new();
-    for name in names.iter().skip(first).step_by(3) {
+    for file in &names {
+        let name = file.trim_end_matches(".toml");
         let folder = Folder::empty();
-        run(&folder, &scenarios.join(name), "");
-        all.extend(faults(&browser, &folder, name.trim_end_matches(".toml")));
+        run(&folder, &scenarios.join(file), shortening(name));
+        all.extend(faults(&browser, &folder, name));
     }
     assert!(all.is_empty(), "{}", all.join("\n"));
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn the_first_third_of_the_published_pages_is_readable() {
-    check_published(0);
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn the_second_third_of_the_published_pages_is_readable() {
-    check_published(1);
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn the_last_third_of_the_published_pages_is_readable() {
-    check_published(2);
 }
 
 #[test]
