@@ -212,6 +212,7 @@ fn trade_off(data: &mut Data) -> Value {
             "y": data.value(),
             "tone": data.tone(),
             "stands_out": data.flag(),
+            "is_rejected": data.flag(),
         })
     };
     json!({ "x": dimension(data), "y": dimension(data), "cases": data.list(dot) })

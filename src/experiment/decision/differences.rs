@@ -279,12 +279,15 @@ pub fn is_clearly_worse(figure: Figure, a: &FigureValue, b: &FigureValue) -> boo
 }
 
 /// Those of the cases that no other beats in one of two figures without being behind in the other.
-/// The time grows with the square of their number.
+/// This describes their values as a chart shows them, whatever their intervals are. The time grows
+/// with the square of their number.
 pub fn unbeaten(profiles: &[Profile], cases: &[usize], figures: [&Selection; 2]) -> Vec<usize> {
     let rankings = figures.map(|selection| Ranking::by(selection.clone()));
     let leads = |a: usize, b: usize| {
+        let a = &profiles[a];
+        let b = &profiles[b];
         let mut rankings = rankings.iter();
-        rankings.any(|ranking| ranking.is_ahead(&profiles[a], &profiles[b]))
+        rankings.any(|ranking| ranking.compare(a, b).is_lt() && !ranking.are_level(a, b))
     };
 
     let mut unbeaten = cases.to_vec();

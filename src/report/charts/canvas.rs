@@ -77,7 +77,7 @@ impl<B: DrawingBackend> Canvas<B> {
     pub(super) fn panel<'a>(&mut self, frame: Frame, x: &Axis, y: &Axis) -> Drawn<B, Panel<'a, B>> {
         let mut x = x.clone();
         x.thin_out(frame.left..frame.right, 0..WIDTH);
-        let base = [(x.low(), y.low()), (x.high(), y.low())];
+        let base = [(x.low(), 0.0), (x.high(), 0.0)];
         if x.label_width() > 0 {
             let below = Frame::between((0, frame.bottom), (WIDTH, frame.bottom + TICK_ROW));
             self.layout.add_mark(below);
@@ -107,7 +107,7 @@ impl<B: DrawingBackend> Canvas<B> {
             .label_style(Font::regular(SOFT).style(HPos::Left))
             .y_label_offset(PX)
             .draw()?;
-        panel.draw_series(LineSeries::new(base, stroke(SOFT, 1.0)))?;
+        self.curve(&mut panel, &base, stroke(SOFT, 1.0))?;
         Ok(panel)
     }
 
@@ -186,17 +186,6 @@ impl<B: DrawingBackend> Canvas<B> {
         let corners = [(x.start, limit.at), (x.end, beyond)];
         panel.draw_series([Rectangle::new(corners, missed())])?;
         self.dashes(panel, [(x.start, limit.at), (x.end, limit.at)])
-    }
-
-    /// The same on the horizontal axis.
-    pub(super) fn vertical_limit(&mut self, panel: &mut Panel<B>, limit: &Limit) -> Drawn<B> {
-        let x = panel.x_range();
-        let y = panel.y_range();
-        let beyond = if limit.is_minimum { x.start } else { x.end };
-
-        let corners = [(limit.at, y.start), (beyond, y.end)];
-        panel.draw_series([Rectangle::new(corners, missed())])?;
-        self.dashes(panel, [(limit.at, y.start), (limit.at, y.end)])
     }
 
     /// Writes a label beside the line between two points, as near to the first as there is room.

@@ -11,6 +11,9 @@ pub(super) type Point = (i32, i32);
 /// The least distance between two texts in one line.
 const TEXT_GAP: i32 = 2 * PX;
 
+/// The squares at the start of a line from a mark, in which it may touch another such line.
+const LEADER_START: usize = 3;
+
 /// A rectangle in the picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Frame {
@@ -35,6 +38,10 @@ pub(super) struct Layout {
     bounds: Frame,
     texts: Vec<Frame>,
     marks: Vec<Frame>,
+    /// The marks that have only their labels to tell them apart.
+    dots: Vec<Point>,
+    /// The lines from marks to their labels, without their starts, which close marks share.
+    leaders: Vec<Frame>,
 }
 
 impl Frame {
@@ -102,7 +109,7 @@ impl Spot {
         Spot::new(-10, 0),
         Spot::new(-14, -12),
         Spot::new(14, -12),
-        Spot::new(-19, -10),
+        Spot::new(-19, -11),
         Spot::new(0, -32),
         Spot::new(6, -32),
     ];
@@ -151,6 +158,8 @@ impl Layout {
             bounds,
             texts: Vec::new(),
             marks: Vec::new(),
+            dots: Vec::new(),
+            leaders: Vec::new(),
         }
     }
 
@@ -165,6 +174,13 @@ impl Layout {
     /// Keeps later labels out of a frame.
     pub(super) fn add_mark(&mut self, frame: Frame) {
         self.marks.push(frame);
+    }
+
+    /// Keeps later labels off a dot, and those of other dots so far away that they cannot pass for
+    /// its own.
+    pub(super) fn add_dot(&mut self, centre: Point, radius: i32) {
+        self.add_mark(Frame::around(centre, radius));
+        self.dots.push(centre);
     }
 
     /// Keeps later labels off a line through these points.
@@ -183,8 +199,23 @@ impl Layout {
         self.add_text(spot.frame(mark, width));
         if let Some(end) = spot.leader_end(mark) {
             self.add_line(&[mark, end]);
+            self.leaders
+                .extend(frames_along(mark, end).skip(LEADER_START));
         }
         Some(spot)
+    }
+
+    /// Whether a label above or below its mark is as near to another dot.
+    fn could_name_another(&self, mark: Point, spot: Spot, frame: Frame) -> bool {
+        let reach = (spot.down.abs() * PX - LINE / 2 + 4 * PX).max(0);
+        let near = Frame {
+            top: frame.top - reach,
+            bottom: frame.bottom + reach,
+            ..frame
+        };
+
+        let mut others = self.dots.iter().filter(|&&dot| dot != mark);
+        others.any(|&dot| near.overlaps(Frame::around(dot, PX)))
     }
 
     fn is_free(&self, mark: Point, spot: Spot, width: i32) -> bool {
@@ -195,10 +226,13 @@ impl Layout {
         }
 
         let Some(end) = spot.leader_end(mark) else {
-            return true;
+            return !self.could_name_another(mark, spot, frame);
         };
-        let crosses_text = |part| self.texts.iter().any(|text| text.overlaps(part));
-        !frames_along(mark, end).any(crosses_text)
+        let crosses = |others: &[Frame], part| others.iter().any(|other| other.overlaps(part));
+        let mut parts = frames_along(mark, end).enumerate();
+        !parts.any(|(step, part)| {
+            crosses(&self.texts, part) || (step >= LEADER_START && crosses(&self.leaders, part))
+        })
     }
 }
 

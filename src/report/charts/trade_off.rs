@@ -15,11 +15,11 @@ const MAX_DOTS: usize = 100;
 /// Further dots have their names only in tooltips.
 const MAX_NAMES: usize = 30;
 /// How often the names that found no place are tried again, before all others.
-const MAX_ROUNDS: usize = 30;
+const MAX_ROUNDS: usize = 40;
 const TOP: i32 = 40 * PX;
 
 /// The places beside a dot, the best first.
-const BESIDE: [Spot; 8] = [
+const BESIDE: [Spot; 15] = [
     Spot::new(9, 0),
     Spot::new(9, -5),
     Spot::new(9, 5),
@@ -28,6 +28,13 @@ const BESIDE: [Spot; 8] = [
     Spot::new(0, 16),
     Spot::new(-9, -5),
     Spot::new(-9, 5),
+    Spot::new(2, -16),
+    Spot::new(-2, -16),
+    Spot::new(2, 18),
+    Spot::new(-2, 18),
+    Spot::new(0, 23),
+    Spot::new(2, 23),
+    Spot::new(-2, 23),
 ];
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -56,12 +63,16 @@ pub(crate) struct NamedDot {
     pub(crate) tone: Tone,
     /// Whether its name is bold.
     pub(crate) stands_out: bool,
+    /// Whether it misses a goal, so that its name is grey.
+    pub(crate) is_rejected: bool,
 }
 
 /// The name of a dot, which still needs a place.
 struct Name {
     dot: Point,
     label: Label,
+    /// Whether another dot touches it, so that only a line can show which is meant.
+    is_crowded: bool,
 }
 
 impl Draw for TradeOff {
@@ -75,7 +86,7 @@ impl Draw for TradeOff {
             .x
             .axis(cases.iter().map(|case| &case.x))
             .with_lead(0.03);
-        let y = self.y.axis(cases.iter().map(|case| &case.y));
+        let y = self.vertical_axis(cases);
         let frame = Canvas::<B>::frame_for(TOP..self.bottom(), &x, &y);
         let mut panel = canvas.panel(frame, &x, &y)?;
 
@@ -91,11 +102,12 @@ impl Draw for TradeOff {
                 case.y.number.unwrap_or(y.high()),
             );
             let dot = canvas.locate(&panel, values);
-            canvas.layout.add_mark(Frame::around(dot, 6 * PX));
+            canvas.layout.add_dot(dot, 6 * PX);
             canvas.tooltip(Frame::around(dot, 8 * PX), self.tooltip(case));
             names.push(case.name_at(dot));
         }
 
+        mark_crowded(&mut names);
         draw_names(canvas, &names)?;
         self.label_limits(canvas, &panel, frame)?;
 
@@ -115,7 +127,20 @@ impl Draw for TradeOff {
 impl TradeOff {
     /// More names need more room.
     fn bottom(&self) -> i32 {
-        TOP + rows(self.cases.len().clamp(10, 18), 27 * PX)
+        TOP + rows(self.cases.len().clamp(10, 18), 28 * PX)
+    }
+
+    /// If several dots lie near zero, there is room for names below them, too.
+    fn vertical_axis(&self, cases: &[NamedDot]) -> Axis {
+        let axis = self.y.axis(cases.iter().map(|case| &case.y));
+        let numbers = cases.iter().filter_map(|case| case.y.number);
+        let near_zero = numbers.filter(|&number| number < axis.high() / 20.0);
+
+        if near_zero.count() > 2 {
+            axis.with_lead(0.07)
+        } else {
+            axis
+        }
     }
 
     fn tooltip(&self, case: &NamedDot) -> String {
@@ -129,16 +154,19 @@ impl TradeOff {
         )
     }
 
+    /// Without a tint: the names of dots within a limit often stand beyond it.
     fn draw_limits<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
         panel: &mut Panel<B>,
     ) -> Drawn<B> {
+        let x = panel.x_range();
+        let y = panel.y_range();
         if let Some(limit) = &self.x.limit {
-            canvas.vertical_limit(panel, limit)?;
+            canvas.dashes(panel, [(limit.at, y.start), (limit.at, y.end)])?;
         }
         if let Some(limit) = &self.y.limit {
-            canvas.horizontal_limit(panel, limit)?;
+            canvas.dashes(panel, [(x.start, limit.at), (x.end, limit.at)])?;
         }
         Ok(())
     }
@@ -149,7 +177,7 @@ impl TradeOff {
         panel: &Panel<B>,
         frame: Frame,
     ) -> Drawn<B> {
-        let font = Font::regular(Tone::Failed.ink());
+        let font = Font::regular(INK);
         if let Some(limit) = &self.x.limit {
             let (x, _) = canvas.locate(panel, (limit.at, 0.0));
             let label = font.fit(&limit.label, WIDTH / 2);
@@ -168,7 +196,12 @@ impl Dimension {
     fn axis<'a>(&self, values: impl Iterator<Item = &'a Value>) -> Axis {
         let mut numbers: Vec<f64> = values.filter_map(|value| value.number).collect();
         numbers.extend(self.limit.as_ref().map(|limit| limit.at));
-        Axis::for_values(self.quantity, &numbers, 6)
+
+        let axis = Axis::for_values(self.quantity, &numbers, 6);
+        if axis.is_logarithmic() {
+            return axis;
+        }
+        axis.ending_at(1.08 * numbers.iter().copied().fold(0.0, f64::max))
     }
 
     fn title(&self, axis: &Axis) -> String {
@@ -184,13 +217,37 @@ impl NamedDot {
     fn name_at(&self, dot: Point) -> Name {
         let font = if self.stands_out {
             Font::bold(INK)
+        } else if self.is_rejected {
+            Font::regular(SOFT)
         } else {
             Font::regular(INK)
         };
         Name {
             dot,
             label: font.fit(&self.name, WIDTH / 2),
+            is_crowded: false,
         }
+    }
+}
+
+impl Name {
+    /// Those of the [`spots`] that suit it.
+    fn among<'a>(&self, spots: &'a [Spot]) -> &'a [Spot] {
+        if self.is_crowded {
+            &spots[BESIDE.len()..]
+        } else {
+            spots
+        }
+    }
+}
+
+fn mark_crowded(names: &mut [Name]) {
+    let dots: Vec<Frame> = names
+        .iter()
+        .map(|name| Frame::around(name.dot, 5 * PX))
+        .collect();
+    for (name, dot) in names.iter_mut().zip(&dots) {
+        name.is_crowded = dots.iter().filter(|other| other.overlaps(*dot)).count() > 1;
     }
 }
 
@@ -202,7 +259,7 @@ fn draw_names<B: DrawingBackend>(canvas: &mut Canvas<B>, names: &[Name]) -> Draw
 
     let mut unnamed = names.len();
     for name in best_order(&canvas.layout, at_most(MAX_NAMES, names), &spots) {
-        if canvas.label(name.dot, &spots, &name.label)? {
+        if canvas.label(name.dot, name.among(&spots), &name.label)? {
             unnamed -= 1;
         }
     }
@@ -240,7 +297,7 @@ fn best_order<'a>(layout: &Layout, names: &'a [Name], spots: &[Spot]) -> Vec<&'a
         let mut trial = layout.clone();
         let mut costs = Vec::new();
         for name in &order {
-            let spot = trial.reserve(name.dot, spots, name.label.width());
+            let spot = trial.reserve(name.dot, name.among(spots), name.label.width());
             costs.push(spot.map_or(LEFT_OUT, Spot::distance));
         }
 

@@ -1,7 +1,7 @@
 //! Many systems or variants by two figures.
 
 use edgelag_core::case::{Figure, Selection};
-use edgelag_experiment::unbeaten;
+use edgelag_experiment::{Status, unbeaten};
 use itertools::Itertools;
 
 use super::source::Source;
@@ -143,6 +143,7 @@ fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) ->
         y: source.value(y, profile.value(y)?),
         tone,
         stands_out: bold.contains(&case),
+        is_rejected: profile.assessment.status() == Status::Misses,
     })
 }
 
@@ -150,6 +151,9 @@ fn subtitle(source: &Source, dots: &[NamedDot], bold_means: &str) -> String {
     let mut hints = Vec::new();
     if dots.iter().any(|dot| dot.stands_out) {
         hints.push(format!("Bold: {bold_means}."));
+    }
+    if dots.iter().any(|dot| dot.is_rejected) {
+        hints.push("Grey names miss a goal.".to_owned());
     }
     if dots.iter().any(|dot| dot.tone == Tone::New) {
         hints.push("Blue: no read was stale.".to_owned());
