@@ -130,7 +130,7 @@ impl Data {
     /// Without a number, it is infinite.
     fn value(&mut self) -> Value {
         let number = self.maybe(|data| data.number().into());
-        json!({ "number": number, "text": self.text(), "interval": self.text() })
+        json!({ "number": number, "is_at_least": self.flag(), "text": self.text(), "interval": self.text() })
     }
 
     fn pair(&mut self) -> Value {

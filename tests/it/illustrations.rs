@@ -93,7 +93,7 @@ fn a_chart_whose_values_do_not_differ_is_a_sentence() {
     assert_eq!(names(&all), ["latency"]);
     assert_eq!(
         items(&all["sentences"]),
-        ["Once a write has committed, no read returns the old value."]
+        ["In these trials, no old value was seen after a commit."]
     );
 }
 
@@ -161,5 +161,45 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
             65.0..115.0 => assert_eq!(point[1], 1.0, "{point}"),
             _ => {}
         }
+    }
+}
+
+/// By hand: one copy is never stale, and reads are the faster the nearer it is. So the variant with the
+/// store in the users' own city is the best in both.
+#[test]
+fn a_trade_off_claims_no_conflict_if_there_is_none() {
+    let (scenario, _) = include_str!("illustrations/cache-looks-slow.toml")
+        .split_once("[variant")
+        .unwrap();
+    let variants = "[variant.near]\n'namespace.kv.replicas' = ['SYD']\n\
+                    [variant.twin]\n'namespace.kv.replicas' = ['SYD']\n\
+                    [variant.far]\n\
+                    [variant.cached]\n'namespace.kv.cache.edge.ttl' = '10s'\n\
+                    [variant.longer]\n'namespace.kv.cache.edge.ttl' = '15s'\n";
+    let all = illustrations(&run(&format!("{scenario}{variants}"), ""));
+
+    assert_eq!(
+        all["charts"][0]["title"],
+        "Best in both stale reads and read p99: \"near\" and \"twin\""
+    );
+}
+
+/// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of it.
+#[test]
+fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {
+    let options =
+        "--vary ttl=0s,1s,10s,1h --require stale_for<2h --require stale_for<5s --trials 2";
+    let folder = run(include_str!("illustrations/straight-line.toml"), options);
+
+    let words = pictures::words(&folder.text("out/setting-1.svg"));
+    for expected in [
+        "0 s",
+        "1 s",
+        "10 s",
+        "1 h",
+        "TTL, logarithmic",
+        "goal < 5 s",
+    ] {
+        assert!(words.contains(expected), "{expected}: {words}");
     }
 }

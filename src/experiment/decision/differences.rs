@@ -14,6 +14,9 @@ const MAX_TRENDS: usize = 3;
 /// Old values that last fewer seconds are no drawback.
 const NOTICEABLE_STALENESS: f64 = 1.0;
 
+/// If no case has a greater share of stale reads, the line is left to a figure that matters more.
+const RARELY_STALE: f64 = 0.001;
+
 /// Figures on one subject. Only the first one that differs is worth a line.
 type Subject = &'static [Figure];
 
@@ -261,12 +264,23 @@ fn subjects(incidents: Incidents) -> Vec<Subject> {
     };
     if !incidents.has_faults() && incidents != Incidents::None {
         subjects.push(&[Figure::Origin]);
+        subjects.push(&[Figure::READ_P99, Figure::READ_P50]);
     }
     subjects
 }
 
 fn differing(profiles: &[Profile], among: &[usize], subjects: &[Subject]) -> Vec<Figure> {
-    let differs = |&figure: &Figure| !Ranking::by(figure).behind(profiles, among).is_empty();
+    let differs = |&figure: &Figure| {
+        let behind = Ranking::by(figure).behind(profiles, among);
+        let least = if figure == Figure::Stale {
+            RARELY_STALE
+        } else {
+            f64::NEG_INFINITY
+        };
+        behind
+            .iter()
+            .any(|&case| profiles[case].number(figure) > least)
+    };
     subjects
         .iter()
         .filter_map(|subject| subject.iter().copied().find(differs))

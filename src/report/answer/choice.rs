@@ -133,8 +133,8 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
         && goal.selection.cities == Cities::Each
         && cases.len() < decision.profiles.len()
     {
-        let others = wording.names.noun();
-        lines.push(format!("Every other {others} is worse for some city."));
+        let noun = wording.names.noun();
+        lines.push(format!("No other {noun} is better for its worst city."));
     }
     lines
 }

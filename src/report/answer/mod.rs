@@ -120,8 +120,12 @@ impl Answer {
 
         let mut verdict = Vec::from_iter(run.partial_notice().map(Statement::Sentence));
         verdict.extend(verdict_in_words(&wording, &cases));
-        let caveats = decision.caveats.iter();
-        let warnings = caveats.map(|caveat| warnings::warning(&wording, caveat));
+
+        // What limits the verdict itself comes before what is wrong with single cases.
+        let mut warnings = simulated::unequal_terms(&wording, &cases);
+        for caveat in &decision.caveats {
+            warnings.push(warnings::warning(&wording, caveat));
+        }
 
         let mut tables = tables::tables(&wording, extent, usize::MAX);
         tables
@@ -137,9 +141,7 @@ impl Answer {
 
         Answer {
             verdict,
-            warnings: warnings
-                .chain(simulated::unequal_terms(&wording, &cases))
-                .collect(),
+            warnings,
             symbols: symbols(&tables.blocks, &remarks),
             tables: tables.blocks,
             remarks,

@@ -108,7 +108,9 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
     let during_all = format!("during {}, ", wording.incidents());
 
     let text = match finding {
-        Finding::Trouble(figures) => wording.trouble(&[profile], figures),
+        Finding::Trouble(figures) => {
+            wording.trouble(&[profile], figures) + &time_unanswered(wording, profile, figures)
+        }
         Finding::NoLostWrites => "no acknowledged write is lost.".to_owned(),
         Finding::LossNotKnown => LOSS_NOT_KNOWN.to_owned(),
         Finding::NoFailures => format!("{during_all}no operation fails."),
@@ -136,6 +138,20 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
         Finding::Above(figure) => format!("{}.", wording.clause(&[profile], &(*figure).into())),
     };
     format!("{lead}{text}")
+}
+
+/// A share of failures during a long fault can be a short time in which nothing works at all.
+fn time_unanswered(wording: &Wording, profile: &Profile, figures: &[Figure]) -> String {
+    const NOTABLE_SECONDS: f64 = 1.0;
+
+    let is_failure = |figure: &Figure| matches!(figure, Figure::FailedReads | Figure::FailedWrites);
+    let is_notable = profile.number(Figure::UnansweredFor) >= NOTABLE_SECONDS;
+    if !profile.incidents.has_faults() || !figures.iter().any(is_failure) || !is_notable {
+        return String::new();
+    }
+
+    let time = wording.reading(profile, &Figure::UnansweredFor.into());
+    format!(" Longest time without an answer: {time}.")
 }
 
 fn staleness(wording: &Wording, profile: &Profile, figures: &[Figure], lead: &str) -> String {

@@ -80,10 +80,11 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     facts
 }
 
-/// The faults and peaks of these cases, with their times.
-pub(super) fn incidents_in_words(cases: &[&Case]) -> String {
+/// The faults and peaks of these cases with their times; `None` if they differ between the cases.
+pub(super) fn incidents_in_words(cases: &[&Case]) -> Option<String> {
     let both = |case: &Case| [faults(case), peaks(case)].concat();
-    in_all_cases(cases, both)
+    let are_equal = cases.iter().map(|case| both(case)).all_equal();
+    are_equal.then(|| in_all_cases(cases, both))
 }
 
 /// The intervals cover only chance, so the reader has to learn the error of the network model.
@@ -396,12 +397,18 @@ fn when(case: &Case, timing: &Timing) -> String {
         return "at random times".to_owned();
     };
     let period = |Range { start, end }: &Range<Time>| {
-        let end = if *end >= case.horizon {
-            "the end".to_owned()
+        let from = exact_time(start.as_secs_f64());
+        let to = exact_time(end.as_secs_f64());
+        if *end >= case.horizon {
+            format!("from {from} to the end")
+        } else if from == to {
+            format!(
+                "for {} at {from}",
+                exact_time(end.since(*start).as_secs_f64())
+            )
         } else {
-            exact_time(end.as_secs_f64())
-        };
-        format!("from {} to {end}", exact_time(start.as_secs_f64()))
+            format!("from {from} to {to}")
+        }
     };
 
     match &periods[..] {
@@ -460,7 +467,14 @@ fn unequal_regions(wording: &Wording, cases: &[&Case]) -> Option<String> {
     if !ranks_latency || wording.names.kind() != CaseKind::System || !regions_differ(cases) {
         return None;
     }
-    Some("the systems are in different regions, which affects latency.".to_owned())
+
+    let counts = cases.iter().map(|case| replica_locations(case).count());
+    let (fewest, most) = counts.minmax().into_option()?;
+    Some(if fewest == most {
+        "the systems are in different regions, which affects latency.".to_owned()
+    } else {
+        format!("the systems run in {fewest} to {most} different places, which affects latency.")
+    })
 }
 
 /// Only if the cheapest cases lack a part of the bill that others have.

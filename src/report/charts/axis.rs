@@ -249,7 +249,10 @@ impl TickUnit {
 
         // Three times 0.1 is not 0.3.
         let round: f64 = format!("{count:.6e}").parse().unwrap_or(count);
-        let label = format!("{}{}", with_separators(round), self.suffix);
+        let label = match self.suffix.as_str() {
+            " days" if round == 1.0 => "1 day".to_owned(),
+            suffix => format!("{}{suffix}", with_separators(round)),
+        };
         Tick::new(round * self.size, &label)
     }
 }

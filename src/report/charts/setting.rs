@@ -2,13 +2,14 @@
 
 use edgelag_core::base::math::log10;
 use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
 use super::axis::{Axis, TWO_DECADES, Tick};
 use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
 use super::layout::{Frame, Point, Spot};
-use super::style::{INK, PX, Tone, WIDTH, stroke};
-use super::typography::Font;
+use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
+use super::typography::{Font, LINE};
 use super::values::{Limit, Quantity, Sample, Value};
 
 const MAX_POINTS: usize = 1_000;
@@ -72,6 +73,10 @@ impl Draw for Setting {
         };
         canvas.x_title(frame, &format!("{}{scale}", self.name))?;
 
+        if y.is_logarithmic() {
+            let remark = Font::regular(SOFT).fit("logarithmic", WIDTH);
+            canvas.write((0, LINE / 2), HPos::Left, &remark)?;
+        }
         if let Some(limit) = &self.limit {
             canvas.horizontal_limit(&mut panel, limit)?;
         }
@@ -104,13 +109,17 @@ impl Setting {
     }
 
     fn is_logarithmic(&self) -> bool {
-        let [first, _, .., last] = self.shown() else {
+        let positive: Vec<f64> = self.settings().filter(|&at| at > 0.0).collect();
+        let [first, _, .., last] = positive[..] else {
             return false;
         };
 
         // Evenly spaced values suit a linear axis, however small the first one is.
-        let middle = &self.shown()[self.shown().len() / 2];
-        first.at > 0.0 && last.at > TWO_DECADES * first.at && middle.at < last.at / 4.0
+        last > TWO_DECADES * first && positive[positive.len() / 2] < last / 4.0
+    }
+
+    fn settings(&self) -> impl Iterator<Item = f64> {
+        self.shown().iter().map(|point| point.at)
     }
 
     fn figure_axis(&self) -> Axis {
@@ -137,26 +146,36 @@ impl Setting {
 
     fn dots(&self, y: &Axis) -> Vec<Dot<'_>> {
         let is_logarithmic = self.is_logarithmic();
+
+        // Zero has no logarithm, so it stands one decade before the least value that has one.
+        let least = self
+            .settings()
+            .filter(|&at| at > 0.0)
+            .fold(f64::MAX, f64::min);
+        let place = |at: f64| {
+            if is_logarithmic {
+                log10(at.max(least / 10.0))
+            } else {
+                at
+            }
+        };
+
         let dots = self.shown().iter().map(|point| Dot {
             point,
-            x: if is_logarithmic {
-                log10(point.at)
-            } else {
-                point.at
-            },
+            x: place(point.at),
             y: point.value.number.filter(|&number| number <= y.high()),
         });
         dots.collect()
     }
 
-    /// The line skips values above the panel: drawn to its edge, it would have a false slope.
+    /// The line skips values that are higher than their dots, because it would have a false slope.
     fn draw_line<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
         panel: &mut Panel<B>,
         dots: &[Dot],
     ) -> Drawn<B> {
-        for stretch in dots.split(|dot| dot.y.is_none()) {
+        for stretch in dots.split(Dot::is_higher) {
             let samples: Vec<Sample> = stretch.iter().filter_map(Dot::sample).collect();
             let points: Vec<(f64, f64)> = samples.iter().map(|at| (at.x, at.y)).collect();
             if points.len() > 1 {
@@ -180,7 +199,7 @@ impl Setting {
             self.tone
         };
 
-        if dot.y.is_none() {
+        if dot.is_higher() {
             let (x, y) = at;
             let arrow = [
                 (x, y - 6 * PX),
@@ -207,6 +226,11 @@ impl Setting {
 }
 
 impl Dot<'_> {
+    /// Whether the value lies above the panel, or is only a lower bound.
+    fn is_higher(&self) -> bool {
+        self.y.is_none() || self.point.value.is_at_least
+    }
+
     fn sample(&self) -> Option<Sample> {
         let y = self.y?;
         let (low, high) = self.point.interval.unwrap_or((y, y));

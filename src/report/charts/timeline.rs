@@ -14,7 +14,9 @@ use super::values::{Quantity, Value};
 const MAX_CASES: usize = 8;
 const MAX_LINES: usize = 3;
 const MAX_POINTS: usize = 1_000;
-const MAX_INCIDENTS: usize = 100;
+const MAX_INCIDENTS: usize = 500;
+/// Shorter incidents are drawn as this share of the time, so that they remain visible.
+const LEAST_INCIDENT: f64 = 0.006;
 
 const TEXT_ROW: i32 = 21 * PX;
 /// The length of the piece of a line before its name.
@@ -196,7 +198,10 @@ impl Course {
 
     fn draw_lines<B: DrawingBackend>(&self, panel: &mut Panel<B>) -> Drawn<B> {
         let top = panel.y_range().end;
+        let times = panel.x_range();
+        let least_length = (times.end - times.start) * LEAST_INCIDENT;
         for &(from, to) in at_most(MAX_INCIDENTS, &self.incidents) {
+            let to = to.max(from + least_length);
             let shade = Tone::Neutral.colour().mix(0.15).filled();
             panel.draw_series([Rectangle::new([(from, 0.0), (to, top)], shade)])?;
         }

@@ -19,6 +19,9 @@ pub(crate) enum Quantity {
 pub(crate) struct Value {
     /// `None` if it is infinite.
     pub(crate) number: Option<f64>,
+    /// Whether the true value may be any greater.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_at_least: bool,
     /// Such as `4.8 ms`.
     pub(crate) text: String,
     /// Such as `4.7 to 4.8 ms`; empty if the interval is unknown or within rounding.

@@ -6,12 +6,14 @@ use serde::{Deserialize, Serialize};
 use super::axis::{Axis, TWO_DECADES};
 use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
 use super::layout::{Frame, Spot};
-use super::style::{INK, PX, Tone, WIDTH, stroke};
+use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
 use super::typography::Font;
 use super::values::{Quantity, Sample, Value};
 use crate::text::numbers::{exact_time, percent, range};
 
 const MAX_SAMPLES: usize = 1_000;
+/// An area that is nowhere higher than this needs no name.
+const VISIBLE_SHARE: f64 = 0.03;
 /// Above the panel, there is a row for the name of an area that is too small for it.
 const TOP: i32 = 24 * PX;
 const BOTTOM: i32 = 250 * PX;
@@ -50,9 +52,12 @@ impl Draw for Visibility {
         canvas.curve(&mut panel, &points, stroke(Tone::New.colour(), 2.5))?;
 
         self.draw_longest(canvas, &mut panel)?;
+        draw_unobserved(canvas, &mut panel, &curve)?;
         draw_start(canvas, &panel, &curve)?;
         name_area(canvas, &panel, &curve, frame, Tone::Old)?;
-        name_area(canvas, &panel, &curve, frame, Tone::New)?;
+        if curve.iter().any(|sample| sample.y > VISIBLE_SHARE) {
+            name_area(canvas, &panel, &curve, frame, Tone::New)?;
+        }
         add_tooltips(canvas, &panel, &curve, frame);
         Ok(())
     }
@@ -115,6 +120,34 @@ impl Visibility {
         canvas.label(canvas.locate(panel, (time, 0.0)), &spots, &label)?;
         Ok(())
     }
+}
+
+/// Greys the time after a curve that ends before all cities have the new value.
+fn draw_unobserved<B: DrawingBackend>(
+    canvas: &mut Canvas<B>,
+    panel: &mut Panel<B>,
+    curve: &[Sample],
+) -> Drawn<B> {
+    /// Above this share, the rest is too little to see.
+    const NEARLY_ALL: f64 = 0.99;
+
+    let Some(last) = curve.last().filter(|last| last.y < NEARLY_ALL) else {
+        return Ok(());
+    };
+    let end = panel.x_range().end;
+    panel.draw_series([Rectangle::new(
+        [(last.x, 0.0), (end, 1.0)],
+        Tone::Neutral.tint(),
+    )])?;
+
+    let (left, y) = canvas.locate(panel, (last.x, 0.7));
+    let (right, _) = canvas.locate(panel, (end, 0.7));
+    let label = Font::regular(SOFT).fit("not known", WIDTH);
+    if label.width() < right - left {
+        let spots = [Spot::HERE, Spot::new(-14, 0), Spot::new(14, 0)];
+        canvas.label((left.midpoint(right), y), &spots, &label)?;
+    }
+    Ok(())
 }
 
 /// Says how many cities have the new value from the start.

@@ -123,7 +123,7 @@ impl PageContent {
         html! {
             main {
                 header {
-                    p .brand { b { "edgelag" } " · " bdi { (name) } }
+                    p .brand { "Simulated by " b { "edgelag" } " · " bdi { (name) } }
                     @if let Some(answer) = &self.answer {
                         (verdict::verdict(answer, &name, &self.question))
                     } @else {

@@ -76,6 +76,7 @@ fn at_mark(estimate: &Estimate, unit: MetricUnit) -> Value {
     }
 
     Value {
+        is_at_least: false,
         number: estimate
             .value
             .is_finite()

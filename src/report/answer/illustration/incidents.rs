@@ -8,6 +8,7 @@ use crate::answer::simulated::incidents_in_words;
 use crate::charts::timeline::{Course, Line, Timeline};
 use crate::charts::values::{Quantity, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
+use crate::text::numbers::exact_time;
 
 pub(super) const FAILURES: &str = "timeline";
 pub(super) const LOAD: &str = "load";
@@ -151,7 +152,17 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
     let all = source.run.decision.profiles.len();
     let of_cases: Vec<_> = cases.iter().map(|&case| source.case(case)).collect();
 
-    let mut text = format!("Grey: {}.", incidents_in_words(&of_cases));
+    let incidents = incidents_in_words(&of_cases);
+    let mut text = format!(
+        "Grey: {}.",
+        incidents.as_deref().unwrap_or(source.wording.incidents())
+    );
+    if let Some(seconds) = diluting_interval(source, cases) {
+        text += &format!(
+            " Each point covers {}, which flattens what is shorter.",
+            exact_time(seconds)
+        );
+    }
     if cases.len() < all {
         text += &format!(
             " {} of {} are shown.",
@@ -160,6 +171,18 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
         );
     }
     text
+}
+
+/// The seconds that a point of a timeline covers, if that is longer than an incident.
+fn diluting_interval(source: &Source, cases: &[usize]) -> Option<f64> {
+    cases.iter().find_map(|&case| {
+        let point = source.curves(case).next()?.timeline.first()?;
+        let interval = point.to - point.from;
+        let mut incidents = course(source, case, Vec::new()).incidents.into_iter();
+        incidents
+            .any(|(from, to)| to - from < interval)
+            .then_some(interval)
+    })
 }
 
 fn course(source: &Source, case: usize, lines: Vec<Line>) -> Course {

@@ -28,7 +28,7 @@ pub(super) fn visibility(source: &Source) -> Option<Shown> {
     if longest.value() == 0.0 && !longest.is_at_least {
         // Without an answered read, there is nothing to be glad about.
         source.profile(0).value(Figure::Stale)?;
-        let sentence = "Once a write has committed, no read returns the old value.";
+        let sentence = "In these trials, no old value was seen after a commit.";
         return Some(Shown::Sentence(sentence.to_owned()));
     }
 
@@ -197,6 +197,7 @@ fn share(estimate: &Estimate) -> Value {
         .map(|(low, high)| range(&percent(low), &percent(high)));
     Value {
         number: Some(for_drawing(estimate.value)),
+        is_at_least: false,
         interval: interval
             .filter(|interval| *interval != text)
             .unwrap_or_default(),

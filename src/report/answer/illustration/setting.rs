@@ -5,11 +5,14 @@ use edgelag_experiment::{Status, Verdict};
 
 use super::source::Source;
 use crate::charts::setting::{Setting, SettingPoint};
-use crate::charts::values::{Quantity, for_drawing};
+use crate::charts::values::{Limit, Quantity, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
 use crate::text::format::capitalised;
 
 pub(super) const NAMES: [&str; 2] = ["setting-1", "setting-2"];
+
+/// Of more values of the setting, a chart has some at even distances, and the answer.
+const MAX_POINTS: usize = 400;
 
 /// First the figure that decides and the objective. Without those, the gravest figure and what it
 /// costs, and then the others of the table.
@@ -54,22 +57,19 @@ fn chart(source: &Source, name: &str, selection: &Selection) -> Chart {
         .collect();
     points.sort_by(|a, b| a.at.total_cmp(&b.at));
 
+    // The chart cannot tell more apart.
+    let every = points.len().div_ceil(MAX_POINTS).max(1);
+    let kept = points
+        .into_iter()
+        .enumerate()
+        .filter(|(position, point)| position % every == 0 || point.is_chosen);
+    let points: Vec<SettingPoint> = kept.map(|(_, point)| point).collect();
     let limit = source.limit(selection);
-    let mut hints = Vec::new();
-    if points.iter().any(|point| point.is_chosen) {
-        hints.push("The large dot is the answer.");
-    }
-    if limit.is_some() {
-        hints.push("The tinted area misses the goal.");
-    }
-    if points.iter().any(|point| !point.value.interval.is_empty()) {
-        hints.push("The band is the 95 % interval.");
-    }
 
     Chart {
         name: name.to_owned(),
         title: source.title(selection),
-        subtitle: hints.join(" "),
+        subtitle: subtitle(source, &points, limit.as_ref()),
         plot: Plot::Setting(Setting {
             name: capitalised(&source.wording.names.varied_setting()),
             quantity: Quantity::of(selection.figure.unit()),
@@ -78,6 +78,37 @@ fn chart(source: &Source, name: &str, selection: &Selection) -> Chart {
             points,
         }),
     }
+}
+
+fn subtitle(source: &Source, points: &[SettingPoint], limit: Option<&Limit>) -> String {
+    /// A band that is narrower than this share of the highest value hides behind the line.
+    const VISIBLE_BAND: f64 = 0.02;
+
+    let mut hints = Vec::new();
+    if points.iter().any(|point| point.is_chosen) {
+        hints.push("The large dot is the answer.".to_owned());
+    }
+    if limit.is_some() {
+        hints.push("The tinted area misses the goal.".to_owned());
+    }
+
+    let highest = points
+        .iter()
+        .filter_map(|point| point.value.number)
+        .fold(0.0, f64::max);
+    let mut intervals = points.iter().filter_map(|point| point.interval);
+    if intervals.any(|(low, high)| high - low > VISIBLE_BAND * highest) {
+        hints.push("The band is the 95 % interval.".to_owned());
+    }
+
+    let left_out = source.run.decision.profiles.len() - points.len();
+    if left_out > 0 {
+        hints.push(format!(
+            "Not drawn: {}.",
+            source.wording.names.count(left_out)
+        ));
+    }
+    hints.join(" ")
 }
 
 /// `None` if the case has no value, or if its system does not allow it.

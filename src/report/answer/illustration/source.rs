@@ -1,6 +1,6 @@
 //! What charts are made from: the decision with its words, and the curves of its cases.
 
-use edgelag_core::case::{Case, Figure, Selection, Unit};
+use edgelag_core::case::{Case, Figure, Goal, Selection, Unit};
 use edgelag_experiment::{CaseSummary, Curves, FigureValue, Figures, Profile};
 
 use crate::answer::DecidedRun;
@@ -70,6 +70,7 @@ impl<'a> Source<'a> {
         let number = value.value();
         Value {
             number: number.is_finite().then(|| for_drawing(number)),
+            is_at_least: value.is_at_least,
             text: self.wording.value(selection, value).replace(PER_MONTH, ""),
             interval: interval(selection.figure, value),
         }
@@ -87,10 +88,20 @@ impl<'a> Source<'a> {
         capitalised(&self.wording.label_with_period(selection)) + unit
     }
 
-    /// The limit of the first goal for a figure.
+    /// The limit for a figure; of several, the one that most cases miss.
     pub(super) fn limit(&self, selection: &Selection) -> Option<Limit> {
-        let mut goals = self.run.decision.goals.iter();
-        let goal = goals.find(|goal| goal.selection == *selection && goal.limit.is_finite())?;
+        let decision = self.run.decision;
+        let misses = |goal: &&Goal| {
+            let values = decision
+                .profiles
+                .iter()
+                .filter_map(|case| case.value(selection));
+            values.filter(|value| !goal.allows(value.value())).count()
+        };
+
+        let goals = decision.goals.iter().rev();
+        let of_figure = goals.filter(|goal| goal.selection == *selection && goal.limit.is_finite());
+        let goal = of_figure.max_by_key(misses)?;
         let default = if goal.is_default { "default " } else { "" };
 
         Some(Limit {

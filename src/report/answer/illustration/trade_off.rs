@@ -19,6 +19,44 @@ const LEAST_CASES: usize = 5;
 /// The chart has this many of the first cases of the table.
 const MAX_CASES: usize = 100;
 
+/// The cases whose names are bold, and the title that follows from them.
+struct Highlight {
+    cases: Vec<usize>,
+    meaning: &'static str,
+    title: String,
+}
+
+impl Highlight {
+    fn of(source: &Source, shown: &[usize], [x, y]: [&Selection; 2]) -> Highlight {
+        let decision = source.run.decision;
+        let names = &source.wording.names;
+        let both = format!("{} and {}", label(x), label(y));
+        if !decision.goals.is_empty() || decision.objective.is_some() {
+            return Highlight {
+                cases: decision.verdict.chosen().to_vec(),
+                meaning: "the answer",
+                title: format!("The {}s by {both}", names.noun()),
+            };
+        }
+
+        // If none of them leads in one figure, none is behind in the other.
+        let cases = unbeaten(&decision.profiles, shown, [x, y]);
+        if !cases.is_empty() && unbeaten(&decision.profiles, &cases, [x, x]) == cases {
+            return Highlight {
+                title: format!("Best in both {both}: {}", names.group(&cases, "and")),
+                meaning: "the best",
+                cases,
+            };
+        }
+
+        Highlight {
+            cases,
+            meaning: "no other is better in both",
+            title: format!("No single {} is best in both {both}", names.noun()),
+        }
+    }
+}
+
 /// None for few cases, for settings and placements, and unless two figures differ.
 pub(super) fn charts(source: &Source) -> Vec<Chart> {
     let has_names = matches!(
@@ -56,36 +94,17 @@ fn chart(source: &Source, name: &str, x: &Selection, y: &Selection) -> Option<Ch
         return None;
     }
 
-    let has_goals = !decision.goals.is_empty() || decision.objective.is_some();
-    let bold = if has_goals {
-        decision.verdict.chosen().to_vec()
-    } else {
-        unbeaten(&decision.profiles, &cases, [x, y])
-    };
-    cases.sort_by_key(|case| !bold.contains(case));
-    let dots: Vec<NamedDot> = cases
+    let highlight = Highlight::of(source, &cases, [x, y]);
+    cases.sort_by_key(|case| !highlight.cases.contains(case));
+    let dots = cases
         .iter()
-        .filter_map(|&case| dot(source, case, [x, y], &bold))
-        .collect();
-
-    let names = &source.wording.names;
-    let both = format!("{} and {}", label(x), label(y));
-    let (title, bold_means) = match bold[..] {
-        _ if has_goals => (format!("The {}s by {both}", names.noun()), "the answer"),
-        [only] => (
-            format!("None is better than {} in {both}", names.called(only)),
-            "the best",
-        ),
-        _ => (
-            format!("No single {} is best in both {both}", names.noun()),
-            "no other is better in both",
-        ),
-    };
+        .filter_map(|&case| dot(source, case, [x, y], &highlight.cases));
+    let dots: Vec<NamedDot> = dots.collect();
 
     Some(Chart {
         name: name.to_owned(),
-        title,
-        subtitle: subtitle(source, &dots, bold_means),
+        subtitle: subtitle(source, &dots, highlight.meaning),
+        title: highlight.title,
         plot: Plot::TradeOff(TradeOff {
             x: dimension(source, x),
             y: dimension(source, y),
@@ -131,10 +150,20 @@ fn dimension(source: &Source, selection: &Selection) -> Dimension {
 
 fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) -> Option<NamedDot> {
     let profile = source.profile(case);
-    let tone = match profile.value(Figure::Stale) {
-        Some(stale) if stale.value() > 0.0 => Tone::Old,
-        Some(_) => Tone::New,
-        None => Tone::Neutral,
+    let is_rejected = profile.assessment.status() == Status::Misses;
+
+    // With a fault, the share covers only that time, but max staleness covers the whole run.
+    let staleness = [Figure::Stale, Figure::MAX_STALENESS].map(|figure| profile.value(figure));
+    let tone = if is_rejected || staleness.contains(&None) {
+        Tone::Neutral
+    } else if staleness
+        .iter()
+        .flatten()
+        .any(|value| value.value() > 0.0 || value.is_at_least)
+    {
+        Tone::Old
+    } else {
+        Tone::New
     };
 
     Some(NamedDot {
@@ -143,7 +172,7 @@ fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2], bold: &[usize]) ->
         y: source.value(y, profile.value(y)?),
         tone,
         stands_out: bold.contains(&case),
-        is_rejected: profile.assessment.status() == Status::Misses,
+        is_rejected,
     })
 }
 
@@ -153,10 +182,10 @@ fn subtitle(source: &Source, dots: &[NamedDot], bold_means: &str) -> String {
         hints.push(format!("Bold: {bold_means}."));
     }
     if dots.iter().any(|dot| dot.is_rejected) {
-        hints.push("Grey names miss a goal.".to_owned());
+        hints.push("Grey: rejected; the table says why.".to_owned());
     }
     if dots.iter().any(|dot| dot.tone == Tone::New) {
-        hints.push("Blue: no read was stale.".to_owned());
+        hints.push("Blue: no old value was seen.".to_owned());
     }
 
     let left_out = source.run.decision.profiles.len() - dots.len();
