@@ -7,7 +7,7 @@ import hashlib
 import subprocess
 
 # So narrow that the text stays readable if a phone shrinks the picture. It ends below the first chart.
-WIDTH, HEIGHT = 500, 640
+WIDTH, HEIGHT = 500, 736
 # The values of Chromium's setting `preferredColorScheme`.
 SCHEMES = {"report-dark.png": 0, "report-light.png": 1}
 FINGERPRINT = "report.sha256"

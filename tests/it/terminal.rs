@@ -120,5 +120,8 @@ fn off_removes_a_table() {
         ),
         without
     );
-    assert_eq!(rows("sweep.toml", "sweep,purge=off,"), without);
+
+    // A sweep adds a column with the value of its key.
+    let with_column: Vec<String> = without.iter().map(|row| format!("{row},off")).collect();
+    assert_eq!(rows("sweep.toml", "sweep,purge=off,"), with_column);
 }
