@@ -237,7 +237,7 @@ fn lost_writes_come_first() {
     ));
 
     assert!(
-        lines[0].contains(" % of the run's acknowledged writes: "),
+        lines[0].contains(" % of the run's acknowledged writes. Simulated: "),
         "{lines:#?}"
     );
     assert!(

@@ -63,6 +63,8 @@ pub enum Caveat {
         cases: Vec<usize>,
         /// One figure, or failed reads and failed writes together.
         figures: Vec<Figure>,
+        /// The further cases that the reader might choose, and that have less of the same trouble.
+        others: Vec<usize>,
     },
     /// The model cannot say whether these cases lose writes.
     LossNotKnown(Vec<usize>),
@@ -134,6 +136,7 @@ fn expensive_winners(profiles: &[Profile], verdict: &Verdict) -> Option<Caveat> 
     Some(Caveat::Trouble {
         cases: unless_empty(cases)?,
         figures: vec![Figure::Cost],
+        others: Vec::new(),
     })
 }
 
@@ -283,7 +286,14 @@ fn troubles(profiles: &[Profile], verdict: &Verdict, with_goals: &[Figure]) -> V
                     .iter()
                     .all(|&case| profiles[case].is_above_floor(figure))
         });
-        caveats.push(Caveat::Trouble { cases, figures });
+
+        let mut others = affected;
+        others.retain(|&case| !cases.contains(&case) && profiles[case].is_above_floor(gravest));
+        caveats.push(Caveat::Trouble {
+            cases,
+            figures,
+            others,
+        });
     }
     caveats
 }

@@ -109,6 +109,8 @@ pub(super) fn trends(profiles: &[Profile], incidents: Incidents) -> Vec<Trend> {
 
 /// Only the ends would let a reader expect an even slope. Three cases are too few to speak of one.
 fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<(usize, usize)> {
+    const MOST: f64 = 2.0 / 3.0;
+
     let &[first, _, _, .., last] = cases else {
         return None;
     };
@@ -121,7 +123,7 @@ fn main_step(profiles: &[Profile], cases: &[usize], figure: Figure) -> Option<(u
 
     let whole = change(first, last)?;
     let mut steps = cases.array_windows().map(|&[from, to]| (from, to));
-    steps.find(|&(from, to)| change(from, to).is_some_and(|step| step / whole > 0.5))
+    steps.find(|&(from, to)| change(from, to).is_some_and(|step| step / whole > MOST))
 }
 
 /// Whether one of the cases is clearly better, or clearly worse, than both the first and the last.

@@ -289,6 +289,7 @@ fn a_rejected_case_gets_no_warning_while_another_can_be_chosen() {
     let trouble = Caveat::Trouble {
         cases: vec![0],
         figures: vec![Figure::FailedWrites],
+        others: Vec::new(),
     };
 
     assert!(!caveats(judged(50.0)).contains(&trouble));
@@ -381,8 +382,32 @@ fn an_expensive_winner_does_not_hide_in_a_tie() {
     let expensive = Caveat::Trouble {
         cases: vec![0],
         figures: vec![Figure::Cost],
+        others: Vec::new(),
     };
     assert_eq!(Decision::about(cases, None, false).caveats, [expensive]);
+}
+
+#[test]
+fn a_warning_about_the_worst_case_does_not_clear_the_others() {
+    let failing = |share| judged(50.0).with(Figure::FailedWrites, share);
+    let cases = vec![
+        failing(0.0),
+        failing(0.66),
+        failing(0.34),
+        failing(0.0),
+        failing(0.0),
+    ];
+
+    let trouble = Caveat::Trouble {
+        cases: vec![1],
+        figures: vec![Figure::FailedWrites],
+        others: vec![2],
+    };
+    assert!(
+        Decision::about(cases, None, false)
+            .caveats
+            .contains(&trouble)
+    );
 }
 
 #[test]

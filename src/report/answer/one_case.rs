@@ -33,7 +33,7 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) ->
         let is_loss = about.finding == Finding::Trouble(vec![Figure::LostWrites]);
         if is_loss && subject.incidents.has_faults() && !subject.loses_to_clocks {
             let faults = faults_in_words(&[case]);
-            lines.push(format!("{}: {faults}.", line.trim_end_matches('.')));
+            lines.push(format!("{line} Simulated: {faults}."));
         } else {
             lines.push(line);
         }

@@ -58,9 +58,17 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             with(cases),
             wording.incidents()
         ),
-        Caveat::Trouble { cases, figures } => {
+        Caveat::Trouble {
+            cases,
+            figures,
+            others,
+        } => {
             let trouble = wording.trouble(&wording.profiles(cases), figures);
-            format!("{}{trouble}", with(cases))
+            let mut text = format!("{}{trouble}", with(cases));
+            if !others.is_empty() {
+                text += &format!(" Less badly affected: {}.", names(others));
+            }
+            text
         }
         Caveat::LossNotKnown(cases) => format!("{}{LOSS_NOT_KNOWN}", with(cases)),
         Caveat::OwnWritesUntested => {

@@ -163,7 +163,7 @@ fn draw_start<B: DrawingBackend>(
         return Ok(());
     };
 
-    let text = format!("{} at once", percent(first.y.min(1.0)));
+    let text = format!("{} new at once", percent(first.y.min(1.0)));
     let label = Font::regular(Tone::New.ink()).fit(&text, WIDTH / 2);
     let at = canvas.locate(panel, (0.0, first.y));
     canvas.label(at, &[Spot::new(8, 16), Spot::new(8, 30)], &label)?;
