@@ -1,6 +1,7 @@
 //! What the presets behind a run assume about their systems.
 
-use edgelag_scenario::Preset;
+use edgelag_experiment::Decision;
+use edgelag_scenario::{Preset, Scenario};
 use itertools::Itertools;
 
 use super::text::list;
@@ -19,6 +20,31 @@ const TOPICS: [(&str, &str); 7] = [
     ("timeout", "time-outs"),
     ("site", "server speed"),
 ];
+
+/// A warning for each chosen system whose preset assumes values: the choice may rest on them.
+pub(super) fn of_chosen(decision: &Decision, scenario: &Scenario) -> Vec<String> {
+    let labels = decision.verdict.chosen().iter();
+    let labels: Vec<&str> = labels
+        .map(|&case| &*decision.profiles[case].assessment.case)
+        .collect();
+
+    let mut warnings = Vec::new();
+    for chain in &scenario.preset_chains {
+        // The label of a system is the name of its preset, followed by the settings that vary.
+        if let Some(preset) = chain.first()
+            && labels
+                .iter()
+                .any(|label| label.split(' ').next() == Some(preset.name))
+            && let Some(topics) = assumed_topics(chain)
+        {
+            warnings.push(format!(
+                "for {}, some values of {topics} are assumed.",
+                preset.title
+            ));
+        }
+    }
+    warnings
+}
 
 /// The parts of the system in which a preset or its bases assume a value, such as `caching and
 /// server speed`; `None` if there are none.

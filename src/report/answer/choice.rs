@@ -1,7 +1,9 @@
 //! The verdict on several cases with goals or an objective, in words.
 
 use edgelag_core::case::{Cities, Figure, Objective, Unit};
-use edgelag_experiment::{Choice, Drawback, MAX_NAMED, Miss, Pick, Status};
+use edgelag_experiment::{
+    Choice, Drawback, MAX_NAMED, Miss, Pick, Profile, Status, is_clearly_worse,
+};
 use unicode_width::UnicodeWidthStr;
 
 use super::statement::Statement;
@@ -27,12 +29,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             chosen,
             drawback,
             first_miss,
-        } => {
-            let mut lines =
-                with_drawback(wording, &highest_load(wording, chosen), chosen, *drawback);
-            lines.push(next_load(wording, first_miss.as_ref()));
-            lines
-        }
+        } => capacity(wording, chosen, *drawback, first_miss.as_ref()),
         Choice::Only(pick) => {
             let name = wording.names.group(&pick.chosen, "and");
             let sentence = format!("Only {name} meets {}", wording.the_goals());
@@ -137,6 +134,47 @@ fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
         lines.push(format!("No other {noun} is better for its worst city."));
     }
     lines
+}
+
+fn capacity(
+    wording: &Wording,
+    chosen: &[usize],
+    drawback: Option<Figure>,
+    first_miss: Option<&Miss>,
+) -> Vec<String> {
+    let decision = highest_load(wording, chosen);
+    let next = next_load(wording, first_miss);
+
+    // After a "but", the reader would blame the load for what less load has, too.
+    if let Some(figure) = drawback
+        && let Some(meeting) = equally_affected(wording, chosen[0], figure)
+    {
+        let clause = wording.clause(&meeting, &figure.into());
+        let remark = format!("At this load and below, {clause}.");
+        return vec![format!("{decision}."), next, remark];
+    }
+
+    let mut lines = with_drawback(wording, &decision, chosen, drawback);
+    lines.push(next);
+    lines
+}
+
+/// The cases that meet the goals, if there are several and none is clearly better than `case`.
+fn equally_affected<'a>(
+    wording: &Wording<'a>,
+    case: usize,
+    figure: Figure,
+) -> Option<Vec<&'a Profile>> {
+    let profiles = &wording.decision.profiles;
+    let value = profiles[case].value(figure)?;
+    let mut meeting: Vec<&Profile> = profiles.iter().collect();
+    meeting.retain(|profile| profile.assessment.status() == Status::Meets);
+
+    let mut others = meeting.iter().filter_map(|profile| profile.value(figure));
+    if meeting.len() < 2 || others.any(|other| is_clearly_worse(figure, value, other)) {
+        return None;
+    }
+    Some(meeting)
 }
 
 fn highest_load(wording: &Wording, chosen: &[usize]) -> String {

@@ -25,7 +25,7 @@ const MAX_CASES: usize = 100;
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Details {
-    /// The heading of the table, such as `8 of 56 placements`.
+    /// The heading of the table, such as `The 4 variants`.
     pub(crate) title: String,
     /// How to read its bars; may be empty.
     pub(crate) subtitle: String,
@@ -76,7 +76,7 @@ fn title(wording: &Wording, hidden: usize) -> String {
     match (count, hidden) {
         (..=1, _) => "The figures".to_owned(),
         (_, 0) => format!("The {}", wording.names.count(count)),
-        _ => format!("{} of {}", count - hidden, wording.names.count(count)),
+        _ => format!("A selection from the {}", wording.names.count(count)),
     }
 }
 

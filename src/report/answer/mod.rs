@@ -123,6 +123,7 @@ impl Answer {
 
         // What limits the verdict itself comes before what is wrong with single cases.
         let mut warnings = simulated::unequal_terms(&wording, &cases);
+        warnings.extend(assumptions::of_chosen(decision, run.scenario));
         for caveat in &decision.caveats {
             warnings.push(warnings::warning(&wording, caveat));
         }
