@@ -177,12 +177,13 @@ fn results_contain_the_warnings() {
     );
     let document: serde_json::Value = serde_json::from_str(&ran("--format json").stdout()).unwrap();
     assert!(document["notes"][0].as_str().unwrap().contains(words));
-    for file in ["run.json", "report.html"] {
-        assert!(
-            folder.text(&format!("results/s/{file}")).contains(words),
-            "{file}"
-        );
-    }
+    assert!(folder.text("results/s/run.json").contains(words));
+    let page = crate::page::words(&folder.text("results/s/report.html"));
+    assert!(
+        page.contains("One trial gives no confidence intervals"),
+        "{page}"
+    );
+
     folder.edgelag("run s.toml").run().exits(0);
     let manifest: serde_json::Value =
         serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
