@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use edgelag_api::pipeline::{Explained, Inquiry};
 use edgelag_api::{Edits, Error, WhyQuery};
-use edgelag_experiment::why::{MIN_TRIALS, RecordedTrial};
+use edgelag_experiment::why::RecordedTrial;
 
 use crate::args::{Format, WhyArgs};
 use crate::execution::cores;
@@ -118,11 +118,9 @@ fn query(args: &WhyArgs, subject: &Subject) -> WhyQuery {
     }
 }
 
-/// The trials of the run that is explained, or the fewest that can tell remedies apart; `None`
-/// without a run.
+/// The trials of the run that is explained; `None` without a run.
 fn trials_of_run(subject: &Subject) -> Option<u32> {
-    let trials = subject.earlier_run.as_ref()?.trials()?;
-    Some(trials.max(MIN_TRIALS))
+    subject.earlier_run.as_ref()?.trials()
 }
 
 /// Tests the remedies, with a progress bar, until a signal arrives.

@@ -33,7 +33,7 @@ pub use failed_read::{ActiveFault, FailedRead};
 pub use local::{LocalEntry, local_entry};
 pub use missed_write::MissedWrite;
 pub use query::WhyQuery;
-pub use ranking::{Budget, MIN_TRIALS, Ranking, RemedyPlan, TestedRemedy};
+pub use ranking::{Budget, Ranking, RemedyPlan, TestedRemedy};
 pub use recorded_trial::{Finding, RecordedTrial, check_recordable};
 pub use remedy::{Caveat, Remedy, Timer};
 pub use routing::{Redirection, RedirectionReason, ServingLocation};

@@ -34,8 +34,8 @@ pub struct WhyQuery {
     pub count: Option<usize>,
     /// Tests all remedies, even if that takes much longer than a run.
     pub all_remedies: bool,
-    /// The most trials with which each remedy is tested. By default, they are added for a few
-    /// seconds, or until the shares of stale reads are precise.
+    /// The most trials with which each remedy is tested; at least 4 are run, because fewer can tell
+    /// nothing apart. By default, they are added for a few seconds, or until the shares are precise.
     pub max_trials: Option<u32>,
 }
 

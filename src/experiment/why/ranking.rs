@@ -24,7 +24,7 @@ use edgelag_core::stats::{Estimate, InterimAnalyses};
 use edgelag_world::{Execution, History, OnProgress, TrialError, run_trial};
 
 /// Fewer trials of a remedy would give intervals that can tell nothing apart.
-pub const MIN_TRIALS: u32 = 4;
+const MIN_TRIALS: u32 = 4;
 /// The trials of the first round, if the budget allows them.
 const FIRST_TRIALS: u32 = 8;
 const MAX_TRIALS: u32 = 256;
@@ -77,7 +77,10 @@ impl Budget {
             events: 6_000_000,
             runs: 4,
             tests_all: query.all_remedies,
-            max_trials: query.max_trials.unwrap_or(MAX_TRIALS).clamp(1, MAX_TRIALS),
+            max_trials: query
+                .max_trials
+                .unwrap_or(MAX_TRIALS)
+                .clamp(MIN_TRIALS, MAX_TRIALS),
         }
     }
 }

@@ -32,7 +32,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
         } => capacity(wording, chosen, *drawback, first_miss.as_ref()),
         Choice::Only(pick) => {
             let name = wording.names.group(&pick.chosen, "and");
-            let sentence = format!("Only {name} meets {}", wording.the_goals());
+            let sentence = format!("Only {name} meets {}", goals_that_count(wording));
             with_drawback_and_rival(wording, &sentence, pick)
         }
         Choice::Several {
@@ -222,11 +222,28 @@ fn reason(wording: &Wording, Miss { cases, goal }: &Miss) -> String {
     format!("{concession}{clause} {}", goal_in_brackets(goal))
 }
 
+/// `the goal`, and the default one too if more cases meet the user's own.
+fn goals_that_count(wording: &Wording) -> String {
+    let mut assessments = wording
+        .decision
+        .profiles
+        .iter()
+        .map(|case| &case.assessment);
+    let does_default_count =
+        assessments.any(|case| case.meets_stated_goals() && case.status() != Status::Meets);
+
+    if does_default_count && wording.stated_goals() > 0 {
+        format!("{} and the default limit on load", wording.the_goals())
+    } else {
+        wording.the_goals().to_owned()
+    }
+}
+
 /// `2 of 3 variants meet the goal`.
 fn share_that_meets(wording: &Wording, meeting: usize) -> String {
     let total = wording.decision.profiles.len();
     let all = wording.names.count(total);
-    let goals = wording.the_goals();
+    let goals = goals_that_count(wording);
     match meeting {
         1 => format!("1 of {all} meets {goals}"),
         _ if meeting == total => format!("{} meet {goals}", wording.names.all()),

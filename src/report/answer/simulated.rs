@@ -10,7 +10,7 @@ use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology;
 use edgelag_core::model::workload::ArrivalProcess;
-use edgelag_experiment::Verdict;
+use edgelag_experiment::{Choice, Verdict};
 use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
@@ -461,9 +461,20 @@ pub(super) fn unequal_terms(wording: &Wording, cases: &[&Case]) -> Vec<String> {
 }
 
 fn unequal_regions(wording: &Wording, cases: &[&Case]) -> Option<String> {
-    let mut subjects = wording.decision.shown.subjects.iter();
-    let ranks_latency =
-        subjects.any(|subject| matches!(subject.figure, Figure::Read(_) | Figure::Write(_)));
+    let decision = wording.decision;
+    let mut figures: Vec<Figure> = decision
+        .shown
+        .subjects
+        .iter()
+        .map(|subject| subject.figure)
+        .collect();
+    if let Verdict::Choice(Choice::Several { drawbacks, .. }) = &decision.verdict {
+        figures.extend(drawbacks.iter().map(|drawback| drawback.figure));
+    }
+
+    let ranks_latency = figures
+        .iter()
+        .any(|figure| matches!(figure, Figure::Read(_) | Figure::Write(_)));
     if !ranks_latency || wording.names.kind() != CaseKind::System || !regions_differ(cases) {
         return None;
     }

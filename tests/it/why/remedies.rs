@@ -529,3 +529,18 @@ fn the_library_ranks_as_the_command_does() {
         Error::Why(WhyError::UnknownKey { keys: 5, .. })
     ));
 }
+
+/// With three trials, the intervals were so wide that nothing was said to help.
+#[test]
+fn too_few_trials_are_raised_to_as_many_as_can_tell_remedies_apart() {
+    let scenario = include_str!("../illustrations/straight-line.toml");
+    let folder = Folder::empty().file("s.toml", scenario);
+    let remedies = |trials: u32| {
+        let command = format!("why s.toml --horizon 40s --trials {trials} --format json");
+        let ran = folder.edgelag(&command).arg("--force").run().exits(0);
+        let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
+        json["remedies"].clone()
+    };
+
+    assert_eq!(remedies(2)["tested"], remedies(4)["tested"]);
+}
