@@ -151,7 +151,7 @@ fn capacity(
     {
         let clause = wording.clause(&meeting, &figure.into());
         let remark = format!("At this load and below, {clause}.");
-        return vec![format!("{decision}."), next, remark];
+        return vec![format!("{decision}."), remark, next];
     }
 
     let mut lines = with_drawback(wording, &decision, chosen, drawback);
