@@ -262,7 +262,8 @@ fn remedies_get_no_more_trials_than_the_run_had_or_the_user_allows() {
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml --trials 5 -q").run().exits(0);
 
-    for (options, trials) in [("--threads 1", 5), ("--trials 3", 3)] {
+    // Three trials would give intervals so wide that no remedy is said to help.
+    for (options, trials) in [("--threads 1", 5), ("--trials 4", 4), ("--trials 3", 4)] {
         let command = format!("why results/s {options}");
         let answer = folder.edgelag(&command).run().exits(0).stdout();
         assert!(
@@ -528,19 +529,4 @@ fn the_library_ranks_as_the_command_does() {
         error,
         Error::Why(WhyError::UnknownKey { keys: 5, .. })
     ));
-}
-
-/// With three trials, the intervals were so wide that nothing was said to help.
-#[test]
-fn too_few_trials_are_raised_to_as_many_as_can_tell_remedies_apart() {
-    let scenario = include_str!("../illustrations/straight-line.toml");
-    let folder = Folder::empty().file("s.toml", scenario);
-    let remedies = |trials: u32| {
-        let command = format!("why s.toml --horizon 40s --trials {trials} --format json");
-        let ran = folder.edgelag(&command).arg("--force").run().exits(0);
-        let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
-        json["remedies"].clone()
-    };
-
-    assert_eq!(remedies(2)["tested"], remedies(4)["tested"]);
 }
