@@ -56,7 +56,8 @@ impl SettingGrid {
         let values = |key: usize| pairs.iter().map(|pair| &pair[key]).collect::<IndexSet<_>>();
         let is_turned = values(1).len() > values(0).len().max(ROOMY_COLUMNS);
         let (down, across) = if is_turned { (1, 0) } else { (0, 1) };
-        let (names, columns) = (values(down), values(across));
+        let names = values(down);
+        let columns = values(across);
         if columns.len() > MAX_COLUMNS || names.len() > MAX_ROWS {
             return None;
         }

@@ -48,9 +48,8 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
     if selection.namespace.is_none() && source.case(case).namespaces.len() > 1 {
         subtitle += ", of the namespace that is worst in each city";
     }
-    if let Some(limit) = source
-        .limit(selection)
-        .filter(|_| selection.cities == Cities::Each)
+    if selection.cities == Cities::Each
+        && let Some(limit) = source.limit(selection)
     {
         subtitle += &format!(" ({})", limit.label);
     }

@@ -56,7 +56,11 @@ pub(super) fn add(draft: &mut Draft) {
     };
 
     let arrivals = shown.iter().filter_map(|source| arrival(&context, *source));
-    let mut first_arrival = arrivals.min().filter(|_| is_behind && !is_cached);
+    let mut first_arrival = if is_behind && !is_cached {
+        arrivals.min()
+    } else {
+        None
+    };
 
     for (position, &source) in shown.iter().enumerate() {
         add_lane(draft, source.holder);

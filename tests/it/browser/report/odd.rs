@@ -74,7 +74,8 @@ fn many_cities() -> String {
         .replace("20/s", "2/s");
 
     for (city, name) in (0..).zip(&names) {
-        let (latitude, longitude) = (city % 120 - 60, city - 150);
+        let latitude = city % 120 - 60;
+        let longitude = city - 150;
         let place = format!("latitude = {latitude}\nlongitude = {longitude}");
         writeln!(text, "[locations.own.{name:?}]\n{place}").unwrap();
     }
