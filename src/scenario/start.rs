@@ -378,8 +378,8 @@ fn endless_text(case: &Case, index: NamespaceIx) -> String {
             .any(|clients| clients.writes_per_second() > 0.0);
     if !is_written || is_renewed(namespace, Span::MAX) {
         return format!(
-            "caches of `{name}` keep their entries without end, and have not reached their long-run state: {period}; \
-             raise `horizon` to see later times"
+            "caches of `{name}` keep their entries without end, and have not reached their \
+             long-run state: {period}; raise `horizon` to see later times"
         );
     }
     format!(
@@ -497,7 +497,8 @@ fn sub_cache_count(namespace: &Namespace) -> usize {
     }
 }
 
-/// Whether purges or polls tell the caches of writes, and a write passes all tiers within `elapsed`.
+/// Whether purges or polls tell the caches of writes, and a write passes all tiers within
+/// `elapsed`.
 fn is_renewed(namespace: &Namespace, elapsed: Span) -> bool {
     let mut is_told = false;
     let mut delay = Span::ZERO;

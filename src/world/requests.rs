@@ -248,8 +248,8 @@ pub(crate) struct Fetch {
     /// Whether the result must satisfy the session token of the read that waits for it.
     pub(crate) has_token: bool,
     pub(crate) is_measured: bool,
-    /// The head of the linked list of waiting requests: operations at the first tier, fetches of the
-    /// tier in front at the others.
+    /// The head of the linked list of waiting requests: operations at the first tier, fetches of
+    /// the tier in front at the others.
     pub(crate) waiting: u32,
     /// The next fetch in the linked list of those that wait for the same fetch of the next tier.
     pub(crate) next: u32,

@@ -271,8 +271,8 @@ impl Case {
         purged
     }
 
-    /// Locations where local or edge caches of a namespace store anything, in ascending order: where its
-    /// clients read, read back, or write through the cache.
+    /// Locations where local or edge caches of a namespace store anything, in ascending order:
+    /// where its clients read, read back, or write through the cache.
     fn filled_locations(
         &self,
         namespace: NamespaceIx,

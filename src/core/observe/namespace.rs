@@ -48,8 +48,8 @@ pub struct NamespaceTally {
     pub updates_kept: KeptUpdates,
     /// Purges sent after the warm-up, including lost ones, by the number of the tier.
     pub purges: [u64; 3],
-    /// With local caches: the answered requests that reads have made the application send, for misses
-    /// and for refreshes.
+    /// With local caches: the answered requests that reads have made the application send, for
+    /// misses and for refreshes.
     pub local_fetches: u64,
     /// Requests that timers sent to the replicas after the warm-up, including unanswered ones.
     pub polls: u128,

@@ -145,7 +145,8 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
                 errors.push(Diagnostic::new_with_help(
                     "missing key `ttl`",
                     table.span(),
-                    "set `ttl` to a duration or to \"never\", or set `sliding_ttl` or `refresh_every`",
+                    "set `ttl` to a duration or to \"never\", or set `sliding_ttl` or \
+                     `refresh_every`",
                 ));
             } else if rules.ttl.is_never() && rules.refresh_ahead > Span::ZERO {
                 errors.push(Diagnostic::new_with_help(

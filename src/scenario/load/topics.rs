@@ -76,8 +76,8 @@ pub enum Topic {
 }
 
 impl Topic {
-    /// The words for it, which can follow "depends on the". Topics that a reader need not tell apart
-    /// share them.
+    /// The words for it, which can follow "depends on the". Topics that a reader need not tell
+    /// apart share them.
     pub const fn label(self) -> &'static str {
         match self {
             Topic::LocalTtl => "local TTL",

@@ -145,18 +145,15 @@ impl World<'_> {
     /// Sends a fetch to the next tier, or to the replicas if there is none.
     pub(crate) fn send_fetch(&mut self, id: FetchId) {
         let fetch = &self.tiers.fetches[id];
-        match self.namespaces[fetch.namespace]
-            .spec
-            .tier_behind(fetch.tier)
-        {
+        let spec = self.namespaces[fetch.namespace].spec;
+        match spec.tier_behind(fetch.tier) {
             None => self.fetch_from_replicas(id),
             Some(Tier::Upper) => self.fetch_from_upper(id),
             Some(tier) => self.fetch_at_tier(id, tier),
         }
     }
 
-    /// Sends a fetch to the upper tier, or to the replicas if no upper cache is
-    /// available.
+    /// Sends a fetch to the upper tier, or to the replicas if no upper cache is available.
     fn fetch_from_upper(&mut self, id: FetchId) {
         let fetch = &mut self.tiers.fetches[id];
         let Some(upper) = self.context.upper_to_ask(fetch.namespace, fetch.location) else {
@@ -304,17 +301,14 @@ impl World<'_> {
         answer
     }
 
-    /// Notes how long the entry lasts with which a cache answers a fetch, if the TTL of the fetching
-    /// cache is capped by that. A value that the cache has not stored has no time left.
+    /// Notes how long the entry lasts with which a cache answers a fetch, if the TTL of the
+    /// fetching cache is capped by that. A value that the cache has not stored has no time left.
     #[inline]
     pub(super) fn note_cap(&mut self, id: FetchId, answering: CacheId) {
         let fetch = &self.tiers.fetches[id];
         let state = &self.namespaces[fetch.namespace];
-        if !state
-            .spec
-            .tier(fetch.tier)
-            .is_some_and(|rules| rules.ttl_capped)
-        {
+        let rules = state.spec.tier(fetch.tier);
+        if !rules.is_some_and(|rules| rules.ttl_capped) {
             return;
         }
 
@@ -328,11 +322,8 @@ impl World<'_> {
     /// A cache answers the fetch of the cache in front of it.
     pub(crate) fn answer_fetch(&mut self, id: FetchId, snapshot: Snapshot) {
         let fetch = &mut self.tiers.fetches[id];
-        if self.namespaces[fetch.namespace]
-            .spec
-            .tier_behind(fetch.tier)
-            == Some(Tier::Upper)
-        {
+        let spec = self.namespaces[fetch.namespace].spec;
+        if spec.tier_behind(fetch.tier) == Some(Tier::Upper) {
             self.answer_from_upper(id, snapshot);
         } else {
             fetch.snapshot = snapshot;

@@ -50,7 +50,8 @@ fn each_primary_polls_each_other_one() {
     assert_polls(&flags("multi-primary.fan_out.pull = '30s'", ""), 0.4);
 }
 
-/// Two outages overlap, and take one of three backups down for 1,500 s: 50 of 600 polls are missing.
+/// Two outages overlap, and take one of three backups down for 1,500 s: 50 of 600 polls are
+/// missing.
 #[test]
 fn a_backup_that_is_down_does_not_poll() {
     let faults = r#"

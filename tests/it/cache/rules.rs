@@ -51,8 +51,8 @@ fn has_cause(found: &Finding, cause: Cause) -> bool {
 
 /// A read misses if the gap before it is longer than T, with probability e^(−λT). It is fresh if it
 /// misses, or if the previous read was fresh and no write lies in a shorter gap. So the fresh share
-/// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8 % stale reads, where
-/// a fixed TTL gives 2.2 %.
+/// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8 % stale reads,
+/// where a fixed TTL gives 2.2 %.
 #[test]
 fn each_hit_restarts_a_sliding_ttl() {
     for (reads, writes, ttl, seconds) in
@@ -83,7 +83,8 @@ fn only_purges_end_entries_without_a_ttl() {
 }
 
 /// An entry that is filled at the start is stale from the first write on. Over a time H, that is a
-/// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than 0.1 %.
+/// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than 0.1
+/// %.
 #[test]
 fn without_ttl_or_purge_a_written_key_stays_stale() {
     let text = twenty_keys("cache.local.ttl = 'never'", 5.0, 0.01, 300).top_level("start = 'cold'");
@@ -192,8 +193,8 @@ fn arrangements(tiers: &[Rules]) -> Vec<String> {
 }
 
 /// A node keeps an answer for 5 s, but no longer than the 30 s of its resolver. A cycle of the
-/// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0 % hits. No value is served later
-/// than 30 s after it was fetched; without the cap, it could be 35 s.
+/// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0 % hits. No value is served
+/// later than 30 s after it was fetched; without the cap, it could be 35 s.
 #[test]
 fn a_capped_ttl_ends_with_the_entry_upstream() {
     let oldest_and_hits = |is_capped: bool| {
@@ -240,9 +241,9 @@ fn the_cause_leaves_a_cache_whose_entry_has_expired() {
     }
 }
 
-/// The backup is 2 s behind, and the cache keeps what it gets from there for a minute. The backup is
-/// old only within 2 s of a write, a share of 1 − e^(−2μ) of the time, so it cannot be the cause of
-/// more reads. After a purge, all stale reads return a value that the backup had held too long.
+/// The backup is 2 s behind, and the cache keeps what it gets from there for a minute. The backup
+/// is old only within 2 s of a write, a share of 1 − e^(−2μ) of the time, so it cannot be the cause
+/// of more reads. After a purge, all stale reads return a value that the backup had held too long.
 #[test]
 fn the_cause_leaves_a_replica_that_has_caught_up() {
     let writes = 0.01;

@@ -39,7 +39,8 @@ fn a_machine_answers_no_more_than_its_processors_can() {
     }
 }
 
-/// The median time in seconds without an answered write after the loss of the leader, in 200 trials.
+/// The median time in seconds without an answered write after the loss of the leader, in 200
+/// trials.
 fn failover(preset: &str, leader: &str) -> f64 {
     let outage =
         format!("namespace.kv.outages=[{{ replicas = ['{leader}'], at = '2s', for = '40s' }}]");

@@ -82,9 +82,9 @@ pub struct TierSpec {
 }
 
 impl TierSpec {
-    /// Adapts the rules to the tier `behind` this one, if the TTL is capped. Not all values come from
-    /// an entry of that tier: some from a write, or straight from the replicas. They last at most as
-    /// long as a new entry there would.
+    /// Adapts the rules to the tier `behind` this one, if the TTL is capped. Not all values come
+    /// from an entry of that tier: some from a write, or straight from the replicas. They last at
+    /// most as long as a new entry there would.
     pub fn apply_cap(&mut self, behind: &TierSpec) {
         if !self.ttl_capped {
             return;

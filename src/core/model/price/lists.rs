@@ -21,8 +21,8 @@ pub struct PriceList {
     pub notes: Vec<String>,
     /// The figures, as a scenario would write them.
     pub price: PriceSpec,
-    /// What the product costs in each of these built-in locations, in any unit. The prices of the list
-    /// are those of the first one.
+    /// What the product costs in each of these built-in locations, in any unit. The prices of the
+    /// list are those of the first one.
     #[serde(default)]
     regions: IndexMap<String, f64>,
     /// The name of another list, whose `regions` apply instead.

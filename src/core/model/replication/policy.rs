@@ -395,7 +395,8 @@ impl Policy {
         }
     }
 
-    /// Whether a replica may store a key. A quorum and `single` can have fewer copies than replicas.
+    /// Whether a replica may store a key. A quorum and `single` can have fewer copies than
+    /// replicas.
     pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         match self {
             Policy::Quorum(quorum) => quorum.may_store(replica, key, placement),

@@ -1,5 +1,5 @@
-//! A single copy of each key, such as the state of an actor (a Durable Object). A write commits when
-//! the replica of its key has applied it. That replica answers all reads of the key.
+//! A single copy of each key, such as the state of an actor (a Durable Object). A write commits
+//! when the replica of its key has applied it. That replica answers all reads of the key.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
