@@ -382,8 +382,8 @@ impl Mover<'_> {
         moved.retain(|_, new| !new.is_empty());
 
         let path = format!("namespace.{namespace}.outages");
-        for index in 0..self.length_of(&path) {
-            self.rename_list(&format!("{path}.{index}.replicas"), &moved)?;
+        for number in 1..=self.length_of(&path) {
+            self.rename_list(&format!("{path}.{number}.replicas"), &moved)?;
         }
         Ok(())
     }
@@ -399,8 +399,8 @@ impl Mover<'_> {
             }
         }
 
-        for index in 0..self.length_of("network.link") {
-            self.rename_list(&format!("network.link.{index}.to"), successors)?;
+        for number in 1..=self.length_of("network.link") {
+            self.rename_list(&format!("network.link.{number}.to"), successors)?;
         }
         Ok(())
     }

@@ -11,7 +11,7 @@ use super::sweep::{swept_paths, unquoted_keys};
 use super::{COMPARE, PLAY, SWEEP, VARIANTS};
 use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::spec::file::ScenarioFile;
-use crate::text::{Document, Node, quoted};
+use crate::text::{Document, Node, element_key, quoted};
 
 /// The top-level keys that the loader removes before it reads a [`ScenarioFile`].
 const LOADER_KEYS: [&str; 5] = [COMPARE, PLAY, SWEEP, VARIANTS, "extends"];
@@ -100,6 +100,7 @@ fn has_field(root: &Json, table: &[String], field: &str) -> bool {
             let named = schema["properties"].get(key);
             let of_key = named.unwrap_or(&schema["additionalProperties"]);
             inner.extend(alternatives(root, of_key));
+            inner.extend(alternatives(root, &schema["items"]));
         }
         schemas = inner;
     }
@@ -145,6 +146,11 @@ fn add_paths(paths: &mut IndexSet<Keys>, path: Keys, node: &Node) {
         let mut inner = path.clone();
         inner.push(entry.key.clone());
         add_paths(paths, inner, &entry.node);
+    }
+    for (index, item) in node.as_array().into_iter().flatten().enumerate() {
+        if item.as_table().is_some() {
+            add_paths(paths, [&path[..], &[element_key(index)]].concat(), item);
+        }
     }
     paths.insert(path);
 }

@@ -152,9 +152,13 @@ impl WrittenAxis {
         }
     }
 
+    /// The last key of the path. The number of an element stays with its list: `steps.2`.
     fn last_key(&self) -> &str {
-        match self.path.rsplit_once('.') {
-            Some((_, last)) => last,
+        let before_numbers = self
+            .path
+            .trim_end_matches(|character: char| character.is_ascii_digit() || character == '.');
+        match before_numbers.rfind('.') {
+            Some(dot) => &self.path[dot + 1..],
             None => &self.path,
         }
     }

@@ -4,6 +4,7 @@ use super::workloads::{
     SYSTEM_KEYS, TIMEOUT_KEYS, TOKEN_KEY, any_namespace_has, has_own_value, namespace_paths,
     quoted_keys,
 };
+use crate::resolve::unknown_names::used_namespaces;
 use crate::text::{Diagnostic, Document, Entry, LoadError, Node, SourceRange, Table, Value};
 
 /// The table with the delay of each kind of message. It belongs to the system rather than to the
@@ -122,7 +123,7 @@ fn copy_to_each_namespace(template: &Node, workload: &Document) -> Entry {
 }
 
 /// The names of the namespaces that a workload defines. If it defines none, the names that its
-/// clients refer to; a name then appears once for each client that uses it.
+/// clients refer to; a name then appears once for each use.
 fn namespace_names(workload: &Document) -> Vec<&str> {
     let defined: Vec<&str> = workload
         .entries("namespace")
@@ -132,10 +133,8 @@ fn namespace_names(workload: &Document) -> Vec<&str> {
         return defined;
     }
 
-    workload
-        .entries("client")
-        .filter_map(|client| client.node.get("namespace")?.as_str())
-        .collect()
+    let used = used_namespaces(workload);
+    used.into_iter().filter_map(Node::as_str).collect()
 }
 
 /// The token of the first client that has one.

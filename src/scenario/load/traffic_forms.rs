@@ -2,7 +2,8 @@
 //! `trace`.
 //!
 //! One table cannot combine them. But an upper layer, a setting, a variant or a point of a sweep
-//! may use another form than the scenario below it. The lower form is then removed.
+//! may use another form than the scenario below it. The lower form is then removed. In the same
+//! way, `steps` and the keys of single operations, such as `namespace`, replace each other.
 
 use std::iter::zip;
 
@@ -51,6 +52,10 @@ impl TrafficForm {
 pub(super) fn remove_replaced_traffic(base: &mut Document, clients: &Node) {
     for client in clients.as_table().into_iter().flatten() {
         let entries = client.node.as_table().into_iter().flatten();
+        for entry in entries.clone() {
+            remove_other_operations(base, &client.key, &entry.key, &entry.node);
+        }
+
         let mut forms =
             entries.filter_map(|entry| TrafficForm::selected_by(&entry.key, &entry.node));
 
@@ -74,10 +79,26 @@ pub(super) fn remove_traffic_replaced_by(document: &mut Document, path: &str) {
         return;
     }
 
-    if let Some(value) = document.get(&key_path(&client.key, &key.key))
-        && let Some(form) = TrafficForm::selected_by(&key.key, value)
-    {
+    let Some(value) = document.get(&key_path(&client.key, &key.key)).cloned() else {
+        return;
+    };
+    remove_other_operations(document, &client.key, &key.key, &value);
+    if let Some(form) = TrafficForm::selected_by(&key.key, &value) {
         remove_other_forms(document, &client.key, form);
+    }
+}
+
+/// Removes the single operations of a client if `key` gives it steps, and its steps if `key` gives
+/// it single operations.
+fn remove_other_operations(document: &mut Document, client: &str, key: &str, value: &Node) {
+    let selecting = [&TOTAL_RATE_KEYS[..], &["namespace", "mix", "trace"]].concat();
+
+    if key == "steps" && value.as_array().is_some() {
+        for replaced in selecting.into_iter().chain(["flash", "keys_per_read"]) {
+            document.take(&key_path(client, replaced));
+        }
+    } else if selecting.contains(&key) && !value.is_off() {
+        document.take(&key_path(client, "steps"));
     }
 }
 

@@ -19,7 +19,9 @@ use super::quantity::{BaseQuantity, WrittenQuantity};
 use crate::check::size_limits::check_total_size;
 use crate::offered_load::set_mean_busy;
 use crate::resolve::{CommonInputs, resolve};
-use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, quoted};
+use crate::text::{
+    Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, element_key, quoted,
+};
 
 const KEYS: [&str; 3] = ["low", "mid", "high"];
 const EXAMPLE: &str =
@@ -73,7 +75,7 @@ fn collect_numbers(
         }
         Value::Array(items) => {
             for (index, item) in items.iter().enumerate() {
-                collect_numbers(&child_path(path, &index.to_string()), item, numbers)?;
+                collect_numbers(&child_path(path, &element_key(index)), item, numbers)?;
             }
         }
         _ => {}

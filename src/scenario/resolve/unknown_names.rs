@@ -33,6 +33,26 @@ fn values_of<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d Node>
         .collect()
 }
 
+/// The values of a key in all steps of all clients.
+fn values_in_steps<'d>(document: &'d Document, key: &str) -> Vec<&'d Node> {
+    values_of(document, "client", "steps")
+        .into_iter()
+        .filter_map(Node::as_array)
+        .flatten()
+        .filter_map(|step| step.get(key))
+        .collect()
+}
+
+/// The values with which clients and their steps name a namespace.
+pub(crate) fn used_namespaces(document: &Document) -> Vec<&Node> {
+    let mut values = values_of(document, "client", "namespace");
+    for operation in ["read", "write", "update", "delete"] {
+        values.extend(values_in_steps(document, operation));
+    }
+    values.retain(|value| !value.is_off());
+    values
+}
+
 fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     let spec = match document.get("locations").map(Node::deserialize) {
         None => LocationsSpec::default(),
@@ -45,6 +65,8 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     let mut locations = LocationTable::new(&spec, &mut ignored_errors);
 
     let mut values = values_of(document, "client", "at");
+    values.extend(values_in_steps(document, "at"));
+    values.retain(|value| !value.is_off());
     values.extend(values_of(document, "namespace", "replicas"));
     for value in values {
         let items = value.as_array().unwrap_or(std::slice::from_ref(value));
@@ -66,7 +88,7 @@ fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagno
         return;
     }
 
-    for value in values_of(document, "client", "namespace") {
+    for value in used_namespaces(document) {
         if let Some(name) = value.as_str()
             && !known.contains(&name)
         {

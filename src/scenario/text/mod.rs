@@ -38,4 +38,5 @@ pub use name::{check_name, escape, is_hidden, quoted};
 pub(crate) use path::parse_path;
 pub(crate) use source::line_number;
 pub use source::{Files, LoadError, Located, SourceMap};
+pub(crate) use tree::element_key;
 pub use tree::{Entry, Node, Table, Value};

@@ -1,27 +1,28 @@
-//! Dotted paths into the tree, such as `namespace."my keys".cache.edge.ttl` and `client.0.at`.
+//! Dotted paths into the tree, such as `namespace."my keys".cache.edge.ttl` and
+//! `client.visitors.steps.2.keep`. The elements of an array count from 1.
 
 use edgelag_core::dist::PercentileKey;
 
 use super::diagnostic::{Diagnostic, SourceRange};
 use super::syntax::parse_value;
-use super::tree::{Entry, Node, Table, Value, is_choice};
+use super::tree::{Entry, Node, Table, Value, element_index, is_choice};
 
 /// The maximum number of keys in a path. No scenario needs as many, and the limit keeps recursive
 /// walks of the tree from overflowing the stack.
 const DEPTH_LIMIT: usize = 40;
 
-/// A key of a path, or the index of an array element.
+/// A key of a path, or the number of an array element.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Segment {
-    /// The key or index, without quotes and escapes.
+    /// The key or number, without quotes and escapes.
     pub(crate) key: String,
     pub(crate) place: SourceRange,
 }
 
 impl Segment {
-    /// The position in an array that this segment names.
+    /// The index of the array element that this segment names.
     fn index(&self) -> Option<usize> {
-        self.key.parse().ok()
+        element_index(&self.key)
     }
 
     fn to_entry(&self, node: Node) -> Entry {
@@ -254,8 +255,8 @@ fn missing_element(array_key: &str, segment: &Segment, length: usize) -> Diagnos
     let message = format!("`{array_key}` has no element `{}`", segment.key);
     let help = match length {
         0 => "the list is empty".to_owned(),
-        1 => "the only element is 0".to_owned(),
-        _ => format!("valid elements are 0 to {}", length - 1),
+        1 => format!("the only element is `{array_key}.1`"),
+        _ => format!("the elements are `{array_key}.1` to `{array_key}.{length}`"),
     };
-    Diagnostic::new(message, segment.place.clone(), "not an index").with_help(help)
+    Diagnostic::new_with_help(message, segment.place.clone(), help)
 }

@@ -8,7 +8,7 @@ use super::diagnostic::{Diagnostic, Diagnostics};
 use super::name::quoted;
 use super::read_error::{PathStep, ReadError, ReadErrorKind};
 use super::skipped::Skipped;
-use super::tree::{Node, Value};
+use super::tree::{Node, Value, element_key};
 
 /// Maximum number of errors.
 const ERROR_LIMIT: usize = 50;
@@ -125,7 +125,7 @@ fn name_of_node(root: &Node, root_path: Option<&str>, path: &[PathStep]) -> Stri
                 node = &entry.node;
             }
             Value::Array(items) => {
-                keys.push(step.index.to_string());
+                keys.push(element_key(step.index));
                 node = &items[step.index];
             }
             _ => {}

@@ -278,6 +278,9 @@ impl Entry {
     /// Merges `over`, which has the same key, into this entry. The entry takes the places of
     /// `over`, so that errors point to the upper layer. `parent_key` is the key of the table that
     /// holds the entry.
+    ///
+    /// A table whose keys are numbers of elements changes these elements of an array, as a path
+    /// does: `steps.2.keep = "1h"`.
     fn merge(&mut self, parent_key: &str, over: Entry, choices: &[&str]) {
         self.key_place = over.key_place;
         self.node.place = over.node.place;
@@ -289,9 +292,37 @@ impl Entry {
                 }
                 base.merge_below(&self.key, over, choices);
             }
+            (Value::Array(items), Value::Table(over)) if names_elements(&over, items.len()) => {
+                for entry in over.entries {
+                    let index = element_index(&entry.key).expect("each key names an element");
+                    let mut element = Entry {
+                        key: entry.key.clone(),
+                        key_place: entry.key_place.clone(),
+                        node: items[index].clone(),
+                    };
+                    element.merge(&self.key, entry, choices);
+                    items[index] = element.node;
+                }
+            }
             (base, over) => *base = over,
         }
     }
+}
+
+/// The index of the array element that a key names. Keys count from 1.
+pub(super) fn element_index(key: &str) -> Option<usize> {
+    key.parse::<usize>().ok()?.checked_sub(1)
+}
+
+/// The key that names the array element at `index`.
+pub(crate) fn element_key(index: usize) -> String {
+    (index + 1).to_string()
+}
+
+/// Whether a table has keys, and each names an element of an array of this length.
+fn names_elements(table: &Table, length: usize) -> bool {
+    let is_element = |entry: &Entry| element_index(&entry.key).is_some_and(|index| index < length);
+    !table.is_empty() && table.iter().all(is_element)
 }
 
 /// Tables whose keys are names that the user chose.

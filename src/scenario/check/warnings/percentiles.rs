@@ -1,6 +1,6 @@
 //! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
 
-use crate::text::{Node, Table};
+use crate::text::{Node, Table, element_key};
 use edgelag_core::base::{Quantity, Span};
 use edgelag_core::dist::{PercentileKey, Percentiles};
 
@@ -18,8 +18,13 @@ pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<String> {
 
 fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<String>) {
     if let Some(items) = node.as_array() {
-        for item in items {
-            collect_warnings(item, path, warnings);
+        for (index, item) in items.iter().enumerate() {
+            // Several steps can have the same key.
+            if path.rsplit('.').next() == Some("steps") {
+                collect_warnings(item, &format!("{path}.{}", element_key(index)), warnings);
+            } else {
+                collect_warnings(item, path, warnings);
+            }
         }
         return;
     }

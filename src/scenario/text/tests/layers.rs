@@ -103,8 +103,8 @@ fn another_choice_replaces_the_first() {
 #[test]
 fn assignments_set_existing_and_new_keys() {
     let mut document = base();
-    set(&mut document, "client.0.at = \"=SUM(A1)\"");
-    set(&mut document, "client.0.reads=false");
+    set(&mut document, "client.1.at = \"=SUM(A1)\"");
+    set(&mut document, "client.1.reads=false");
     set(&mut document, "locations.edges=[\"FRA\"]");
     set(
         &mut document,
@@ -164,14 +164,14 @@ fn errors_in_assignments_are_explained() {
 "#
     );
     assert_eq!(
-        set_error("client.1.at=x"),
-        r"error: `client` has no element `1`
+        set_error("client.0.at=x"),
+        r"error: `client` has no element `0`
  --> --set:1:8
   |
-1 | client.1.at=x
-  |        ^ not an index
+1 | client.0.at=x
+  |        ^
   |
-  = help: the only element is 0
+  = help: the only element is `client.1`
 "
     );
     assert_eq!(
@@ -263,8 +263,8 @@ p = 1e-9
     let reparsed = document("second", &written);
     assert_eq!(reparsed.to_toml(), written);
 
-    assert_eq!(reparsed.get("b.2.c").unwrap().value, Value::Integer(-3));
-    assert_eq!(reparsed.get("k.0.l.m").unwrap().value, Value::Boolean(true));
+    assert_eq!(reparsed.get("b.3.c").unwrap().value, Value::Integer(-3));
+    assert_eq!(reparsed.get("k.1.l.m").unwrap().value, Value::Boolean(true));
     assert_eq!(reparsed.get("n.o.p").unwrap().value, Value::Float(1e-9));
     assert_eq!(reparsed.get("\"d e\"").unwrap().as_str(), Some("\n\t\"é"));
 

@@ -70,7 +70,7 @@ error: missing key `reads`
  --> s.toml:5:1
   |
 5 | [[client]] # second
-  | ^^^^^^^^^^ `reads` is required in `client.1`
+  | ^^^^^^^^^^ `reads` is required in `client.2`
 ",
     );
 }
