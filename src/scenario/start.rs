@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_core::case::KeyMix;
-use edgelag_core::case::{Case, Namespace, Population, Stream};
+use edgelag_core::case::{Case, Flow, Namespace, Population, Stream};
 use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec};
 use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
@@ -36,6 +36,18 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
         .collect();
     for (namespace, lead) in case.namespaces.iter_mut().zip(leads) {
         namespace.begins = Time::ZERO.earlier_by(lead);
+    }
+
+    // A flow takes its steps in several namespaces, which must all have begun.
+    let spans_namespaces = |flow: &Flow| {
+        let mut steps = flow.steps.iter();
+        steps.any(|step| step.namespace != flow.steps[0].namespace)
+    };
+    if case.flows.iter().any(spans_namespaces) {
+        let earliest = case.begins();
+        for namespace in &mut case.namespaces {
+            namespace.begins = earliest;
+        }
     }
 
     // A change stream feeds one namespace with the writes of another. So the source must begin no

@@ -153,7 +153,8 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
             fed.name
         )));
     }
-    let reads_several = |clients: &&Population| clients.keys_per_read > 1;
+    let reads_several =
+        |clients: &&Population| case.step_of(clients).is_some_and(|step| step.keys > 1);
     if let Some(clients) = case
         .populations
         .iter()

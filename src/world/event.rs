@@ -42,9 +42,9 @@ pub(crate) struct TimerId {
     pub(crate) number: u32,
 }
 
-/// The index of a planned read by which a user reads back its own write.
+/// The index of a flow in progress in its slab.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct ReadBackId(pub(crate) u32);
+pub(crate) struct FlowId(pub(crate) u32);
 
 /// The index of a fetch in its slab, plus 1, so that an `Option` of it takes no more room in a cache
 /// entry.
@@ -100,7 +100,7 @@ macro_rules! slab_indices {
         }
     )*};
 }
-slab_indices!(OpId, ExchangeId, ChangeId, WaitingPurgeId);
+slab_indices!(OpId, FlowId, ExchangeId, ChangeId, WaitingPurgeId);
 
 /// The operation, fetch or change that receives the result of an exchange with the replicas.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -241,8 +241,8 @@ pub(crate) enum Event {
     PurgeDue(NamespaceIx, WaitingPurgeId),
     /// A purge message reaches caches.
     PurgeAtCaches(Purge),
-    /// A user reads back its own write.
-    ReadBack(ReadBackId),
+    /// A flow takes its next step, or repeats one.
+    StepDue(FlowId),
     /// An event of observers, without effect on anything else.
     Observer(ObserverEvent),
     /// The timeout of a client expires.
@@ -289,7 +289,7 @@ impl Event {
             | Event::PurgeAtCaches(_)
             | Event::ChangeDue(_)
             | Event::ReplayDue(..)
-            | Event::ReadBack(_)
+            | Event::StepDue(_)
             | Event::Observer(_) => false,
         }
     }

@@ -59,6 +59,7 @@ impl World<'_> {
                 .into_iter()
                 .map(NamespaceState::into_tally)
                 .collect(),
+            flows: self.flows.tallies,
             sites: self.stations.into_tallies(),
         };
         if let Some(observers) = self.observers {
@@ -69,6 +70,7 @@ impl World<'_> {
 
     fn assert_nothing_in_progress(&self) {
         assert!(self.clients.ops.is_empty());
+        assert!(self.flows.running.is_empty());
         assert!(self.tiers.fetches.is_empty());
 
         // Exchanges can remain if a replica waits for a write that never arrives. Their

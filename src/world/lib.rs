@@ -14,6 +14,7 @@ mod event;
 mod execution;
 mod faults;
 mod finish;
+mod flow;
 mod id_slab;
 #[doc(hidden)]
 pub mod inspect;
@@ -44,6 +45,7 @@ use crate::context::Context;
 use crate::direct::DirectState;
 use crate::event::Event;
 use crate::faults::Faults;
+use crate::flow::Flows;
 use crate::namespace::NamespaceState;
 use crate::observer::Observers;
 use crate::replica::Exchanges;
@@ -72,6 +74,7 @@ struct World<'a> {
     context: Context<'a>,
     namespaces: Vec<NamespaceState<'a>>,
     clients: Clients,
+    flows: Flows,
     /// Records sessions and the history of operations; `None` if the case needs neither.
     recorder: Option<Box<Recorder>>,
     tiers: Tiers,
@@ -116,6 +119,7 @@ impl<'a> World<'a> {
         let mut world = World {
             namespaces,
             clients: Clients::new(case, ArrivalQueue::of(trial, selection)),
+            flows: Flows::new(case),
             recorder: Recorder::of_sessions(case),
             stations: Stations::new(trial),
             observers: Observers::of_case(case, part),
@@ -142,6 +146,7 @@ impl<'a> World<'a> {
                 trial.case,
                 ArrivalQueue::new(trial, Vec::new(), Selection::Part(part)),
             ),
+            flows: Flows::default(),
             recorder: None,
             tiers: Tiers::default(),
             exchanges: Exchanges::default(),
@@ -300,7 +305,7 @@ impl<'a> World<'a> {
                 self.namespaces[namespace].send_waiting_purge(&mut self.context, purge);
             }
             Event::PurgeAtCaches(purge) => self.apply_purge(purge),
-            Event::ReadBack(read_back) => self.read_back(read_back),
+            Event::StepDue(flow) => self.begin_due_step(flow),
             Event::Observer(event) => self.observe(event),
             Event::ClientTimeout(timer) => self.time_out(timer),
             Event::HedgeTimer(timer) => self.hedge(timer),

@@ -17,8 +17,9 @@ use std::ops::{Index, IndexMut};
 
 use slab::Slab;
 
-use crate::event::{ClosedLoopId, OpId, RequestId};
+use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
 use crate::requests::{Operation, RowTtls};
+use crate::trial::streams::Purpose;
 use edgelag_core::base::{LocationIx, RngStream, Span, Time, Version};
 use edgelag_core::model::replication::Position;
 use edgelag_core::model::workload::OpKind;
@@ -124,10 +125,10 @@ pub(crate) struct RequestRecord {
     pub(crate) user: Option<ClientId>,
     /// The client in a closed loop that goes on when the request ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
-    /// The read of several keys to which it belongs, until it has its own answer or failure.
-    pub(crate) joint_read: Option<JointReadId>,
-    /// For a read-back, the version that its user has written.
-    pub(crate) own_write: Option<Version>,
+    /// The step of a flow to which it belongs, until it has its own answer or failure.
+    pub(crate) step: Option<PartOfStep>,
+    /// The change of its flow. A write can get its version after the flow has given up.
+    pub(crate) change: Option<ChangeNumber>,
     /// The times to live that it sets; [`Rpc::sets_ttls`] says where they apply.
     pub(crate) ttls: RowTtls,
     /// `None` during the first attempt.
@@ -146,8 +147,8 @@ impl RequestRecord {
         RequestRecord {
             user: None,
             closed_loop: None,
-            joint_read: None,
-            own_write: None,
+            step: None,
+            change: None,
             ttls: RowTtls::default(),
             earlier_attempts: None,
             timer: None,
@@ -271,6 +272,43 @@ pub(crate) struct AttemptTimer {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct HistoryIx(pub(crate) u32);
 
-/// The index of a read of several keys in its slab.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct JointReadId(pub(crate) u32);
+/// The place of a request in a step of a flow.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PartOfStep {
+    pub(crate) flow: FlowId,
+    /// The position of its key among those of the step.
+    pub(crate) nth: u16,
+    /// The random stream that all keys of the step share.
+    pub(crate) shared_stream: RngStream,
+    /// If the read names its version: the oldest one with which a cache may answer.
+    pub(crate) named_version: Option<Version>,
+}
+
+impl PartOfStep {
+    /// The random stream of its first RPC.
+    pub(crate) fn own_stream(&self) -> RngStream {
+        stream_of_key(self.shared_stream, self.nth)
+    }
+}
+
+/// The random stream of the `nth` key of a step.
+pub(crate) fn stream_of_key(step: RngStream, nth: u16) -> RngStream {
+    if nth == 0 {
+        step
+    } else {
+        Purpose::FurtherKey.nth(step, nth)
+    }
+}
+
+/// Identifies the writes of one flow. A flow that begins later has a greater number.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+pub(crate) struct ChangeNumber(u64);
+
+impl ChangeNumber {
+    /// The values with which a trial begins. They all belong together.
+    pub(crate) const INITIAL: ChangeNumber = ChangeNumber(0);
+
+    pub(crate) fn next(self) -> ChangeNumber {
+        ChangeNumber(self.0 + 1)
+    }
+}

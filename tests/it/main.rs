@@ -72,6 +72,8 @@ mod docs;
 mod executions;
 /// Values that expire.
 mod expiry;
+/// Steps that follow one another.
+mod flows;
 /// Goals, their checks, and the search.
 mod goals;
 /// The published results and the README's output.

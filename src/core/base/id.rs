@@ -71,6 +71,10 @@ index!(
     PopulationIx(u16)
 );
 index!(
+    /// A flow of the scenario.
+    FlowIx(u16)
+);
+index!(
     /// A replica of a namespace, by its position in `replicas` of the scenario.
     ReplicaIx(u16)
 );
@@ -88,6 +92,9 @@ index!(
 pub struct Version(u32);
 
 impl Version {
+    /// Newer than every version that a write gets.
+    pub const MAX: Version = Version(u32::MAX);
+
     /// The flag for "not found" is the lowest bit, and the higher bits are the number. Packing both
     /// into one word keeps the large arrays of versions small.
     const ABSENT: u32 = 1;

@@ -21,7 +21,7 @@ mod time;
 pub mod words;
 
 pub use failure::Failure;
-pub use id::{KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
+pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
 pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
 pub use problem::Problem;

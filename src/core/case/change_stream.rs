@@ -60,7 +60,7 @@ impl Population {
             streams,
             mix: changes_of_mix(&self.mix),
             trace: None,
-            keys_per_read: 1,
+            step: None,
             think: None,
             expires: None,
             sessions: None,

@@ -3,10 +3,11 @@
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
 //! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
-//! `peaks.rs`, `uncertainty.rs`.
+//! `flow.rs`, `peaks.rs`, `uncertainty.rs`.
 
 mod change_stream;
 mod figure;
+mod flow;
 mod goals;
 mod incidents;
 mod key_mix;
@@ -36,6 +37,7 @@ use crate::model::workload::{OpKind, Peak};
 pub use crate::observe::Stage;
 pub use change_stream::ChangeStream;
 pub use figure::{Figure, Unit, WRITE_KINDS};
+pub use flow::{Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use goals::{Cities, Goal, Objective, Operator, Period, Precision, Selection};
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
@@ -45,7 +47,7 @@ pub use metrics::{
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
-pub use sessions::{ReadBack, Token, TokenScope, UserSessions, WhenBehind};
+pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use shortcuts::{Obstacle, Shortcuts};
 pub use sites::{LimitedCaches, ReplacedTable, Site};
 pub use sweep_axis::SweepAxis;
@@ -64,7 +66,7 @@ pub struct Case {
     pub trials: u32,
     /// End of the warm-up. Operations that start earlier are not measured.
     pub warmup: Time,
-    /// End of the trial. No operation starts at this time or later.
+    /// End of the trial. Nothing arrives at this time or later; flows are followed to their end.
     pub horizon: Time,
     /// All locations that the scenario uses, indexed by [`LocationIx`].
     pub locations: Vec<Location>,
@@ -74,6 +76,8 @@ pub struct Case {
     pub namespaces: Vec<Namespace>,
     /// The clients of all namespaces, indexed by [`PopulationIx`](crate::base::PopulationIx).
     pub populations: Vec<Population>,
+    /// The operations that follow one another, indexed by [`FlowIx`](crate::base::FlowIx).
+    pub flows: Vec<Flow>,
     /// Faults, and outages of replicas.
     pub faults: Vec<Fault>,
     /// Peaks of traffic, in order of time. They do not overlap, and start before the horizon. The
@@ -130,6 +134,13 @@ impl Case {
             namespace.begins = reference.begins;
         }
         self
+    }
+
+    /// Whether an operation that begins at this time is measured. Only a later step of a flow can
+    /// begin after the horizon.
+    #[inline]
+    pub fn measures(&self, begins: Time) -> bool {
+        (self.warmup..self.horizon).contains(&begins)
     }
 
     /// Start time of the first clients.
@@ -272,7 +283,7 @@ impl Case {
     }
 
     /// Locations where local or edge caches of a namespace store anything, in ascending order:
-    /// where its clients read, read back, or write through the cache.
+    /// where its clients read or write through the cache.
     fn filled_locations(
         &self,
         namespace: NamespaceIx,
@@ -284,7 +295,6 @@ impl Case {
             if reads > 0.0 || write_through != Probability::ZERO {
                 locations.extend_from_slice(&population.at);
             }
-            locations.extend_from_slice(population.read_back_locations());
         }
 
         locations.sort_unstable();

@@ -13,8 +13,7 @@ use self::Need::{
     SharedConfirmations, TimeOrder, TimeOrderPerKey,
 };
 use super::{
-    Case, ChangeStream, Namespace, Population, ReadBack, Site, Stream, Token, Trace, UpperTier,
-    UserSessions,
+    Case, ChangeStream, Namespace, Population, Site, Stream, Token, Trace, UpperTier, UserSessions,
 };
 use crate::base::{LocationIx, NamespaceIx};
 use crate::model::cache::{PurgeBy, PurgeSpec, TierSpec};
@@ -138,6 +137,8 @@ impl Needs {
             // Each namespace knows whether they affect it (`has_faults`, `may_fail`). Only the loss
             // of writes concerns the whole case; see below.
             faults: _,
+            // The population of each step has their needs.
+            flows: _,
             // They only add streams to the populations.
             peaks: _,
             // Each message draws its delay, and its loss, from a stream of its own.
@@ -509,7 +510,7 @@ impl Needs {
             streams,
             trace,
             mix,
-            keys_per_read,
+            step,
             sessions,
             token,
             retries,
@@ -538,7 +539,7 @@ impl Needs {
             needs |= Needs::of_trace(trace);
         }
         if let Some(sessions) = sessions {
-            needs |= Needs::of_sessions(population, sessions);
+            needs |= Needs::of_sessions(sessions);
         }
         if let Some(token) = token {
             needs |= Needs::of_token(token);
@@ -554,8 +555,8 @@ impl Needs {
         if mix.share(OpKind::List) > 0.0 {
             needs.add(&[TimeOrder, KeysTogether]);
         }
-        // An answer stops a timer, or completes a request for several keys.
-        if timeout.is_some() || hedge.is_some() || *keys_per_read > 1 {
+        // An answer stops a timer, or ends the step of a flow.
+        if timeout.is_some() || hedge.is_some() || step.is_some() {
             needs.add(REACTS_TO_LATENCY);
         }
         needs
@@ -593,9 +594,8 @@ impl Needs {
         needs
     }
 
-    fn of_sessions(population: &Population, sessions: &UserSessions) -> Needs {
+    fn of_sessions(sessions: &UserSessions) -> Needs {
         let UserSessions {
-            read_back,
             primary_after_write,
             // They decide where an operation enters, which depends on no answer.
             users: _,
@@ -610,13 +610,6 @@ impl Needs {
         // The way of a read depends on the answers that its user has when it reaches its location.
         if primary_after_write.is_some() {
             needs.add(&[AnswerEvents]);
-        }
-        if let Some(read_back) = read_back {
-            // They only say where and when the read begins.
-            let ReadBack { at: _, after: _ } = read_back;
-            if population.writes_per_second() > 0.0 {
-                needs.add(&[AnswerEvents]);
-            }
         }
         needs
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Token, TokenScope, Trace, UserSessions};
+use super::{StepRef, Token, TokenScope, Trace, UserSessions};
 use crate::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use crate::dist::Dist;
 use crate::model::conflicts::Retries;
@@ -30,8 +30,8 @@ pub struct Population {
     /// How they choose the keys that they write, update and delete. With `None`, they follow the
     /// popularity of the namespace.
     pub write_keys: Option<Arc<PopulationKeys>>,
-    /// Number of keys that each read requests at once.
-    pub keys_per_read: u16,
+    /// The step of a flow that they take; `None` if their operations are single.
+    pub step: Option<StepRef>,
     /// Number of keys with the same prefix, which a list returns.
     pub keys_per_list: u16,
     /// Time between the get and the put of an update; 0 if `None`.
@@ -97,7 +97,7 @@ impl Population {
     /// Whether their operations come from outside the simulation, as in `edgelag serve`: they start
     /// none themselves.
     pub fn is_outside(&self) -> bool {
-        self.trace.is_none() && self.operations_per_second() == 0.0
+        self.trace.is_none() && !self.follows_a_step() && self.operations_per_second() == 0.0
     }
 
     /// Share of their writes, updates and deletes whose value expires.
@@ -133,30 +133,6 @@ impl Population {
     pub fn writes_per_second(&self) -> f64 {
         self.streams.iter().map(Stream::writes_per_second).sum()
     }
-
-    /// Mean read-backs per second (reads of a user's own last write), over all locations.
-    pub fn read_backs_per_second(&self) -> f64 {
-        match &self.sessions {
-            Some(sessions) if sessions.read_back.is_some() => self.writes_per_second(),
-            _ => 0.0,
-        }
-    }
-
-    /// The locations where their read-backs can enter; empty if they have none.
-    pub fn read_back_locations(&self) -> &[LocationIx] {
-        let Some(UserSessions {
-            read_back: Some(read_back),
-            ..
-        }) = &self.sessions
-        else {
-            return &[];
-        };
-
-        match &read_back.at {
-            Some(location) => std::slice::from_ref(location),
-            None => &self.at,
-        }
-    }
 }
 
 /// How a population chooses keys, if it does not follow the popularity of its namespace.
@@ -180,7 +156,7 @@ pub struct Stream {
     pub location: LocationIx,
     /// When they arrive.
     pub process: ArrivalProcess,
-    /// Their mean number per second until the horizon.
+    /// Their mean number per second until the horizon. Each key of a request counts.
     pub per_second: f64,
     /// The shares of reads, writes and the other kinds among them.
     pub mix: Mix,
@@ -201,6 +177,22 @@ impl Stream {
             crowd: None,
             peak: None,
         }
+    }
+
+    /// The same stream with `factor` times as many operations. If its process has no rate, only
+    /// `per_second` says so.
+    #[must_use]
+    pub fn scaled_by(&self, factor: f64) -> Stream {
+        let mut scaled = self.clone();
+        scaled.per_second *= factor;
+        if let ArrivalProcess::Steady(rate)
+        | ArrivalProcess::Replayed(rate)
+        | ArrivalProcess::Daily { rate, .. }
+        | ArrivalProcess::Pulses { rate, .. } = &mut scaled.process
+        {
+            *rate *= factor;
+        }
+        scaled
     }
 
     /// Whether these are the usual arrivals, and not those that a flash crowd or a peak adds.

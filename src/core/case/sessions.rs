@@ -1,12 +1,11 @@
-//! Users with sessions: how they move between locations, read their own writes, and carry tokens.
+//! Users with sessions: how they move between locations, and carry tokens.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{LocationIx, Probability, Span};
-use crate::dist::Dist;
+use crate::base::{Probability, Span};
 
-/// How the users of a population move, and their additional reads.
+/// How the users of a population move.
 #[derive(Clone, Debug)]
 pub struct UserSessions {
     /// Number of users at each location of the population.
@@ -15,8 +14,6 @@ pub struct UserSessions {
     pub route_change: Probability,
     /// Whether the user then stays at that location.
     pub sticky: bool,
-    /// The read after each write, if any.
-    pub read_back: Option<ReadBack>,
     /// For how long after the answer to a user's write the leader answers all reads of that user,
     /// past the caches; never if `None`.
     pub primary_after_write: Option<Span>,
@@ -27,15 +24,6 @@ impl UserSessions {
     pub fn changes_routes(&self) -> bool {
         self.route_change != Probability::ZERO || self.primary_after_write.is_some()
     }
-}
-
-/// A read of the same key after a user's write.
-#[derive(Clone, Debug)]
-pub struct ReadBack {
-    /// Location where it enters; with `None`, where the user is when the write is answered.
-    pub at: Option<LocationIx>,
-    /// Delay between the answer to the write and the read.
-    pub after: Dist<Span>,
 }
 
 /// A session token. If the namespace has a leader, it is the latest position in the log that a user

@@ -3,7 +3,8 @@
 //!
 //! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](crate::base::Time) are
 //! not counted at all. Operations that begin during the warm-up appear only in timelines. All later
-//! operations are *measured*: they appear in all counts.
+//! operations are *measured*: they appear in all counts. Only the steps of flows can begin after
+//! the horizon. They count for their flow, and for nothing else.
 //!
 //! Code that combines trials relies on their tallies having equal dimensions. Tallies that were
 //! read from a journal may be damaged or forged, so the methods `is_valid…` and
@@ -13,6 +14,7 @@ mod answers;
 mod bins;
 mod caches;
 mod fine_timeline;
+mod flows;
 mod hits;
 mod location;
 mod merge;
@@ -34,6 +36,7 @@ pub use answers::{AnswerKind, AnswerTally, SiblingTally};
 pub use bins::{AgeBins, Fraction, LogHistogram};
 pub use caches::{BoundedCacheTally, TierOutcome, TierTally};
 pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
+pub use flows::{Break, FlowOutcomes, FlowTally, StepTally};
 pub use hits::HitTally;
 pub use location::{ListTally, LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
 pub use merge::Merge;
@@ -55,6 +58,8 @@ pub use visibility::{StaleTimes, Thresholds};
 pub struct Observations {
     /// Per namespace, in the order of the case.
     pub namespaces: Vec<NamespaceTally>,
+    /// Per flow, in the order of the case. Nothing is counted for those that are not reported.
+    pub flows: Vec<FlowTally>,
     /// Per location: servers and link. Empty if no location has any.
     pub sites: Vec<Option<Box<SiteTally>>>,
     /// The sum of one hash for each operation, over its answer and its completion time. It shows
@@ -104,11 +109,15 @@ impl Observations {
             _ => false,
         });
 
+        let mut flows = self.flows.iter().zip(&other.flows);
+        let flows_are_valid = self.flows.len() == other.flows.len()
+            && flows.all(|(tally, other)| tally.is_compatible_with(other));
+
         let faults_are_valid = self
             .faults
             .iter()
             .all(|period| period.is_valid_for(fault_count));
-        namespaces_are_valid && sites_are_valid && faults_are_valid
+        namespaces_are_valid && sites_are_valid && flows_are_valid && faults_are_valid
     }
 
     /// Adds the measurements of another part of the same trial. All parts have the same fault
@@ -116,6 +125,7 @@ impl Observations {
     pub fn add_part(&mut self, part: &Observations) {
         self.fingerprint = self.fingerprint.wrapping_add(part.fingerprint);
         self.events += part.events;
+        self.flows.merge(&part.flows);
         self.sites.merge(&part.sites);
         self.namespaces.merge(&part.namespaces);
     }

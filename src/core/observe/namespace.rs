@@ -167,10 +167,16 @@ impl NamespaceTally {
         &mut caches[location]
     }
 
+    /// Whether an operation is a step of a flow that began too late to appear in timelines.
+    #[inline]
+    fn is_after_horizon(&self, began: Time, measured: bool) -> bool {
+        !measured && began >= self.timeline.end()
+    }
+
     /// Counts a completed read or the completed get of an update.
     #[inline]
     pub fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
-        if read.invoked < Time::ZERO {
+        if read.invoked < Time::ZERO || self.is_after_horizon(read.began, read.measured) {
             return;
         }
 
@@ -279,7 +285,7 @@ impl NamespaceTally {
 
     /// Counts a write, update or delete that is answered `now`.
     pub fn count_write(&mut self, write: EndedOperation, now: Time) {
-        if write.invoked < Time::ZERO {
+        if write.invoked < Time::ZERO || self.is_after_horizon(write.invoked, write.measured) {
             return;
         }
 
@@ -310,7 +316,9 @@ impl NamespaceTally {
 
     /// Counts an operation that fails for good `now`.
     pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
-        if operation.invoked < Time::ZERO {
+        if operation.invoked < Time::ZERO
+            || self.is_after_horizon(operation.invoked, operation.measured)
+        {
             return;
         }
 

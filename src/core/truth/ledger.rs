@@ -102,6 +102,22 @@ impl Ledger {
             .is_some_and(|history| history.newest > history.rank(&self.order, key, version))
     }
 
+    /// When the first later version than `version` committed; [`Time::NEVER`] if none has.
+    pub fn replaced_at(&self, key: KeyId, version: Version) -> Time {
+        let Some(history) = self.histories.get(key) else {
+            return Time::NEVER;
+        };
+        history.first_commit_after(history.rank(&self.order, key, version))
+    }
+
+    /// When a written version or a later one first committed; [`Time::NEVER`] if none has.
+    pub fn reached_at(&self, key: KeyId, version: Version) -> Time {
+        let Some(history) = self.histories.get(key) else {
+            return Time::NEVER;
+        };
+        history.first_commit_after(history.rank(&self.order, key, version).saturating_sub(1))
+    }
+
     /// The number of the version that precedes the one with this number; 0 for the first write.
     /// Versions that wrong clocks have discarded do not count.
     pub fn number_before(&self, key: KeyId, number: u32) -> u32 {
@@ -213,6 +229,12 @@ impl KeyHistory {
         } else {
             self.places.partition_point(|&other| other <= place)
         }
+    }
+
+    /// The earliest commit of a version with a greater rank.
+    fn first_commit_after(&self, rank: usize) -> Time {
+        let next = self.log.commits().get(rank);
+        next.map_or(Time::NEVER, |next| next.suffix_min)
     }
 
     fn has(&self, place: Place) -> bool {

@@ -3,7 +3,7 @@
 use super::cycles::{Cycle, EdgeCaches};
 use super::{Expected, Formula};
 use edgelag_core::base::NamespaceIx;
-use edgelag_core::case::{Case, Measure, MetricName, ReadBack};
+use edgelag_core::case::{Case, FlowStep, Measure, MetricName};
 use edgelag_core::model::workload::OpKind;
 
 const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D \
@@ -118,9 +118,9 @@ fn mean_over_reads(cycles: &[Cycle], time: fn(&Cycle) -> f64) -> f64 {
 
 /// The share of read-backs that miss their user's write. The users must write where the replica is,
 /// so that the answer to a write takes no time.
-fn stale_read_backs(caches: &EdgeCaches, read_back: &ReadBack) -> Option<Expected> {
-    let delay = read_back.after.as_constant()?.as_secs_f64();
-    let location = read_back.at?;
+fn stale_read_backs(caches: &EdgeCaches, read_back: &FlowStep) -> Option<Expected> {
+    let delay = read_back.after.as_ref()?.as_constant()?.as_secs_f64();
+    let location = *read_back.at.first()?;
 
     let clients = &caches.clients;
     let writes = clients.rate(OpKind::Write);
@@ -129,8 +129,8 @@ fn stale_read_backs(caches: &EdgeCaches, read_back: &ReadBack) -> Option<Expecte
         return None;
     }
 
-    // Each write adds one read.
-    let reads = clients.rate_at(OpKind::Read, location) + writes;
+    // They include one read for each write.
+    let reads = clients.rate_at(OpKind::Read, location);
     let mut stale = 0.0;
     let mut all = 0.0;
     for cycle in caches.cycles_at(location, reads) {

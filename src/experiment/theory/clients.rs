@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_core::case::{Case, Namespace, Population, ReadBack, UserSessions};
+use edgelag_core::case::{Case, FlowStep, Namespace, Population, UserSessions};
 use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::workload::OpKind;
 
@@ -11,6 +11,7 @@ use edgelag_core::model::workload::OpKind;
 /// rates, and to choose keys by the popularity of the namespace.
 pub(super) struct PoissonClients<'a> {
     populations: Vec<&'a Population>,
+    read_backs: Vec<&'a FlowStep>,
 }
 
 /// The reads that start at one location.
@@ -32,7 +33,22 @@ impl<'a> PoissonClients<'a> {
         if populations.is_empty() || !populations.iter().copied().all(is_poisson) {
             return None;
         }
-        Some(PoissonClients { populations })
+
+        // The steps of flows depend on one another. Formulas know only those of `read_back`.
+        let mut read_backs = Vec::new();
+        for step in populations.iter().filter_map(|population| population.step) {
+            let flow = &case.flows[step.flow];
+            if !flow.follows_writes_only {
+                return None;
+            }
+            if step.index > 0 {
+                read_backs.push(&flow.steps[step.index]);
+            }
+        }
+        Some(PoissonClients {
+            populations,
+            read_backs,
+        })
     }
 
     pub(super) fn populations(&self) -> &[&'a Population] {
@@ -82,12 +98,9 @@ impl<'a> PoissonClients<'a> {
         readers
     }
 
-    /// How users check their own writes, for each population whose users do.
-    pub(super) fn read_backs(&self) -> Vec<&'a ReadBack> {
-        self.populations
-            .iter()
-            .filter_map(|population| population.sessions.as_ref()?.read_back.as_ref())
-            .collect()
+    /// The step by which users check their own writes, for each population whose users do.
+    pub(super) fn read_backs(&self) -> &[&'a FlowStep] {
+        &self.read_backs
     }
 }
 

@@ -88,6 +88,7 @@ fn empty_trial(case: &Case) -> Observations {
 
     Observations {
         namespaces,
+        flows: case.empty_flow_tallies(),
         sites,
         fingerprint: 0,
         events: 0,

@@ -48,8 +48,7 @@ pub(super) fn candidates(
     list.add_for_cause();
 
     let is_from_cache = read.value_path.entries().next().is_some();
-    let mut clients = context.case.clients(list.namespace_index);
-    if clients.any(|clients| clients.read_backs_per_second() > 0.0) {
+    if context.case.reads_own_writes(list.namespace_index) {
         // The scenario asks about users' own writes.
         list.add_for_own_writes();
     }

@@ -266,8 +266,7 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
         ),
 
         MetricName::StaleReadBacks => (
-            case.clients(index)
-                .any(|clients| clients.read_backs_per_second() > 0.0),
+            case.reads_own_writes(index),
             "no clients who read back their writes",
         ),
         MetricName::PrimaryReads => (

@@ -9,5 +9,6 @@ pub(crate) mod missing_results;
 pub(crate) mod names;
 pub(crate) mod namespaces;
 pub(crate) mod size_limits;
+pub(crate) mod steps;
 pub(crate) mod system_limits;
 pub(crate) mod warnings;

@@ -1,7 +1,10 @@
 //! Resolves streams of changes between namespaces.
 
+use std::borrow::Cow;
+
 use crate::check::names::find_namespace;
 use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
 use crate::spec::faults::{FaultKindSpec, PausedChangesSpec};
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
@@ -69,16 +72,20 @@ pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Op
     None
 }
 
-/// Rebuilds the populations that represent streams of changes. They follow the populations of the
-/// `[client.NAME]` tables in `populations`.
+/// Rebuilds the populations that represent streams of changes. They follow the first
+/// `client_count` populations, which are those of clients and their steps.
 ///
 /// A namespace with a source gets one such population for each population that writes to its
 /// original source.
 ///
 /// These populations only supply rates for estimates, such as the load of servers. In the
 /// simulation, each change is caused by a commit in the source.
-pub(super) fn rebuild_change_populations(file: &ScenarioFile, populations: &mut Vec<Population>) {
-    populations.truncate(file.client.len());
+pub(super) fn rebuild_change_populations(
+    file: &ScenarioFile,
+    client_count: usize,
+    populations: &mut Vec<Population>,
+) {
+    populations.truncate(client_count);
 
     let mut changes = Vec::new();
     for receiver in file.namespace_indices() {
@@ -97,12 +104,17 @@ pub(super) fn rebuild_change_populations(file: &ScenarioFile, populations: &mut 
 }
 
 /// Checks the namespaces with a source, and the faults that pause their streams.
-pub(super) fn check_change_streams(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+pub(super) fn check_change_streams(
+    case: &Case,
+    file: &ScenarioFile,
+    client_specs: &[Cow<ClientSpec>],
+    errors: &mut Vec<Diagnostic>,
+) {
     for (receiver, spec) in case.namespaces.iter().zip(file.namespace.values()) {
         if let Some(stream) = &receiver.change_stream {
             let source = &case.namespaces[stream.source];
             check_same_keys(receiver, source, spec, errors);
-            check_no_writers(receiver, source, case, file, errors);
+            check_no_writers(receiver, source, case, client_specs, errors);
         }
     }
     check_paused_streams(file, errors);
@@ -146,21 +158,20 @@ fn check_no_writers(
     receiver: &Namespace,
     source: &Namespace,
     case: &Case,
-    file: &ScenarioFile,
+    client_specs: &[Cow<ClientSpec>],
     errors: &mut Vec<Diagnostic>,
 ) {
-    for (clients, spec) in case.populations.iter().zip(file.client.values()) {
-        if *spec.namespace.get_ref() == receiver.name && clients.writes_per_second() > 0.0 {
+    for (clients, spec) in case.populations.iter().zip(client_specs) {
+        if let Some(name) = &spec.namespace
+            && *name.get_ref() == receiver.name
+            && clients.writes_per_second() > 0.0
+        {
             let message = format!(
                 "clients write to `{}`, but its writes come from `{}`",
                 receiver.name, source.name
             );
             let help = format!("let them write to `{}`, or remove `source`", source.name);
-            errors.push(Diagnostic::new_with_help(
-                message,
-                spec.namespace.span(),
-                help,
-            ));
+            errors.push(Diagnostic::new_with_help(message, name.span(), help));
         }
     }
 }

@@ -1,68 +1,107 @@
 //! Resolves a `[client.NAME]` table into a population: its traffic, sessions and keys.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::check::clients::check_client_timeouts;
 use crate::check::names::find_namespace;
+use crate::check::steps::check_steps;
+use crate::resolve::flows::ClientDrafts;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::traces::CaseTraces;
 use crate::resolve::traffic::TrafficContext;
 use crate::spec::OptionalValue;
-use crate::spec::clients::{ClientKeysSpec, ClientSpec, ReadBackSpec, SessionsSpec};
+use crate::spec::clients::{ClientKeysSpec, ClientSpec, SessionsSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
-use edgelag_core::case::{Namespace, Population, PopulationKeys, ReadBack, UserSessions};
-use edgelag_core::model::workload::{HomeKeys, Mix, OpKind, Popularity, PopularitySpec};
+use edgelag_core::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
+use edgelag_core::model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 
 /// Default number of keys that a list returns.
 const DEFAULT_KEYS_PER_LIST: u16 = 10;
 
-/// Maximum number of keys that a read requests at once. Workers KV has the same limit.
-const MAX_KEYS_PER_READ: u16 = 100;
-
 /// Maximum number of users of a population at one location.
 const MAX_USERS: u32 = 10_000_000;
 
-/// Resolves a `[client.NAME]` table. Returns `None` if its namespace is unknown.
+/// Resolves all `[client.NAME]` tables, with their flows.
+pub(super) fn resolve_clients<'f>(
+    file: &'f ScenarioFile,
+    locations: &mut LocationTable,
+    traces: &mut CaseTraces,
+    errors: &mut Vec<Diagnostic>,
+) -> ClientDrafts<'f> {
+    let mut clients = ClientDrafts {
+        populations: Vec::new(),
+        specs: Vec::new(),
+        flows: Vec::new(),
+    };
+
+    for (name, table) in &file.client {
+        let earlier_errors = errors.len();
+        check_steps(table, *file.horizon.get_ref(), errors);
+        let spec = match table.steps {
+            None => Cow::Borrowed(table),
+            Some(_) if errors.len() == earlier_errors => Cow::Owned(table.of_step(0)),
+            Some(_) => continue,
+        };
+
+        let population = resolve_population(name, table, &spec, file, locations, traces, errors);
+        clients.populations.extend(population);
+        clients.specs.push(spec);
+    }
+
+    if clients.populations.len() == file.client.len() {
+        clients.add_flows(file, locations, errors);
+    }
+    for spec in &clients.specs {
+        check_client_timeouts(spec, errors);
+    }
+    clients
+}
+
+/// Resolves a `[client.NAME]` table, whose arrivals do what `first` says. Returns `None` if its
+/// namespace is missing or unknown.
 ///
 /// `read_keys` and `write_keys` stay `None` here, because they depend on the resolved namespace.
 /// [`set_client_keys`] fills them in later.
-pub(super) fn resolve_population(
-    name: &str,
+fn resolve_population(
+    name: &Spanned<String>,
     spec: &ClientSpec,
+    first: &ClientSpec,
     file: &ScenarioFile,
     locations: &mut LocationTable,
     traces: &mut CaseTraces,
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Population> {
     let at = locations.resolve(&spec.at, errors);
-    check_client_timeouts(spec, errors);
-    let namespace = find_namespace(&spec.namespace, file, errors)?;
+    let Some(namespace) = &first.namespace else {
+        errors.push(Diagnostic::new_with_help(
+            "missing key `namespace`",
+            name.span(),
+            "name the namespace that these clients use, or give them `steps`",
+        ));
+        return None;
+    };
+    let namespace = find_namespace(namespace, file, errors)?;
 
     let context = TrafficContext {
-        spec,
+        spec: first,
         at: &at,
         locations,
         namespace,
         keys: file.namespace_at(namespace).keys.get_ref(),
         horizon: file.horizon_time(),
     };
-    let mut traffic = context.resolve(traces, errors);
-
-    // Each key that a read requests counts as a read.
-    let keys_per_read = resolve_keys_per_read(spec, &traffic.mix, errors);
-    for stream in &mut traffic.streams {
-        stream.per_second *= f64::from(keys_per_read);
-    }
+    let traffic = context.resolve(traces, errors);
 
     let sessions = spec.sessions.as_ref().map(|sessions| UserSessions {
         primary_after_write: spec.primary_after_write.value().copied(),
-        ..resolve_sessions(sessions, &at, &traffic.mix, locations, errors)
+        ..resolve_sessions(sessions, &at, errors)
     });
 
     Some(Population {
-        name: name.to_owned(),
+        name: name.get_ref().clone(),
         namespace,
         at,
         streams: traffic.streams,
@@ -72,7 +111,7 @@ pub(super) fn resolve_population(
         write_keys: None,
         think: spec.think.value().cloned(),
         expires: spec.expires.value().cloned(),
-        keys_per_read,
+        step: None,
         keys_per_list: spec
             .keys_per_list
             .value()
@@ -87,56 +126,10 @@ pub(super) fn resolve_population(
     })
 }
 
-/// The number of keys that each read requests at once.
-fn resolve_keys_per_read(spec: &ClientSpec, mix: &Mix, errors: &mut Vec<Diagnostic>) -> u16 {
-    let Some(keys) = &spec.keys_per_read else {
-        return 1;
-    };
-
-    let count = *keys.get_ref();
-    if !(1..=MAX_KEYS_PER_READ).contains(&count) {
-        let message =
-            format!("`keys_per_read` is {count}; it must be from 1 to {MAX_KEYS_PER_READ}");
-        errors.push(Diagnostic::new_with_help(
-            message,
-            keys.span(),
-            "Workers KV allows 100 keys",
-        ));
-        return 1;
-    }
-
-    if mix.share(OpKind::Read) < 1.0 {
-        errors.push(Diagnostic::new_with_help(
-            "clients with `keys_per_read` can only read",
-            keys.span(),
-            "put the other operations into another [client.NAME] table",
-        ));
-    }
-
-    let unsupported_keys = [
-        ("trace", spec.trace.is_some()),
-        ("sessions", spec.sessions.is_some()),
-        ("flash", !spec.flash.is_empty()),
-        ("arrivals.closed", spec.is_closed_loop()),
-    ];
-    for (key, is_set) in unsupported_keys {
-        if is_set {
-            errors.push(Diagnostic::new_with_help(
-                format!("`keys_per_read` cannot be combined with `{key}`"),
-                keys.span(),
-                format!("remove one of them, or use `{key}` for other clients"),
-            ));
-        }
-    }
-    count
-}
-
-/// Resolves the sessions of the clients whose locations are `at` and whose operations are `mix`.
+/// Resolves the sessions of the clients whose locations are `at`.
 fn resolve_sessions(
     spec: &SessionsSpec,
     at: &[LocationIx],
-    mix: &Mix,
-    locations: &mut LocationTable,
     errors: &mut Vec<Diagnostic>,
 ) -> UserSessions {
     let users = *spec.users.get_ref();
@@ -155,45 +148,12 @@ fn resolve_sessions(
         ));
     }
 
-    let read_back = spec
-        .read_back
-        .as_ref()
-        .map(|read_back| resolve_read_back(read_back, mix, locations, errors));
     UserSessions {
         users,
         route_change,
         sticky: spec.sticky,
-        read_back,
         primary_after_write: None,
     }
-}
-
-fn resolve_read_back(
-    spec: &Spanned<ReadBackSpec>,
-    mix: &Mix,
-    locations: &mut LocationTable,
-    errors: &mut Vec<Diagnostic>,
-) -> ReadBack {
-    if mix.share(OpKind::Read) == 1.0 {
-        errors.push(Diagnostic::new_with_help(
-            "`read_back` has no effect: these clients have no writes",
-            spec.span(),
-            "add writes, such as writes = \"10/s\" or mix = { read = 0.9, write = 0.1 }",
-        ));
-    }
-
-    let ReadBackSpec { at, after } = spec.get_ref();
-    let mut read_back = ReadBack {
-        at: None,
-        after: after.clone(),
-    };
-    if let Some(name) = at {
-        match locations.resolve_single(name.get_ref(), name.span()) {
-            Ok(location) => read_back.at = Some(location),
-            Err(error) => errors.push(error),
-        }
-    }
-    read_back
 }
 
 /// Resolves `keys` and `write_keys` of all clients. This is a separate step, because it needs the
@@ -207,8 +167,8 @@ pub(super) fn set_client_keys(
     errors: &mut Vec<Diagnostic>,
 ) {
     for (spec, clients) in file.client.values().zip(populations) {
-        let name = spec.namespace.get_ref();
-        let Some(namespace) = namespaces.iter().find(|namespace| namespace.name == *name) else {
+        let name = file.namespace_name(clients.namespace);
+        let Some(namespace) = namespaces.iter().find(|namespace| namespace.name == name) else {
             continue;
         };
         let namespace_popularity = namespace.catalogue.popularity();
@@ -238,6 +198,42 @@ pub(super) fn set_client_keys(
             Ok(resolved) => clients.write_keys = Some(Arc::new(resolved)),
             Err(problem) => errors.push(Diagnostic::from_problem(problem, keys.span())),
         }
+    }
+}
+
+/// Lets the later steps of a flow choose keys as its first step does, whose item they use.
+pub(super) fn set_keys_of_steps(
+    flow: &Flow,
+    namespaces: &[Namespace],
+    populations: &mut [Population],
+) {
+    let first = &flow.steps[0];
+    let clients = &populations[first.population];
+    let own_keys = if first.kind == OpKind::Read {
+        clients.read_keys.clone()
+    } else {
+        clients.write_keys.clone()
+    };
+
+    let popularity = namespaces[first.namespace].catalogue.popularity();
+    for step in &flow.steps[1..] {
+        let usual = namespaces[step.namespace].catalogue.popularity();
+        // With another number of keys for each item, the namespace gives the better estimate.
+        if usual.count() != popularity.count() {
+            continue;
+        }
+
+        let mut keys = own_keys.clone();
+        if keys.is_none() && usual.spec() != popularity.spec() {
+            keys = Some(Arc::new(PopulationKeys {
+                popularity: popularity.clone(),
+                order: None,
+                home: None,
+            }));
+        }
+        let population = &mut populations[step.population];
+        population.write_keys.clone_from(&keys);
+        population.read_keys = keys;
     }
 }
 

@@ -13,6 +13,7 @@ mod change_streams;
 mod checked_traces;
 mod clients;
 mod faults;
+mod flows;
 pub(crate) mod goals;
 mod key_origins;
 mod locations;
@@ -34,11 +35,13 @@ use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
 use crate::check::size_limits::check_location_pairs;
+use crate::check::steps::check_flows;
 use crate::resolve::capacity::check_capacity;
 use crate::resolve::change_streams::{check_change_streams, rebuild_change_populations};
 use crate::resolve::checked_traces::TraceCache;
-use crate::resolve::clients::{resolve_population, set_client_keys};
+use crate::resolve::clients::{resolve_clients, set_client_keys, set_keys_of_steps};
 use crate::resolve::faults::FaultDrafts;
+use crate::resolve::flows::ClientDrafts;
 use crate::resolve::goals::set_goals;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
@@ -52,7 +55,7 @@ use crate::start::set_start;
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::limits::TRIALS;
-use edgelag_core::case::{Case, Population, Uncertainty};
+use edgelag_core::case::{Case, Uncertainty};
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::workload::{Peak, TraceKeys};
@@ -88,6 +91,7 @@ pub(crate) fn resolve(
     common: &mut CommonInputs,
 ) -> Result<Case, Diagnostics> {
     let draft = CaseDraft::resolve(file, document, common)?;
+    let client_specs = draft.clients.specs.clone();
     let site_locations = draft.sites.locations_by_table.clone();
 
     let mut case = draft.into_case(label, common.policies)?;
@@ -99,7 +103,8 @@ pub(crate) fn resolve(
         check_capacity(site, locations, &case, &mut errors);
     }
     check_faults(&case, file, &mut errors);
-    check_change_streams(&case, file, &mut errors);
+    check_change_streams(&case, file, &client_specs, &mut errors);
+    check_flows(&case, file, &mut errors);
     Diagnostics::check(errors)?;
 
     set_goals(&mut case, file, document)?;
@@ -115,7 +120,7 @@ struct CaseDraft<'f> {
     namespace_locations: Vec<NamespaceLocations>,
     /// The keys that the traces of each namespace name, indexed by namespace.
     trace_keys: Vec<Arc<TraceKeys>>,
-    populations: Vec<Population>,
+    clients: ClientDrafts<'f>,
     peaks: Vec<Peak>,
     sites: Sites,
     network: Arc<Network>,
@@ -152,16 +157,10 @@ impl<'f> CaseDraft<'f> {
         }
 
         let mut traces = CaseTraces::new(file, common.files, &mut common.traces, &mut errors);
-        let mut populations = Vec::new();
-        for (name, spec) in &file.client {
-            let name = name.get_ref();
-            let population =
-                resolve_population(name, spec, file, &mut locations, &mut traces, &mut errors);
-            populations.extend(population);
-        }
-        let trace_keys = traces.finish(&mut populations, &mut errors);
-        let peaks = resolve_peaks(file, &mut populations, &mut errors);
-        rebuild_change_populations(file, &mut populations);
+        let mut clients = resolve_clients(file, &mut locations, &mut traces, &mut errors);
+        let trace_keys = traces.finish(&mut clients.populations, &mut errors);
+        let peaks = resolve_peaks(file, &mut clients.populations, &mut errors);
+        rebuild_change_populations(file, clients.specs.len(), &mut clients.populations);
 
         locations.select_regions_from_used();
         let sites = Sites::resolve(&file.site, &mut locations, &mut errors);
@@ -184,7 +183,7 @@ impl<'f> CaseDraft<'f> {
             locations,
             namespace_locations,
             trace_keys,
-            populations,
+            clients,
             peaks,
             sites,
             network: network.expect("the network is missing only after an error"),
@@ -217,7 +216,8 @@ impl<'f> CaseDraft<'f> {
                 index,
                 locations: self.locations.used(),
                 network: &self.network,
-                populations: &self.populations,
+                populations: &self.clients.populations,
+                client_specs: &self.clients.specs,
                 trace_keys: &self.trace_keys[index],
                 sites: &self.sites,
                 faults: &self.faults,
@@ -226,11 +226,20 @@ impl<'f> CaseDraft<'f> {
             namespaces.extend(context.resolve(namespace_locations, &mut errors));
         }
 
-        set_client_keys(file, &namespaces, &mut self.populations, &mut errors);
+        let ClientDrafts {
+            mut populations,
+            specs,
+            flows,
+        } = self.clients;
+        set_client_keys(file, &namespaces, &mut populations, &mut errors);
+        Diagnostics::check(errors)?;
+
+        for flow in &flows {
+            set_keys_of_steps(flow, &namespaces, &mut populations);
+        }
         // The populations of changes copy the written keys of the clients. These keys were unknown
         // in the first stage, so the populations are built again.
-        rebuild_change_populations(file, &mut self.populations);
-        Diagnostics::check(errors)?;
+        rebuild_change_populations(file, specs.len(), &mut populations);
 
         let mut faults = self.faults.into_faults(self.locations.count());
         faults.extend(outages);
@@ -244,7 +253,8 @@ impl<'f> CaseDraft<'f> {
             locations: self.locations.used().to_vec(),
             network: self.network,
             namespaces,
-            populations: self.populations,
+            populations,
+            flows,
             faults,
             peaks: self.peaks,
             max_waiting: file.limits.waiting,

@@ -1,5 +1,7 @@
 //! Resolves a namespace: its locations, replication policy, caches and keys.
 
+use std::borrow::Cow;
+
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;
 use crate::check::namespaces::check_namespace;
@@ -11,6 +13,7 @@ use crate::resolve::prices::resolve_price;
 use crate::resolve::sites::Sites;
 use crate::resolve::visibility::VisibilityContext;
 use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
@@ -95,9 +98,11 @@ pub(super) struct NamespaceContext<'a> {
     pub(super) index: NamespaceIx,
     pub(super) locations: &'a [Location],
     pub(super) network: &'a Network,
-    /// The populations of all namespaces. First comes one population for each `[client.NAME]`
-    /// table. The populations that represent streams of changes follow.
+    /// The populations of all namespaces. First come those of clients and their steps. The
+    /// populations that represent streams of changes follow.
     pub(super) populations: &'a [Population],
+    /// The tables of the populations of clients and steps.
+    pub(super) client_specs: &'a [Cow<'a, ClientSpec>],
     /// The keys that the traces of this namespace name.
     pub(super) trace_keys: &'a TraceKeys,
     pub(super) sites: &'a Sites,
@@ -199,7 +204,7 @@ impl<'a> NamespaceContext<'a> {
 
     /// The `[client.NAME]` tables that use this namespace.
     fn clients(&self) -> Vec<ResolvedClients<'a>> {
-        let specs = self.file.client.values();
+        let specs = self.client_specs.iter();
         specs
             .zip(self.populations)
             .filter(|(_, population)| population.namespace == self.index)

@@ -124,8 +124,11 @@ fn add_streams(population: &mut Population, peak: &Arc<Peak>, horizon: Time) {
         {
             let mut stream = Stream::new(regular.location, process, regular.mix, horizon);
             stream.peak = Some(peak.name.clone());
-            // Each key that a read requests counts as a read.
-            stream.per_second *= f64::from(population.keys_per_read);
+            // An arrival can request several keys, each of which counts.
+            let arrivals = regular.process.per_second(horizon);
+            if arrivals > 0.0 {
+                stream.per_second *= regular.per_second / arrivals;
+            }
             added.push(stream);
         }
     }

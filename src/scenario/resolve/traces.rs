@@ -116,7 +116,7 @@ impl<'a> CaseTraces<'a> {
     ) {
         let keys = spec.keys.get_ref();
         let has_trace = self.file.client.values().any(|clients| {
-            clients.trace.is_some() && clients.namespace.get_ref() == name.get_ref()
+            clients.trace.is_some() && clients.namespace.value() == Some(name.get_ref())
         });
 
         if !keys.has_explicit_count() && !has_trace {

@@ -5,8 +5,8 @@ use crate::resolve::checked_traces::CheckedTrace;
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::resolve::traces::CaseTraces;
 use crate::resolve::weights::resolve_rate_factors;
-use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
+use crate::spec::{NO_PLACE, OptionalValue};
 use crate::text::{Diagnostic, SourceRange, check_name};
 use edgelag_core::base::geography::Coordinates;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
@@ -85,6 +85,14 @@ impl TrafficContext<'_> {
                 errors.push(Diagnostic::new_with_help(message, arrivals.span(), help));
                 ClientTraffic::default()
             }
+            (None, None) if self.spec.steps.is_some() => {
+                errors.push(Diagnostic::new_with_help(
+                    "these clients have `steps`, but no `arrivals`",
+                    self.spec.at.span(),
+                    "say how many flows begin at each location: arrivals.poisson = \"10/s\"",
+                ));
+                ClientTraffic::default()
+            }
             (None, None) => {
                 let message = "these clients have no `reads`, `writes`, `arrivals` or `trace`";
                 errors.push(Diagnostic::new_with_help(
@@ -106,7 +114,7 @@ impl TrafficContext<'_> {
         if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
             errors.push(Diagnostic::new_with_help(
                 "YCSB workload D reads the newest keys, but the popularity of the keys is constant",
-                self.spec.namespace.span(),
+                self.spec.namespace.as_ref().map_or(NO_PLACE, Spanned::span),
                 "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, \
                  or use mix B",
             ));

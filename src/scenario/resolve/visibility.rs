@@ -95,7 +95,7 @@ impl VisibilityContext<'_> {
         }
     }
 
-    /// The locations at which clients read or read back, in ascending order. If no client reads, the
+    /// The locations at which clients read, in ascending order. If no client reads, the
     /// locations of all clients are used instead.
     fn reading_locations(&self) -> Vec<LocationIx> {
         let mut locations = BTreeSet::new();
@@ -103,7 +103,6 @@ impl VisibilityContext<'_> {
             if clients.mix.share(OpKind::Read) + clients.mix.share(OpKind::Update) > 0.0 {
                 locations.extend(&clients.at);
             }
-            locations.extend(clients.read_back_locations());
         }
 
         if locations.is_empty() {

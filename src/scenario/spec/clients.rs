@@ -8,10 +8,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::spec::locations::LocationNames;
+use crate::spec::steps::{StepOperation, StepSpec};
 use crate::spec::{NO_PLACE, OptionalValue};
 use crate::text::SourceRange;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
-use edgelag_core::case::Token;
+use edgelag_core::case::{Token, WRITE_KINDS};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::conflicts::Retries;
 use edgelag_core::model::workload::{
@@ -25,8 +26,8 @@ pub(crate) struct ClientSpec {
     /// Their locations: one, a list, or a group: `"edges"`, `"replicas"`, or a region such as
     /// `"europe"`, which selects the edges there.
     pub(crate) at: Spanned<LocationNames>,
-    /// The namespace that they use.
-    pub(crate) namespace: Spanned<String>,
+    /// The namespace that they use. Required unless they have `steps`.
+    pub(crate) namespace: Option<Spanned<String>>,
     /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
     /// locations, or by `weights`, and arrive as a Poisson process. Set either total rates, or
     /// `arrivals` and `mix`. In a scenario that extends another one, each form replaces the other.
@@ -54,13 +55,16 @@ pub(crate) struct ClientSpec {
     pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
     /// Mix of the operations in `arrivals`, by weight; only reads by default.
     pub(crate) mix: Option<Spanned<Mix>>,
+    /// A flow: each arrival begins these steps, one after the other, all with the same key. Instead
+    /// of `namespace` and `mix`.
+    pub(crate) steps: Option<Spanned<Vec<Spanned<StepSpec>>>>,
     /// How these clients choose keys. By default they use the popularity that the namespace sets.
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
     /// How these clients choose the keys that they write, update and delete; by default the same as
     /// `keys`. With `shuffled = true`, the most written keys differ from the most read keys.
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
     /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives
-    /// with the last value.
+    /// with the last value. A short form of one step with `keys`.
     pub(crate) keys_per_read: Option<Spanned<u16>>,
     /// Number of keys with the same prefix, 1 to 1,000; 10 by default. A list (`mix.list`) returns
     /// all of them.
@@ -97,6 +101,49 @@ impl ClientSpec {
     /// Whether each client starts its next operation only after the answer to the last one.
     pub(crate) fn is_closed_loop(&self) -> bool {
         matches!(self.arrivals.value(), Some(ArrivalsSpec::Closed { .. }))
+    }
+
+    /// The table as clients without steps would write it, if they did only the step at `index`. So
+    /// each step passes the same checks as other clients. Without `steps`, step 1 is the read of
+    /// `read_back`.
+    pub(crate) fn of_step(&self, index: usize) -> ClientSpec {
+        let operations = self.operations_of_steps();
+        let mut spec = ClientSpec {
+            reads: None,
+            writes: None,
+            updates: None,
+            deletes: None,
+            lists: None,
+            trace: None,
+            mix: None,
+            ..self.clone()
+        };
+        if let Some(&StepOperation { kind, namespace }) = operations.get(index) {
+            spec.namespace = Some(namespace.clone());
+            spec.mix = Some(Spanned::new(namespace.span(), Mix::only(kind)));
+        }
+
+        // An option that no step can use stays with the first one, whose checks report it.
+        let applies_to = |kinds: &[OpKind]| {
+            let can_use = |operation: &StepOperation| kinds.contains(&operation.kind);
+            operations.get(index).is_some_and(can_use)
+                || (index == 0 && !operations.iter().any(can_use))
+        };
+        spec.hedge.take_if(|_| !applies_to(&[OpKind::Read]));
+        spec.think.take_if(|_| !applies_to(&[OpKind::Update]));
+        spec.keys_per_list.take_if(|_| !applies_to(&[OpKind::List]));
+        spec.expires
+            .take_if(|_| !applies_to(&[OpKind::Write, OpKind::Update]));
+        spec.primary_after_write
+            .take_if(|_| !applies_to(&WRITE_KINDS));
+        spec
+    }
+
+    fn operations_of_steps(&self) -> Vec<StepOperation<'_>> {
+        let steps = self.steps.value().into_iter().flatten();
+        steps
+            .filter_map(|step| step.get_ref().operations().next())
+            .collect()
     }
 
     /// The total rates that are set.
@@ -219,7 +266,7 @@ fn no_route_changes() -> Spanned<Probability> {
 }
 
 /// A read of the same key after each write of a user, as when the user reloads a page. It adds to
-/// the arrivals and does not move the user.
+/// the arrivals and does not move the user. A short form of two `steps`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReadBackSpec {

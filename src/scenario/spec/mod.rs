@@ -11,6 +11,7 @@ pub(crate) mod locations;
 pub(crate) mod namespaces;
 pub(crate) mod network;
 pub(crate) mod sites;
+pub(crate) mod steps;
 
 use crate::text::SourceRange;
 use edgelag_core::base::Spanned;

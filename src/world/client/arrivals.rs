@@ -205,6 +205,9 @@ pub(crate) fn arrival_streams(
 ) -> Vec<ArrivalStream> {
     let mut all = Vec::new();
     for (position, clients) in trial.case.populations.iter().enumerate() {
+        if clients.follows_a_step() {
+            continue;
+        }
         let population = PopulationIx::from_position(position);
 
         // One stream replays the trace for all locations, because each row names its own.

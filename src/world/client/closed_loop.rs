@@ -35,6 +35,9 @@ impl ClosedLoops {
     /// Creates all clients in closed loops. Each first thinks, then begins its first operation.
     pub(crate) fn start(&mut self, context: &mut Context) {
         for (index, population) in context.trial.case.populations.iter().enumerate() {
+            if population.follows_a_step() {
+                continue;
+            }
             for stream in &population.streams {
                 self.start_stream(context, PopulationIx::from_position(index), stream);
             }
@@ -108,9 +111,12 @@ impl World<'_> {
             .closed_loops
             .draw_operation(&self.context, client);
 
-        let id = self
-            .assign_user(&mut next)
-            .unwrap_or_else(|| self.clients.requests.create(next.arrival.rng_stream));
+        if let Some(flow) = self.flow_of(&next) {
+            self.begin_flow(flow, next, None, Some(client));
+            return;
+        }
+
+        let id = self.create_request(&mut next);
         self.clients.requests[id].closed_loop = Some(client);
         self.begin_request(next, Some(id));
     }

@@ -1,11 +1,11 @@
-//! Clients: arrivals and results of their operations, timeouts, retries, hedged reads and failover.
+//! Clients: arrivals and results of their operations, timeouts, retries, hedged reads, failover
+//! and flows.
 
 pub(crate) mod arrivals;
 mod closed_loop;
 mod failover;
-mod joint_reads;
+mod flows;
 mod operation;
-mod read_back;
 pub(crate) mod replay;
 pub(crate) mod replayed_reads;
 mod retries;
@@ -14,7 +14,6 @@ mod timeouts_and_hedges;
 
 use crate::client::arrivals::ArrivalQueue;
 use crate::client::closed_loop::ClosedLoops;
-use crate::client::joint_reads::JointReads;
 use crate::client::retries::RetryBudgets;
 use crate::client::timeouts_and_hedges::ClientTimers;
 use crate::event::OpId;
@@ -33,7 +32,6 @@ pub(crate) struct Clients {
     pub(crate) closed_loops: ClosedLoops,
     timers: ClientTimers,
     retry_budgets: RetryBudgets,
-    joint_reads: JointReads,
     /// For each population: whether the end of its reads influences nothing. Always false in the
     /// general execution.
     pub(crate) end_ahead: Vec<bool>,
@@ -48,7 +46,6 @@ impl Clients {
             closed_loops: ClosedLoops::default(),
             timers: ClientTimers::new(case),
             retry_budgets: RetryBudgets::new(case),
-            joint_reads: JointReads::default(),
             end_ahead: vec![false; case.populations.len()],
         }
     }

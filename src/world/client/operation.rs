@@ -5,7 +5,7 @@ use crate::client::arrivals::NextArrival;
 use crate::context::Context;
 use crate::event::{Event, NO_WAITER, RequestId};
 use crate::faults::Dropped;
-use crate::request_record::{HistoryIx, Rpc};
+use crate::request_record::{HistoryIx, PartOfStep, Rpc};
 use crate::requests::{
     Arrival, Client, JudgedRead, NO_ANSWER_YET, Operation, Phase, RowTtls, first_phase,
 };
@@ -64,6 +64,11 @@ impl World<'_> {
     /// `ttls` are the times to live that it sets, if any.
     #[inline]
     pub(crate) fn enter(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
+        if let Some(flow) = self.flow_of(&next) {
+            self.begin_flow(flow, next, ttls, None);
+            return;
+        }
+
         let mut request_id = match next.arrival.kind {
             OpKind::List => None,
             _ => self.assign_user(&mut next),
@@ -78,17 +83,19 @@ impl World<'_> {
             requests[id].ttls = ttls;
         }
 
-        if self.context.trial.case.populations[next.population].keys_per_read == 1 {
-            self.begin_request(next, request_id);
-        } else {
-            self.begin_joint_read(next, request_id);
-        }
+        self.begin_request(next, request_id);
+    }
+
+    /// Creates the record of a request, with its user if the history records it.
+    pub(super) fn create_request(&mut self, next: &mut NextArrival) -> RequestId {
+        self.assign_user(next)
+            .unwrap_or_else(|| self.clients.requests.create(next.arrival.rng_stream))
     }
 
     /// Draws the user of an operation, and moves the operation to where that user is. If the
     /// history records the operation, returns its new request record.
     #[inline]
-    pub(super) fn assign_user(&mut self, next: &mut NextArrival) -> Option<RequestId> {
+    fn assign_user(&mut self, next: &mut NextArrival) -> Option<RequestId> {
         let recorder = self.recorder.as_mut()?;
         let case = self.context.trial.case;
 
@@ -97,7 +104,8 @@ impl World<'_> {
         if !recorder.is_in_scope(next.population, next.arrival.kind) {
             return None;
         }
-        Some(recorder.begin(case, &mut self.clients.requests, user, &next.arrival))
+        let requests = &mut self.clients.requests;
+        Some(recorder.begin(case, requests, next.population, user, &next.arrival))
     }
 
     /// Begins an operation that has no request record.
@@ -167,7 +175,7 @@ impl World<'_> {
             client: Client {
                 population,
                 kind: arrival.kind,
-                measured: arrival.at >= case.warmup,
+                measured: case.measures(arrival.at),
             },
             request_id: None,
             rng_stream: arrival.rng_stream,
@@ -346,15 +354,35 @@ impl World<'_> {
             return;
         }
 
-        let now = self.context.now();
+        if operation.phase == Phase::Reading && operation.client.kind == OpKind::Update {
+            self.begin_put(operation);
+        } else {
+            self.end_operation(operation, None);
+        }
+    }
+
+    /// An operation was answered, or has failed for good. If it is part of a step, it waits for the
+    /// other parts.
+    #[inline]
+    fn end_operation(&mut self, operation: Operation, failure: Option<Failure>) {
+        match self.clients.leave_step(&operation) {
+            Some(part) => self.end_part_of_step(part, operation),
+            None => self.finish_operation(&operation, failure),
+        }
+    }
+
+    /// A client has the result of an operation.
+    #[inline]
+    pub(super) fn finish_operation(&mut self, operation: &Operation, failure: Option<Failure>) {
+        if let Some(failure) = failure {
+            self.finish_failed(operation, failure);
+            return;
+        }
+
         match (operation.phase, operation.client.kind) {
-            (Phase::Writing, _) => self.finish_write(&operation),
-            (Phase::Reading, OpKind::Update) => self.begin_put(operation),
-            (Phase::Reading, OpKind::List) => self.finish_list(&operation),
-            (Phase::Reading, _) => match self.clients.leave_joint_read(&operation) {
-                Some(joint_read) => self.end_part_of_joint_read(joint_read, operation),
-                None => self.finish_read(&operation, now),
-            },
+            (Phase::Writing, _) => self.finish_write(operation),
+            (Phase::Reading, OpKind::List) => self.finish_list(operation),
+            (Phase::Reading, _) => self.finish_read(operation, self.context.now()),
         }
     }
 
@@ -422,22 +450,16 @@ impl World<'_> {
             operation.answered_step(verdict)
         });
 
-        let Some(record) = self.clients.requests.of(operation) else {
-            return;
-        };
         if let Some(recorder) = &mut self.recorder
-            && let Some(history) = record.current.history
+            && let Some(history) = self.clients.history_of(operation)
         {
             let cause = state.cause(operation.key, read.source, read.snapshot, verdict);
             recorder.read(history, &read, verdict, cause);
         }
-        if let Some(written) = record.own_write {
-            self.count_read_back(operation, written);
-        }
     }
 
     /// A client has the answer to a read at `at`.
-    pub(super) fn finish_read(&mut self, operation: &Operation, at: Time) {
+    fn finish_read(&mut self, operation: &Operation, at: Time) {
         self.judge(operation, self.clients.latency_start(operation), at);
         self.count_end(operation, at);
         self.clients.release_succeeded(operation);
@@ -467,7 +489,11 @@ impl World<'_> {
         }
 
         self.take_over_position(operation);
-        self.record_write(operation);
+        if let Some(recorder) = &mut self.recorder
+            && let Some(history) = self.clients.history_of(operation)
+        {
+            recorder.written(history, now, operation.snapshot.version);
+        }
         self.clients.release_succeeded(operation);
     }
 
@@ -479,18 +505,13 @@ impl World<'_> {
                 trace_id: RequestTrace::of(operation.rng_stream),
                 failure,
             });
-        if self.retry(operation, failure) {
-            return;
-        }
-
-        match self.clients.leave_joint_read(operation) {
-            Some(joint_read) => self.end_part_of_joint_read(joint_read, *operation),
-            None => self.finish_failed(operation, failure),
+        if !self.retry(operation, failure) {
+            self.end_operation(*operation, Some(failure));
         }
     }
 
     /// An operation has failed for good.
-    pub(super) fn finish_failed(&mut self, operation: &Operation, failure: Failure) {
+    fn finish_failed(&mut self, operation: &Operation, failure: Failure) {
         let now = self.context.now();
         self.count_end(operation, now);
 
@@ -543,14 +564,23 @@ impl Clients {
         Ok(delay)
     }
 
-    /// The random stream of the access delays. The keys of a joint read travel together, but each
-    /// is retried alone.
+    /// The random stream of the access delays. The keys of a step travel together. Retries, hedged
+    /// copies and the put of an update travel alone.
     #[inline]
     fn access_stream(&self, operation: &Operation) -> RngStream {
-        match self.requests.of(operation) {
-            Some(record) if record.earlier_attempts.is_none() => self.shared_stream(operation),
-            _ => operation.rng_stream,
+        if let Some(record) = self.requests.of(operation)
+            && let Some(part) = record.step
+            && part.own_stream() == operation.rng_stream
+        {
+            return part.shared_stream;
         }
+        operation.rng_stream
+    }
+
+    /// Takes an operation that has its result out of its step; `None` if it belongs to no flow.
+    #[inline]
+    fn leave_step(&mut self, operation: &Operation) -> Option<PartOfStep> {
+        self.requests[operation.request_id?].step.take()
     }
 
     /// A message between a client and another location is lost. The operation fails after the

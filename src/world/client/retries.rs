@@ -8,10 +8,9 @@ use crate::request_record::{EarlierAttempts, Rpc};
 use crate::requests::{NO_ANSWER_YET, Operation, Phase, first_phase};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::math::exp2;
 use edgelag_core::base::{Failure, LocationIx, PopulationIx, Probability, RngStream, Span};
 use edgelag_core::case::{Case, Population};
-use edgelag_core::model::conflicts::{Growth, Retries, UpdatesSpec};
+use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::AnswerSource;
 
@@ -109,20 +108,13 @@ fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Re
 }
 
 /// The wait before a retry that follows `earlier_retries` others.
-fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Span {
-    let growth = match rule.growth {
-        Growth::Constant => 1.0,
-        Growth::Linear => f64::from(earlier_retries) + 1.0,
-        Growth::Exponential => exp2(f64::from(earlier_retries.min(100))),
-    };
-    let nanos = (rule.backoff.as_nanos() as f64 * growth).min(rule.longest.as_nanos() as f64);
-
+pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Span {
     let jitter = if rule.jitter {
         2.0 * Purpose::Backoff.of(rng_stream).rng().random::<f64>()
     } else {
         1.0
     };
-    Span::from_nanos_f64(nanos * jitter)
+    Span::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
 }
 
 /// One retry in the unit of the budgets.

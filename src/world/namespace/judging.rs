@@ -9,7 +9,7 @@ use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Coupling;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{AnswerKind, CompletedRead, Fraction};
-use edgelag_core::truth::{AnswerSource, Cause, Loss, Place, Verdict, WriteOrder, cause};
+use edgelag_core::truth::{AnswerSource, Cause, Ledger, Loss, Place, Verdict, WriteOrder, cause};
 
 impl NamespaceState<'_> {
     /// Whether the verdict on reads that have begun and return this version can no longer change:
@@ -46,6 +46,14 @@ impl NamespaceState<'_> {
         match self.write_order() {
             Some(order) => order.place(key, returned) >= order.place(key, written),
             None => self.replicas.covers(returned, written),
+        }
+    }
+
+    /// The commits so far; `None` if replicas merge writes, or if all writes were simulated before.
+    pub(crate) fn live_ledger(&self) -> Option<&Ledger> {
+        match &self.truth {
+            Truth::Live(ledger) => Some(ledger),
+            Truth::Merged(_) | Truth::Past(_) => None,
         }
     }
 

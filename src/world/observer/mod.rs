@@ -10,6 +10,7 @@ mod exchange;
 mod follow;
 pub(crate) mod followed_writes;
 pub(crate) mod isolated;
+mod missed_versions;
 mod probe;
 mod propagation;
 mod read;
@@ -30,7 +31,7 @@ use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::Effects;
-use edgelag_core::observe::{Merge, NamespaceTally, Observations};
+use edgelag_core::observe::{FlowTally, Merge, NamespaceTally, Observations};
 use followed_writes::FollowedWrites;
 use probe::ProbedWrite;
 use read::ScheduledStep;
@@ -65,6 +66,8 @@ pub(crate) struct Observers {
 
     /// The observers' counts for each namespace.
     tallies: Vec<NamespaceTally>,
+    /// The observers' counts for each flow.
+    flow_tallies: Vec<FlowTally>,
     /// Number of messages that the observers' reads have sent, without lost ones.
     messages: u64,
     /// Events that [`World::notify_observers`] schedules when the observers return.
@@ -116,7 +119,7 @@ impl Observers {
             let plan = &namespace.visibility;
             plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
         });
-        if !observes_writes {
+        if !observes_writes && case.reported_flows().next().is_none() {
             return None;
         }
 
@@ -138,7 +141,10 @@ impl Observers {
 
     /// Observers that watch no location yet.
     fn idle(case: &Case) -> Observers {
-        let mut observers = Observers::default();
+        let mut observers = Observers {
+            flow_tallies: case.empty_flow_tallies(),
+            ..Observers::default()
+        };
         for _ in &case.namespaces {
             let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.horizon);
             observers.tallies.push(tally);
@@ -222,6 +228,7 @@ impl Observers {
     /// Adds the observers' counts to the observations at the end of a trial.
     pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
         observations.events += self.messages;
+        observations.flows.merge(&self.flow_tallies);
 
         for (index, tally) in self.tallies.iter_mut().enumerate() {
             // Writes that have not settled, such as those that a replica has missed for good.

@@ -173,6 +173,7 @@ impl World<'_> {
         {
             recorder.issued(history, version);
         }
+        let change = write.writer.and_then(|writer| requests[writer].change);
 
         self.context
             .note(subject.namespace, subject.key, || StepKind::Issued {
@@ -180,5 +181,8 @@ impl World<'_> {
                 at: write.exchange.coordinator,
                 version,
             });
+        if let Some(change) = change {
+            self.link_version(write.put.by, change, subject.key, version);
+        }
     }
 }

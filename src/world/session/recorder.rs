@@ -1,7 +1,5 @@
 //! Assigns operations to users, and writes the history of a trial while it runs.
 
-use slab::Slab;
-
 use crate::event::RequestId;
 use crate::request_record::{HistoryIx, RequestRecords};
 use crate::requests::{Arrival, JudgedRead, Operation, Phase, first_phase};
@@ -30,7 +28,6 @@ pub(crate) struct Recorder {
     scopes: Vec<RecordingScope>,
     records: Vec<Record>,
     pub(crate) users: Users,
-    pub(crate) read_backs: Slab<PendingReadBack>,
 }
 
 /// The operations of a population that are recorded.
@@ -41,14 +38,6 @@ enum RecordingScope {
     /// read.
     Updates,
     Nothing,
-}
-
-/// A scheduled read of a user's own write.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct PendingReadBack {
-    pub(crate) user: UserAt,
-    pub(crate) arrival: Arrival,
-    pub(crate) written: Version,
 }
 
 impl Recorder {
@@ -97,7 +86,6 @@ impl Recorder {
             scopes: case.populations.iter().map(scope_of).collect(),
             records: Vec::new(),
             users: Users::new(case),
-            read_backs: Slab::new(),
         })
     }
 
@@ -150,10 +138,11 @@ impl Recorder {
         &mut self,
         case: &Case,
         requests: &mut RequestRecords,
+        population: PopulationIx,
         user: UserAt,
         arrival: &Arrival,
     ) -> RequestId {
-        let namespace = case.populations[user.client.population].namespace;
+        let namespace = case.populations[population].namespace;
         let phase = first_phase(arrival.kind, &case.namespaces[namespace].updates);
         let kind = match (arrival.kind, phase) {
             (OpKind::Update, Phase::Reading) => OpKind::Read,
@@ -166,7 +155,7 @@ impl Recorder {
             location: user.location,
             key: arrival.key,
             kind,
-            measured: arrival.at >= case.warmup,
+            measured: case.measures(arrival.at),
             begun: arrival.at,
             ended: Time::NEVER,
             failure: None,

@@ -381,7 +381,7 @@ impl World<'_> {
         let now = self.context.now();
         let required = fetch
             .has_token
-            .then(|| self.required_version(&self.clients.ops[OpId(fetch.waiting)]))
+            .then(|| self.oldest_from_cache(&self.clients.ops[OpId(fetch.waiting)]))
             .flatten();
         let (cache, rules) = self.namespaces[fetch.namespace]
             .cache_mut(fetch.cache_id())

@@ -5,6 +5,7 @@ use crate::event::{FetchId, Requester};
 use crate::namespace::blame::ServedEntry;
 use crate::requests::{Fetch, Operation};
 use crate::tier::fetch::{FetchCause, LookupResult, evaluate_lookup};
+use edgelag_core::base::Version;
 use edgelag_core::model::cache::{Lookup, Snapshot, Tier};
 use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::truth::AnswerSource;
@@ -21,7 +22,8 @@ impl World<'_> {
 
         let now = self.context.now();
         let key = operation.key;
-        let required = self.required_version(&operation);
+        let named = self.named_by(&operation);
+        let required = self.oldest_from_cache(&operation);
         let state = &mut self.namespaces[operation.namespace];
         let id = state.first_cache(operation.location, operation.sub_cache);
         let Some((cache, rules)) = state.cache_mut(id) else {
@@ -31,7 +33,8 @@ impl World<'_> {
         let lookup = cache.look_up(key, now, rules);
 
         if required.is_some_and(|required| !lookup.has_version(required)) {
-            if lookup == Lookup::Miss {
+            // To a cache, a version with a name of its own is another object.
+            if lookup == Lookup::Miss || named.is_some() {
                 cache.record_request(key, now, rules);
                 self.fetch_with_token(&operation);
             } else {
@@ -47,6 +50,18 @@ impl World<'_> {
             self.record_use(id, key);
         }
         self.handle_read(operation, result);
+    }
+
+    /// The version that a read of a flow names, if it does.
+    #[inline]
+    fn named_by(&self, read: &Operation) -> Option<Version> {
+        self.clients.requests.of(read)?.step?.named_version
+    }
+
+    /// The oldest version with which a cache may answer a read; `None` if any will do.
+    #[inline]
+    pub(super) fn oldest_from_cache(&self, read: &Operation) -> Option<Version> {
+        self.required_version(read).max(self.named_by(read))
     }
 
     /// Carries out what the first cache has decided about a read.

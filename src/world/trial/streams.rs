@@ -46,10 +46,12 @@ pub(crate) enum Purpose {
     Follow = 18,
     /// The user of an operation, and the location where it enters.
     User = 19,
-    /// The read by which a user reads back its own write.
-    ReadBack = 20,
+    /// The next step of a flow.
+    NextStep = 20,
     /// The time between the get and the put of an update.
     Think = 21,
+    /// Another attempt at the step of a flow.
+    RepeatedStep = 22,
     /// Delay between two replicas, by sender and receiver.
     Between = 30,
     /// The notice that a write has committed and can be applied.
@@ -87,7 +89,7 @@ pub(crate) enum Purpose {
     Service = 50,
     /// A hedged read.
     Hedge = 51,
-    /// The location of an operation, if its trace row has none.
+    /// The location of an operation, if its trace row has none or its step has several.
     Placed = 60,
     /// Whether a cache of limited capacity admits an object.
     Admission = 70,
@@ -98,7 +100,7 @@ pub(crate) enum Purpose {
     /// The time to live of a written value.
     Expiry = 73,
     /// A further key of a request for several keys.
-    JointRead = 74,
+    FurtherKey = 74,
     /// Delay of a change on its way to another namespace.
     ChangeLag = 75,
     /// When a stream of changes sends those that it has collected.

@@ -109,7 +109,8 @@ fn no_write_fails_on_workers_kv() {
 #[test]
 fn its_commented_sessions_work() {
     let text = new_scenario("--on postgres-async").replace("# sessions", "sessions");
-    assert!(load(&text).cases[0].populations[0].read_backs_per_second() > 0.0);
+    let case = &load(&text).cases[0];
+    assert!(case.reads_own_writes(case.populations[0].namespace));
 }
 
 #[test]

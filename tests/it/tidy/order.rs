@@ -48,6 +48,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             // The subsystems.
             "execution",
             "session",
+            "flow",
             "replica",
             "tier",
             "service",
@@ -180,6 +181,7 @@ const HAND_OVERS: &[HandOver] = &[
             ("tier", "notify_observers"),
             ("tier", "serving_changed"),
             ("availability", "notify_observers"),
+            ("client", "notify_observers"),
         ],
     },
     HandOver {

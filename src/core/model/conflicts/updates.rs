@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::base::math::exp2;
 use crate::base::{Probability, Span, defaults};
 
 /// How clients perform an update (get, change, put).
@@ -45,6 +46,18 @@ pub struct Retries {
     /// default unlimited. A token bucket also allows bursts of up to 10 retries, as in Finagle and
     /// gRPC.
     pub budget: Option<Probability>,
+}
+
+impl Retries {
+    /// The mean wait before a retry that follows `earlier_retries` others, in nanoseconds.
+    pub fn mean_backoff_nanos(&self, earlier_retries: u8) -> f64 {
+        let growth = match self.growth {
+            Growth::Constant => 1.0,
+            Growth::Linear => f64::from(earlier_retries) + 1.0,
+            Growth::Exponential => exp2(f64::from(earlier_retries.min(100))),
+        };
+        (self.backoff.as_nanos() as f64 * growth).min(self.longest.as_nanos() as f64)
+    }
 }
 
 /// How the waits between attempts grow.

@@ -146,6 +146,13 @@ impl Mix {
         Mix::from_weights(weights).unwrap_or_default()
     }
 
+    /// The mix in which all operations are of one kind.
+    pub fn only(kind: OpKind) -> Mix {
+        let mut weights = [0.0; KINDS];
+        weights[kind as usize] = 1.0;
+        Mix::from_weights(weights).unwrap_or_default()
+    }
+
     /// Checks and normalises weights in the order of [`OpKind::ALL`].
     fn from_weights(weights: [f64; KINDS]) -> Result<Mix, Problem> {
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {

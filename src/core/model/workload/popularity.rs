@@ -9,7 +9,7 @@ use crate::base::math::exp_m1;
 use crate::base::{KeyId, Probability, Problem, Rng, Span, Time};
 
 /// Distribution of operations over the keys.
-#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PopularitySpec {
     /// All keys are equally popular.

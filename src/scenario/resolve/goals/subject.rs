@@ -263,6 +263,5 @@ fn performs(context: &GoalContext, kind: OpKind) -> bool {
                 .streams
                 .iter()
                 .any(|stream| stream.mix.share(kind) > 0.0)
-            || (kind == OpKind::Read && clients.read_backs_per_second() > 0.0)
     })
 }

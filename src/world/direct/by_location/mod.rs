@@ -84,11 +84,12 @@ fn run_writes(
     let states = world.namespaces.into_iter();
     let (logs, tallies) = states.map(NamespaceState::into_log).unzip();
 
-    // A case with sites or faults needs the order of time, and does not come here.
+    // A case with flows, sites or faults needs the order of time, and does not come here.
     let observations = Observations {
         fingerprint: world.context.fingerprint,
         events: world.context.events,
         namespaces: tallies,
+        flows: Vec::new(),
         sites: Vec::new(),
         faults: Vec::new(),
     };

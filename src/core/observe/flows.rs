@@ -1,0 +1,149 @@
+//! How the flows of one client ended, and which times would have saved those that broke.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Merge, merge_fields};
+use crate::base::{LocationIx, Span};
+use crate::stats::{Histogram, Resolution};
+
+crate::named! {
+    /// Why a flow broke.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum Break {
+        /// A read found a newer version than it required, and the required one was no longer kept.
+        TooNew = "too_new",
+        /// A read found an older version than belongs to what an earlier step wrote or saw.
+        TooOld = "too_old",
+        /// A read did not find what the flow itself had written.
+        OwnMissed = "own_missed",
+        /// An operation got no answer.
+        Failed = "failed",
+    }
+}
+
+/// The measured flows of one client: those that began after the warm-up. Each is followed to its
+/// end.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FlowTally {
+    /// By the location at which they began.
+    pub locations: Vec<FlowOutcomes>,
+    /// In the order of the steps.
+    pub steps: Vec<StepTally>,
+    /// The time of intact flows in nanoseconds, from their arrival to the end of their last step.
+    pub time: Histogram,
+    /// The number of intact flows, by how often they repeated a step. The list ends with the
+    /// greatest number that occurred.
+    pub retries: Vec<u64>,
+}
+
+merge_fields!(FlowTally {
+    locations,
+    steps,
+    time,
+    retries
+});
+
+/// How some flows ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct FlowOutcomes {
+    /// Flows whose steps all succeeded.
+    pub intact: u64,
+    /// The others, in the order of [`Break::ALL`].
+    pub broken: [u64; Break::ALL.len()],
+}
+
+merge_fields!(FlowOutcomes { intact, broken });
+
+impl FlowOutcomes {
+    /// The number of broken flows, for any cause.
+    pub fn all_broken(&self) -> u64 {
+        self.broken.iter().sum()
+    }
+
+    /// The number of flows.
+    pub fn count(&self) -> u64 {
+        self.intact + self.all_broken()
+    }
+}
+
+/// What happened to flows at one of their steps. Times are in nanoseconds.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StepTally {
+    /// Flows that broke at this step, in the order of [`Break::ALL`].
+    pub broken: [u64; Break::ALL.len()],
+    /// For each flow that required one version and found a newer one: how long before that its
+    /// version had been replaced. It breaks unless `keep` is longer.
+    pub keep_needed: Histogram,
+    /// For each flow that broke because it found too old a version: the time from the begin of its
+    /// last attempt until its location returned no such version any more.
+    pub wait_needed: Histogram,
+    /// The flows that found too old a version, and for which that time is not known.
+    pub wait_unknown: u64,
+}
+
+merge_fields!(StepTally {
+    broken,
+    keep_needed,
+    wait_needed,
+    wait_unknown
+});
+
+impl Default for StepTally {
+    fn default() -> StepTally {
+        StepTally {
+            broken: [0; Break::ALL.len()],
+            keep_needed: Histogram::new(Resolution::Fine),
+            wait_needed: Histogram::new(Resolution::Fine),
+            wait_unknown: 0,
+        }
+    }
+}
+
+impl FlowTally {
+    /// Creates an empty tally for these numbers of locations and steps.
+    pub fn new(location_count: usize, step_count: usize) -> FlowTally {
+        FlowTally {
+            locations: vec![FlowOutcomes::default(); location_count],
+            steps: vec![StepTally::default(); step_count],
+            time: Histogram::new(Resolution::Fine),
+            retries: Vec::new(),
+        }
+    }
+
+    /// Counts a flow that began at `location` and succeeded after this time and so many retries.
+    pub fn count_intact(&mut self, location: LocationIx, time: Span, retries: usize) {
+        self.locations[location].intact += 1;
+        self.time.record(time.as_nanos());
+
+        if self.retries.len() <= retries {
+            self.retries.resize(retries + 1, 0);
+        }
+        self.retries[retries] += 1;
+    }
+
+    /// Counts a flow that began at `location` and broke at the step with this position.
+    pub fn count_broken(&mut self, location: LocationIx, step: usize, cause: Break) {
+        self.locations[location].broken[cause as usize] += 1;
+        self.steps[step].broken[cause as usize] += 1;
+    }
+
+    /// The outcomes at all locations together.
+    pub fn outcomes(&self) -> FlowOutcomes {
+        let mut all = FlowOutcomes::default();
+        for location in &self.locations {
+            all.merge(location);
+        }
+        all
+    }
+
+    /// Whether `other` has the same dimensions, so that both tallies can be combined.
+    pub(super) fn is_compatible_with(&self, other: &FlowTally) -> bool {
+        let is_valid = |times: &Histogram| times.is_valid_for(Resolution::Fine);
+        let mut steps = self.steps.iter();
+
+        self.locations.len() == other.locations.len()
+            && self.steps.len() == other.steps.len()
+            && is_valid(&self.time)
+            && steps.all(|step| is_valid(&step.keep_needed) && is_valid(&step.wait_needed))
+    }
+}

@@ -1,0 +1,300 @@
+//! Checks the steps of flows as they are written, and the keys that their namespaces must have.
+
+use crate::check::clients::check_retry_count;
+use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
+use crate::spec::file::ScenarioFile;
+use crate::spec::steps::{Requires, StepSpec};
+use crate::text::{Diagnostic, SourceRange};
+use edgelag_core::base::{Span, Spanned};
+use edgelag_core::case::{Case, Flow, FlowStep};
+use edgelag_core::model::workload::OpKind;
+
+/// Maximum number of steps of a flow.
+const MAX_STEPS: usize = 20;
+
+/// Maximum number of keys that a request has. Workers KV has the same limit.
+const MAX_KEYS: u16 = 100;
+
+/// Checks all that can be told from one `[client.NAME]` table about its flow.
+pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Diagnostic>) {
+    let Some(list) = &spec.steps else {
+        check_keys_per_read(spec, errors);
+        return;
+    };
+    check_other_keys(spec, errors);
+
+    let steps = list.get_ref();
+    if !(1..=MAX_STEPS).contains(&steps.len()) {
+        let count = steps.len();
+        errors.push(Diagnostic::new_with_help(
+            format!("the flow has {count} steps; it must have from 1 to {MAX_STEPS}"),
+            list.span(),
+            "for example: steps = [{ write = \"db\" }, { read = \"db\", after = \"1s\" }]",
+        ));
+        return;
+    }
+
+    check_first_step(steps[0].get_ref(), errors);
+    for step in steps {
+        check_step(step, errors);
+    }
+    check_length(steps, horizon, errors);
+    check_tokens(spec, steps, errors);
+}
+
+fn check_keys_per_read(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
+    let Some(keys) = &spec.keys_per_read else {
+        return;
+    };
+    check_key_count("keys_per_read", keys, errors);
+
+    let unsupported = [
+        ("trace", spec.trace.is_some()),
+        ("flash", !spec.flash.is_empty()),
+    ];
+    for (key, is_set) in unsupported {
+        if is_set {
+            errors.push(Diagnostic::new_with_help(
+                format!("`keys_per_read` cannot be combined with `{key}`"),
+                keys.span(),
+                format!("remove one of them, or use `{key}` for other clients"),
+            ));
+        }
+    }
+}
+
+fn check_key_count(name: &str, keys: &Spanned<u16>, errors: &mut Vec<Diagnostic>) {
+    let count = *keys.get_ref();
+    if !(1..=MAX_KEYS).contains(&count) {
+        errors.push(Diagnostic::new_with_help(
+            format!("`{name}` is {count}; it must be from 1 to {MAX_KEYS}"),
+            keys.span(),
+            "Workers KV allows 100 keys",
+        ));
+    }
+}
+
+fn place_of<T>(key: Option<&Spanned<T>>) -> Option<SourceRange> {
+    key.map(Spanned::span)
+}
+
+/// Reports the keys of clients that say in another way what `steps` says.
+fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
+    let mut reject = |key: &str, place: Option<SourceRange>, help: &str| {
+        if let Some(place) = place {
+            let message = format!("`{key}` and `steps` cannot be combined");
+            errors.push(Diagnostic::new_with_help(message, place, help));
+        }
+    };
+
+    let remove = "remove it: each step names its operation and its namespace";
+    reject("namespace", place_of(spec.namespace.as_ref()), remove);
+    reject("mix", place_of(spec.mix.as_ref()), remove);
+    for rate in spec.total_rates() {
+        let help = "say how many flows begin at each location: arrivals.poisson = \"10/s\"";
+        reject(rate.key(), Some(rate.place), help);
+    }
+
+    let separate = "move it to another [client.NAME] table";
+    reject("trace", place_of(spec.trace.as_ref()), separate);
+    reject("flash", place_of(spec.flash.keys().next()), separate);
+
+    let keys_per_read = place_of(spec.keys_per_read.as_ref());
+    reject("keys_per_read", keys_per_read, "set `keys` of a step");
+    let read_back = spec.sessions.as_ref().and_then(|it| it.read_back.as_ref());
+    reject("read_back", place_of(read_back), "add a step that reads");
+}
+
+fn check_first_step(first: &StepSpec, errors: &mut Vec<Diagnostic>) {
+    if let Some(at) = &first.at {
+        errors.push(Diagnostic::new_with_help(
+            "the first step cannot have `at`: it happens where the flow begins",
+            at.span(),
+            "set `at` of the clients",
+        ));
+    }
+    if let Some(after) = &first.after {
+        errors.push(Diagnostic::new_with_help(
+            "the first step cannot have `after`: there is no step before it",
+            after.span(),
+            "remove it, or move it to the step that waits",
+        ));
+    }
+}
+
+fn check_step(step: &Spanned<StepSpec>, errors: &mut Vec<Diagnostic>) {
+    let spec = step.get_ref();
+    let mut operations = spec.operations();
+    let Some(operation) = operations.next() else {
+        errors.push(Diagnostic::new_with_help(
+            "the step has no operation",
+            step.span(),
+            "set `read`, `write`, `update` or `delete` to a namespace, such as read = \"pages\"",
+        ));
+        return;
+    };
+    if let Some(second) = operations.next() {
+        errors.push(Diagnostic::new_with_help(
+            format!(
+                "the step has both `{}` and `{}`",
+                operation.kind.name(),
+                second.kind.name()
+            ),
+            second.namespace.span(),
+            "make two steps of it",
+        ));
+    }
+
+    if let Some(keys) = &spec.keys {
+        check_key_count("keys", keys, errors);
+    }
+    if let Some(retries) = &spec.retries {
+        check_retry_count(retries.get_ref(), retries.span(), errors);
+        if retries.get_ref().budget.is_some() {
+            errors.push(Diagnostic::new_with_help(
+                "the retries of a step have no `budget`",
+                retries.span(),
+                "remove it; `retries` of the clients can have one, for failed operations",
+            ));
+        }
+    }
+    check_requirement(spec, operation.kind, errors);
+}
+
+/// Reports keys about the required version that have no effect.
+fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>) {
+    let requires = step.requires.value().copied();
+    for (key, place) in step.keys_of_requirement() {
+        let reason = match (key, requires) {
+            _ if kind != OpKind::Read => "only a read requires a version",
+            ("keep", Some(Requires::AtLeast)) => "with `at-least`, any newer version will do",
+            ("keep" | "by_version", Some(Requires::Nothing)) => "the read requires nothing",
+            _ => continue,
+        };
+        errors.push(Diagnostic::new_with_help(
+            format!("`{key}` has no effect: {reason}"),
+            place,
+            "remove it, or move it to the read that needs the version",
+        ));
+    }
+}
+
+/// A flow that outlasts the trial would end after all other traffic has stopped.
+fn check_length(steps: &[Spanned<StepSpec>], horizon: Span, errors: &mut Vec<Diagnostic>) {
+    let mut length = Span::ZERO;
+    for step in steps {
+        if let Some(after) = step.get_ref().after.value() {
+            length += after.median();
+        }
+        if let Some(retries) = step.get_ref().retries.value() {
+            for earlier_retries in 0..retries.retries {
+                length += Span::from_nanos_f64(retries.mean_backoff_nanos(earlier_retries));
+            }
+        }
+
+        if length >= horizon {
+            errors.push(Diagnostic::new_with_help(
+                format!("the flow waits for {length} up to this step, but `horizon` is {horizon}"),
+                step.span(),
+                "set a horizon that is several times as long as the flow",
+            ));
+            return;
+        }
+    }
+}
+
+/// What a user remembers for a token, or of a recent write, concerns one namespace.
+fn check_tokens(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut Vec<Diagnostic>) {
+    let operations = steps.iter().flat_map(|step| step.get_ref().operations());
+    let mut names = operations.map(|operation| operation.namespace.get_ref());
+    let first = names.next();
+    if names.all(|name| Some(name) == first) {
+        return;
+    }
+
+    let window = spec.primary_after_write.as_ref();
+    let keys = [
+        ("token", place_of(spec.token.as_ref())),
+        ("primary_after_write", place_of(window)),
+    ];
+    for (key, place) in keys {
+        if let Some(place) = place {
+            errors.push(Diagnostic::new_with_help(
+                format!("`{key}` works within one namespace, but the steps use several"),
+                place,
+                "put the keys into one namespace, and give each step a `key`",
+            ));
+        }
+    }
+}
+
+/// Checks that the namespaces of each flow hold the same items, and can tell their versions apart.
+pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+    for (_, flow) in case.reported_flows() {
+        let spec = &file.client[flow.steps[0].population.index()];
+        let written = spec.steps.value().into_iter().flatten();
+        for (step, written) in flow.steps.iter().zip(written) {
+            errors.extend(items_error(case, flow, step, written.span()));
+            errors.extend(merging_error(case, flow, step, written.span()));
+        }
+    }
+}
+
+fn items_error(
+    case: &Case,
+    flow: &Flow,
+    step: &FlowStep,
+    place: SourceRange,
+) -> Option<Diagnostic> {
+    let count_of = |step: &FlowStep| case.namespaces[step.namespace].catalogue.count();
+    let name = &case.namespaces[step.namespace].name;
+    let (count, per_item) = (count_of(step), usize::from(step.key.of));
+    if count % per_item != 0 {
+        return Some(Diagnostic::new_with_help(
+            format!("steps name {per_item} keys that belong together, but `{name}` has {count}"),
+            place,
+            format!("set its keys.count = {}", count.next_multiple_of(per_item)),
+        ));
+    }
+
+    let first = &flow.steps[0];
+    let needed = count_of(first).div_ceil(usize::from(first.key.of)) * per_item;
+    if count == needed {
+        return None;
+    }
+    let first_name = &case.namespaces[first.namespace].name;
+    Some(Diagnostic::new_with_help(
+        format!(
+            "the steps of a flow use the same key, but `{first_name}` has {} keys and `{name}` \
+             has {count}",
+            count_of(first)
+        ),
+        place,
+        format!("set keys.count = {needed} in `{name}`"),
+    ))
+}
+
+fn merging_error(
+    case: &Case,
+    flow: &Flow,
+    step: &FlowStep,
+    place: SourceRange,
+) -> Option<Diagnostic> {
+    let requirement = step.requirement?;
+    let earlier = &flow.steps[requirement.step];
+    if earlier.key == step.key && requirement.keep.is_none() && !requirement.by_version {
+        return None;
+    }
+
+    let namespaces = [earlier, step].map(|step| &case.namespaces[step.key.origin]);
+    let merging = namespaces.iter().find(|it| it.conflicts.merges())?;
+    Some(Diagnostic::new_with_help(
+        format!(
+            "the read needs one version, but `{}` merges its versions (`conflicts`)",
+            merging.name
+        ),
+        place,
+        "use a rule that does not merge, or set requires = \"nothing\"",
+    ))
+}

@@ -1,0 +1,345 @@
+//! Resolves `steps` of clients, and the short forms `keys_per_read` and `read_back`, into flows
+//! with a population for each step.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::check::names::find_namespace;
+use crate::resolve::change_streams::original_source;
+use crate::resolve::locations::LocationTable;
+use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
+use crate::spec::file::ScenarioFile;
+use crate::spec::steps::{Requires, StepSpec};
+use crate::text::Diagnostic;
+use edgelag_core::base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span, Spanned};
+use edgelag_core::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
+use edgelag_core::model::workload::{Mix, OpKind};
+
+/// The clients of a case while their flows are resolved.
+pub(super) struct ClientDrafts<'f> {
+    /// First one for each `[client.NAME]` table, then those of the later steps of flows.
+    pub(super) populations: Vec<Population>,
+    /// The table of each of these populations, with the options that apply to its step.
+    pub(super) specs: Vec<Cow<'f, ClientSpec>>,
+    pub(super) flows: Vec<Flow>,
+}
+
+impl ClientDrafts<'_> {
+    /// Adds the flows of all clients. Each `[client.NAME]` table must have its population.
+    pub(super) fn add_flows(
+        &mut self,
+        file: &ScenarioFile,
+        locations: &mut LocationTable,
+        errors: &mut Vec<Diagnostic>,
+    ) {
+        let mut resolver = FlowResolver {
+            file,
+            key_names: key_names(file),
+            locations,
+            errors,
+        };
+        let mut drafts = Vec::new();
+        for (position, spec) in file.client.values().enumerate() {
+            let population = PopulationIx::from_position(position);
+            let flow = resolver.resolve(spec, population, &self.populations[population]);
+            drafts.extend(flow.map(|flow| (spec, flow)));
+        }
+
+        // What a read requires depends on the keys that other flows change together.
+        let changes: Vec<Flow> = drafts.iter().map(|(_, flow)| flow.clone()).collect();
+        for (spec, mut flow) in drafts {
+            for (index, step) in spec.steps.value().into_iter().flatten().enumerate() {
+                flow.steps[index].requirement =
+                    resolve_requirement(&flow, index, step.get_ref(), &changes, errors);
+            }
+            self.add_flow(flow, spec);
+        }
+    }
+
+    /// Adds a flow, and a population for each of its later steps.
+    fn add_flow(&mut self, mut flow: Flow, spec: &ClientSpec) {
+        let flow_index = FlowIx::from_position(self.flows.len());
+        let step_at = |index| StepRef {
+            flow: flow_index,
+            index,
+        };
+        let first = flow.steps[0].population;
+
+        for index in 1..flow.steps.len() {
+            let population = Population {
+                step: Some(step_at(index)),
+                ..later_population(&self.populations[first], &flow, &flow.steps[index])
+            };
+            flow.steps[index].population = PopulationIx::from_position(self.populations.len());
+            self.populations.push(population);
+            self.specs.push(Cow::Owned(spec.of_step(index)));
+        }
+
+        // Each key of a request counts as an operation.
+        let population = &mut self.populations[first];
+        population.step = Some(step_at(0));
+        for stream in &mut population.streams {
+            stream.per_second *= f64::from(flow.steps[0].keys);
+        }
+        self.flows.push(flow);
+    }
+}
+
+/// For each namespace to which clients write: the names of the keys that each item has in it.
+/// `None` is the key of steps without a name.
+type KeyNames<'f> = BTreeMap<NamespaceIx, BTreeSet<Option<&'f String>>>;
+
+fn key_names(file: &ScenarioFile) -> KeyNames<'_> {
+    let mut names = KeyNames::new();
+    for spec in file.client.values() {
+        for step in spec.steps.value().into_iter().flatten() {
+            let step = step.get_ref();
+            if let Some(operation) = step.operations().next()
+                && let Some(namespace) = file.namespace_named(operation.namespace.get_ref())
+            {
+                let names = names.entry(origin(file, namespace)).or_default();
+                names.insert(step.key.value());
+            }
+        }
+    }
+    names
+}
+
+/// The namespace in which the versions of this one arise. A cycle of sources is reported elsewhere.
+fn origin(file: &ScenarioFile, namespace: NamespaceIx) -> NamespaceIx {
+    original_source(file, namespace).unwrap_or(namespace)
+}
+
+struct FlowResolver<'a, 'l> {
+    file: &'a ScenarioFile,
+    key_names: KeyNames<'a>,
+    locations: &'a mut LocationTable<'l>,
+    errors: &'a mut Vec<Diagnostic>,
+}
+
+impl FlowResolver<'_, '_> {
+    /// The flow of some clients; `None` if their operations are single, or after an error. All its
+    /// steps still have the clients' own population, which is at `index`.
+    fn resolve(
+        &mut self,
+        spec: &ClientSpec,
+        index: PopulationIx,
+        clients: &Population,
+    ) -> Option<Flow> {
+        let read = FlowStep {
+            population: index,
+            namespace: clients.namespace,
+            kind: OpKind::Read,
+            at: Vec::new(),
+            after: None,
+            keys: 1,
+            key: ItemKey::only(origin(self.file, clients.namespace)),
+            key_name: None,
+            retries: None,
+            requirement: None,
+        };
+        let mut flow = Flow {
+            name: clients.name.clone(),
+            steps: Vec::new(),
+            follows_writes_only: false,
+            is_reported: spec.steps.is_some(),
+        };
+
+        if let Some(steps) = spec.steps.value() {
+            let steps = steps.iter().map(|step| self.step(step.get_ref(), index));
+            // Collected in two stages, so that every step reports its errors.
+            let steps: Vec<Option<FlowStep>> = steps.collect();
+            flow.steps = steps.into_iter().collect::<Option<_>>()?;
+        } else if let Some(keys) = &spec.keys_per_read {
+            flow.steps = self.keys_per_read(keys, read, &clients.mix)?;
+        } else {
+            flow.steps = self.read_back(spec, read, &clients.mix)?;
+            flow.follows_writes_only = true;
+        }
+        Some(flow)
+    }
+
+    fn step(&mut self, spec: &StepSpec, population: PopulationIx) -> Option<FlowStep> {
+        let operation = spec.operations().next()?;
+        let namespace = find_namespace(operation.namespace, self.file, self.errors)?;
+
+        let origin = origin(self.file, namespace);
+        let names = &self.key_names[&origin];
+        let key = ItemKey {
+            origin,
+            index: names.range(..spec.key.value()).count() as u16,
+            of: names.len() as u16,
+        };
+        let at = match &spec.at {
+            Some(names) => self.locations.resolve(names, self.errors),
+            None => Vec::new(),
+        };
+
+        Some(FlowStep {
+            population,
+            namespace,
+            kind: operation.kind,
+            at,
+            after: spec.after.value().cloned(),
+            keys: spec.keys.value().copied().unwrap_or(1),
+            key,
+            key_name: spec.key.value().cloned(),
+            retries: spec.retries.value().copied(),
+            requirement: None,
+        })
+    }
+
+    /// `keys_per_read` is one step that reads several keys.
+    fn keys_per_read(
+        &mut self,
+        keys: &Spanned<u16>,
+        read: FlowStep,
+        mix: &Mix,
+    ) -> Option<Vec<FlowStep>> {
+        if mix.share(OpKind::Read) < 1.0 {
+            self.errors.push(Diagnostic::new_with_help(
+                "clients with `keys_per_read` can only read",
+                keys.span(),
+                "put the other operations into another [client.NAME] table",
+            ));
+        }
+
+        let keys = *keys.get_ref();
+        (keys > 1).then(|| vec![FlowStep { keys, ..read }])
+    }
+
+    /// `read_back` is a write, and a read that requires it.
+    fn read_back(&mut self, spec: &ClientSpec, read: FlowStep, mix: &Mix) -> Option<Vec<FlowStep>> {
+        let read_back = spec.sessions.as_ref()?.read_back.as_ref()?;
+        if mix.share_of_writes() == 0.0 {
+            self.errors.push(Diagnostic::new_with_help(
+                "`read_back` has no effect: these clients have no writes",
+                read_back.span(),
+                "add writes, such as writes = \"10/s\" or mix = { read = 0.9, write = 0.1 }",
+            ));
+        }
+
+        let mut at = Vec::new();
+        if let Some(name) = &read_back.get_ref().at {
+            match self.locations.resolve_single(name.get_ref(), name.span()) {
+                Ok(location) => at.push(location),
+                Err(error) => self.errors.push(error),
+            }
+        }
+
+        let write = FlowStep {
+            kind: OpKind::Write,
+            ..read.clone()
+        };
+        let read = FlowStep {
+            at,
+            after: Some(read_back.get_ref().after.clone()),
+            requirement: Some(Requirement {
+                step: 0,
+                keep: None,
+                by_version: false,
+            }),
+            ..read
+        };
+        Some(vec![write, read])
+    }
+}
+
+/// What the step at `index` must find. `changes` are all flows of the case.
+fn resolve_requirement(
+    flow: &Flow,
+    index: usize,
+    spec: &StepSpec,
+    changes: &[Flow],
+    errors: &mut Vec<Diagnostic>,
+) -> Option<Requirement> {
+    let step = &flow.steps[index];
+    let requires = spec.requires.value().copied();
+    if step.kind != OpKind::Read || requires == Some(Requires::Nothing) {
+        return None;
+    }
+
+    let is_linked = |earlier: &FlowStep| {
+        let mut changes = changes.iter();
+        changes.any(|change| change.changes_both(earlier.key, step.key))
+    };
+    let before = &flow.steps[..index];
+    let of_same_key = before.iter().rposition(|earlier| earlier.key == step.key);
+    let Some(earlier) = of_same_key.or_else(|| before.iter().rposition(is_linked)) else {
+        if let Some((key, place)) = spec.keys_of_requirement().next() {
+            errors.push(Diagnostic::new_with_help(
+                format!("`{key}` needs a version, but no earlier step touches this key"),
+                place,
+                "write or read it in an earlier step, or read a key that a flow writes together \
+                 with it, as in steps = [{ write = \"assets\" }, { write = \"pages\" }]",
+            ));
+        }
+        return None;
+    };
+
+    let keep = spec.keep.value().copied();
+    let follows_other_read = of_same_key.is_none() && before[earlier].kind == OpKind::Read;
+    let needs_same = match requires {
+        Some(requires) => requires == Requires::Same,
+        None => keep.is_some() || follows_other_read,
+    };
+    Some(Requirement {
+        step: earlier,
+        keep: needs_same.then(|| keep.unwrap_or(Span::ZERO)),
+        by_version: spec.by_version.value() == Some(&true),
+    })
+}
+
+/// The population of a step that follows the first one, as if no flow broke and none retried.
+fn later_population(first: &Population, flow: &Flow, step: &FlowStep) -> Population {
+    let mix = Mix::only(step.kind);
+
+    let mut streams = Vec::new();
+    for stream in first.streams.iter().filter(|stream| stream.is_regular()) {
+        let mut factor = f64::from(step.keys);
+        if flow.follows_writes_only {
+            factor *= stream.mix.share_of_writes();
+        }
+        streams.push(Stream {
+            mix,
+            ..stream.scaled_by(factor)
+        });
+    }
+
+    let mut at = first.at.clone();
+    if !step.at.is_empty() {
+        streams = spread_over(&streams, &step.at);
+        at.clone_from(&step.at);
+    }
+
+    Population {
+        namespace: step.namespace,
+        at,
+        streams,
+        trace: None,
+        mix,
+        ..first.clone()
+    }
+}
+
+/// Streams that share the operations of `streams` evenly among other locations. Each follows the
+/// course of the busiest one in time.
+fn spread_over(streams: &[Stream], locations: &[LocationIx]) -> Vec<Stream> {
+    let busiest = streams
+        .iter()
+        .max_by(|a, b| a.per_second.total_cmp(&b.per_second));
+    let Some(busiest) = busiest.filter(|stream| stream.per_second > 0.0) else {
+        return Vec::new();
+    };
+
+    let total: f64 = streams.iter().map(|stream| stream.per_second).sum();
+    let share = busiest.scaled_by(total / busiest.per_second / locations.len() as f64);
+    locations
+        .iter()
+        .map(|&location| Stream {
+            location,
+            ..share.clone()
+        })
+        .collect()
+}

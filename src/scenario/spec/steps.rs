@@ -1,0 +1,94 @@
+//! The steps of a flow as written in a scenario: `steps` of `[client.NAME]`.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::spec::locations::LocationNames;
+use crate::text::SourceRange;
+use edgelag_core::base::{Span, Spanned};
+use edgelag_core::dist::Dist;
+use edgelag_core::model::conflicts::Retries;
+use edgelag_core::model::workload::OpKind;
+
+/// One step of a flow. It has exactly one of `read`, `write`, `update` and `delete`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct StepSpec {
+    /// Reads the flow's key from this namespace.
+    pub(crate) read: Option<Spanned<String>>,
+    /// Writes the flow's key to this namespace. Keys that one flow writes are one change: their
+    /// versions belong together.
+    pub(crate) write: Option<Spanned<String>>,
+    /// Reads the flow's key from this namespace, changes it, and writes it back.
+    pub(crate) update: Option<Spanned<String>>,
+    /// Deletes the flow's key from this namespace.
+    pub(crate) delete: Option<Spanned<String>>,
+    /// Where the step happens; by default where the user is. Of a list or a group, each flow draws
+    /// one location. Not for the first step.
+    pub(crate) at: Option<Spanned<LocationNames>>,
+    /// Wait after the end of the step before; 0 by default. Not for the first step.
+    pub(crate) after: Option<Spanned<Dist<Span>>>,
+    /// Number of keys that are requested in parallel, 1 to 100; 1 by default. The first is the
+    /// flow's key, the others are random. The step ends with the last answer.
+    pub(crate) keys: Option<Spanned<u16>>,
+    /// A name of your choice, such as `"index"`, if one namespace holds several keys that belong
+    /// together. Steps with different names use different keys.
+    pub(crate) key: Option<Spanned<String>>,
+    /// How the step is repeated if it fails or finds too old a version; by default the flow breaks.
+    pub(crate) retries: Option<Spanned<Retries>>,
+    /// Which version a read must find, compared with what an earlier step wrote or saw. The default
+    /// is `same` after a read of another key, and with `keep`; otherwise it is `at-least`.
+    pub(crate) requires: Option<Spanned<Requires>>,
+    /// For how long the required version can still be read after a newer one has replaced it, such
+    /// as the files of the last deployment; 0 by default.
+    pub(crate) keep: Option<Spanned<Span>>,
+    /// Whether the read names the version that it requires, as `app.3f9c.js` or the id of a signing
+    /// key does. A cache with an older version then fetches anew. False by default.
+    pub(crate) by_version: Option<Spanned<bool>>,
+}
+
+/// Which versions let a flow go on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Requires {
+    /// Only the version of the earlier step, or the one that belongs to the same change.
+    Same,
+    /// That version or a newer one.
+    AtLeast,
+    /// Any version.
+    Nothing,
+}
+
+/// What a step does, and in which namespace.
+#[derive(Clone, Copy)]
+pub(crate) struct StepOperation<'a> {
+    pub(crate) kind: OpKind,
+    pub(crate) namespace: &'a Spanned<String>,
+}
+
+impl StepSpec {
+    /// The operations that are set. A valid step has exactly one.
+    pub(crate) fn operations(&self) -> impl Iterator<Item = StepOperation<'_>> {
+        let keys = [
+            (OpKind::Read, &self.read),
+            (OpKind::Write, &self.write),
+            (OpKind::Update, &self.update),
+            (OpKind::Delete, &self.delete),
+        ];
+        keys.into_iter().filter_map(|(kind, namespace)| {
+            let namespace = namespace.as_ref()?;
+            Some(StepOperation { kind, namespace })
+        })
+    }
+
+    /// The keys about the required version that are set, with their places.
+    pub(crate) fn keys_of_requirement(&self) -> impl Iterator<Item = (&'static str, SourceRange)> {
+        let keys = [
+            ("requires", self.requires.as_ref().map(Spanned::span)),
+            ("keep", self.keep.as_ref().map(Spanned::span)),
+            ("by_version", self.by_version.as_ref().map(Spanned::span)),
+        ];
+        keys.into_iter()
+            .filter_map(|(key, place)| Some((key, place?)))
+    }
+}

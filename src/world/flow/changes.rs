@@ -1,0 +1,129 @@
+//! Which versions of two keys belong together, because one flow has written both.
+//!
+//! The numbers of versions cannot tell: other clients may write only one of the keys, a write may
+//! fail or be repeated, and two changes may overtake one another.
+
+use rustc_hash::FxHashMap;
+
+use crate::World;
+use crate::namespace::NamespaceState;
+use crate::request_record::ChangeNumber;
+use edgelag_core::base::{KeyId, PopulationIx, Version};
+use edgelag_core::case::{Item, ItemKey};
+
+/// One key of an item, as far as it changes together with another.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct Link {
+    pub(crate) item: Item,
+    pub(crate) key: ItemKey,
+    pub(crate) other: ItemKey,
+}
+
+impl Link {
+    /// The same link from the side of the other key.
+    pub(crate) fn reversed(self) -> Link {
+        Link {
+            item: self.item,
+            key: self.other,
+            other: self.key,
+        }
+    }
+}
+
+/// A version that a change has written.
+#[derive(Clone, Copy, Debug)]
+struct LinkedVersion {
+    version: Version,
+    change: ChangeNumber,
+}
+
+/// The versions of all changes so far.
+#[derive(Default)]
+pub(crate) struct Changes {
+    /// Each list is in the order of the writes of its key.
+    versions: FxHashMap<Link, Vec<LinkedVersion>>,
+    latest: ChangeNumber,
+}
+
+impl Changes {
+    /// The number for a flow that begins now.
+    pub(crate) fn begin(&mut self) -> ChangeNumber {
+        self.latest = self.latest.next();
+        self.latest
+    }
+
+    /// The change to which a version of the key belongs. One that was written alone belongs to the
+    /// last change before it.
+    pub(crate) fn change_of(
+        &self,
+        namespaces: &[NamespaceState],
+        link: Link,
+        version: Version,
+    ) -> ChangeNumber {
+        let versions = self.versions_of(link);
+        let count = count_up_to(versions, namespaces, link, version);
+        let last = versions[..count].last();
+        last.map_or(ChangeNumber::INITIAL, |last| last.change)
+    }
+
+    /// The oldest version of the key that belongs to this change or a later one; `None` if there is
+    /// none yet.
+    pub(crate) fn first_since(&self, link: Link, change: ChangeNumber) -> Option<Version> {
+        if change == ChangeNumber::INITIAL {
+            return Some(Version::new(0, false));
+        }
+
+        // Changes that overlap in time can be out of order. The search then finds one of them.
+        let versions = self.versions_of(link);
+        let earlier = versions.partition_point(|linked| linked.change < change);
+        Some(versions.get(earlier)?.version)
+    }
+
+    fn versions_of(&self, link: Link) -> &[LinkedVersion] {
+        self.versions.get(&link).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// How many of the versions of a link are not newer than `version`.
+fn count_up_to(
+    versions: &[LinkedVersion],
+    namespaces: &[NamespaceState],
+    link: Link,
+    version: Version,
+) -> usize {
+    let origin = &namespaces[link.key.origin];
+    let key = link.key.of_item(link.item);
+
+    let place = origin.place(key, version);
+    versions.partition_point(|linked| origin.place(key, linked.version) <= place)
+}
+
+impl World<'_> {
+    /// Records the version that a step of a change has been issued. Readers may see it before the
+    /// flow has its answer.
+    pub(crate) fn link_version(
+        &mut self,
+        writer: PopulationIx,
+        change: ChangeNumber,
+        key: KeyId,
+        version: Version,
+    ) {
+        let case = self.context.trial.case;
+        let Some(step) = case.populations[writer].step else {
+            return;
+        };
+        let flow = &case.flows[step.flow];
+        let written = flow.steps[step.index].key;
+
+        for other in flow.writing_steps().filter(|other| other.key != written) {
+            let link = Link {
+                item: written.item_of(key),
+                key: written,
+                other: other.key,
+            };
+            let versions = self.flows.changes.versions.entry(link).or_default();
+            let position = count_up_to(versions, &self.namespaces, link, version);
+            versions.insert(position, LinkedVersion { version, change });
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Whether the reads of a step have found the versions that their flow requires.
+
+use std::cmp::Ordering;
+
+use crate::World;
+use crate::flow::RunningFlow;
+use crate::flow::changes::Link;
+use crate::request_record::ChangeNumber;
+use crate::requests::Operation;
+use edgelag_core::base::{FlowIx, KeyId, LocationIx, Span, Time, Version};
+use edgelag_core::case::FlowStep;
+
+/// What one read of a step has to find.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum Wanted {
+    /// The version that an earlier step wrote or saw, of the same key.
+    Version(Version),
+    /// The version that this change gives the key of the link. It may not have written it yet.
+    Change(Link, ChangeNumber),
+}
+
+/// How the answer to a read compares with what was wanted.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Found {
+    Older,
+    Same,
+    Newer,
+}
+
+/// The last attempt of a measured flow that broke because it found too old a version.
+#[derive(Debug)]
+#[allow(dead_code, reason = "the measurement follows")]
+pub(crate) struct Miss {
+    pub(crate) flow: FlowIx,
+    /// The position of its step.
+    pub(crate) step: usize,
+    pub(crate) location: LocationIx,
+    /// When the attempt began.
+    pub(crate) began: Time,
+    /// At least one.
+    pub(crate) keys: Vec<MissedKey>,
+}
+
+/// A key of which a read has found too old a version.
+#[derive(Clone, Copy, Debug)]
+#[allow(dead_code, reason = "the measurement follows")]
+pub(crate) struct MissedKey {
+    pub(crate) key: KeyId,
+    pub(crate) wanted: Wanted,
+}
+
+impl World<'_> {
+    /// What the current step of a flow requires of the key of its `nth` item; `None` if nothing.
+    pub(crate) fn wanted(&self, running: &RunningFlow, nth: usize) -> Option<Wanted> {
+        let steps = &self.context.trial.case.flows[running.flow].steps;
+        let step = &steps[running.step()];
+        let earlier = step.requirement?.step;
+
+        // The earlier step may have had fewer keys.
+        let version = *running.versions[earlier].get(nth)?;
+        if steps[earlier].key == step.key {
+            return Some(Wanted::Version(version));
+        }
+
+        let link = Link {
+            item: running.items[nth],
+            key: step.key,
+            other: steps[earlier].key,
+        };
+        let changes = &self.flows.changes;
+        let change = changes.change_of(&self.namespaces, link.reversed(), version);
+        Some(Wanted::Change(link, change))
+    }
+
+    /// The oldest version that is not older than what is wanted; `None` if there is none yet.
+    pub(crate) fn oldest_sufficient(&self, wanted: Wanted) -> Option<Version> {
+        let version = match wanted {
+            Wanted::Version(version) => version,
+            Wanted::Change(link, change) => self.flows.changes.first_since(link, change)?,
+        };
+        // An expired value keeps its number, and is still the version that was wanted.
+        Some(Version::new(version.number(), false))
+    }
+
+    /// Compares the answer to a read with what was wanted.
+    pub(crate) fn compare_answer(&self, read: &Operation, wanted: Wanted) -> Found {
+        let answer = read.snapshot.version;
+        match wanted {
+            Wanted::Version(version) => {
+                let state = &self.namespaces[read.namespace];
+                if answer.number() == version.number() {
+                    Found::Same
+                } else if state.sees(read.key, answer, version) {
+                    Found::Newer
+                } else {
+                    Found::Older
+                }
+            }
+            Wanted::Change(link, change) => {
+                let found = self.flows.changes.change_of(&self.namespaces, link, answer);
+                match found.cmp(&change) {
+                    Ordering::Less => Found::Older,
+                    Ordering::Equal => Found::Same,
+                    Ordering::Greater => Found::Newer,
+                }
+            }
+        }
+    }
+
+    /// For a read that has found a newer version: how long the wanted one had been replaced by
+    /// then.
+    ///
+    /// A value from a cache contains what was kept when a replica sent it. A read that names its
+    /// version asks for it now: no cache is trusted to still hold it.
+    pub(crate) fn time_since_replaced(
+        &self,
+        read: &Operation,
+        wanted: Wanted,
+        step: &FlowStep,
+    ) -> Span {
+        let mut looked = read.snapshot.read_at;
+        if step.requirement.is_some_and(|it| it.by_version) {
+            looked = looked.max(read.invoked);
+        }
+
+        // The origin has all versions that were issued, also those that have not committed.
+        let origin = &self.namespaces[step.key.origin];
+        let ledger = origin.live_ledger().expect("one version is required");
+        let replaced = match wanted {
+            Wanted::Version(version) => ledger.replaced_at(read.key, version),
+            Wanted::Change(link, change) => {
+                let next = self.flows.changes.first_since(link, change.next());
+                next.map_or(Time::NEVER, |next| ledger.reached_at(read.key, next))
+            }
+        };
+        // The read can be ahead of the commit.
+        looked.since(replaced.min(looked))
+    }
+}

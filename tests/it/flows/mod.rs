@@ -1,0 +1,1 @@
+//! Flows: steps that follow one another, the versions that they require, and the times to choose.
