@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::estimate::Estimate;
 use crate::goal_check::GoalCheck;
 use edgelag_core::case::Selection;
-use edgelag_experiment::{Compared, Decision, Missing, Profile, Status};
+use edgelag_experiment::{Compared, Decision, FigureValue, Missing, Profile, Status};
 use edgelag_report::{Bundle, Extent, Statement};
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
@@ -109,7 +109,8 @@ struct FigureEntry {
     case: String,
     /// Name of the figure, as in goals.
     figure: String,
-    /// The namespace that has this value, which is the worst one; null for servers and for sums.
+    /// The namespace that has this value, which is the worst one, or `client.NAME` for flows; null
+    /// for servers and for sums.
     namespace: Option<String>,
     /// The location that has this value; null for all together.
     location: Option<String>,
@@ -154,7 +155,7 @@ impl FigureEntry {
         FigureEntry {
             case: profile.assessment.case.clone(),
             figure: selection.figure.name(),
-            namespace: value.and_then(|value| value.namespace.clone()),
+            namespace: value.and_then(FigureValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
             unit: selection.figure.unit().in_files().name(),
@@ -171,7 +172,7 @@ impl FigureEntry {
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Difference")]
 struct DifferenceEntry<'a> {
-    /// Namespace; `*` for all namespaces together.
+    /// Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client.
     namespace: &'a str,
     /// Location; `*` for all locations together.
     location: &'a str,

@@ -18,7 +18,7 @@ use edgelag_report::with_unit;
 pub struct Estimate {
     /// Case of a sweep or variant; empty if there is only one.
     pub case: String,
-    /// Namespace; `*` for all namespaces together.
+    /// Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client.
     pub namespace: String,
     /// Location; `*` for all locations together.
     pub location: String,

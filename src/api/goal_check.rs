@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use edgelag_core::case::Unit;
-use edgelag_experiment::{Assessment, Check, Status};
+use edgelag_experiment::{Assessment, Check, FigureValue, Status};
 
 /// How one case does against one goal, as in `goals.csv`. Of several namespaces or locations, it
 /// has the worst.
@@ -21,7 +21,8 @@ pub struct GoalCheck {
     pub figure: String,
     /// Name of the figure for people, such as `read p99`.
     pub label: String,
-    /// Namespace of the value; `None` for all together, or without a value.
+    /// Namespace of the value, or `client.NAME` for flows; `None` for all together, or without a
+    /// value.
     pub namespace: Option<String>,
     /// Location of the value; `None` for all together, or without a value.
     pub location: Option<String>,
@@ -75,7 +76,7 @@ impl GoalCheck {
             is_default: goal.is_default,
             figure: figure.name(),
             label: figure.label(),
-            namespace: value.and_then(|value| value.namespace.clone()),
+            namespace: value.and_then(FigureValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
             value: value.map(|value| value.estimate.value),

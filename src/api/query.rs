@@ -3,7 +3,7 @@
 use std::fmt;
 
 use edgelag_core::case::{Case, OpLabel, Phase, RowSelection};
-use edgelag_experiment::{Row, Summary};
+use edgelag_experiment::{Row, Scope, Summary};
 
 use crate::error::Error;
 use crate::estimate::Estimate;
@@ -74,6 +74,12 @@ impl<'r> Query<'r> {
     pub fn in_namespace(mut self, namespace: impl Into<String>) -> Self {
         self.rows.namespace = Some(namespace.into());
         self
+    }
+
+    /// Selects the flows of a client by its name in the scenario: `visitors` for
+    /// `[client.visitors]`. Metrics of flows, such as [`Metric::Broken`], have no namespace.
+    pub fn of_client(self, client: &str) -> Self {
+        self.in_namespace(Scope::of_flow(client).namespace_or_star())
     }
 
     /// Selects a case: a point of a sweep or a variant, by a name that
@@ -189,7 +195,7 @@ impl<'r> Query<'r> {
         let selection = self.selection();
         let criteria = [
             (CASE, self.case.as_deref()),
-            (NAMESPACE, selection.namespace.as_deref()),
+            (self.namespace_criterion(), selection.namespace.as_deref()),
             (LOCATION, selection.location.as_deref()),
             (self.op_criterion(), selection.op.map(OpLabel::name)),
             (STATISTIC, Some(selection.stat.name())),
@@ -207,7 +213,13 @@ impl<'r> Query<'r> {
     /// The error that names the methods that select one of the estimates.
     fn several_estimates(&self, matches: &[&Row]) -> Error {
         let mut methods = Vec::new();
-        for Criterion { method, cell, .. } in [CASE, NAMESPACE, LOCATION, self.op_criterion()] {
+        let criteria = [
+            CASE,
+            self.namespace_criterion(),
+            LOCATION,
+            self.op_criterion(),
+        ];
+        for Criterion { method, cell, .. } in criteria {
             if matches.iter().any(|row| cell(row) != cell(matches[0])) {
                 methods.push(method);
             }
@@ -216,6 +228,15 @@ impl<'r> Query<'r> {
             metric: self.rows.metric.name,
             count: matches.len(),
             methods,
+        }
+    }
+
+    /// Flows have their clients where other metrics have namespaces.
+    fn namespace_criterion(&self) -> Criterion {
+        if self.rows.metric.is_of_flows {
+            CLIENT
+        } else {
+            NAMESPACE
         }
     }
 
@@ -259,6 +280,11 @@ const NAMESPACE: Criterion = Criterion {
     name: "namespace",
     method: "in_namespace",
     cell: |row| row.scope().namespace_or_star(),
+};
+const CLIENT: Criterion = Criterion {
+    name: "flows of",
+    method: "of_client",
+    ..NAMESPACE
 };
 const LOCATION: Criterion = Criterion {
     name: "location",

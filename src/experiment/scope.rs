@@ -5,22 +5,35 @@ use edgelag_core::case::Phase;
 /// How files write all namespaces, all locations, or the whole run. No name in a scenario can be this.
 const STAR: &str = "*";
 
-/// The namespaces, the locations and the time that an estimate covers.
+/// In the column `namespace`, files write this before the name of a client whose flows a row
+/// describes, as in the path of its table.
+const FLOW_PREFIX: &str = "client.";
+
+/// The namespaces or the flows, the locations and the time that an estimate covers.
 ///
-/// Build it from [`Scope::ALL`] or [`Scope::of_namespace`], and narrow it with [`Scope::at`] and
-/// [`Scope::in_phase`]. It covers the whole run unless it names a phase.
+/// Build it from [`Scope::ALL`], [`Scope::of_namespace`] or [`Scope::of_flow`], and narrow it with
+/// [`Scope::at`] and [`Scope::in_phase`]. It covers the whole run unless it names a phase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Scope {
-    namespace: Option<String>,
+    subject: Subject,
     location: Option<String>,
     phase: Option<Phase>,
+}
+
+/// What was measured.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+enum Subject {
+    AllNamespaces,
+    Namespace(String),
+    /// The name of the client, after [`FLOW_PREFIX`].
+    Flow(String),
 }
 
 impl Scope {
     /// All namespaces at all locations. Only the total cost has this scope. Servers and links have
     /// it at their location, because all namespaces share them.
     pub const ALL: Scope = Scope {
-        namespace: None,
+        subject: Subject::AllNamespaces,
         location: None,
         phase: None,
     };
@@ -28,7 +41,15 @@ impl Scope {
     /// One namespace at all locations.
     pub fn of_namespace(name: &str) -> Scope {
         Scope {
-            namespace: Some(name.to_owned()),
+            subject: Subject::Namespace(name.to_owned()),
+            ..Scope::ALL
+        }
+    }
+
+    /// The flows of the client with this name, wherever their users are.
+    pub fn of_flow(client: &str) -> Scope {
+        Scope {
+            subject: Subject::Flow(format!("{FLOW_PREFIX}{client}")),
             ..Scope::ALL
         }
     }
@@ -57,9 +78,20 @@ impl Scope {
         self.phase.as_ref()
     }
 
-    /// The name of the namespace; `None` for all together.
+    /// The name of the namespace; `None` for all together, and for flows.
     pub fn namespace(&self) -> Option<&str> {
-        self.namespace.as_deref()
+        match &self.subject {
+            Subject::Namespace(name) => Some(name),
+            Subject::AllNamespaces | Subject::Flow(_) => None,
+        }
+    }
+
+    /// The name of the client whose flows it covers; `None` if it covers namespaces.
+    pub fn flow(&self) -> Option<&str> {
+        match &self.subject {
+            Subject::Flow(path) => path.strip_prefix(FLOW_PREFIX),
+            Subject::AllNamespaces | Subject::Namespace(_) => None,
+        }
     }
 
     /// The name of the location; `None` for all together.
@@ -67,10 +99,10 @@ impl Scope {
         self.location.as_deref()
     }
 
-    /// Whether nothing but the namespace narrows it.
+    /// Whether nothing but the namespace or the flow narrows it.
     pub fn is_overall(&self) -> bool {
         let Scope {
-            namespace: _,
+            subject: _,
             location,
             phase,
         } = self;
@@ -80,16 +112,19 @@ impl Scope {
     /// Whether it is a single location, and otherwise the same as `whole`.
     pub fn is_location_of(&self, whole: &Scope) -> bool {
         let Scope {
-            namespace,
+            subject,
             location,
             phase,
         } = self;
-        location.is_some() && *namespace == whole.namespace && *phase == whole.phase
+        location.is_some() && *subject == whole.subject && *phase == whole.phase
     }
 
-    /// The namespace as files and goals write it: `*` for all together.
+    /// The namespace as files write it: `*` for all together, and `client.NAME` for flows.
     pub fn namespace_or_star(&self) -> &str {
-        self.namespace().unwrap_or(STAR)
+        match &self.subject {
+            Subject::AllNamespaces => STAR,
+            Subject::Namespace(name) | Subject::Flow(name) => name,
+        }
     }
 
     /// The location as files write it: `*` for all together.

@@ -123,7 +123,7 @@ error: unknown label `loc`
 1 | require = ['latency{loc="SIN"}.p99 < 1s']
   |                     ^^^
   |
-  = help: labels are namespace, location, op and during
+  = help: labels are namespace, client, location, op and during
 
 "#]],
     );

@@ -15,6 +15,8 @@ const FIGURES = [
   { name: "Writes answered", key: ["write", "availability", "rate"], write: percent, unless: 1 },
   { name: "Lost writes", key: ["write", "lost_writes", "rate"], write: percent, unless: 0, tone: "failed" },
   { name: "Lost updates", key: ["update", "lost_updates", "rate"], write: percent, unless: 0, tone: "failed" },
+  { name: "Broken flows", key: ["*", "broken", "rate"], write: percent, tone: "failed" },
+  { name: "Flow p99", key: ["*", "flow_time", "p99"], write: latency },
   { name: "Monthly cost", key: ["*", "cost", "per_month"], write: dollars },
 ];
 

@@ -21,6 +21,8 @@ pub enum Figure {
     UnansweredFor,
     /// The utilisation of the busiest servers at their busiest time.
     Busy,
+    /// The share of flows that break.
+    Broken,
     /// The share of read-backs that miss the user's own write.
     OwnMissed,
     /// The share of answered reads that are stale.
@@ -31,6 +33,10 @@ pub enum Figure {
     WentBack,
     /// The share of committed updates that another update undid.
     LostUpdates,
+    /// A statistic of the time of whole, unbroken flows.
+    FlowTime(Stat),
+    /// The mean number of times that an unbroken flow repeats a step.
+    FlowRetries,
     /// A statistic of the latency of reads.
     Read(Stat),
     /// A statistic of the latency of writes, updates and deletes together.
@@ -90,6 +96,10 @@ impl Unit {
 impl Figure {
     /// The longest time for which an old value was seen.
     pub const MAX_STALENESS: Figure = Figure::StaleFor(Stat::Max);
+    /// The median time of whole flows.
+    pub const FLOW_P50: Figure = Figure::FlowTime(Stat::P50);
+    /// The 99th percentile of the time of whole flows.
+    pub const FLOW_P99: Figure = Figure::FlowTime(Stat::P99);
     /// The median latency of reads.
     pub const READ_P50: Figure = Figure::Read(Stat::P50);
     /// The 99th percentile of the latency of reads.
@@ -100,18 +110,22 @@ impl Figure {
     pub const WRITE_P99: Figure = Figure::Write(Stat::P99);
 
     /// The figures that answers show without being asked, the gravest first.
-    pub const LISTED: [Figure; 21] = [
+    pub const LISTED: [Figure; 25] = [
         Figure::LostWrites,
         Figure::FailedAfter,
         Figure::FailedReads,
         Figure::FailedWrites,
         Figure::UnansweredFor,
         Figure::Busy,
+        Figure::Broken,
         Figure::OwnMissed,
         Figure::Stale,
         Figure::MAX_STALENESS,
         Figure::WentBack,
         Figure::LostUpdates,
+        Figure::FLOW_P50,
+        Figure::FLOW_P99,
+        Figure::FlowRetries,
         Figure::READ_P50,
         Figure::READ_P99,
         Figure::WRITE_P50,
@@ -125,7 +139,8 @@ impl Figure {
     ];
 
     /// The figures that describe a steady state, and are one row of the summary each.
-    pub const USUAL: [Figure; 7] = [
+    pub const USUAL: [Figure; 8] = [
+        Figure::Broken,
         Figure::Stale,
         Figure::READ_P50,
         Figure::READ_P99,
@@ -149,11 +164,14 @@ impl Figure {
             Figure::FailedWrites => "failed_writes",
             Figure::UnansweredFor => "unanswered_for",
             Figure::Busy => "busy",
+            Figure::Broken => "broken",
             Figure::OwnMissed => "own_missed",
             Figure::Stale => "stale",
             Figure::StaleFor(_) => "stale_for",
             Figure::WentBack => "went_back",
             Figure::LostUpdates => "lost_updates",
+            Figure::FlowTime(_) => "flow",
+            Figure::FlowRetries => "flow_retries",
             Figure::Read(_) => "read",
             Figure::Write(_) => "write",
             Figure::Cost => "cost",
@@ -175,7 +193,10 @@ impl Figure {
         }
 
         match self {
-            Figure::StaleFor(stat) | Figure::Read(stat) | Figure::Write(stat) => {
+            Figure::StaleFor(stat)
+            | Figure::FlowTime(stat)
+            | Figure::Read(stat)
+            | Figure::Write(stat) => {
                 format!("{base}.{stat}")
             }
             Figure::Other(measure) => name_of_measure(measure),
@@ -192,11 +213,14 @@ impl Figure {
             Figure::FailedWrites => "failed writes",
             Figure::UnansweredFor => "longest time without an answer",
             Figure::Busy => "peak server load",
+            Figure::Broken => "broken flows",
             Figure::OwnMissed => "stale after own write",
             Figure::Stale => "stale reads",
             Figure::StaleFor(stat) => return format!("{stat} staleness"),
             Figure::WentBack => "reads that went back",
             Figure::LostUpdates => "lost updates",
+            Figure::FlowTime(stat) => return format!("flow {stat}"),
+            Figure::FlowRetries => "retries per flow",
             Figure::Read(stat) => return format!("read {stat}"),
             Figure::Write(stat) => return format!("write {stat}"),
             Figure::Cost => "cost",
@@ -225,11 +249,14 @@ impl Figure {
                 Stat::Max,
             ),
             Figure::Busy => vec![Measure::PEAK_UTILISATION],
+            Figure::Broken => vec![Measure::BROKEN],
             Figure::OwnMissed => of_reads(MetricName::StaleReadBacks),
             Figure::Stale => vec![Measure::STALE_READS],
             Figure::StaleFor(stat) => vec![Measure::new(OpKind::Read, MetricName::StaleFor, stat)],
             Figure::WentBack => of_reads(MetricName::MonotonicReadsViolations),
             Figure::LostUpdates => vec![Measure::rate(OpKind::Update, MetricName::LostUpdates)],
+            Figure::FlowTime(stat) => vec![Measure::of_all_ops(MetricName::FlowTime, stat)],
+            Figure::FlowRetries => vec![Measure::FLOW_RETRIES],
             Figure::Read(stat) => vec![Measure::latency(OpKind::Read, stat)],
             Figure::Write(stat) => for_kinds(&WRITE_KINDS, MetricName::Latency, stat),
             Figure::Cost => vec![Measure::MONTHLY_COST],
@@ -282,12 +309,16 @@ impl Figure {
             | Figure::WentBack
             | Figure::LostUpdates => ONE_PERCENT,
             Figure::Busy => SATURATION,
-            Figure::UnansweredFor | Figure::StaleFor(_) | Figure::Read(_) | Figure::Write(_) => {
-                ONE_MILLISECOND
-            }
+            Figure::UnansweredFor
+            | Figure::StaleFor(_)
+            | Figure::FlowTime(_)
+            | Figure::Read(_)
+            | Figure::Write(_) => ONE_MILLISECOND,
             Figure::LostWrites
+            | Figure::Broken
             | Figure::OwnMissed
             | Figure::Stale
+            | Figure::FlowRetries
             | Figure::Cost
             | Figure::Hits
             | Figure::Origin
@@ -311,10 +342,21 @@ impl Figure {
     /// Whether a case with a fault or a peak reports it for the time of that incident. Over the
     /// whole run, it would depend on how long the run is.
     pub fn is_taken_during_incidents(self) -> bool {
-        matches!(
-            self.main_measure().metric,
-            MetricName::Availability | MetricName::StaleRate | MetricName::OriginRequests
-        )
+        self.counts_broken_flows()
+            || matches!(
+                self.main_measure().metric,
+                MetricName::Availability | MetricName::StaleRate | MetricName::OriginRequests
+            )
+    }
+
+    /// Whether it describes the flows of a client, which belong to no single namespace.
+    pub fn is_of_flows(self) -> bool {
+        self.main_measure().definition().is_of_flows
+    }
+
+    /// Whether it is the share of broken flows, or of those with one cause.
+    pub fn counts_broken_flows(self) -> bool {
+        self.is_of_flows() && self.unit() == Unit::Share
     }
 
     /// Whether it is the greatest value that was observed, which has no confidence interval.

@@ -4,12 +4,12 @@
 //! any other traffic. The population of the first step has the arrivals. The streams of later steps
 //! only state their rates.
 
-use super::{Case, Population};
+use super::{Case, Population, Selection};
 use crate::base::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
 use crate::dist::Dist;
 use crate::model::conflicts::Retries;
 use crate::model::workload::OpKind;
-use crate::observe::FlowTally;
+use crate::observe::{Break, FlowTally};
 
 /// Steps that a user takes one after the other, all about the same *item*: a page, an account, a
 /// row. A flow whose steps write several keys of its item is a *change*.
@@ -141,6 +141,16 @@ impl Flow {
         })
     }
 
+    /// Whether any of its steps is a read.
+    pub fn has_reads(&self) -> bool {
+        self.steps.iter().any(|step| step.kind == OpKind::Read)
+    }
+
+    /// Whether any of its steps can be repeated.
+    pub fn has_retries(&self) -> bool {
+        self.steps.iter().any(|step| step.retries.is_some())
+    }
+
     /// The greatest number of keys that one of its steps requests.
     pub fn most_keys(&self) -> u16 {
         self.steps.iter().map(|step| step.keys).max().unwrap_or(1)
@@ -162,6 +172,51 @@ impl Case {
         flows
             .filter(|(_, flow)| flow.is_reported)
             .map(|(position, flow)| (FlowIx::from_position(position), flow))
+    }
+
+    /// The reported flows, or the one that a selection names.
+    pub fn selected_flows(&self, selection: &Selection) -> Vec<&Flow> {
+        let client = selection.flow.as_ref();
+        let flows = self.reported_flows().map(|(_, flow)| flow);
+        flows
+            .filter(|flow| client.is_none_or(|name| *name == flow.name))
+            .collect()
+    }
+
+    /// Whether anything in the case can break a flow for this cause.
+    pub fn can_break(&self, flow: &Flow, cause: Break) -> bool {
+        flow.steps
+            .iter()
+            .enumerate()
+            .any(|(index, step)| match cause {
+                Break::Failed => self.namespaces[step.namespace].may_fail,
+                _ if self.compared_keys(flow, index).is_none() => false,
+                Break::TooNew => step.requirement.is_some_and(|it| it.keep.is_some()),
+                Break::TooOld => !flow.requires_own_write(index),
+                Break::OwnMissed => flow.requires_own_write(index),
+            })
+    }
+
+    /// The key of an earlier step, and that of the read at this position which is held against it.
+    /// `None` if the step requires nothing, or if nobody changes these keys.
+    pub fn compared_keys(&self, flow: &Flow, index: usize) -> Option<[ItemKey; 2]> {
+        let step = &flow.steps[index];
+        let earlier = &flow.steps[step.requirement?.step];
+
+        let mut flows = self.reported_flows();
+        let are_changed = flows.any(|(_, change)| change.changes_both(earlier.key, step.key))
+            || self.has_writers_without_steps(step.key.origin);
+        are_changed.then_some([earlier.key, step.key])
+    }
+
+    /// Whether clients without `steps` write to this namespace.
+    pub fn has_writers_without_steps(&self, namespace: NamespaceIx) -> bool {
+        self.clients(namespace).any(|clients| {
+            let has_steps = clients
+                .step
+                .is_some_and(|step| self.flows[step.flow].is_reported);
+            !has_steps && clients.writes_per_second() > 0.0
+        })
     }
 
     /// A tally for each flow, in which nothing is counted yet.

@@ -9,6 +9,8 @@ pub struct Selection {
     pub figure: Figure,
     /// The name of a namespace. Without one, the worst namespace counts; costs and load are added.
     pub namespace: Option<String>,
+    /// For a figure of flows, the name of a client with steps. Without one, the worst flow counts.
+    pub flow: Option<String>,
     /// Where it is measured.
     pub cities: Cities,
     /// When it is measured.
@@ -51,6 +53,7 @@ impl Selection {
         Selection {
             figure,
             namespace: None,
+            flow: None,
             cities: Cities::Together,
             period: Period::Usual,
         }
@@ -61,6 +64,15 @@ impl Selection {
     pub fn in_namespace(self, name: &str) -> Selection {
         Selection {
             namespace: Some(name.to_owned()),
+            ..self
+        }
+    }
+
+    /// Restricts the selection to the flows of the client with this name.
+    #[must_use]
+    pub fn of_flow(self, client: &str) -> Selection {
+        Selection {
+            flow: Some(client.to_owned()),
             ..self
         }
     }

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Merge, merge_fields};
-use crate::base::{LocationIx, Span};
+use super::{ByStage, Merge, PhaseTimes, Stage, merge_fields};
+use crate::base::{LocationIx, Span, Time};
 use crate::stats::{Histogram, Resolution};
 
 crate::named! {
@@ -34,13 +34,16 @@ pub struct FlowTally {
     /// The number of intact flows, by how often they repeated a step. The list ends with the
     /// greatest number that occurred.
     pub retries: Vec<u64>,
+    /// By the phase in which they began, for each group of incidents; empty until one is counted.
+    phases: Vec<ByStage<FlowOutcomes>>,
 }
 
 merge_fields!(FlowTally {
     locations,
     steps,
     time,
-    retries
+    retries,
+    phases
 });
 
 /// How some flows ended.
@@ -107,6 +110,7 @@ impl FlowTally {
             steps: vec![StepTally::default(); step_count],
             time: Histogram::new(Resolution::Fine),
             retries: Vec::new(),
+            phases: Vec::new(),
         }
     }
 
@@ -125,6 +129,26 @@ impl FlowTally {
     pub fn count_broken(&mut self, location: LocationIx, step: usize, cause: Break) {
         self.locations[location].broken[cause as usize] += 1;
         self.steps[step].broken[cause as usize] += 1;
+    }
+
+    /// Counts a flow in the phases in which it began. `broken` is `None` if it is intact.
+    pub fn count_in_phases(&mut self, times: &PhaseTimes, began: Time, broken: Option<Break>) {
+        self.phases.resize(times.groups().len(), ByStage::default());
+
+        let began = began.min(times.last_instant());
+        for (stages, active) in self.phases.iter_mut().zip(times.groups()) {
+            let outcomes = &mut stages[active.stage_at(began) as usize];
+            match broken {
+                Some(cause) => outcomes.broken[cause as usize] += 1,
+                None => outcomes.intact += 1,
+            }
+        }
+    }
+
+    /// The outcomes of the flows that began in a stage of the group of incidents at this position.
+    pub fn in_phase(&self, group: usize, stage: Stage) -> FlowOutcomes {
+        let stages = self.phases.get(group);
+        stages.map_or_else(FlowOutcomes::default, |stages| stages[stage as usize])
     }
 
     /// The outcomes at all locations together.

@@ -65,9 +65,11 @@ impl Aspect {
             Figure::LostWrites => Aspect::Losses,
             Figure::FailedReads | Figure::FailedWrites | Figure::UnansweredFor => Aspect::Failures,
             Figure::Busy | Figure::Load => Aspect::Capacity,
-            Figure::OwnMissed | Figure::Stale | Figure::StaleFor(_) | Figure::WentBack => {
-                Aspect::Staleness
-            }
+            Figure::Broken
+            | Figure::OwnMissed
+            | Figure::Stale
+            | Figure::StaleFor(_)
+            | Figure::WentBack => Aspect::Staleness,
             Figure::Read(_) => Aspect::Latency,
             Figure::Write(_) => Aspect::WriteLatency,
             Figure::Cost => Aspect::Cost,

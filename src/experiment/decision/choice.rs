@@ -84,7 +84,7 @@ pub struct Miss {
     /// At least one.
     pub cases: Vec<usize>,
     /// The goal that they miss by most.
-    pub goal: Goal,
+    pub goal: Box<Goal>,
 }
 
 /// The cases, sorted by how they fare.
@@ -314,9 +314,10 @@ pub(super) fn figures_with_goals(profiles: &[Profile]) -> Vec<Figure> {
     figures
 }
 
-/// Whether a selection has all namespaces and all cities, in the period that answers show.
+/// Whether a selection has all namespaces, flows and cities, in the period that answers show.
 pub(super) fn covers_all(selection: &Selection) -> bool {
     selection.namespace.is_none()
+        && selection.flow.is_none()
         && !matches!(selection.cities, Cities::One(_))
         && selection.period == Period::Usual
 }
@@ -368,6 +369,6 @@ fn closest(profiles: &[Profile], misses: &[usize]) -> Option<Miss> {
     };
     Some(Miss {
         cases: misses.iter().copied().filter(is_equally_close).collect(),
-        goal: goal.clone(),
+        goal: Box::new(goal.clone()),
     })
 }

@@ -20,8 +20,10 @@ const RARELY_STALE: f64 = 0.001;
 /// Figures on one subject. Only the first one that differs is worth a line.
 type Subject = &'static [Figure];
 
-const USUAL: [Subject; 7] = [
+const USUAL: [Subject; 9] = [
     &[Figure::LostWrites],
+    &[Figure::Broken],
+    &[Figure::FLOW_P99, Figure::FLOW_P50, Figure::FlowRetries],
     &[Figure::OwnMissed],
     &[Figure::Stale, Figure::MAX_STALENESS],
     &[Figure::READ_P99, Figure::READ_P50],
@@ -30,23 +32,26 @@ const USUAL: [Subject; 7] = [
     &[Figure::Polls],
 ];
 
-const DURING_INCIDENTS: [Subject; 5] = [
+const DURING_INCIDENTS: [Subject; 6] = [
     &[Figure::LostWrites],
     &[Figure::FailedAfter],
     &[Figure::FailedReads],
     &[Figure::FailedWrites, Figure::UnansweredFor],
+    &[Figure::Broken],
     &[Figure::Stale],
 ];
 
 /// The figures that can be the drawback of a case, the gravest first.
-const DRAWBACKS: [Figure; 13] = [
+const DRAWBACKS: [Figure; 15] = [
     Figure::LostWrites,
     Figure::FailedAfter,
     Figure::FailedReads,
     Figure::FailedWrites,
+    Figure::Broken,
     Figure::OwnMissed,
     Figure::Stale,
     Figure::MAX_STALENESS,
+    Figure::FLOW_P99,
     Figure::READ_P99,
     Figure::WRITE_P99,
     Figure::Cost,
@@ -234,7 +239,11 @@ pub(super) fn drawback(
         match figure {
             Figure::LostWrites => are_above(figure.floor()),
             Figure::StaleFor(_) => are_above(NOTICEABLE_STALENESS) && are_behind(),
-            Figure::Read(_) | Figure::Write(_) | Figure::Cost | Figure::Polls => are_behind(),
+            Figure::FlowTime(_)
+            | Figure::Read(_)
+            | Figure::Write(_)
+            | Figure::Cost
+            | Figure::Polls => are_behind(),
             Figure::PrimaryReads => divert_reads(profiles) && are_behind(),
             Figure::WaitingReads => are_above(NOTICEABLE_SHARE) && are_behind(),
             _ => are_above(NOTICEABLE_SHARE) && !is_shared(profiles, &allowed, figure),

@@ -5,8 +5,8 @@ use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{
-    Better, Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Phase, Selection, Stage,
-    Stat,
+    Better, Case, Cities, Figure, Flow, Independent, Measure, MetricName, OpLabel, Period, Phase,
+    Selection, Stage, Stat,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
@@ -29,8 +29,11 @@ pub struct FigureValue {
     /// The seconds by which a time without answers may be longer than the operations showed; 0 for
     /// other figures.
     pub unseen: f64,
-    /// The namespace that has this value; `None` for servers, and for a sum over all namespaces.
+    /// The namespace that has this value; `None` for servers, for flows, and for a sum over all
+    /// namespaces.
     pub namespace: Option<String>,
+    /// For a figure of flows, the client that has this value.
+    pub flow: Option<String>,
     /// The code of the city or site that has this value; `None` for all together.
     pub location: Option<String>,
     /// The time that the value covers; `None` for the whole run.
@@ -46,7 +49,7 @@ pub enum Missing {
     NoPrice,
     /// The run could not have shown a bad value.
     Untested(Lack),
-    /// The figure describes answered operations, and all of them failed.
+    /// The figure describes answered operations or unbroken flows, and there were none.
     NoAnswers,
 }
 
@@ -57,6 +60,8 @@ pub enum Lack {
     Writes,
     /// Nothing was read, so caches held no old values.
     Reads,
+    /// A flow requires versions, but none of the changes that could break it was measured.
+    Changes,
     /// Neither the workload nor a fault provokes a violation of the guarantee.
     Provocation,
     /// None of the operations that the figure describes was measured during a fault or a peak.
@@ -103,6 +108,7 @@ impl FigureValue {
             is_at_least: estimate.is_lower_bound(),
             unseen: 0.0,
             namespace: scope.namespace().map(str::to_owned),
+            flow: scope.flow().map(str::to_owned),
             location: scope.location().map(str::to_owned),
             phase: scope.phase().cloned(),
         }
@@ -111,6 +117,14 @@ impl FigureValue {
     /// The point estimate.
     pub fn value(&self) -> f64 {
         self.estimate.value
+    }
+
+    /// Its namespace as files write it, which is `client.NAME` for flows; `None` for all together.
+    pub fn namespace_in_files(&self) -> Option<String> {
+        match &self.flow {
+            Some(client) => Some(Scope::of_flow(client).namespace_or_star().to_owned()),
+            None => self.namespace.clone(),
+        }
     }
 
     /// The value with what the trials could not see of it; infinite if nothing bounds that.
@@ -224,13 +238,18 @@ impl<'a> Figures<'a> {
         self.has_incidents
     }
 
-    /// One figure. Of several namespaces, cities or incidents, it is the worst value.
+    /// One figure. Of several namespaces, flows, cities or incidents, it is the worst value.
     ///
     /// # Errors
     /// No selected namespace or city has a value, or the worst one may lack it.
     pub fn get(&self, selection: impl Into<Selection>) -> Result<FigureValue, Missing> {
         let selection = selection.into();
-        let parts = self.parts(&selection);
+        let mut parts = self.parts(&selection);
+
+        // An untested flow must not look good, but neither may it hide that another one breaks.
+        if parts.iter().flatten().any(|value| value.value() > 0.0) {
+            parts.retain(|part| *part != Err(Missing::Untested(Lack::Changes)));
+        }
         let reasons = parts.iter().filter_map(|part| part.as_ref().err().copied());
         let missing = reasons.min_by_key(|&reason| reason == Missing::Untested(Lack::Incident));
 
@@ -361,6 +380,9 @@ impl<'a> Figures<'a> {
         let figure = selection.figure;
         if figure.is_of_sites() {
             return self.values_of_rows(figure, &narrowed(Scope::ALL, location, phase));
+        }
+        if figure.is_of_flows() {
+            return self.parts_of_flows(selection, location, phase);
         }
 
         let mut parts = Vec::new();
@@ -550,6 +572,74 @@ impl<'a> Figures<'a> {
 
     pub(super) fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {
         self.summary.get(scope, measure)
+    }
+}
+
+/// The figures of flows.
+impl Figures<'_> {
+    /// One part for each selected flow. A flow that only writes, such as a deployment, is mostly
+    /// the cause of what others experience. Beside them it counts only if it is named, or breaks.
+    fn parts_of_flows(
+        &self,
+        selection: &Selection,
+        location: Option<&str>,
+        phase: Option<&Phase>,
+    ) -> Vec<FigurePart> {
+        if selection.namespace.is_some() {
+            return Vec::new();
+        }
+        let figure = selection.figure;
+        let flows = self.case.selected_flows(selection);
+        let has_readers = flows.iter().any(|flow| flow.has_reads());
+
+        let mut parts = Vec::new();
+        for flow in flows {
+            let scope = narrowed(Scope::of_flow(&flow.name), location, phase);
+            let part = self.part_of_flow(figure, flow, &scope);
+
+            let is_above_zero = part.as_ref().is_ok_and(|value| value.value() > 0.0);
+            if flow.has_reads() || !has_readers || (figure.counts_broken_flows() && is_above_zero) {
+                parts.push(part);
+            }
+        }
+        parts
+    }
+
+    fn part_of_flow(&self, figure: Figure, flow: &Flow, scope: &Scope) -> FigurePart {
+        let Some(row) = self.row(scope, figure.main_measure()) else {
+            return Err(self.why_no_flow_row(figure, flow, scope));
+        };
+
+        if row.estimate.value == 0.0 && self.lacks_changes(figure, &flow.name) {
+            return Err(Missing::Untested(Lack::Changes));
+        }
+        Ok(FigureValue::new(row.sampled(), scope))
+    }
+
+    /// Whether the figure depends on changes, and none has put the flows of a client to the test.
+    pub(super) fn lacks_changes(&self, figure: Figure, client: &str) -> bool {
+        let changes = self.row(&Scope::of_flow(client), Measure::FLOW_CHANGES);
+        figure.main_measure().definition().independent == Independent::Changes
+            && changes.is_some_and(|changes| changes.estimate.n == 0)
+    }
+
+    fn why_no_flow_row(&self, figure: Figure, flow: &Flow, scope: &Scope) -> Missing {
+        let whole_run = Scope::of_flow(&flow.name);
+        let has_row = |figure: Figure| self.row(&whole_run, figure.main_measure()).is_some();
+        let is_during = scope
+            .phase()
+            .is_some_and(|phase| phase.stage == Stage::During);
+
+        match figure.main_measure().metric {
+            // No flow was measured.
+            _ if !has_row(Figure::Broken) && !has_row(Figure::FLOW_P50) => Missing::NotSimulated,
+            MetricName::FlowChanges => Missing::NotSimulated,
+            MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
+            MetricName::FlowRetries | MetricName::FlowTime => Missing::NoAnswers,
+            _ if !has_row(figure) => Missing::Untested(Lack::Provocation),
+            _ if is_during => Missing::Untested(Lack::Incident),
+            _ => Missing::NotSimulated,
+        }
     }
 }
 

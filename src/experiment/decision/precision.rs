@@ -6,7 +6,12 @@ use crate::trials::CaseTrials;
 use edgelag_core::case::{Figure, Precision};
 
 /// The figures that count if the precision names none.
-const MAIN_FIGURES: [Figure; 3] = [Figure::Stale, Figure::READ_P50, Figure::READ_P99];
+const MAIN_FIGURES: [Figure; 4] = [
+    Figure::Broken,
+    Figure::Stale,
+    Figure::READ_P50,
+    Figure::READ_P99,
+];
 
 /// Whether there are intervals, and all are as narrow as requested, in each selected namespace and
 /// city. Main figures without an interval are ignored.

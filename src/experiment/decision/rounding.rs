@@ -74,7 +74,10 @@ impl Rounded {
     /// Rounds a value of a figure. With `extra_digits`, no value is too small to show.
     pub fn of(figure: Figure, value: f64, extra_digits: u8) -> Rounded {
         // No answer takes no time; the model merely leaves out what happens within a location.
-        let is_latency = matches!(figure, Figure::Read(_) | Figure::Write(_));
+        let is_latency = matches!(
+            figure,
+            Figure::FlowTime(_) | Figure::Read(_) | Figure::Write(_)
+        );
         if is_latency && value == 0.0 {
             return Rounded::new(Unit::Seconds, f64::MIN_POSITIVE, 0);
         }

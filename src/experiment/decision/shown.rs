@@ -21,16 +21,20 @@ const ROWS_IF_CUT: usize = 8;
 const NOTABLE_LOAD: f64 = 0.1;
 
 /// Always shown if any case is above their floor.
-const GRAVE: [Figure; 5] = [
+const GRAVE: [Figure; 6] = [
     Figure::LostWrites,
     Figure::FailedAfter,
     Figure::FailedReads,
     Figure::FailedWrites,
     Figure::Busy,
+    Figure::Broken,
 ];
 
 /// Shown while they fit, the most important first.
-const USUAL: [Figure; 10] = [
+const USUAL: [Figure; 13] = [
+    Figure::Broken,
+    Figure::FLOW_P99,
+    Figure::FlowRetries,
     Figure::OwnMissed,
     Figure::Stale,
     Figure::MAX_STALENESS,

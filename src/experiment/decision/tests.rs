@@ -35,6 +35,7 @@ fn value(value: f64, interval: Option<(f64, f64)>) -> FigureValue {
         is_at_least: interval == Some((value, f64::INFINITY)),
         unseen: 0.0,
         namespace: None,
+        flow: None,
         location: None,
         phase: None,
     }
@@ -142,7 +143,7 @@ fn optimising(profiles: Vec<Profile>, figure: Figure) -> Decision {
 fn miss(case: usize) -> Miss {
     Miss {
         cases: vec![case],
-        goal: goal(),
+        goal: Box::new(goal()),
     }
 }
 

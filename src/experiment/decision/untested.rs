@@ -24,6 +24,12 @@ pub(super) fn lack(goal: &Goal, value: &FigureValue, figures: &Figures) -> Optio
         }
     }
 
+    if let Some(client) = &value.flow
+        && figures.lacks_changes(selection.figure, client)
+    {
+        return Some(Lack::Changes);
+    }
+
     let needs_fixed = selection.period == Period::Usual && is_about_incidents(selection.figure);
     // Intervals allow for random faults that did not occur; mere observations do not.
     let needs_random =

@@ -5,8 +5,8 @@ use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::Row;
 use super::scope_table::ScopeTable;
 use super::{
-    caches, conflicts, cost, durations, failures, incidents, routing, servers, sessions, staleness,
-    time_stale,
+    caches, conflicts, cost, durations, failures, flows, incidents, routing, servers, sessions,
+    staleness, time_stale,
 };
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
@@ -45,15 +45,18 @@ pub(super) fn case_rows(
     }
 
     rows.extend(cost::rows_of_all_namespaces(outcome));
+    rows.extend(flows::overall_rows(outcome));
     if detail == Detail::Overall {
         return rows;
     }
+    rows.extend(flows::location_rows(outcome));
     rows.extend(servers::rows(outcome));
 
     for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
         let reported = failure_metrics.of_namespace(&namespace.name);
         rows.extend(incidents::phase_rows(outcome, index, reported));
     }
+    rows.extend(flows::phase_rows(outcome));
     rows.extend(servers::phase_rows(outcome));
     rows
 }

@@ -113,7 +113,7 @@ impl CaseSummary {
     }
 
     /// All estimates of the whole run, ordered by namespace and location. Those over all locations
-    /// come first in each namespace; those of all namespaces together come last.
+    /// come first in each namespace; those of all namespaces together and of flows come last.
     pub fn rows(&self) -> &[Row] {
         &self.rows[..self.whole_run_count]
     }
@@ -129,7 +129,7 @@ impl CaseSummary {
         Some(&self.rows[position])
     }
 
-    /// The estimates of a measure in a phase: one for each namespace, or for each site.
+    /// The estimates of a measure in a phase: one for each namespace, site or flow.
     pub fn in_phase(&self, phase: &Phase, measure: Measure) -> impl Iterator<Item = &Row> {
         self.of_metric_with_phases(measure.metric)
             .filter(move |row| row.measure() == measure && row.scope().phase() == Some(phase))

@@ -35,6 +35,18 @@ pub(super) fn phases(case: &Case) -> Vec<CountedPhase> {
     phases
 }
 
+/// How long a stage of a group of incidents lasted in each trial, after the warm-up.
+pub(super) fn phase_lengths(outcome: &CaseTrials, group: usize, stage: Stage) -> Vec<Span> {
+    // All namespaces have the same phases.
+    per_trial(&outcome.namespace_tallies(0), |tally| {
+        let stages = tally
+            .incidents
+            .as_ref()
+            .and_then(|all| all.groups.get(group));
+        stages.map_or(Span::ZERO, |stages| stages[stage as usize].length)
+    })
+}
+
 fn incident_tallies<'t>(tallies: &[&'t NamespaceTally]) -> Vec<&'t IncidentTally> {
     let incidents = tallies.iter().map(|tally| tally.incidents.as_deref());
     incidents.flatten().collect()

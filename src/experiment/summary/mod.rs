@@ -10,6 +10,7 @@ mod conflicts;
 mod cost;
 mod durations;
 mod failures;
+mod flows;
 mod incidents;
 mod routing;
 mod row;

@@ -44,7 +44,7 @@ impl Row {
         &self.key.scope
     }
 
-    /// The name of the namespace; `None` for all together.
+    /// The name of the namespace; `None` for all together, and for flows.
     pub fn namespace(&self) -> Option<&str> {
         self.key.scope.namespace()
     }

@@ -4,7 +4,7 @@
 
 use super::case_trials::{CaseTrials, per_trial};
 use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Independent, MetricName};
+use edgelag_core::case::{Case, Flow, Independent, MetricName};
 use edgelag_core::model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_core::observe::{LocationTally, SiteTally};
 use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
@@ -13,7 +13,8 @@ use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio, sampled_shar
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct EffectiveSample {
     trials: f64,
-    /// Commits; infinite without writes, because then nothing can be stale.
+    /// Commits, or the changes that test a flow; infinite if there can be none, because then
+    /// nothing can be stale.
     commits: f64,
     /// Read requests to the replicas.
     fetches: f64,
@@ -44,17 +45,34 @@ impl EffectiveSample {
             f64::INFINITY
         };
 
-        let lowest_idle_share = (0..case.sites.len())
-            .filter_map(|location| idle_share(&outcome.site_tallies(location)))
-            .fold(1.0, f64::min);
-
         EffectiveSample {
             trials,
             commits,
             fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
             faults: fault_windows(case, index).map(|windows| windows * trials),
             bursts: burst_windows(case, index) * trials,
-            idle_share: lowest_idle_share,
+            idle_share: lowest_idle_share(outcome),
+        }
+    }
+
+    /// For a flow that this number of `changes` has put to the test; `None` if none can break it.
+    pub(crate) fn of_flow(
+        outcome: &CaseTrials,
+        flow: &Flow,
+        changes: Option<u64>,
+    ) -> EffectiveSample {
+        let case = outcome.case;
+        let trials = outcome.trials.len();
+
+        let namespaces = flow.steps.iter().map(|step| step.namespace);
+        let windows = namespaces.filter_map(|namespace| fault_windows(case, namespace));
+        EffectiveSample {
+            commits: changes.map_or(f64::INFINITY, |changes| changes as f64),
+            faults: windows
+                .reduce(f64::min)
+                .map(|fewest| fewest * trials as f64),
+            idle_share: lowest_idle_share(outcome),
+            ..EffectiveSample::of_trials(trials)
         }
     }
 
@@ -146,7 +164,7 @@ impl EffectiveSample {
             .map(|sampled| sampled.estimate)
     }
 
-    /// The count is at least the number of trials, because trials are always independent.
+    /// If anything was tested, the count is at least the number of trials, which are independent.
     fn count(&self, independent: Independent, operations: f64) -> f64 {
         let fault_windows = self.faults.unwrap_or(f64::INFINITY);
         let count = match independent {
@@ -157,6 +175,13 @@ impl EffectiveSample {
             Independent::Writes if self.faults.is_some() && self.commits.is_finite() => self.trials,
             Independent::Writes => self.commits,
             Independent::Bursts => operations.min(self.bursts).min(fault_windows),
+            // Trials without any change say nothing about changes.
+            Independent::Changes if self.commits == 0.0 => return 1.0,
+            // A flow also breaks if an operation fails.
+            Independent::Changes => {
+                let writes = self.count(Independent::Writes, operations);
+                writes.min(self.count(Independent::Operations, operations))
+            }
         };
         count.max(self.trials)
     }
@@ -165,6 +190,12 @@ impl EffectiveSample {
 fn count_fetches(tallies: &[&LocationTally]) -> f64 {
     let fetches: u64 = tallies.iter().map(|tally| tally.origin_requests).sum();
     fetches as f64
+}
+
+fn lowest_idle_share(outcome: &CaseTrials) -> f64 {
+    (0..outcome.case.sites.len())
+        .filter_map(|location| idle_share(&outcome.site_tallies(location)))
+        .fold(1.0, f64::min)
 }
 
 /// The share of requests that find a free server; `None` without requests.

@@ -2,6 +2,7 @@
 
 mod case_trials;
 mod effective_sample;
+mod flow_changes;
 mod longest_stale;
 mod plan;
 mod running;
@@ -11,6 +12,7 @@ mod too_short;
 pub use case_trials::CaseTrials;
 pub(crate) use case_trials::per_trial;
 pub(crate) use effective_sample::EffectiveSample;
+pub(crate) use flow_changes::changes_per_trial;
 pub(crate) use longest_stale::LongestStale;
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};

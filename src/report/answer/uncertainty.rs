@@ -101,6 +101,11 @@ fn sensitivity_table(wording: &Wording, results: &Results) -> Table {
                 {
                     name = format!("{name} in {}", quoted(namespace));
                 }
+                if let Some(client) = sensitivity.row.scope().flow()
+                    && of_figure.len() > 1
+                {
+                    name = format!("{name} of {}", quoted(client));
+                }
                 if decision.profiles.len() > 1 {
                     name = format!("{}, {name}", wording.names.plain(case));
                 }

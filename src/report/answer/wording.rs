@@ -179,6 +179,7 @@ impl<'a> Wording<'a> {
             Figure::FailedReads => format!("{value} of reads fail"),
             Figure::FailedWrites => format!("{value} of writes fail"),
             Figure::Busy => format!("servers are {value} busy"),
+            Figure::Broken => format!("{value} of flows break"),
             Figure::OwnMissed => format!("{value} of reads after a user's own write are stale"),
             Figure::Stale => format!("{value} of reads are stale"),
             Profile::STALE_IN_LISTS => format!("{value} of the keys in lists are stale"),
@@ -421,7 +422,9 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
     match lack {
         Lack::Writes => "nothing is written between warm-up and horizon",
         Lack::Reads => "nothing is read, so the caches stay empty",
+        Lack::Changes => "nothing that the flows read is changed between warm-up and horizon",
         Lack::Provocation => match figure {
+            Figure::Broken => "no step can fail, and none requires a version that changes",
             Figure::OwnMissed => "no user reads a write back",
             Figure::LostWrites => "no fault destroys a disk or promotes a backup",
             Figure::LostUpdates => "no client updates a value",
@@ -431,6 +434,7 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
         Lack::Incident => match figure {
             Figure::FailedReads | Figure::Stale => "a fault or a peak meets no measured read",
             Figure::FailedWrites => "a fault or a peak meets no measured write",
+            _ if figure.is_of_flows() => "no measured flow begins during a fault or a peak",
             _ => "a fault or a peak meets no measured operation",
         },
         Lack::RandomFault => "a random fault met no operation in any trial",
@@ -444,6 +448,7 @@ fn why_missing(missing: Missing, figure: Figure) -> String {
         Missing::NotSimulated => "The scenario does not simulate this figure.".to_owned(),
         Missing::NoPrice => "No price is known.".to_owned(),
         Missing::Untested(lack) => format!("This is untested: {}.", lack_words(lack, figure)),
+        Missing::NoAnswers if figure.is_of_flows() => "Every flow broke.".to_owned(),
         Missing::NoAnswers => "No operation was answered.".to_owned(),
     }
 }
@@ -455,6 +460,8 @@ fn is_plural(figure: Figure) -> bool {
             | Figure::FailedAfter
             | Figure::FailedReads
             | Figure::FailedWrites
+            | Figure::Broken
+            | Figure::FlowRetries
             | Figure::OwnMissed
             | Figure::Stale
             | Figure::WentBack
@@ -467,7 +474,12 @@ fn is_plural(figure: Figure) -> bool {
     )
 }
 
+/// The namespace or the client to which a selection is restricted, such as ` in "kv"`.
 fn in_namespace(selection: &Selection) -> String {
+    if let Some(client) = &selection.flow {
+        return format!(" for {}", quoted(client));
+    }
+
     let namespace = selection.namespace.as_deref();
     namespace.map_or_else(String::new, |name| format!(" in {}", quoted(name)))
 }

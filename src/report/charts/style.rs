@@ -60,6 +60,7 @@ impl Tone {
             | Figure::FailedReads
             | Figure::FailedWrites
             | Figure::UnansweredFor
+            | Figure::Broken
             | Figure::LostUpdates => Tone::Failed,
             Figure::OwnMissed | Figure::Stale | Figure::StaleFor(_) | Figure::WentBack => Tone::Old,
             _ => Tone::Neutral,

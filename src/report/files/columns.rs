@@ -49,7 +49,10 @@ const CASE: Columns = &column(
     "case",
     "Case of a sweep or variant of a comparison; empty if there is only one",
 );
-const NAMESPACE: Columns = &column("namespace", "Namespace; `*` for all namespaces together");
+const NAMESPACE: Columns = &column(
+    "namespace",
+    "Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client",
+);
 const LOCATION: Columns = &column("location", "Location; `*` for all locations together");
 const PHASE: Columns = &column(
     "phase",

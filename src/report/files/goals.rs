@@ -106,7 +106,7 @@ fn with_scope(line: Line, value: Option<&FigureValue>) -> Line {
     };
 
     let phase = value.phase.as_ref().map(ToString::to_string);
-    line.name(value.namespace.as_deref().unwrap_or("*"))
+    line.name(value.namespace_in_files().as_deref().unwrap_or("*"))
         .name(value.location.as_deref().unwrap_or("*"))
         .name(phase.as_deref().unwrap_or("*"))
 }

@@ -5,10 +5,11 @@ use indexmap::IndexMap;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Probability};
 use edgelag_core::case::{
-    Case, Cities, EACH_LOCATION, Figure, Metric, MetricName, OpLabel, Population, RowSelection,
-    Selection, Stat, Stream,
+    Case, Cities, EACH_LOCATION, Figure, Flow, Measure, Metric, MetricName, OpLabel, Population,
+    RowSelection, Selection, Stat, Stream,
 };
 use edgelag_core::model::workload::{Mix, OpKind};
+use edgelag_core::observe::Break;
 
 /// The metrics of servers and links, which cover all namespaces together.
 const SITE_METRICS: [MetricName; 4] = [
@@ -65,6 +66,10 @@ pub(crate) fn goals_without_results(cases: &[Case]) -> Vec<String> {
 
 /// The reason why this case has no value for a figure; `None` if it may have one.
 pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
+    if selection.figure.is_of_flows() {
+        return why_no_flow_value(case, selection);
+    }
+
     let location = match &selection.cities {
         Cities::Together => None,
         Cities::Each => Some(EACH_LOCATION.to_owned()),
@@ -95,6 +100,52 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
         first_reason.get_or_insert(reason);
     }
     first_reason
+}
+
+/// The reason why no selected flow has a value for a figure; `None` if one may have it.
+fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
+    let mut flows = case.selected_flows(selection);
+    if flows.is_empty() {
+        return Some("no client has `steps`, so there are no flows".to_owned());
+    }
+    let of_client = match &selection.flow {
+        Some(client) => format!(" of `{client}`"),
+        None => String::new(),
+    };
+
+    if let Some(city) = selection.single_city() {
+        flows.retain(|flow| {
+            let users = &case.populations[flow.steps[0].population];
+            users.at.iter().any(|&at| case.locations[at].name == city)
+        });
+        if flows.is_empty() {
+            return Some(format!("no flow{of_client} begins at {city}"));
+        }
+    }
+
+    let measure = selection.figure.main_measure();
+    let can_break = |flow: &&Flow| {
+        let is_counted =
+            |&cause: &Break| [Measure::BROKEN, Measure::broken_by(cause)].contains(&measure);
+        let mut causes = Break::ALL.into_iter().filter(is_counted);
+        causes.any(|cause| case.can_break(flow, cause))
+    };
+    let compares_keys =
+        |flow: &&Flow| (0..flow.steps.len()).any(|index| case.compared_keys(flow, index).is_some());
+    let (is_present, missing) = match measure.metric {
+        MetricName::FlowTime => return None,
+        MetricName::FlowRetries => (flows.iter().any(|flow| flow.has_retries()), "has `retries`"),
+        MetricName::FlowChanges => (
+            flows.iter().any(compares_keys),
+            "requires a version that changes",
+        ),
+        MetricName::Broken => (
+            flows.iter().any(can_break),
+            "can fail, or requires a version that changes",
+        ),
+        _ => (flows.iter().any(can_break), "can break for this cause"),
+    };
+    (!is_present).then(|| format!("no step{of_client} {missing}"))
 }
 
 /// The reason why the results of this case have no such rows; `None` if they may have some.

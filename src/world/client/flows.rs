@@ -363,6 +363,9 @@ impl World<'_> {
                 let time = self.context.now().since(ended.began);
                 tally.count_intact(ended.entered_at, time, ended.retries);
             }
+            if let Some(times) = &self.context.trial.phase_times {
+                tally.count_in_phases(times, ended.began, broken);
+            }
         }
 
         if let Some(client) = ended.closed_loop {

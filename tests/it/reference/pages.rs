@@ -141,6 +141,7 @@ pub(super) fn metrics() -> String {
             Independent::Writes => "writes",
             Independent::Fetches => "fetches",
             Independent::Bursts => "bursts of writes",
+            Independent::Changes => "changes",
         };
         let Metric {
             name,

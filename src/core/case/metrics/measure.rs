@@ -3,6 +3,7 @@
 use super::{Metric, MetricName, MetricUnit, OpLabel, Stat};
 use crate::model::price::CostItem;
 use crate::model::workload::OpKind;
+use crate::observe::Break;
 
 /// A statistic of a metric for an operation, such as the p99 of the latency of reads.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -34,6 +35,12 @@ impl Measure {
     pub const PEAK_UTILISATION: Measure = Measure::UTILISATION.with_stat(Stat::Max);
     /// The share of operations that still fail long after the last incident.
     pub const FAILED_AFTER: Measure = Measure::of_all_ops(MetricName::FailedAfter, Stat::Rate);
+    /// The share of flows that broke, whatever the cause.
+    pub const BROKEN: Measure = Measure::of_all_ops(MetricName::Broken, Stat::Rate);
+    /// The mean number of retries of a flow.
+    pub const FLOW_RETRIES: Measure = Measure::of_all_ops(MetricName::FlowRetries, Stat::Mean);
+    /// The changes per second that put a flow to the test.
+    pub const FLOW_CHANGES: Measure = Measure::of_all_ops(MetricName::FlowChanges, Stat::Rate);
     /// The whole bill of a month.
     pub const MONTHLY_COST: Measure = Measure::of_all_ops(MetricName::Cost, Stat::PerMonth);
 
@@ -68,6 +75,17 @@ impl Measure {
     /// A statistic of the latency.
     pub const fn latency(op: OpKind, stat: Stat) -> Measure {
         Measure::new(op, MetricName::Latency, stat)
+    }
+
+    /// The share of flows that broke for one cause.
+    pub const fn broken_by(cause: Break) -> Measure {
+        let metric = match cause {
+            Break::TooNew => MetricName::BrokenTooNew,
+            Break::TooOld => MetricName::BrokenTooOld,
+            Break::OwnMissed => MetricName::BrokenOwnMissed,
+            Break::Failed => MetricName::BrokenFailed,
+        };
+        Measure::of_all_ops(metric, Stat::Rate)
     }
 
     /// One item of the bill of a month.

@@ -40,6 +40,8 @@ pub enum Independent {
     Fetches,
     /// Bursts of writes: a single failover loses all writes that have not been replicated.
     Bursts,
+    /// Changes that put a flow to the test: a single deployment can break many flows.
+    Changes,
 }
 
 /// A metric of `summary.csv`.
@@ -67,6 +69,9 @@ pub struct Metric {
     pub better: Better,
     /// For a share: the independent events behind it.
     pub independent: Independent,
+    /// Whether it describes the flows of a client, which can span namespaces. Its locations are
+    /// those of the users.
+    pub is_of_flows: bool,
 }
 
 impl Metric {

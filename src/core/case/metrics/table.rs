@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use super::Independent::{Bursts, Fetches, Operations, Trials, Writes};
+use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
 use super::{Better, Independent, Metric, MetricUnit, OpLabel, Stat};
 use crate::base::Failure;
@@ -19,6 +19,7 @@ const TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, Max];
 const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
 const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
 const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
+const FLOW_TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, Max];
 const THRESHOLDS: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
 
 /// No means, because they would cover only the trials that recovered.
@@ -86,6 +87,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
         ops: &[],
         better: Better::Neither,
         independent: Trials,
+        is_of_flows: false,
     }
 }
 
@@ -157,6 +159,35 @@ const fn of_failures(
 ) -> Metric {
     all_and_each_location(id, name, unit, stats, ops)
         .independent_events(Operations)
+        .less_is_better()
+}
+
+/// A metric of the flows of a client.
+const fn of_flows(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    stats: &'static [Stat],
+) -> Metric {
+    Metric {
+        stats,
+        ops: SITE,
+        is_of_flows: true,
+        ..with_defaults(id, name, unit)
+    }
+}
+
+/// A metric that counts broken flows.
+const fn of_breaks(
+    id: MetricName,
+    name: &'static str,
+    unit: MetricUnit,
+    independent: Independent,
+) -> Metric {
+    of_flows(id, name, unit, RATE)
+        .at_locations(RATE)
+        .in_phases(RATE)
+        .independent_events(independent)
         .less_is_better()
 }
 
@@ -601,4 +632,31 @@ metrics! {
     Egress = of_sites("egress", BytesPerSecond, RATE)
         .means("Bytes sent from a location per second")
         .less_is_better(),
+
+    Broken = of_breaks("broken", Number, Changes)
+        .means("Share of flows that broke: one of their steps failed for good"),
+
+    BrokenTooNew = of_breaks("broken_too_new", Number, Changes)
+        .means("Share of flows that broke because the version they required was no longer kept"),
+
+    BrokenTooOld = of_breaks("broken_too_old", Number, Changes)
+        .means("Share of flows that broke because a read found an older version than it required"),
+
+    BrokenOwnMissed = of_breaks("broken_own_missed", Number, Changes)
+        .means("Share of flows that broke because a read missed a write of the same flow"),
+
+    BrokenFailed = of_breaks("broken_failed", Number, Operations)
+        .means("Share of flows that broke because an operation failed"),
+
+    FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
+        .means("Time from the start of an unbroken flow to its end, with delays and retries")
+        .less_is_better(),
+
+    FlowRetries = of_flows("flow_retries", Number, &[Mean, Max])
+        .means("Number of times that an unbroken flow repeated a step")
+        .independent_events(Changes)
+        .less_is_better(),
+
+    FlowChanges = of_flows("flow_changes", PerSecond, RATE)
+        .means("Changes per second that could have broken a flow; `n` is their number"),
 }

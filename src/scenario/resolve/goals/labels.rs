@@ -10,7 +10,7 @@ use edgelag_core::model::topology::locations_named;
 /// Maximum number of names that a line of help lists.
 const MAX_LISTED_NAMES: usize = 12;
 
-const KEYS: [&str; 4] = ["namespace", "location", "op", "during"];
+const KEYS: [&str; 5] = ["namespace", "client", "location", "op", "during"];
 
 /// Stands for all namespaces, or for the whole run, as in `summary.csv`.
 const STAR: &str = "*";
@@ -18,8 +18,8 @@ const STAR: &str = "*";
 /// What a goal may name.
 pub(crate) struct GoalContext<'c> {
     namespaces: Vec<&'c str>,
-    /// `None` if an earlier error kept the case from being resolved. Every name of a location or an
-    /// incident is then accepted.
+    /// `None` if an earlier error kept the case from being resolved. Every name of a client, a
+    /// location or an incident is then accepted.
     pub(super) case: Option<&'c Case>,
 }
 
@@ -46,6 +46,7 @@ impl<'c> GoalContext<'c> {
 #[derive(Default)]
 pub(super) struct GoalLabels<'t> {
     namespace: Option<LabelMatcher<'t>>,
+    client: Option<LabelMatcher<'t>>,
     location: Option<LabelMatcher<'t>>,
     during: Option<LabelMatcher<'t>>,
     /// It helps to determine the figure, so the caller resolves it.
@@ -58,6 +59,7 @@ impl<'t> GoalLabels<'t> {
         for matcher in matchers {
             let slot = match matcher.key.text {
                 "namespace" => &mut labels.namespace,
+                "client" => &mut labels.client,
                 "location" => &mut labels.location,
                 "op" => &mut labels.op,
                 "during" => &mut labels.during,
@@ -92,10 +94,22 @@ impl<'t> GoalLabels<'t> {
             if figure.is_of_sites() {
                 return Err(needless_label_error(label, name, "all namespaces together"));
             }
+            if figure.is_of_flows() {
+                let error = needless_label_error(label, name, "whole flows");
+                return Err(error.help("select the flows of one client with `client`"));
+            }
             if !context.namespaces.contains(&label.value.as_str()) {
                 return Err(unknown_name_error(label, "namespace", &context.namespaces));
             }
             selection = selection.in_namespace(&label.value);
+        }
+
+        if let Some(label) = &self.client {
+            if !figure.is_of_flows() {
+                return Err(needless_label_error(label, name, "all clients together"));
+            }
+            check_has_steps(label, context)?;
+            selection = selection.of_flow(&label.value);
         }
 
         if let Some(label) = &self.location {
@@ -117,6 +131,28 @@ impl<'t> GoalLabels<'t> {
         }
         Ok(selection)
     }
+}
+
+/// Checks that the label names a client with steps.
+fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), GoalError> {
+    let Some(case) = context.case else {
+        return Ok(());
+    };
+
+    let flows = case.reported_flows();
+    let names: Vec<&str> = flows.map(|(_, flow)| flow.name.as_str()).collect();
+    if names.contains(&client.value.as_str()) {
+        return Ok(());
+    }
+    if names.is_empty() {
+        let error = GoalError::new(client.value_range.clone(), "no client has `steps`");
+        return Err(error.help("only clients with `steps` have flows"));
+    }
+    Err(unknown_name_error(
+        client,
+        "client with steps named",
+        &names,
+    ))
 }
 
 /// Checks that the summary has the figure for the time of an incident.
@@ -165,7 +201,7 @@ fn check_city_has_period(
 fn unknown_label_error(key: &Lexeme) -> GoalError {
     let help = match nearest(key.text, &KEYS) {
         Some(similar) => format!("did you mean `{similar}`?"),
-        None => "labels are namespace, location, op and during".to_owned(),
+        None => "labels are namespace, client, location, op and during".to_owned(),
     };
     GoalError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
 }

@@ -45,6 +45,7 @@ pub(super) fn figure_of_row(measure: Measure) -> Figure {
         (MetricName::Latency, OpLabel::READ) => Figure::Read(measure.stat),
         (MetricName::Latency, OpLabel::AllWrites) => Figure::Write(measure.stat),
         (MetricName::StaleFor, OpLabel::READ) => Figure::StaleFor(measure.stat),
+        (MetricName::FlowTime, _) => Figure::FlowTime(measure.stat),
         (MetricName::LostWrites, _) => Figure::LostWrites,
         _ => Figure::all_named()
             .find(|figure| figure.measures() == [measure])
@@ -142,6 +143,7 @@ fn figure_with_label(label: &str) -> Option<Figure> {
     for stat in Stat::ALL {
         figures.extend([
             Figure::StaleFor(stat),
+            Figure::FlowTime(stat),
             Figure::Read(stat),
             Figure::Write(stat),
         ]);

@@ -123,12 +123,13 @@ impl SubjectText<'_> {
         }
 
         match (figures[0], &self.stat) {
-            (Figure::Read(_) | Figure::Write(_), None) => {
+            (Figure::FlowTime(_) | Figure::Read(_) | Figure::Write(_), None) => {
                 let message = format!("`{name}` needs a statistic of the latency");
                 let help = format!("write e.g. `{name}.p99`");
                 Err(GoalError::new(self.name.range.clone(), message).help(help))
             }
             (_, None) => Ok(figures),
+            (Figure::FlowTime(_), _) => Ok(vec![Figure::FlowTime(self.find_stat(metric)?)]),
             (Figure::Read(_), _) => Ok(vec![Figure::Read(self.find_stat(metric)?)]),
             (Figure::Write(_), _) => Ok(vec![Figure::Write(self.find_stat(metric)?)]),
             (_, Some(stat)) => {

@@ -1,0 +1,176 @@
+//! The flows of each client with steps: how many break and why, how long they take, and how often
+//! they repeat a step.
+
+use super::durations;
+use super::incidents::{CountedPhase, phase_lengths, phases};
+use super::row::Row;
+use super::scope_table::ScopeTable;
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
+use edgelag_core::base::Span;
+use edgelag_core::case::{Flow, Measure, MetricName, OpLabel, Stat};
+use edgelag_core::observe::{Break, FlowOutcomes, FlowTally};
+use edgelag_core::stats::Estimate;
+
+/// The rows of all flows over all locations.
+pub(super) fn overall_rows(outcome: &CaseTrials) -> Vec<Row> {
+    let flows = FlowTrials::all(outcome);
+    flows.flat_map(|flow| flow.overall_rows()).collect()
+}
+
+/// The rows of all flows at each location where they begin.
+pub(super) fn location_rows(outcome: &CaseTrials) -> Vec<Row> {
+    let flows = FlowTrials::all(outcome);
+    flows.flat_map(|flow| flow.location_rows()).collect()
+}
+
+/// The rows of all flows in each phase.
+pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
+    let flows = FlowTrials::all(outcome);
+    flows.flat_map(|flow| flow.phase_rows()).collect()
+}
+
+/// What all rows of a flow are made from.
+struct FlowTrials<'a> {
+    outcome: &'a CaseTrials<'a>,
+    flow: &'a Flow,
+    tallies: Vec<&'a FlowTally>,
+    /// See [`changes_per_trial`].
+    changes: Option<Vec<u64>>,
+    /// The causes that are possible. A share of 0 for any other would say nothing about the system.
+    causes: Vec<Break>,
+    sample: EffectiveSample,
+}
+
+impl<'a> FlowTrials<'a> {
+    fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowTrials<'a>> {
+        let flows = outcome.case.reported_flows();
+        flows.map(move |(index, flow)| {
+            let tallies = per_trial(&outcome.trials, |trial| &trial.flows[index]);
+            FlowTrials::new(outcome, flow, tallies)
+        })
+    }
+
+    fn new(
+        outcome: &'a CaseTrials<'a>,
+        flow: &'a Flow,
+        tallies: Vec<&'a FlowTally>,
+    ) -> FlowTrials<'a> {
+        let outcomes = per_trial(&tallies, |tally| tally.outcomes());
+        let mut causes = Break::ALL.to_vec();
+        causes.retain(|&cause| {
+            let has_occurred = outcomes
+                .iter()
+                .any(|trial| trial.broken[cause as usize] > 0);
+            has_occurred || outcome.case.can_break(flow, cause)
+        });
+
+        let changes = changes_per_trial(outcome, flow);
+        let all_changes = changes.as_ref().map(|counts| counts.iter().sum());
+        FlowTrials {
+            outcome,
+            flow,
+            tallies,
+            changes,
+            causes,
+            sample: EffectiveSample::of_flow(outcome, flow, all_changes),
+        }
+    }
+
+    fn scope(&self) -> Scope {
+        Scope::of_flow(&self.flow.name)
+    }
+
+    fn overall_rows(&self) -> Vec<Row> {
+        let mut table = ScopeTable::new(self.outcome.case, self.scope(), self.sample);
+
+        let outcomes = per_trial(&self.tallies, |tally| tally.outcomes());
+        self.add_broken(&mut table, &outcomes);
+
+        let times = per_trial(&self.tallies, |tally| &tally.time);
+        durations::add_distribution(&mut table, OpLabel::All, MetricName::FlowTime, &times);
+
+        if self.flow.has_retries() {
+            add_retries(&mut table, &self.tallies);
+        }
+        if let Some(changes) = &self.changes {
+            table.add_per_second(Measure::FLOW_CHANGES, changes);
+        }
+        table.into_rows()
+    }
+
+    fn location_rows(&self) -> Vec<Row> {
+        let case = self.outcome.case;
+
+        let mut rows = Vec::new();
+        for (position, location) in case.locations.iter().enumerate() {
+            let mut table = ScopeTable::new(case, self.scope().at(&location.name), self.sample);
+            let outcomes = per_trial(&self.tallies, |tally| tally.locations[position]);
+            self.add_broken(&mut table, &outcomes);
+            rows.extend(table.into_rows());
+        }
+        rows
+    }
+
+    fn phase_rows(&self) -> Vec<Row> {
+        let case = self.outcome.case;
+        let measured = case.horizon.since(case.warmup).as_secs_f64() * self.tallies.len() as f64;
+
+        let mut rows = Vec::new();
+        for CountedPhase { phase, group } in phases(case) {
+            // A trial in which a random fault does not occur says nothing about the time during it.
+            let lengths = phase_lengths(self.outcome, group, phase.stage);
+            let mut outcomes = Vec::new();
+            for (tally, &length) in self.tallies.iter().zip(&lengths) {
+                if length > Span::ZERO {
+                    outcomes.push(tally.in_phase(group, phase.stage));
+                }
+            }
+            let seconds: f64 = lengths.iter().map(|length| length.as_secs_f64()).sum();
+
+            let sample = self.sample.during(seconds / measured);
+            let mut table = ScopeTable::new(case, self.scope().in_phase(phase), sample);
+            self.add_broken(&mut table, &outcomes);
+            rows.extend(table.into_rows());
+        }
+        rows
+    }
+
+    /// Adds the share of broken flows, and its parts by cause; nothing if no flow can break.
+    fn add_broken(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
+        if self.causes.is_empty() {
+            return;
+        }
+
+        let broken = per_trial(trials, |trial| (trial.all_broken(), trial.count()));
+        table.add_share(Measure::BROKEN, &broken);
+
+        for &cause in &self.causes {
+            let broken = per_trial(trials, |trial| {
+                (trial.broken[cause as usize], trial.count())
+            });
+            table.add_share(Measure::broken_by(cause), &broken);
+        }
+    }
+}
+
+/// Adds how often intact flows repeated a step: the mean, and the most.
+fn add_retries(table: &mut ScopeTable, tallies: &[&FlowTally]) {
+    let counts: Vec<(u64, u64)> = per_trial(tallies, |tally| {
+        let by_number = tally.retries.iter().zip(0u64..);
+        let retries = by_number.map(|(flows, retries)| flows * retries).sum();
+        (retries, tally.retries.iter().sum())
+    });
+    table.add_per_operation(Measure::FLOW_RETRIES, &counts);
+
+    let most = tallies
+        .iter()
+        .filter_map(|tally| tally.retries.len().checked_sub(1));
+    if let Some(most) = most.max() {
+        let flows = counts.iter().map(|&(_, flows)| flows).sum();
+        table.add_observed(
+            Measure::FLOW_RETRIES.with_stat(Stat::Max),
+            Estimate::without_interval(most as f64, tallies.len(), flows),
+        );
+    }
+}

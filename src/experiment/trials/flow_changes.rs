@@ -1,0 +1,40 @@
+//! Counts the changes that put a flow to the test. A read can miss the version that it requires
+//! only after one, however many flows there are.
+
+use super::case_trials::{CaseTrials, per_trial};
+use edgelag_core::case::{Case, Flow, ItemKey};
+use edgelag_core::observe::{FlowTally, Observations};
+
+/// For each trial, the measured changes of the keys whose versions the flow compares. Of several
+/// comparisons, that with the fewest changes counts. `None` if it compares nothing that changes.
+pub(crate) fn changes_per_trial(outcome: &CaseTrials, flow: &Flow) -> Option<Vec<u64>> {
+    let case = outcome.case;
+
+    let comparisons = (0..flow.steps.len()).filter_map(|index| case.compared_keys(flow, index));
+    comparisons
+        .map(|keys| per_trial(&outcome.trials, |trial| count_changes(case, trial, keys)))
+        .min_by_key(|counts| counts.iter().sum::<u64>())
+}
+
+/// How often both keys were written together. They may be the same key.
+fn count_changes(case: &Case, trial: &Observations, [first, second]: [ItemKey; 2]) -> u64 {
+    if first == second && case.has_writers_without_steps(first.origin) {
+        // Their writes go to all keys of an item.
+        return trial.namespaces[first.origin].commits / u64::from(first.of);
+    }
+
+    let mut changes = 0;
+    for (index, flow) in case.reported_flows() {
+        if let (Some(a), Some(b)) = (flow.step_that_writes(first), flow.step_that_writes(second)) {
+            changes += flows_beyond(&trial.flows[index], a.max(b));
+        }
+    }
+    changes
+}
+
+/// The number of flows for which the step at this position succeeded.
+fn flows_beyond(tally: &FlowTally, step: usize) -> u64 {
+    let later_steps = tally.steps[step + 1..].iter();
+    let broken_later: u64 = later_steps.flat_map(|step| step.broken).sum();
+    tally.outcomes().intact + broken_later
+}

@@ -1,0 +1,379 @@
+//! The rows and figures of flows, and their place in goals, comparisons and files.
+
+use edgelag::{Metric, Options};
+use edgelag_core::case::{Cities, Figure, Measure, Period, Selection, Stat};
+use edgelag_core::observe::Break;
+use edgelag_experiment::{
+    self as experiment, Check, Doubt, FigureValue, Figures, Lack, Missing, Results, Scope, Status,
+};
+use edgelag_scenario::{Scenario, why_no_value};
+use edgelag_world::Execution;
+
+use crate::edgelag::Folder;
+use crate::lab;
+
+/// Users at `a` and `b` write where they are, and read at `b` after 0.2 s, 1.2 s, 2.2 s and 3.2 s.
+/// A write needs 2.5 s from `a` to `b`. So those at `a` need three retries, and the others none.
+/// Each location begins 100 flows per trial, and they never share a key.
+const SIGNUP: &str = r#"
+trials = 4
+warmup = "0s"
+horizon = "100s"
+network.rtt.constant = "0ms"
+locations.own = { a = {}, b = {} }
+[namespace.db]
+keys.count = 1000000
+replicas = ["a", "b"]
+replication.multi-primary.lag.constant = "2.5s"
+[client.signup]
+at = ["a", "b"]
+arrivals.every = "1s"
+steps = [
+  { write = "db" },
+  { read = "db", at = "b", after = "200ms", retries = { retries = 3, backoff = "1s", growth = "constant", jitter = false } },
+]
+"#;
+
+/// Pages are cached for 30 s, and their assets are kept for longer, so no visit breaks. Each trial
+/// has 5 deployments, which take 5 s, and about 2,500 visits, which take no time.
+const SITE: &str = r#"
+trials = 4
+warmup = "100s"
+horizon = "600s"
+network.rtt.constant = "0ms"
+locations.own = { a = {}, b = {} }
+[namespace.pages]
+keys.count = 1
+replicas = ["a"]
+replication.single = {}
+cache.edge.ttl = "30s"
+[namespace.assets]
+keys.count = 1
+replicas = ["a"]
+replication.single = {}
+[client.deploy]
+at = "a"
+arrivals.every = "100s"
+steps = [{ write = "assets" }, { write = "pages", after = "5s" }]
+[client.visitors]
+at = "b"
+arrivals.poisson = "5/s"
+steps = [{ read = "pages" }, { read = "assets", keep = "40s" }]
+"#;
+
+/// The results of a scenario with one case.
+struct Run {
+    scenario: Scenario,
+    results: Results,
+}
+
+impl Run {
+    #[track_caller]
+    fn of(text: &str) -> Run {
+        let scenario = lab::load(text);
+        let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+        let results = Results::of(&outcomes);
+        drop(outcomes);
+        Run { scenario, results }
+    }
+
+    fn get(&self, selection: impl Into<Selection>) -> Result<FigureValue, Missing> {
+        Figures::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selection)
+    }
+
+    #[track_caller]
+    fn number(&self, selection: impl Into<Selection>) -> f64 {
+        self.get(selection).unwrap().value()
+    }
+}
+
+#[track_caller]
+fn check(goal: &str, text: &str) -> Check {
+    let mut run = Run::of(&format!("require = ['{goal}']\n{text}"));
+    run.results.assessments.remove(0).checks.remove(0)
+}
+
+fn with_two_retries() -> String {
+    SIGNUP.replace("retries = 3", "retries = 2")
+}
+
+fn by_cause(cause: Break) -> Figure {
+    Figure::Other(Measure::broken_by(cause))
+}
+
+#[track_caller]
+fn assert_near(value: f64, expected: f64) {
+    let is_near = (value - expected).abs() <= lab::RESOLUTION * expected;
+    assert!(is_near, "{value} instead of {expected}");
+}
+
+/// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
+#[test]
+fn unbroken_flows_have_a_time_and_retries() {
+    let run = Run::of(SIGNUP);
+    let most_retries = Figure::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
+
+    assert_eq!(run.number(Figure::Broken), 0.0);
+    assert_near(run.number(Figure::FlowTime(Stat::Mean)), 1.7);
+    assert_near(run.number(Figure::FLOW_P99), 3.2);
+    assert_eq!(run.number(Figure::FlowRetries), 1.5);
+    assert_eq!(run.number(most_retries), 3.0);
+}
+
+/// The last attempt is after 2.2 s, so all flows from `a` break, although they read at `b`.
+#[test]
+fn broken_flows_count_by_cause_and_where_their_users_are() {
+    let run = Run::of(&with_two_retries());
+    let at = |city: &str| Selection::of(Figure::Broken).in_cities(Cities::One(city.to_owned()));
+
+    assert_eq!(run.number(Figure::Broken), 0.5);
+    assert_eq!(run.number(by_cause(Break::OwnMissed)), 0.5);
+    assert_eq!([run.number(at("a")), run.number(at("b"))], [1.0, 0.0]);
+    assert_near(run.number(Figure::FLOW_P99), 0.2);
+
+    let impossible = Err(Missing::Untested(Lack::Provocation));
+    assert_eq!(run.get(by_cause(Break::TooNew)), impossible);
+}
+
+#[test]
+fn flows_that_all_break_meet_no_goal_for_their_time() {
+    let only_at_a = with_two_retries().replace(r#"at = ["a", "b"]"#, "at = 'a'");
+    assert_eq!(
+        check("flow.p99 < 9s", &only_at_a).value,
+        Err(Missing::NoAnswers)
+    );
+}
+
+/// With n independent chances, the bound for an event that never occurred is 1 − 0.05^(1/n). There
+/// are 4 × 5 deployments, not 10,000 visits; but each of 4 × 200 signups tests its own write.
+#[test]
+fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
+    for (text, changes) in [(SITE, 20.0), (SIGNUP, 800.0)] {
+        let broken = Run::of(text).get(Figure::Broken).unwrap().estimate;
+        assert_eq!(broken.value, 0.0);
+        assert_near(
+            broken.interval.unwrap().1,
+            1.0 - 0.05_f64.powf(1.0 / changes),
+        );
+    }
+
+    assert_eq!(check("broken < 20%", SITE).status, Status::Meets);
+    assert_eq!(check("broken < 1%", SITE).status, Status::Undecided);
+}
+
+/// Writes of one key alone make no version that belongs to a change.
+#[test]
+fn other_writes_are_no_changes() {
+    let editors = "[client.editors]\nat = 'a'\nnamespace = 'pages'\narrivals.poisson = '1/s'\n\
+                   mix.write = 1\n";
+    let run = Run::of(&format!("{SITE}{editors}"));
+
+    let visitors = Scope::of_flow("visitors");
+    let changes = run
+        .results
+        .summary
+        .get("", &visitors, Measure::FLOW_CHANGES);
+    assert_eq!(changes.unwrap().estimate.n, 20);
+}
+
+#[test]
+fn flows_without_a_change_are_untested_even_beside_others() {
+    let never = SITE.replace(
+        "arrivals.every = \"100s\"",
+        "arrivals.poisson = '0.000001/h'",
+    );
+    let own = "[namespace.db]\nkeys.count = 1000\nreplicas = ['a']\nreplication.single = {}\n\
+               [client.own]\nat = 'a'\narrivals.every = '1s'\n\
+               steps = [{ write = 'db' }, { read = 'db' }]\n";
+    let untested = Missing::Untested(Lack::Changes);
+
+    for text in [never.clone(), format!("{never}{own}")] {
+        assert_eq!(Run::of(&text).get(Figure::Broken), Err(untested));
+        for goal in ["broken == 0", "broken < 99%"] {
+            assert_eq!(check(goal, &text).doubt, Some(Doubt::NoValue(untested)));
+        }
+    }
+    let named = check("broken{client=own} == 0", &format!("{never}{own}"));
+    assert_eq!(named.status, Status::Meets);
+}
+
+#[test]
+fn flows_that_cannot_break_are_not_shown_as_good() {
+    let text = SITE.replace("keep = \"40s\"", "requires = 'nothing'");
+    let untested = Err(Missing::Untested(Lack::Provocation));
+
+    assert_eq!(check("broken == 0", &text).value, untested);
+    assert_eq!(check("broken{client=deploy} == 0", SITE).value, untested);
+}
+
+#[test]
+fn a_deployment_counts_only_if_it_is_named_or_breaks() {
+    let run = Run::of(SITE);
+    assert_eq!(run.number(Figure::FLOW_P99), 0.0);
+    assert_near(
+        run.number(Selection::of(Figure::FLOW_P99).of_flow("deploy")),
+        5.0,
+    );
+
+    // Its site is down all the time, which the visitors do not notice.
+    let cut_off = SITE
+        .replace("b = {} }", "b = {}, c = {} }")
+        .replace("[client.deploy]\nat = \"a\"", "[client.deploy]\nat = 'c'");
+    let fault = "[fault.down]\nwhat.site-down.at = 'c'\nat = '0s'\nfor = '600s'\n";
+    let broken = Run::of(&format!("{cut_off}{fault}"))
+        .get(Figure::Broken)
+        .unwrap();
+    assert_eq!(
+        (broken.value(), broken.flow.as_deref()),
+        (1.0, Some("deploy"))
+    );
+}
+
+/// The users' own site is down for 20 of 100 s, so their first step fails at once.
+#[test]
+fn with_a_fault_the_figure_is_that_during_it() {
+    let text = r#"
+trials = 3
+warmup = "0s"
+horizon = "100s"
+network.rtt.constant = "0ms"
+locations.own = { a = {}, b = {} }
+[namespace.db]
+keys.count = 100
+replicas = ["a"]
+replication.single = {}
+[client.users]
+at = "b"
+arrivals.every = "1s"
+steps = [{ write = "db" }, { read = "db" }]
+[fault.down]
+what.site-down.at = "b"
+at = "40s"
+for = "20s"
+"#;
+    let run = Run::of(text);
+    let in_period = |period| run.number(Selection::of(Figure::Broken).in_period(period));
+
+    assert_eq!(run.number(Figure::Broken), 1.0);
+    assert_eq!(run.number(by_cause(Break::Failed)), 1.0);
+    assert_eq!(
+        [Period::Before, Period::After, Period::WholeRun].map(in_period),
+        [0.0, 0.0, 0.2]
+    );
+
+    assert_eq!(check("broken < 50%", text).status, Status::Misses);
+    assert_eq!(
+        check("broken{during=\"*\"} < 50%", text).status,
+        Status::Meets
+    );
+}
+
+#[test]
+fn wrong_labels_are_refused() {
+    for (goal, message) in [
+        (
+            "broken{client=visitor} < 1%",
+            "has no client with steps named `visitor`",
+        ),
+        (
+            "broken{namespace=pages} < 1%",
+            "`broken` is reported only for whole flows",
+        ),
+        (
+            "stale{client=visitors} < 1%",
+            "`stale` is reported only for all clients together",
+        ),
+        ("flow < 1s", "write e.g. `flow.p99`"),
+        (
+            "flow{location=b}.p99 < 1s",
+            "only for all locations together",
+        ),
+        ("broken flows < 1%", "write it as `broken`"),
+    ] {
+        let said = lab::try_load(&format!("require = ['{goal}']\n{SITE}"), "").unwrap_err();
+        assert!(said.contains(message), "{said}");
+    }
+}
+
+#[test]
+fn goals_without_a_result_say_why() {
+    let without_flows = crate::edgelag::SMALL;
+    for (goal, text, reason) in [
+        (
+            "broken < 1%",
+            without_flows,
+            "no client has `steps`, so there are no flows",
+        ),
+        (
+            "flow.p99 < 1s",
+            without_flows,
+            "no client has `steps`, so there are no flows",
+        ),
+        ("flow_retries < 1", SITE, "no step has `retries`"),
+        (
+            "broken_own_missed == 0",
+            SITE,
+            "no step can break for this cause",
+        ),
+        (
+            "broken{client=visitors, location=a} == 0",
+            SITE,
+            "no flow of `visitors` begins at a",
+        ),
+        (
+            "broken{client=deploy} == 0",
+            SITE,
+            "no step of `deploy` can fail, or requires a version that changes",
+        ),
+    ] {
+        let case = lab::load(&format!("require = ['{goal}']\n{text}"))
+            .cases
+            .remove(0);
+        assert_eq!(
+            why_no_value(&case, &case.goals[0].selection).as_deref(),
+            Some(reason)
+        );
+    }
+}
+
+/// Two retries are the faster choice only because the slow flows break.
+#[test]
+fn the_search_and_the_files_have_flows() {
+    let text = format!(
+        "require = ['broken < 5%']\nminimise = 'flow.p99'\n{SIGNUP}\
+         [sweep]\n'client.signup.steps.2.retries.retries' = [2, 3]\n"
+    );
+    let folder = Folder::empty().file("s.toml", &text);
+    let ran = folder
+        .edgelag("run s.toml -o out --format json")
+        .run()
+        .exits(0);
+
+    let document: serde_json::Value = serde_json::from_str(&ran.stdout()).unwrap();
+    let [chosen] = &document["chosen"].as_array().unwrap()[..] else {
+        panic!("{document}");
+    };
+    assert!(chosen.as_str().unwrap().ends_with('3'), "{chosen}");
+    assert_eq!(document["goals"][0]["namespace"], "client.signup");
+
+    let summary = folder.text("out/summary.csv");
+    assert!(
+        summary.contains(",client.signup,*,*,broken,rate,0.5"),
+        "{summary}"
+    );
+    let goals = folder.text("out/goals.csv");
+    assert!(goals.contains(",broken,client.signup,*,*,0.5"), "{goals}");
+}
+
+#[test]
+fn the_library_selects_flows_by_their_client() {
+    let results = edgelag::run(SITE, &Options::new().threads(1)).unwrap();
+    let times = results.metric(Metric::FlowTime);
+
+    assert_near(
+        times.clone().of_client("deploy").estimate().unwrap().value,
+        5.0,
+    );
+    let error = times.estimate().unwrap_err().to_string();
+    assert!(error.contains("of_client"), "{error}");
+}
