@@ -257,7 +257,7 @@ impl World<'_> {
                     began: attempt.at,
                     keys: findings.missed,
                 };
-                self.notify_observers(|observers, world| observers.flow_missed(world, miss));
+                self.notify_observers(|observers, world| observers.flow_missed(world, &miss));
             }
             let cause = if flow.requires_own_write(index) {
                 Break::OwnMissed

@@ -7,7 +7,7 @@ use crate::flow::RunningFlow;
 use crate::flow::changes::Link;
 use crate::request_record::ChangeNumber;
 use crate::requests::Operation;
-use edgelag_core::base::{FlowIx, KeyId, LocationIx, Span, Time, Version};
+use edgelag_core::base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
 use edgelag_core::case::FlowStep;
 
 /// What one read of a step has to find.
@@ -29,7 +29,6 @@ pub(crate) enum Found {
 
 /// The last attempt of a measured flow that broke because it found too old a version.
 #[derive(Debug)]
-#[allow(dead_code, reason = "the measurement follows")]
 pub(crate) struct Miss {
     pub(crate) flow: FlowIx,
     /// The position of its step.
@@ -43,7 +42,6 @@ pub(crate) struct Miss {
 
 /// A key of which a read has found too old a version.
 #[derive(Clone, Copy, Debug)]
-#[allow(dead_code, reason = "the measurement follows")]
 pub(crate) struct MissedKey {
     pub(crate) key: KeyId,
     pub(crate) wanted: Wanted,
@@ -84,13 +82,24 @@ impl World<'_> {
 
     /// Compares the answer to a read with what was wanted.
     pub(crate) fn compare_answer(&self, read: &Operation, wanted: Wanted) -> Found {
-        let answer = read.snapshot.version;
+        self.compare_version(read.namespace, read.key, read.snapshot.version, wanted)
+    }
+
+    /// Compares a version of a key with what is wanted.
+    #[inline]
+    pub(crate) fn compare_version(
+        &self,
+        namespace: NamespaceIx,
+        key: KeyId,
+        answer: Version,
+        wanted: Wanted,
+    ) -> Found {
         match wanted {
             Wanted::Version(version) => {
-                let state = &self.namespaces[read.namespace];
+                let state = &self.namespaces[namespace];
                 if answer.number() == version.number() {
                     Found::Same
-                } else if state.sees(read.key, answer, version) {
+                } else if state.sees(key, answer, version) {
                     Found::Newer
                 } else {
                     Found::Older

@@ -53,6 +53,8 @@ impl Observers {
 
     /// Handles a version that a replica has received.
     pub(crate) fn applied(&mut self, world: &World, namespace: NamespaceIx, applied: &Applied) {
+        self.missed_key_changes(world, namespace, applied.key, |_| true);
+
         let state = &world.namespaces[namespace];
         // A copy, because scheduling borrows all observers.
         let affected = self.followed_writes[namespace].of_key(applied.key).to_vec();
@@ -168,6 +170,8 @@ impl Observers {
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
     /// empty, locations may read other replicas, and replicas may have lost their disks.
     pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
+        self.all_missed_keys_change(world, namespace);
+
         let followed_writes = &mut self.followed_writes[namespace];
         followed_writes.update_all(&world.namespaces[namespace], world.context.now());
 

@@ -1,5 +1,6 @@
 //! Observers measure a trial without influencing it. They probe whether writes are visible, follow
-//! how writes spread, and answer what a read of a key would return.
+//! how writes spread, measure how long broken flows would have had to wait, and answer what a read
+//! of a key would return.
 //!
 //! Observers get only a shared reference to the [`World`], so the compiler guarantees that they
 //! change no replica, cache, queue, quota, budget or count. They keep their own state and counts,
@@ -31,8 +32,9 @@ use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::Effects;
-use edgelag_core::observe::{FlowTally, Merge, NamespaceTally, Observations};
+use edgelag_core::observe::{Merge, NamespaceTally, Observations};
 use followed_writes::FollowedWrites;
+use missed_versions::MissedVersions;
 use probe::ProbedWrite;
 use read::ScheduledStep;
 use reads_in_progress::{ReadId, ReadsInProgress};
@@ -47,6 +49,7 @@ pub(crate) struct Observers {
     probed_writes: Vec<ProbedWrite>,
     /// The followed writes of each namespace.
     followed_writes: Vec<FollowedWrites>,
+    missed: MissedVersions,
     /// The question of [`ask`], until its reads begin.
     question: Option<Question>,
     /// The answers to it that have arrived.
@@ -66,8 +69,6 @@ pub(crate) struct Observers {
 
     /// The observers' counts for each namespace.
     tallies: Vec<NamespaceTally>,
-    /// The observers' counts for each flow.
-    flow_tallies: Vec<FlowTally>,
     /// Number of messages that the observers' reads have sent, without lost ones.
     messages: u64,
     /// Events that [`World::notify_observers`] schedules when the observers return.
@@ -113,7 +114,7 @@ impl ObservedWrites {
 }
 
 impl Observers {
-    /// Creates the observers of a case; `None` if it observes no writes.
+    /// Creates the observers of a case; `None` if it observes neither writes nor flows.
     pub(crate) fn of_case(case: &Case, part: Part) -> Option<Box<Observers>> {
         let observes_writes = case.namespaces.iter().any(|namespace| {
             let plan = &namespace.visibility;
@@ -142,7 +143,7 @@ impl Observers {
     /// Observers that watch no location yet.
     fn idle(case: &Case) -> Observers {
         let mut observers = Observers {
-            flow_tallies: case.empty_flow_tallies(),
+            missed: MissedVersions::new(case),
             ..Observers::default()
         };
         for _ in &case.namespaces {
@@ -165,6 +166,7 @@ impl Observers {
             ObserverEvent::CheckVisibility { write, reader } => {
                 self.check_visibility(world, write, reader);
             }
+            ObserverEvent::CheckMissed(watch) => self.check_missed(world, watch as usize),
             ObserverEvent::AskQuestion => self.send_question(world),
             ObserverEvent::ReadStep(index) => {
                 let scheduled = self.scheduled_steps.remove(index as usize);
@@ -228,7 +230,9 @@ impl Observers {
     /// Adds the observers' counts to the observations at the end of a trial.
     pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
         observations.events += self.messages;
-        observations.flows.merge(&self.flow_tallies);
+        observations
+            .flows
+            .merge(&self.missed.into_tallies(trial.case));
 
         for (index, tally) in self.tallies.iter_mut().enumerate() {
             // Writes that have not settled, such as those that a replica has missed for good.
@@ -275,6 +279,7 @@ impl World<'_> {
         changed: impl Fn(LocationIx) -> bool,
     ) {
         self.notify_observers(|observers, world| {
+            observers.missed_key_changes(world, namespace, key, &changed);
             observers.serving_changed(world, namespace, key, changed);
         });
     }

@@ -1,11 +1,14 @@
-//! Whether a location could return an older version than a write, according to the present content
-//! of its caches and the replicas. A read that fails returns no older version.
+//! Whether a location could return an older version than a write, or than a flow requires,
+//! according to the present content of its caches and the replicas.
 
 use super::followed_writes::StartedWrite;
 use crate::World;
+use crate::flow::judging::{Found, Wanted};
 use crate::namespace::NamespaceState;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Time, Version};
+use edgelag_core::base::{
+    KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version,
+};
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::replication::{
     Asker, Exchange, ExchangeKind, Message, Participant, Route,
@@ -21,6 +24,16 @@ pub(super) struct Serving {
     /// The next expiry of a cache entry or of the bounds, which may change the result;
     /// [`Time::NEVER`] if there is none.
     pub(super) next_expiry: Time,
+}
+
+/// A read of a flow that requires a version.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RequiringRead {
+    pub(super) namespace: NamespaceIx,
+    pub(super) key: KeyId,
+    pub(super) location: LocationIx,
+    /// Whether it names the version, so that no cache answers with an older one.
+    pub(super) by_version: bool,
 }
 
 /// What the caches of one tier on the way of a read hold.
@@ -76,74 +89,153 @@ enum WorstAnswer {
     Old,
 }
 
-/// A comparison of the content of a namespace with one write.
+/// Which of the replicas that a read asks by messages are taken to answer it.
+#[derive(Clone, Copy)]
+enum Answering {
+    /// The nearest ones. The stream selects the replicas if the coordinator chooses them at random.
+    Nearest(RngStream),
+    /// The oldest ones that chance could select.
+    Oldest,
+}
+
+/// A comparison of what a namespace has of a key with one version.
 struct Inspection<'w, 'a> {
     world: &'w World<'a>,
     namespace: &'w NamespaceState<'a>,
-    write: &'w StartedWrite,
+    key: KeyId,
+    wanted: Wanted,
+    answering: Answering,
     now: Time,
 }
 
 impl World<'_> {
     /// What a read that starts now at a location would return, compared with a write. Considers
-    /// what the caches and the replicas on its way contain at this instant.
+    /// what the caches and the replicas on its way contain at this instant. A read that fails
+    /// returns no older version.
     pub(super) fn would_serve(
         &self,
         namespace: NamespaceIx,
         location: LocationIx,
         write: &StartedWrite,
     ) -> Serving {
-        let state = &self.namespaces[namespace];
+        let stream = Purpose::Follow
+            .of(write.stream)
+            .substream(self.context.trial.streams.location(location));
         let inspection = Inspection {
             world: self,
-            namespace: state,
-            write,
+            namespace: &self.namespaces[namespace],
+            key: write.key,
+            wanted: Wanted::Version(write.version),
+            answering: Answering::Nearest(stream),
             now: self.context.now(),
         };
 
-        let tiers = [Tier::Upper, Tier::Edge, Tier::Local];
-        let tiers = tiers.map(|tier| inspection.content(tier, location));
-
-        // Follow the answer from the replicas back to the client.
         let upper = self.context.upper_to_ask(namespace, location);
-        let mut answer = inspection.answer_of_replicas(location, upper.unwrap_or(location));
-        let mut next_expiry = Time::NEVER;
-        if answer == WorstAnswer::Old
-            && let Some(deadline) = inspection.deadline_of_bounds()
-        {
-            if inspection.now < deadline {
-                next_expiry = deadline;
-            } else {
-                answer = WorstAnswer::Fresh;
-            }
+        let (answer, deadline) = inspection.answer_of_store(upper.unwrap_or(location));
+        let serving = inspection.through_caches(answer, location, upper.is_some());
+
+        Serving {
+            fresh: serving.fresh || self.context.is_closed(namespace, location),
+            next_expiry: serving.next_expiry.min(deadline),
+            ..serving
         }
+    }
 
-        // Errors only hide an old value of the replicas for a while.
-        let mut settled = answer != WorstAnswer::Old;
-        answer = inspection.with_errors(answer);
+    /// Whether a read of a flow that starts now is sure to find what it wants.
+    ///
+    /// This is stricter than [`World::would_serve`], because people choose their waits by it. It
+    /// does not suffice that the read would fail, that the right replicas may answer, or that a
+    /// cache hides replicas that are behind.
+    pub(super) fn would_satisfy(&self, read: RequiringRead, wanted: Wanted) -> Serving {
+        let RequiringRead {
+            namespace,
+            key,
+            location,
+            by_version,
+        } = read;
+        let inspection = Inspection {
+            world: self,
+            namespace: &self.namespaces[namespace],
+            key,
+            wanted,
+            answering: Answering::Oldest,
+            now: self.context.now(),
+        };
 
-        for (tier, is_asked) in tiers.iter().zip([upper.is_some(), true, true]) {
-            // Reads bypass an upper cache that is known to be down, but may use it again later.
-            if is_asked {
-                answer = tier.answer(answer);
-            }
-            settled &= tier.is_settled();
-            next_expiry = next_expiry.min(tier.next_expiry);
+        let upper = self.context.upper_to_ask(namespace, location);
+        let upper = upper.filter(|_| !by_version);
+        let (answer, deadline) = inspection.answer_of_store(upper.unwrap_or(location));
+        let is_stored =
+            answer == WorstAnswer::Fresh && !self.context.is_closed(namespace, location);
+        if is_stored && !by_version {
+            return inspection.through_caches(answer, location, upper.is_some());
         }
 
         Serving {
-            fresh: answer != WorstAnswer::Old || self.context.is_closed(namespace, location),
-            settled,
-            next_expiry,
+            fresh: is_stored,
+            settled: is_stored,
+            next_expiry: deadline,
         }
     }
 }
 
 impl Inspection<'_, '_> {
     fn is_old(&self, held: Version) -> bool {
-        !self
-            .namespace
-            .sees(self.write.key, held, self.write.version)
+        let namespace = self.namespace.index;
+        let found = self
+            .world
+            .compare_version(namespace, self.key, held, self.wanted);
+        found == Found::Older
+    }
+
+    /// The worst answer of the replicas to a read that `sender` sends them, and when it improves
+    /// without any event; [`Time::NEVER`] if it does not.
+    fn answer_of_store(&self, sender: LocationIx) -> (WorstAnswer, Time) {
+        let mut answer = self.answer_of_replicas(sender);
+        let mut max_age = self.namespace.spec.capabilities.max_age;
+
+        // A read of the past misses a recent write, whatever its replica holds.
+        if let Some(age) = self.namespace.spec.policy.age_of_reads() {
+            answer = WorstAnswer::Old;
+            max_age = Some(age);
+        }
+
+        if answer != WorstAnswer::Old {
+            return (answer, Time::NEVER);
+        }
+        match max_age.and_then(|age| self.reaches_age(age)) {
+            Some(deadline) if deadline <= self.now => (WorstAnswer::Fresh, Time::NEVER),
+            deadline => (answer, deadline.unwrap_or(Time::NEVER)),
+        }
+    }
+
+    /// Follows an answer of the replicas back to a client.
+    fn through_caches(
+        &self,
+        answer: WorstAnswer,
+        location: LocationIx,
+        asks_upper: bool,
+    ) -> Serving {
+        // Errors only hide an old value of the replicas for a while.
+        let mut settled = answer != WorstAnswer::Old;
+        let mut answer = self.with_errors(answer);
+        let mut next_expiry = Time::NEVER;
+
+        for tier in [Tier::Upper, Tier::Edge, Tier::Local] {
+            let content = self.content(tier, location);
+            // Reads bypass an upper cache that is known to be down, but may use it again later.
+            if asks_upper || tier != Tier::Upper {
+                answer = content.answer(answer);
+            }
+            settled &= content.is_settled();
+            next_expiry = next_expiry.min(content.next_expiry);
+        }
+
+        Serving {
+            fresh: answer != WorstAnswer::Old,
+            settled,
+            next_expiry,
+        }
     }
 
     /// The content of the caches of a tier that serve a location.
@@ -157,14 +249,14 @@ impl Inspection<'_, '_> {
             ..TierContent::ABSENT
         };
         for cache in self.namespace.caches_serving(tier, location) {
-            content.is_fetching |= cache.is_fetching(self.write.key);
-            let Some(entry) = cache.entry(self.write.key) else {
+            content.is_fetching |= cache.is_fetching(self.key);
+            let Some(entry) = cache.entry(self.key) else {
                 content.passes_on = true;
                 continue;
             };
 
             let is_old = self.is_old(entry.snapshot.version);
-            let idle_at = cache.idle_at(self.write.key);
+            let idle_at = cache.idle_at(self.key);
             let served_until = (entry.expires + rules.stale_while_revalidate).min(idle_at);
             if self.now < served_until {
                 content.answers_old |= is_old;
@@ -182,17 +274,18 @@ impl Inspection<'_, '_> {
         content
     }
 
-    /// The worst answer on any route of a read at `location`, which `sender` sends to the replicas.
-    fn answer_of_replicas(&self, location: LocationIx, sender: LocationIx) -> WorstAnswer {
+    /// The worst answer on any route of a read that `sender` sends to the replicas.
+    fn answer_of_replicas(&self, sender: LocationIx) -> WorstAnswer {
         let policy = &self.namespace.spec.policy;
         let placement = &*self.namespace.placement;
 
-        // The stream selects the replicas if the coordinator chooses them at random.
-        let stream = Purpose::Follow
-            .of(self.write.stream)
-            .substream(self.world.context.trial.streams.location(location));
+        let stream = match self.answering {
+            Answering::Nearest(stream) => stream,
+            // The result is the same with any stream.
+            Answering::Oldest => self.namespace.stream,
+        };
         let asker = Asker::new(sender, stream);
-        let route = policy.route(ExchangeKind::Read, self.write.key, asker, placement);
+        let route = policy.route(ExchangeKind::Read, self.key, asker, placement);
 
         let mut worst = WorstAnswer::Fresh;
         route.for_each_alternative(|route| worst = worst.max(self.answer_on(route, sender)));
@@ -231,6 +324,9 @@ impl Inspection<'_, '_> {
         if responding < awaited {
             return WorstAnswer::Failure;
         }
+        if matches!(self.answering, Answering::Oldest) {
+            return self.answer_of_oldest(route, old, awaited);
+        }
         if old < awaited {
             return WorstAnswer::Fresh;
         }
@@ -251,16 +347,41 @@ impl Inspection<'_, '_> {
         }
     }
 
-    /// From when a replica that lacks the write no longer answers, because it exceeds the bounds.
-    fn deadline_of_bounds(&self) -> Option<Time> {
-        let max_age = self.namespace.spec.capabilities.max_age?;
+    /// What the `awaited` oldest replicas answer, among those that a read may ask. On this route,
+    /// it asks `old` ones that respond with too old a version.
+    fn answer_of_oldest(&self, route: Route, mut old: u16, awaited: u16) -> WorstAnswer {
+        let NamespaceState {
+            spec, placement, ..
+        } = self.namespace;
+        if route.serving_replica().is_none() && spec.policy.may_ask_any_replica(placement) {
+            old = 0;
+            for replica in placement.replicas() {
+                let may_answer = self.namespace.may_store(replica, self.key)
+                    && self.responds(replica, route.coordinator());
+                old += u16::from(may_answer && self.holds_old(replica));
+            }
+        }
+
+        if old < awaited {
+            WorstAnswer::Fresh
+        } else {
+            WorstAnswer::Old
+        }
+    }
+
+    /// When the wanted write has been in the log for this time; `None` if it is not in the log.
+    fn reaches_age(&self, age: Span) -> Option<Time> {
+        let version = match self.wanted {
+            Wanted::Version(version) => version,
+            Wanted::Change(..) => self.world.oldest_sufficient(self.wanted)?,
+        };
         let log = self.namespace.replicas.log()?;
-        Some(log.time_of(self.write.key, self.write.version)? + max_age)
+        Some(log.time_of(self.key, version)? + age)
     }
 
     fn holds_old(&self, replica: ReplicaIx) -> bool {
         let replicas = &self.namespace.replicas;
-        self.is_old(replicas.version_at(replica, self.write.key, self.now))
+        self.is_old(replicas.version_at(replica, self.key, self.now))
     }
 
     /// Whether a read from `sender` reaches a coordinator that may answer it.

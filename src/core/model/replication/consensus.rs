@@ -312,6 +312,13 @@ impl Consensus {
         self.spec.bounds
     }
 
+    pub(super) fn age_of_reads(&self) -> Option<Span> {
+        match self.spec.reads {
+            ConsensusRead::Past(age) => Some(age),
+            _ => None,
+        }
+    }
+
     fn majority(&self) -> u16 {
         self.roles.voters.count() / 2 + 1
     }

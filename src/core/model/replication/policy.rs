@@ -334,6 +334,24 @@ impl Policy {
         matches!(self, Policy::Quorum(quorum) if quorum.hedges_by_quantile())
     }
 
+    /// Whether chance decides which replicas a coordinator asks for a read, so that one
+    /// [`Route`](super::Route) does not list all that may answer.
+    pub fn may_ask_any_replica(&self, placement: &Placement) -> bool {
+        match self {
+            Policy::Quorum(quorum) if quorum.varies_read_targets() => true,
+            Policy::Custom(_) => true,
+            _ => placement.has_ties(),
+        }
+    }
+
+    /// How old the state is that reads return, if they read the past.
+    pub fn age_of_reads(&self) -> Option<Span> {
+        match self {
+            Policy::Consensus(consensus) => consensus.age_of_reads(),
+            _ => None,
+        }
+    }
+
     /// Whether a follower that exceeds its bounds sends reads to the leader.
     pub fn redirects_reads(&self) -> bool {
         let bounds = match self {

@@ -199,6 +199,10 @@ impl Quorum {
         matches!(self.hedge, Some(HedgeAfter::Quantile(_)))
     }
 
+    pub(super) fn varies_read_targets(&self) -> bool {
+        self.reads_to == ReadsTo::Random || self.hedge.is_some()
+    }
+
     pub(super) fn paces_hints(&self) -> bool {
         self.hints.is_some_and(|hints| hints.rate.is_some())
     }
