@@ -1,4 +1,4 @@
-//! Ranks the remedies for stale reads, and explains some of these reads.
+//! Ranks the remedies for stale reads or broken flows, and explains some of these.
 
 use edgelag_experiment::why::{Effect, FigureChange, TestedRemedy, WhyQuery};
 use edgelag_report::why::{Story, remedy_label};
@@ -8,15 +8,17 @@ use crate::options::Options;
 use crate::pipeline::{Explained, Inquiry};
 use crate::run::{Progress, load};
 
-/// Why reads are stale, and what helps. It prints as `edgelag why` does.
+/// Why reads are stale or flows break, and what helps. It prints as `edgelag why` does.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Diagnosis {
     /// The tested remedies: first those that help, the best first. Empty if no selected read is
-    /// stale.
+    /// stale, and no flow broke.
     pub remedies: Vec<Remedy>,
     /// What happened to each explained read.
     pub reads: Vec<Story>,
+    /// What happened to each explained flow. If there is one, no read is explained.
+    pub flows: Vec<Story>,
     text: String,
     json: String,
 }
@@ -53,7 +55,8 @@ pub struct Change {
 }
 
 /// Explains the stale reads that `query` selects in the scenario `text`, and ranks the remedies by
-/// their effect on all reads, as `edgelag why` does.
+/// their effect on all reads, as `edgelag why` does. If flows break and `query` selects no
+/// reads, it does so for a broken flow.
 ///
 /// This takes a few seconds, or about as long as four runs. Results do not depend on the number of
 /// threads.
@@ -104,6 +107,7 @@ impl Diagnosis {
         Diagnosis {
             remedies: tested.map(Remedy::new).collect(),
             reads: why.reads.iter().map(|read| why.story(read)).collect(),
+            flows: why.flows.iter().map(|flow| why.flow_story(flow)).collect(),
             text: explained.to_text(),
             json: why.to_json(),
         }

@@ -19,7 +19,7 @@ use crate::signals::Signals;
 use crate::source::{Subject, check_traces};
 use destination::Destination;
 
-/// Ranks the remedies for stale reads, and explains some stale reads of one trial.
+/// Ranks the remedies for stale reads or broken flows, and explains some of one trial.
 ///
 /// # Errors
 /// The source cannot be read or is invalid, the arguments select something that it lacks, the trial
@@ -43,7 +43,7 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
 
     let files = |name: &str| subject.open_file(inquiry.trial().position, name);
     let mut explained = inquiry.explain(&files);
-    if !explained.has_stale_reads() {
+    if !explained.has_stories() {
         print_answer(&explained, "", args)?;
         return Ok(ExitCode::SUCCESS);
     }
@@ -107,6 +107,7 @@ fn query(args: &WhyArgs, subject: &Subject) -> WhyQuery {
     WhyQuery {
         case: args.case.clone(),
         trial: args.trial,
+        client: args.client.clone(),
         namespace: args.namespace.clone(),
         location: args.location.clone(),
         key: args.key.clone(),

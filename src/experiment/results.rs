@@ -11,7 +11,7 @@ use crate::faults::Faults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::theory::{TheoryRow, beside_theory};
 use crate::trials::CaseTrials;
-use crate::why::{StaleKey, TypicalRead};
+use crate::why::{BreakingTrial, StaleKey, TypicalFlow, TypicalRead};
 use edgelag_core::base::parallel;
 use edgelag_core::case::Case;
 use edgelag_scenario::Scenario;
@@ -35,6 +35,8 @@ pub struct Results {
     pub theory: Vec<TheoryRow>,
     /// The key with the stale read that the page of a single case explains.
     pub stale_key: Option<StaleKey>,
+    /// The trial with the broken flow that this page explains instead, if any broke.
+    pub breaking_trial: Option<BreakingTrial>,
 }
 
 /// The finished trials of a case, without their data.
@@ -108,6 +110,7 @@ impl Results {
             assessments: vec![Assessment::of(outcome)],
             theory,
             stale_key: StaleKey::of(outcome),
+            breaking_trial: BreakingTrial::of(outcome),
         }
     }
 
@@ -131,6 +134,9 @@ impl Results {
         self.theory.extend(more.theory);
         if self.stale_key.is_none() {
             self.stale_key = more.stale_key;
+        }
+        if self.breaking_trial.is_none() {
+            self.breaking_trial = more.breaking_trial;
         }
     }
 
@@ -192,11 +198,21 @@ impl Results {
     /// Explains a typical stale read; `None` if there is none, or if this would take too long.
     pub fn typical_read(&self, scenario: &Scenario) -> Option<TypicalRead> {
         let stale_key = self.stale_key.as_ref()?;
+        stale_key.explain(scenario, self.operations(scenario))
+    }
 
+    /// Explains a typical broken flow; `None` if there is none, or if this would take too long.
+    pub fn typical_flow(&self, scenario: &Scenario) -> Option<TypicalFlow> {
+        let trial = self.breaking_trial.as_ref()?;
+        trial.explain(scenario, self.operations(scenario))
+    }
+
+    /// The expected number of operations in all finished trials.
+    fn operations(&self, scenario: &Scenario) -> f64 {
         let mut operations = 0.0;
         for (run, case) in self.runs_with_cases(&scenario.cases) {
             operations += case.operations() * f64::from(run.trials);
         }
-        stale_key.explain(scenario, operations)
+        operations
     }
 }

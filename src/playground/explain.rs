@@ -134,6 +134,7 @@ pub(super) fn explain(
             ..trial_context
         },
         reads: std::slice::from_ref(&explanation),
+        flows: &[],
         remedies: ranking.as_ref(),
     };
     Ok(Answer::new(&why, &explanation))

@@ -60,6 +60,7 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
         scenario: "session",
         trial_context,
         reads: std::slice::from_ref(&explanation),
+        flows: &[],
         remedies: ranking.as_ref(),
     };
     let story = why.story(&explanation);

@@ -31,6 +31,7 @@ impl World<'_> {
             .iter()
             .map(|state| state.write_order().cloned().unwrap_or_default())
             .collect();
+        history.broken_flows = self.take_broken_flows(&history.records);
         history
     }
 

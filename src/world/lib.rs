@@ -63,8 +63,10 @@ pub use edgelag_core::model::cache::Tier;
 pub use execution::Execution;
 pub use live::{Holder, Live, OutsideOperation, live};
 pub use observer::{HypotheticalRead, Question, ask};
-pub use runs::{TracedKey, record_trial, run_trial, trace_key, trace_key_until};
-pub use session::history::{History, Outcome, Record, Status};
+pub use runs::{
+    TracedKey, record_trial, record_trial_until, run_trial, trace_key, trace_key_until,
+};
+pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
 pub use trial::OnProgress;
 pub use trial_error::{QueueOverflow, TrialError};

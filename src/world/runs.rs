@@ -75,6 +75,22 @@ pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), 
     Ok((recorded.observations, recorded.history))
 }
 
+/// The history of [`record_trial`] until a given time. Operations in progress have no end then.
+pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
+    let trial = Trial::new(case, trial, &|_| true);
+    let mut world = recorded_world(&trial);
+    while world.context.now() < until && world.step() {}
+    world.take_history()
+}
+
+/// A world that records all operations, and the flows that break.
+fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
+    let mut world = World::new(trial, Part::Everything);
+    world.recorder = Some(Recorder::of_everything(trial.case));
+    world.flows.log = Some(Box::default());
+    world
+}
+
 /// Everything that happens to one key in a trial.
 pub struct TracedKey {
     /// All operations on the key.
@@ -169,8 +185,7 @@ pub(crate) fn run_recorded(
     tracer: Option<Tracer>,
 ) -> Result<TracedTrial, TrialError> {
     let trial = Trial::new(case, trial, &|_| true);
-    let mut world = World::new(&trial, Part::Everything);
-    world.recorder = Some(Recorder::of_everything(trial.case));
+    let mut world = recorded_world(&trial);
     world.context.tracer = tracer.map(Box::new);
     world.run(&|_| true)?;
 

@@ -1,4 +1,4 @@
-//! The way from a loaded scenario to the reasons for its stale reads.
+//! The way from a loaded scenario to the reasons for its stale reads or broken flows.
 //!
 //! It has three steps, between which the command looks after its files and folders:
 //! [`Inquiry::record`], [`Inquiry::explain`] and [`Explained::rank_remedies`].
@@ -6,15 +6,15 @@
 use edgelag_core::base::parallel::Pool;
 use edgelag_experiment::RunError;
 use edgelag_experiment::why::{
-    Explanation, FilesOfAny, Ranking, RecordedTrial, RemedyPlan, WhyQuery,
+    Explanation, FilesOfAny, FlowExplanation, Ranking, RecordedTrial, RemedyPlan, WhyQuery,
 };
-use edgelag_report::why::{Why, without_stale_reads};
+use edgelag_report::why::{Why, without_broken_flows, without_stale_reads};
 use edgelag_scenario::Scenario;
 use edgelag_world::OnProgress;
 
 use crate::error::Error;
 
-/// A question about stale reads, with the trial that answers it.
+/// A question about stale reads or broken flows, with the trial that answers it.
 pub struct Inquiry<'a> {
     scenario: &'a Scenario,
     /// What the answer calls the scenario.
@@ -24,7 +24,7 @@ pub struct Inquiry<'a> {
 }
 
 impl<'a> Inquiry<'a> {
-    /// Runs the trial that the query selects, and picks its reads.
+    /// Runs the trial that the query selects, and picks its reads or flows.
     ///
     /// # Errors
     /// The query selects something that the scenario lacks, or the trial cannot be recorded.
@@ -46,11 +46,12 @@ impl<'a> Inquiry<'a> {
         &self.trial
     }
 
-    /// Finds out what happened to each stale read that was picked, and which remedies are worth
+    /// Finds out what happened to each read or flow that was picked, and which remedies are worth
     /// a test. `files` opens the files that the case of the trial names.
     pub fn explain(&'a self, files: &'a FilesOfAny<'a>) -> Explained<'a> {
         let context = self.trial.context(files);
         let reads = self.trial.explain(&context);
+        let flows = self.trial.explain_flows();
         let plan = reads
             .first()
             .map(|read| self.trial.plan_remedies(&context, read));
@@ -59,6 +60,7 @@ impl<'a> Inquiry<'a> {
             inquiry: self,
             files,
             reads,
+            flows,
             plan,
             ranking: None,
         }
@@ -70,15 +72,16 @@ pub struct Explained<'a> {
     inquiry: &'a Inquiry<'a>,
     files: &'a FilesOfAny<'a>,
     reads: Vec<Explanation>,
-    /// `None` without stale reads.
+    flows: Vec<FlowExplanation>,
+    /// `None` without stale reads and broken flows.
     plan: Option<RemedyPlan>,
     ranking: Option<Ranking>,
 }
 
 impl Explained<'_> {
-    /// Whether any selected read is stale. If not, there is nothing to remedy.
-    pub fn has_stale_reads(&self) -> bool {
-        !self.reads.is_empty()
+    /// Whether any selected read is stale, or flow broken. If not, there is nothing to remedy.
+    pub fn has_stories(&self) -> bool {
+        !self.reads.is_empty() || !self.flows.is_empty()
     }
 
     /// The most trials that [`Explained::rank_remedies`] runs.
@@ -107,6 +110,7 @@ impl Explained<'_> {
             scenario: self.inquiry.name,
             trial_context: self.inquiry.trial.context(self.files),
             reads: &self.reads,
+            flows: &self.flows,
             remedies: self.ranking.as_ref(),
         }
     }
@@ -119,10 +123,11 @@ impl Explained<'_> {
             trial,
             ..
         } = self.inquiry;
-        if self.has_stale_reads() {
+        let answer = if self.has_stories() {
             self.why().to_text(&scenario.title, trial)
         } else {
             without_stale_reads(scenario, query, trial)
-        }
+        };
+        without_broken_flows(query, trial) + &answer
     }
 }

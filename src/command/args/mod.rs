@@ -56,6 +56,8 @@ pub enum Command {
     /// Then explains the most overdue stale read of one trial: the missed write, and the version
     /// that each cache and replica held. --location, --key, --namespace and --at select others.
     /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
+    ///
+    /// If flows break, explains a typical broken flow instead, unless an option selects reads.
     Why(WhyArgs),
     /// Combine shards or saved trials into results; recreate the page
     ///

@@ -18,12 +18,17 @@ pub struct WhyArgs {
     pub source: PathBuf,
     #[command(flatten)]
     pub edits: OverrideArgs,
-    /// Case of a sweep or variant of a comparison [default: the first with stale reads]
+    /// Case of a sweep or variant of a comparison [default: the first with broken flows, or
+    /// else with stale reads]
     #[arg(long, value_name = "LABEL")]
     pub case: Option<String>,
     /// Number of the trial; the first one is 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub trial: u32,
+    /// Explain broken flows of this client; the options below then select among them [default:
+    /// the client whose flows break most, unless an option selects reads]
+    #[arg(long, value_name = "NAME")]
+    pub client: Option<String>,
     /// Only reads of this namespace
     #[arg(long, value_name = "NAME")]
     pub namespace: Option<String>,

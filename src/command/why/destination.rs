@@ -196,6 +196,7 @@ fn command(subject: &Subject, args: &WhyArgs) -> String {
     let options = [
         ("--case", args.case.clone()),
         ("--trial", (args.trial > 0).then(|| args.trial.to_string())),
+        ("--client", args.client.clone()),
         ("--namespace", args.namespace.clone()),
         ("--location", args.location.clone()),
         ("--key", args.key.clone()),

@@ -19,6 +19,8 @@ edgelag_core::named! {
         Namespace = "namespace",
         /// A location of clients.
         Location = "location",
+        /// A client with steps.
+        Client = "client with steps",
     }
 }
 
@@ -123,6 +125,11 @@ impl WhyError {
     /// What to do about it, if the message does not say so.
     pub fn help(&self) -> Option<String> {
         let help = match self {
+            WhyError::UnknownName {
+                kind: NameKind::Client,
+                known,
+                ..
+            } if known.is_empty() => "no client of this scenario has `steps`",
             WhyError::UnknownName { name, known, .. } => return Some(similar_or_all(name, known)),
             WhyError::AmbiguousKey { .. } => "select one of them with --namespace",
             WhyError::InvalidTime {

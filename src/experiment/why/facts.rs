@@ -7,7 +7,7 @@ use super::numbers::VersionNumbers;
 use super::routing::ServingLocation;
 use super::selection::overdue;
 use super::value_path::{ServedValue, ValuePath};
-use edgelag_core::base::{Span, Version};
+use edgelag_core::base::{Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::truth::{AnswerSource, Cause};
@@ -35,7 +35,7 @@ pub struct ReadHistory {
     pub behind: u32,
     /// The time between the commit of the first missed write and the start of the read.
     pub overdue: Span,
-    /// The first missed write.
+    /// The first missed write, or the one that a flow required.
     pub missed: MissedWrite,
     /// The newest version that was committed when the read started.
     pub newest: Version,
@@ -95,20 +95,27 @@ impl ReadHistory {
         read: &Record,
         steps: &[Step],
     ) -> ReadHistory {
-        let Outcome::Read {
-            behind,
-            first_missed,
-        } = read.outcome
-        else {
+        let Outcome::Read { first_missed, .. } = read.outcome else {
+            unreachable!("only reads are selected");
+        };
+        ReadHistory::of_missed(case, single_case, history, read, first_missed, steps)
+    }
+
+    /// The same for any of the writes that the read missed, given by the time of its commit.
+    pub(super) fn of_missed(
+        case: &Case,
+        single_case: &SingleCase,
+        history: &History,
+        read: &Record,
+        commit: Time,
+        steps: &[Step],
+    ) -> ReadHistory {
+        let Outcome::Read { behind, .. } = read.outcome else {
             unreachable!("only reads are selected");
         };
         let namespace = &case.namespaces[read.namespace];
         let required = RequiredReplies::of(namespace, single_case);
-        let of_key: Vec<&Record> = history
-            .records
-            .iter()
-            .filter(|record| record.namespace == read.namespace && record.key == read.key)
-            .collect();
+        let of_key = history.of_key(read.namespace, read.key);
 
         let value = find_served_value(read, steps);
         let served = ServingLocation::of(read, value.request, steps);
@@ -120,7 +127,7 @@ impl ReadHistory {
         );
 
         let numbers = VersionNumbers::new(case, read.namespace, history, &of_key);
-        let mut missed = MissedWrite::find(&of_key, read, first_missed, &numbers, steps);
+        let mut missed = MissedWrite::find(&of_key, read, commit, &numbers, steps);
         missed.find_acknowledgements(steps, required);
         missed.find_purges(steps, &value_path);
         let miss = Miss {

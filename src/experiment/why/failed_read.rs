@@ -70,7 +70,8 @@ impl FailedRead {
     }
 }
 
-fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<ActiveFault> {
+/// The faults that were active while an operation waited.
+pub(super) fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<ActiveFault> {
     periods
         .iter()
         .map(|period| ActiveFault {

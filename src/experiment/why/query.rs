@@ -1,23 +1,27 @@
-//! Which reads to explain, by the names that a user knows.
+//! Which reads or flows to explain, by the names that a user knows.
 
 use std::ops::Range;
 
 use super::error::{NameKind, WhyError};
 use super::selection::ReadSelector;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Trace};
 use edgelag_core::model::topology::locations_named;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{escape, parse_quantity};
 
-/// Which stale reads to explain. The default is the most overdue read in the first trial of the
-/// first case that has stale reads. Remedies are ranked for the namespace of the first read.
+/// Which stale reads or broken flows to explain. The default is a typical broken flow in the first
+/// trial of the first case that has any, or else the most overdue stale read. Remedies are ranked
+/// for the client of the first flow, or for the namespace of the first read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct WhyQuery {
     /// The label of a point of a sweep, or the name of a variant.
     pub case: Option<String>,
     /// The number of the trial, from 0.
     pub trial: u32,
+    /// Explains broken flows of the client with this name. The other criteria then select among
+    /// them; without it, any criterion selects reads.
+    pub client: Option<String>,
     /// Only reads of this namespace.
     pub namespace: Option<String>,
     /// Only reads from this location, given by its code or its city.
@@ -63,6 +67,26 @@ impl WhyQuery {
         let labels: Vec<&str> = scenario.cases.iter().map(|case| &*case.label).collect();
         let position = find_name(NameKind::Case, label, &labels)?;
         Ok(position..position + 1)
+    }
+
+    /// Whether it asks for broken flows, if there are any.
+    pub(super) fn asks_for_flows(&self) -> bool {
+        let criteria = [&self.namespace, &self.location, &self.key, &self.at];
+        let selects_reads =
+            criteria.iter().any(|one| one.is_some()) || self.each_cause || self.count.is_some();
+        self.client.is_some() || !selects_reads
+    }
+
+    /// The flow that it names, if any.
+    pub(super) fn named_flow(&self, case: &Case) -> Result<Option<FlowIx>, WhyError> {
+        let Some(name) = &self.client else {
+            return Ok(None);
+        };
+        let (flows, names): (Vec<FlowIx>, Vec<&str>) = case
+            .reported_flows()
+            .map(|(index, flow)| (index, &*flow.name))
+            .unzip();
+        Ok(Some(flows[find_name(NameKind::Client, name, &names)?]))
     }
 
     /// Looks up the names in a case.

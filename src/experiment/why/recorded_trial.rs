@@ -1,21 +1,25 @@
-//! From a query to its answer: repeats a trial, selects reads of it, explains them, and plans the
-//! remedies. The command and the library both take this way.
+//! From a query to its answer: repeats a trial, selects reads or flows of it, explains them, and
+//! plans the remedies. The command and the library both take this way.
 
 use super::error::WhyError;
 use super::explanation::{Explanation, FilesOfAny, TrialContext};
 use super::failed_read::FailedRead;
+use super::flow_explanation::{Evidence, FlowExplanation};
+use super::flow_selection::{SelectedFlow, most_broken, pick_flows};
 use super::query::WhyQuery;
 use super::ranking::{Budget, RemedyPlan};
-use super::selection::{SelectedRead, Selection, pick};
+use super::selection::{ReadSelector, SelectedRead, Selection, pick};
+use edgelag_core::base::{FlowIx, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::{FaultPeriod, FlowTally};
 use edgelag_scenario::{Scenario, SingleCase};
 use edgelag_world::{History, Record, record_trial};
 
 /// Memory for each operation of a trial while it is recorded, in bytes.
 const BYTES_PER_OPERATION: f64 = 300.0;
 
-/// A trial with all its operations, and the reads that a query selects from them.
+/// A trial with all its operations, and the reads or flows that a query selects from them.
 pub struct RecordedTrial<'a> {
     /// The case, with the values that uncertain inputs have in this trial.
     pub case: &'a Case,
@@ -27,6 +31,9 @@ pub struct RecordedTrial<'a> {
     pub finding: Finding,
     /// One of the selected reads that failed, if any did.
     pub failed: Option<FailedRead>,
+    /// How the flows ended, in the order of the case; empty if the query asks for reads.
+    pub flows: Vec<FlowTally>,
+    faults: Vec<FaultPeriod>,
     single_case: SingleCase,
     trial: u32,
     history: History,
@@ -37,6 +44,8 @@ pub struct RecordedTrial<'a> {
 /// What a query selects in a trial.
 #[derive(Clone, Debug)]
 pub enum Finding {
+    /// Broken flows of one client; at least one.
+    Broken(Vec<SelectedFlow>),
     /// Stale reads; at least one.
     Stale(Vec<SelectedRead>),
     /// The read at the requested time is fresh.
@@ -57,7 +66,8 @@ pub enum Finding {
 
 impl<'a> RecordedTrial<'a> {
     /// Records the trial of the case that the query names, or else of one case after another until
-    /// one has stale reads. If none has, returns the last.
+    /// one has broken flows. If none has, or the query asks for reads, returns the first case with
+    /// stale reads, or else the last.
     ///
     /// # Errors
     /// The query selects something that the scenario lacks, or the trial cannot be recorded.
@@ -65,11 +75,25 @@ impl<'a> RecordedTrial<'a> {
         let positions = query.cases(scenario)?;
 
         let mut recorded = RecordedTrial::of_case(scenario, positions.start, query)?;
+        let mut first_stale = None;
         for position in positions.skip(1) {
-            if matches!(recorded.finding, Finding::Stale(_)) {
-                break;
+            match recorded.finding {
+                Finding::Broken(_) => break,
+                Finding::Stale(_) => first_stale = first_stale.or(Some(recorded.position)),
+                _ => {}
             }
-            // Two histories may not fit into the memory.
+            let has_flows = scenario.cases[position].reported_flows().next().is_some();
+            if first_stale.is_none() || has_flows && query.asks_for_flows() {
+                // Two histories may not fit into the memory.
+                drop(recorded);
+                recorded = RecordedTrial::of_case(scenario, position, query)?;
+            }
+        }
+
+        if let Some(position) = first_stale
+            && position != recorded.position
+            && !matches!(recorded.finding, Finding::Broken(_))
+        {
             drop(recorded);
             recorded = RecordedTrial::of_case(scenario, position, query)?;
         }
@@ -92,23 +116,29 @@ impl<'a> RecordedTrial<'a> {
         let case = &scenario.cases[position];
         check_recordable(scenario, case, query.trial)?;
         let selector = query.selector(case)?;
+        let named_flow = query.named_flow(case)?;
 
         let (observations, history) =
             record_trial(case, query.trial).map_err(|error| WhyError::Overrun {
                 message: error.to_string(),
             })?;
         let failed = FailedRead::select(&history, &selector, &observations.faults);
-        let finding = match (pick(&history, &selector), &failed) {
-            (_, Some(failed)) if failed.is_requested => Finding::Failed,
-            (Selection::Nothing(0), Some(_)) => Finding::Failed,
-            (Selection::Nothing(reads), _) => Finding::NoneStale { reads },
-            (Selection::Fresh(record), _) => fresh_read(&history, history.records[record]),
-            (Selection::Stale(mut picks), _) => {
-                let usual_count = if query.each_cause { picks.len() } else { 1 };
-                picks.truncate(query.count.unwrap_or(usual_count).max(1));
-                Finding::Stale(picks)
-            }
-        };
+        let mut flows = observations.flows;
+        if !query.asks_for_flows() {
+            flows.clear();
+        }
+
+        let client = named_flow.or_else(|| most_broken(&flows));
+        let mut finding = find_flows(&history, client, &selector)
+            .unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
+
+        let usual_count = if query.each_cause { usize::MAX } else { 1 };
+        let count = query.count.unwrap_or(usual_count).max(1);
+        match &mut finding {
+            Finding::Broken(picks) => picks.truncate(count),
+            Finding::Stale(picks) => picks.truncate(count),
+            _ => {}
+        }
 
         Ok(RecordedTrial {
             case: case.in_trial(query.trial),
@@ -116,6 +146,8 @@ impl<'a> RecordedTrial<'a> {
             fingerprint: observations.fingerprint,
             finding,
             failed,
+            flows,
+            faults: observations.faults,
             single_case: scenario.single_case(position, query.trial),
             trial: query.trial,
             history,
@@ -142,6 +174,25 @@ impl<'a> RecordedTrial<'a> {
         picks
             .iter()
             .map(|&pick| Explanation::of(context, &self.history, pick))
+            .collect()
+    }
+
+    /// The story of each selected broken flow. Each repeats the trial if one of its reads is stale.
+    pub fn explain_flows(&self) -> Vec<FlowExplanation> {
+        let Finding::Broken(picks) = &self.finding else {
+            return Vec::new();
+        };
+        let evidence = Evidence {
+            case: self.case,
+            single_case: &self.single_case,
+            trial: self.trial,
+            history: &self.history,
+            faults: &self.faults,
+            until: Time::NEVER,
+        };
+        let picks = picks.iter().cloned();
+        picks
+            .map(|pick| FlowExplanation::of(evidence, pick))
             .collect()
     }
 
@@ -186,6 +237,26 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
         });
     }
     Ok(())
+}
+
+/// `None` without a client, or if none of its selected flows broke.
+fn find_flows(
+    history: &History,
+    client: Option<FlowIx>,
+    selector: &ReadSelector,
+) -> Option<Finding> {
+    let picks = pick_flows(&history.broken_flows, client?, selector);
+    (!picks.is_empty()).then_some(Finding::Broken(picks))
+}
+
+fn find_reads(history: &History, selector: &ReadSelector, failed: Option<&FailedRead>) -> Finding {
+    match (pick(history, selector), failed) {
+        (_, Some(failed)) if failed.is_requested => Finding::Failed,
+        (Selection::Nothing(0), Some(_)) => Finding::Failed,
+        (Selection::Nothing(reads), _) => Finding::NoneStale { reads },
+        (Selection::Fresh(record), _) => fresh_read(history, history.records[record]),
+        (Selection::Stale(picks), _) => Finding::Stale(picks),
+    }
 }
 
 fn fresh_read(history: &History, read: Record) -> Finding {

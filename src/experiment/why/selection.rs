@@ -104,9 +104,13 @@ impl ReadSelector {
         matches!(record.outcome, Outcome::Read { .. })
             && record.ended != Time::NEVER
             && record.measured
-            && self
-                .namespace
-                .is_none_or(|namespace| namespace == record.namespace)
+            && self.has_subject_of(record)
+    }
+
+    /// Whether an operation has the selected namespace, location and key.
+    pub(super) fn has_subject_of(&self, record: &Record) -> bool {
+        self.namespace
+            .is_none_or(|namespace| namespace == record.namespace)
             && self
                 .location
                 .is_none_or(|location| location == record.location)

@@ -132,6 +132,9 @@ impl<'a> Bundle<'a> {
         // After an interruption, nobody wants to wait for another simulation.
         if !self.partial {
             illustrations.add_explanation(|| {
+                if let Some(flow) = self.results.typical_flow(self.scenario) {
+                    return Some(why::typical_flow_chart(self.scenario, &flow));
+                }
                 let read = self.results.typical_read(self.scenario)?;
                 Some(why::typical_chart(self.scenario, &read))
             });

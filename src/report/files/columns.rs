@@ -299,22 +299,23 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "why.csv",
-        about: "Explanations of stale reads, one row per sentence. `edgelag why` writes it, \
-                with the remedies.",
+        about: "Explanations of stale reads or broken flows, one row per sentence. `edgelag why` \
+                writes it, with the remedies.",
         groups: &[
             CASE,
             NAMESPACE,
             &column(
                 "pick",
-                "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause",
+                "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause. \
+                 Of a flow: its cause",
             ),
             &column(
                 "number",
-                "Number of the read, counted from 1; its chart is `why-NUMBER.svg`",
+                "Number of the read or flow, counted from 1; its chart is `why-NUMBER.svg`",
             ),
             &column(
                 "kind",
-                "Of a read: `heading` or `sentence`. Of all reads: `verdict`, `remedy` or `advice`",
+                "Of a read or flow: `heading` or `sentence`. Of all: `verdict`, `remedy` or `advice`",
             ),
             &column("sentence", "The sentence"),
             &column(

@@ -4,22 +4,24 @@
 use serde_json::{Value, json};
 
 use super::Why;
+use super::flow_context::FlowContext;
 use super::heading::{heading, pick_name};
 use super::read_context::ReadContext;
 use super::remedies::label;
 use super::sentences::sentences;
-use edgelag_core::base::Time;
+use edgelag_core::base::{Failure, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::stats::Estimate;
+use edgelag_core::truth::Cause;
 use edgelag_experiment::why::{
-    CacheEntry, Explanation, FigureChange, Ranking, ReadHistory, Redirection, RedirectionReason,
-    Remedy, ReplicaReceipt, TestedRemedy,
+    CacheEntry, Explanation, FigureChange, FlowExplanation, Ranking, ReadHistory, Redirection,
+    RedirectionReason, Remedy, ReplicaReceipt, StepFacts, TestedRemedy,
 };
-use edgelag_world::HypotheticalRead;
+use edgelag_world::{HypotheticalRead, Record};
 
 pub(super) fn json(why: &Why) -> String {
     let case = why.trial_context.case;
-    let all = json!({
+    let mut all = json!({
         "scenario": why.scenario,
         "case": case.label,
         "seed": case.seed,
@@ -29,7 +31,63 @@ pub(super) fn json(why: &Why) -> String {
         "advice": why.advice(),
         "reads": why.reads.iter().map(|read| read_entry(case, read)).collect::<Vec<_>>(),
     });
+    if case.reported_flows().next().is_some() {
+        all["flows"] = why.flows.iter().map(|flow| flow_entry(why, flow)).collect();
+    }
     serde_json::to_string_pretty(&all).expect("facts are valid JSON") + "\n"
+}
+
+fn flow_entry(why: &Why, explained: &FlowExplanation) -> Value {
+    let context = FlowContext::of(why.trial_context.case, explained);
+    let flow = explained.flow();
+    let story = why.flow_story(explained);
+
+    let mut steps = Vec::new();
+    for (step, attempts) in flow.attempts.iter().enumerate() {
+        let facts = explained.steps().find(|facts| facts.step == step);
+        let last = flow.result_of(step);
+        let attempts = attempts.iter().map(|one| attempt_entry(&context, one));
+        steps.push(json!({
+            "namespace": context.case.namespaces[last.namespace].name,
+            "key": last.key.0,
+            "op": context.spec().steps[step].kind.name(),
+            "attempts": attempts.collect::<Vec<_>>(),
+            "decisive_write": facts.and_then(|facts| write_entry(&context, facts)),
+        }));
+    }
+
+    json!({
+        "client": context.spec().name,
+        "cause": flow.cause.name(),
+        "among": explained.pick.among,
+        "steps": steps,
+        "held_against_step": explained.earlier.as_ref().map(|earlier| earlier.step + 1),
+        "keep_needed_ns": flow.keep_needed.map(Span::as_nanos),
+        "heading": story.heading,
+        "sentences": story.sentences,
+    })
+}
+
+fn attempt_entry(context: &FlowContext, attempt: &Record) -> Value {
+    json!({
+        "location": context.location(attempt),
+        "begun_ns": attempt.begun.signed_nanos(),
+        "ended_ns": attempt.ended.signed_nanos(),
+        "version": attempt.failure.is_none().then_some(attempt.version.number()),
+        "failure": attempt.failure.map(Failure::name),
+        "stale_cause": attempt.cause.map(Cause::name),
+    })
+}
+
+fn write_entry(context: &FlowContext, step: &StepFacts) -> Option<Value> {
+    let write = step.write?;
+    Some(json!({
+        "client": context.client(&write.record),
+        "from": context.location(&write.record),
+        "version": write.record.version.number(),
+        "begun_ns": write.record.begun.signed_nanos(),
+        "committed_ns": write.committed.signed_nanos(),
+    }))
 }
 
 fn read_entry(case: &Case, read: &Explanation) -> Value {

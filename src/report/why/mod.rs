@@ -1,9 +1,11 @@
-//! Words and draws what `why` found: the ranking of remedies, and the story of each stale read with
-//! its chart.
+//! Words and draws what `why` found: the ranking of remedies, and the story of each stale read or
+//! broken flow with its chart.
 
 mod caches;
 mod chart;
 mod detour;
+mod flow_context;
+mod flow_sentences;
 mod heading;
 mod json;
 mod losses;
@@ -14,7 +16,7 @@ mod replicas;
 mod sentences;
 mod terminal;
 
-pub use not_stale::without_stale_reads;
+pub use not_stale::{without_broken_flows, without_stale_reads};
 pub use remedies::label as remedy_label;
 
 use crate::answer::assumptions::depends_on;
@@ -26,8 +28,11 @@ use crate::part::Part;
 use crate::text::format::{capitalised, csv_text};
 use crate::text::names::city;
 use edgelag_experiment::Aspect;
-use edgelag_experiment::why::{Effect, Explanation, Ranking, TrialContext, TypicalRead};
+use edgelag_experiment::why::{
+    Effect, Explanation, FlowExplanation, Ranking, TrialContext, TypicalFlow, TypicalRead,
+};
 use edgelag_scenario::Scenario;
+use flow_context::FlowContext;
 use read_context::{ReadContext, format_time};
 
 /// The name of the table.
@@ -35,11 +40,12 @@ pub const TABLE: &str = "why.csv";
 
 /// The title of the part of the page that has the remedies.
 const REMEDIES_TITLE: &str = "Remedies for stale reads";
+const FLOW_REMEDIES_TITLE: &str = "Remedies for broken flows";
 /// For the page, which has the same figures from the run.
 const OWN_TRIALS: &str =
     "This section rests on trials of its own, so its figures can differ a little from a run's.";
 
-/// Some stale reads of one trial, and the remedies for all.
+/// Some stale reads or broken flows of one trial, and the remedies for all.
 #[derive(Clone, Copy)]
 pub struct Why<'a> {
     /// The scenario's name, as in its file name.
@@ -48,14 +54,17 @@ pub struct Why<'a> {
     pub trial_context: TrialContext<'a>,
     /// The explained reads.
     pub reads: &'a [Explanation],
-    /// The remedies for the namespace of the first read, if they were tested.
+    /// The explained flows; empty if reads are explained.
+    pub flows: &'a [FlowExplanation],
+    /// The remedies for the namespace of the first read, or for the client of the first flow, if
+    /// they were tested.
     pub remedies: Option<&'a Ranking>,
 }
 
-/// What happened to one read. Names are as in the scenario, not escaped.
+/// What happened to one read or flow. Names are as in the scenario, not escaped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Story {
-    /// Identifies the read, and says how stale it was.
+    /// Identifies the read and says how stale it was, or the flow and why it broke.
     pub heading: String,
     /// The events, in order of time.
     pub sentences: Vec<String>,
@@ -88,6 +97,17 @@ pub(crate) fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
     let context = ReadContext::of(case, &read.explanation.facts);
     let subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
     chart::chart(&context, STORY.to_owned(), subtitle)
+}
+
+/// The chart of a typical broken flow, for the page of a run.
+pub(crate) fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
+    let case = scenario.cases[flow.case].in_trial(flow.trial);
+    let context = FlowContext::of(case, &flow.explanation);
+    let subtitle = format!(
+        "One typical broken flow of {}, to scale",
+        context.spec().name
+    );
+    chart::flow::chart(&context, STORY.to_owned(), subtitle)
 }
 
 impl Why<'_> {
@@ -174,45 +194,58 @@ impl Why<'_> {
         chart::chart(&context, format!("why-{number}"), subtitle)
     }
 
-    /// The table, and a chart for each read.
+    /// The story of a flow of the trial.
+    pub fn flow_story(&self, flow: &FlowExplanation) -> Story {
+        let context = FlowContext::of(self.trial_context.case, flow);
+        Story {
+            heading: flow_sentences::heading(&context),
+            sentences: flow_sentences::sentences(&context),
+        }
+    }
+
+    /// `number` counts the explained flows from 1.
+    fn flow_chart(&self, flow: &FlowExplanation, number: usize) -> Chart {
+        let context = FlowContext::of(self.trial_context.case, flow);
+        let subtitle = format!(
+            "The flow of {} at {}, to scale",
+            context.spec().name,
+            format_time(flow.flow().first().begun)
+        );
+        chart::flow::chart(&context, format!("why-{number}"), subtitle)
+    }
+
+    /// The story of each explained flow or read.
+    fn stories(&self) -> impl Iterator<Item = Story> {
+        let of_flows = self.flows.iter().map(|flow| self.flow_story(flow));
+        of_flows.chain(self.reads.iter().map(|read| self.story(read)))
+    }
+
+    /// The chart of each story.
+    pub fn charts(&self) -> Vec<Chart> {
+        let mut charts = Vec::new();
+        for flow in self.flows {
+            charts.push(self.flow_chart(flow, charts.len() + 1));
+        }
+        for read in self.reads {
+            charts.push(self.chart(read, charts.len() + 1));
+        }
+        charts
+    }
+
+    /// The table, and a chart for each story.
     pub fn files(&self) -> Vec<ResultFile> {
         let mut files = vec![self.table()];
-        for (number, read) in (1..).zip(self.reads) {
-            let chart = self.chart(read, number);
+        for chart in self.charts() {
             files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
         }
         files
     }
 
-    /// The parts of the page: the remedies, and each read. A read gets no second chart if it is
+    /// The parts of the page: each story, and the remedies. A story gets no second chart if it is
     /// among those that the page has `shown` already.
     pub fn parts(&self, shown: &[Chart]) -> Vec<Part> {
         let mut parts = Vec::new();
-
-        if let Some(verdict) = self.verdict() {
-            let mut lines = vec![verdict];
-            for line in self.remedy_lines() {
-                let mark = if line.is_recommended { "✓ " } else { "" };
-                let text = line.text.replace(
-                    &format!("({})", line.options),
-                    &format!("(`{}`)", line.options),
-                );
-                lines.push(format!("{mark}{text}"));
-            }
-            if let Some(basis) = self.remedies.and_then(remedies::basis) {
-                lines.push(format!("{basis} {OWN_TRIALS}"));
-            }
-            lines.extend(self.advice());
-            parts.push(Part {
-                title: REMEDIES_TITLE.to_owned(),
-                lines,
-                ..Part::default()
-            });
-        }
-
-        for (number, read) in (1..).zip(self.reads) {
-            let story = self.story(read);
-            let chart = self.chart(read, number);
+        for (story, chart) in self.stories().zip(self.charts()) {
             let is_new = shown.iter().all(|other| other.plot != chart.plot);
             parts.push(Part {
                 title: story.heading,
@@ -221,30 +254,67 @@ impl Why<'_> {
                 ..Part::default()
             });
         }
+
+        // The remedies for a flow refer to its steps, so they follow its story.
+        if let Some(remedies) = self.remedies_part() {
+            parts.insert(self.flows.len(), remedies);
+        }
         parts
     }
 
-    /// The remedies and the reads as JSON.
+    fn remedies_part(&self) -> Option<Part> {
+        let mut lines = vec![self.verdict()?];
+        for line in self.remedy_lines() {
+            let mark = if line.is_recommended { "✓ " } else { "" };
+            let text = line.text.replace(
+                &format!("({})", line.options),
+                &format!("(`{}`)", line.options),
+            );
+            lines.push(format!("{mark}{text}"));
+        }
+        if let Some(basis) = self.remedies.and_then(remedies::basis) {
+            lines.push(format!("{basis} {OWN_TRIALS}"));
+        }
+        lines.extend(self.advice());
+
+        let title = match self.flows {
+            [] => REMEDIES_TITLE,
+            _ => FLOW_REMEDIES_TITLE,
+        };
+        Some(Part {
+            title: title.to_owned(),
+            lines,
+            ..Part::default()
+        })
+    }
+
+    /// The remedies and the stories as JSON.
     pub fn to_json(&self) -> String {
         json::json(self)
     }
 
-    /// One row for each sentence: the reads, then the remedies.
+    /// One row for each sentence: the stories, then the remedies.
     fn table(&self) -> ResultFile {
         let case = self.trial_context.case;
         let mut rows = Vec::new();
 
-        for (position, read) in self.reads.iter().enumerate() {
-            let of_read = TableRow {
-                namespace: &case.namespaces[read.facts.read.namespace].name,
-                pick: heading::pick_name(read.pick),
+        let of_flows = self.flows.iter().map(FlowExplanation::flow);
+        let of_flows = of_flows.map(|flow| (flow.last().namespace, flow.cause.name()));
+        let of_reads = self.reads.iter();
+        let of_reads =
+            of_reads.map(|read| (read.facts.read.namespace, heading::pick_name(read.pick)));
+        let subjects = of_flows.chain(of_reads);
+
+        for (position, (story, (namespace, pick))) in self.stories().zip(subjects).enumerate() {
+            let of_story = TableRow {
+                namespace: &case.namespaces[namespace].name,
+                pick,
                 number: Some(position + 1),
                 ..TableRow::default()
             };
-            let story = self.story(read);
-            rows.push(of_read.cells(&case.label, "heading", &story.heading));
+            rows.push(of_story.cells(&case.label, "heading", &story.heading));
             for sentence in &story.sentences {
-                rows.push(of_read.cells(&case.label, "sentence", sentence));
+                rows.push(of_story.cells(&case.label, "sentence", sentence));
             }
         }
 

@@ -1,18 +1,19 @@
-//! What to say about reads that are not stale: they failed, or they are fresh.
+//! What to say about reads that are not stale: they failed, or they are fresh. And about flows
+//! that did not break.
 
 use super::read_context::format_time;
 use edgelag_core::base::Failure;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Namespace};
 use edgelag_experiment::fault_label;
-use edgelag_experiment::why::{FailedRead, Finding, RecordedTrial, WhyQuery};
+use edgelag_experiment::why::{ActiveFault, FailedRead, Finding, RecordedTrial, WhyQuery};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 use edgelag_world::Record;
 
-/// The answer to a query that selects no stale read; empty if it selects one.
+/// The answer to a query that selects no stale read or broken flow; empty if it selects one.
 pub fn without_stale_reads(scenario: &Scenario, query: &WhyQuery, trial: &RecordedTrial) -> String {
     match &trial.finding {
-        Finding::Stale(_) => String::new(),
+        Finding::Broken(_) | Finding::Stale(_) => String::new(),
         Finding::Fresh { read, ahead } => fresh_read(trial.case, read, ahead.as_ref()),
         Finding::Failed => failed_read(trial),
         Finding::NoneStale { reads } => {
@@ -30,13 +31,7 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
     let FailedRead { read, .. } = failed;
     let location = location_of(case, read);
 
-    let reason = match read.failure {
-        Some(Failure::Throttled) => "its quota was used up",
-        Some(Failure::Overloaded) => "the queue of the servers was full",
-        Some(Failure::Unavailable) => "too few replicas were available",
-        Some(Failure::StoreError) => "the store answered with an error",
-        _ => "no answer came in time",
-    };
+    let reason = failure_reason(read.failure.unwrap_or(Failure::TimedOut));
     let mut text = format!(
         "{} of {} reads failed. The read of key {} in {location} that began at {} failed at {}: \
          {reason}.\n",
@@ -49,12 +44,7 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
 
     for active in &failed.faults {
         let namespace = &case.namespaces[read.namespace];
-        text += &format!(
-            "Fault at that time: {} from {} to {}.\n",
-            escape(&fault_label(case, &case.faults[active.fault], namespace)),
-            format_time(active.from),
-            format_time(active.until)
-        );
+        text += &format!("{}\n", escape(&fault_sentence(case, namespace, active)));
     }
 
     text += &match failed.next_answered {
@@ -65,6 +55,54 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
         None => format!("No later read of the key in {location} was answered.\n\n"),
     };
     text
+}
+
+/// Why an operation failed, as a clause.
+pub(super) const fn failure_reason(failure: Failure) -> &'static str {
+    match failure {
+        Failure::Throttled => "its quota was used up",
+        Failure::Overloaded => "the queue of the servers was full",
+        Failure::Unavailable => "too few replicas were available",
+        Failure::StoreError => "the store answered with an error",
+        Failure::Conflict => "another write had changed the value",
+        Failure::TimedOut => "no answer came in time",
+    }
+}
+
+/// A fault that was active while an operation of a namespace waited.
+pub(super) fn fault_sentence(case: &Case, namespace: &Namespace, active: &ActiveFault) -> String {
+    format!(
+        "Fault at that time: {} from {} to {}.",
+        fault_label(case, &case.faults[active.fault], namespace),
+        format_time(active.from),
+        format_time(active.until)
+    )
+}
+
+/// Says that no flow broke, if the query asked for one; otherwise empty.
+pub fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
+    let case = trial.case;
+    let has_flows = !trial.flows.is_empty() && case.reported_flows().next().is_some();
+    if !has_flows || matches!(trial.finding, Finding::Broken(_)) {
+        return String::new();
+    }
+
+    let in_trial = trial_name(case, query.trial);
+    if let Some(name) = &query.client {
+        let (name, criteria) = (escape(name), query.criteria());
+        let with_step = if criteria.is_empty() {
+            ""
+        } else {
+            " with a step"
+        };
+        return format!("No flow of {name}{with_step}{criteria} broke in {in_trial}.\n\n");
+    }
+
+    let flows = trial.flows.iter().map(|tally| tally.outcomes().count());
+    match flows.sum::<u64>() {
+        0 => format!("No flow began in the measured time of {in_trial}.\n\n"),
+        count => format!("No flow broke in {in_trial}: {count} of {count} succeeded.\n\n"),
+    }
 }
 
 /// `ahead` is an earlier read that had already returned a newer version.

@@ -3,7 +3,7 @@
 use crate::text::format::seconds;
 use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_experiment::why::ReadHistory;
+use edgelag_experiment::why::{ReadHistory, VersionNumbers};
 use edgelag_scenario::text::escape;
 use edgelag_world::{Record, ReplicaChange, StepKind};
 
@@ -106,13 +106,9 @@ impl<'a> ReadContext<'a> {
         self.location_name(self.namespace().placement.at[replica])
     }
 
-    /// A version. Version 0 without a value reads as "not found".
+    /// A version of the key; see [`version_name`].
     pub(super) fn format_version(&self, version: Version) -> String {
-        match (self.number(version), version.is_absent()) {
-            (0, true) => "\"not found\"".to_owned(),
-            (number, true) => format!("version {number} (\"not found\")"),
-            (number, false) => format!("version {number}"),
-        }
+        version_name(&self.facts.numbers, version)
     }
 
     /// The distance of an instant from the commit of the missed write, or from the expiry of its
@@ -135,6 +131,15 @@ impl<'a> ReadContext<'a> {
                 format_duration(at.since(missed.committed))
             )
         }
+    }
+}
+
+/// A version. Version 0 without a value reads as "not found".
+pub(super) fn version_name(numbers: &VersionNumbers, version: Version) -> String {
+    match (numbers.of(version), version.is_absent()) {
+        (0, true) => "\"not found\"".to_owned(),
+        (number, true) => format!("version {number} (\"not found\")"),
+        (number, false) => format!("version {number}"),
     }
 }
 

@@ -20,14 +20,19 @@ const MAX_NAMED: usize = 12;
 /// The sentences below the heading.
 pub(super) fn sentences(context: &ReadContext, elsewhere: &[HypotheticalRead]) -> Vec<String> {
     let mut sentences = vec![write_sentence(context), commit_sentence(context)];
-    sentences.extend(replica_sentences(context));
-    sentences.extend(cache_sentences(context));
-    sentences.extend(detours(context));
-
-    sentences.push(read_sentence(context));
+    sentences.extend(way_of_the_old_value(context));
     sentences.push(result_sentence(context));
     sentences.push(later_read_sentence(context));
     sentences.extend(other_locations_sentence(context, elsewhere));
+    sentences
+}
+
+/// How the old value came from the replicas through the caches to the read.
+pub(super) fn way_of_the_old_value(context: &ReadContext) -> Vec<String> {
+    let mut sentences = replica_sentences(context);
+    sentences.extend(cache_sentences(context));
+    sentences.extend(detours(context));
+    sentences.push(read_sentence(context));
     sentences
 }
 

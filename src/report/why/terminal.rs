@@ -1,29 +1,60 @@
-//! The answer of `why` as text: the remedies first, then the story of each read.
+//! The answer of `why` as text: the remedies and then the story of each read, or the story of each
+//! flow and then the remedies.
 
 use super::not_stale::{failed_read, trial_name};
 use super::{Why, remedies};
+use crate::shell_quote;
 use edgelag_experiment::why::{Ranking, RecordedTrial};
 use edgelag_scenario::text::escape;
 
 impl Why<'_> {
-    /// All that there is to say about the stale reads of `trial`, under the title of its scenario.
-    /// Sentences are not broken into lines; the table fits into 80 columns.
+    /// All that there is to say about the stale reads or broken flows of `trial`, under the title
+    /// of its scenario. Sentences are not broken into lines; the table fits into 80 columns.
     pub fn to_text(&self, title: &str, trial: &RecordedTrial) -> String {
-        let mut text = String::new();
-        if let Some(ranking) = self.remedies {
-            text += &self.remedies_text(ranking);
-        }
+        let remedies = self.remedies.map(|ranking| self.remedies_text(ranking));
+        let remedies = remedies.unwrap_or_default();
 
-        for (position, read) in self.reads.iter().enumerate() {
-            let story = self.story(read);
+        let text = match self.flows {
+            [] => remedies + &self.stories_text() + &failed_read(trial),
+            _ => self.stories_text() + &remedies + &self.other_broken_flows(trial),
+        };
+        text + &self.what_was_simulated(title)
+    }
+
+    fn stories_text(&self) -> String {
+        let mut text = String::new();
+        for (position, story) in self.stories().enumerate() {
             text += &format!("{}. {}\n", position + 1, escape(&story.heading));
             for sentence in &story.sentences {
                 text += &format!("   {}\n", escape(sentence));
             }
             text.push('\n');
         }
+        text
+    }
 
-        text + &failed_read(trial) + &self.what_was_simulated(title)
+    /// A paragraph with the options that explain the other causes and clients; empty without any.
+    fn other_broken_flows(&self, trial: &RecordedTrial) -> String {
+        let mut text = String::new();
+        for (index, flow) in trial.case.reported_flows() {
+            let explained = self.flows.iter().filter(|one| one.flow().flow == index);
+            let explained = explained.count();
+            let broken = trial.flows[index].outcomes().broken;
+            let causes = broken.iter().filter(|&&count| count > 0).count();
+
+            let name = escape(&flow.name);
+            let option = format!("--client {}", shell_quote(&name));
+            if explained == 0 && causes > 0 {
+                text += &format!("Flows of {name} break, too: {option}\n");
+            } else if explained < causes {
+                text += &format!("Flows of {name} have other causes, too: {option} --each-cause\n");
+            }
+        }
+
+        if !text.is_empty() {
+            text.push('\n');
+        }
+        text
     }
 
     fn remedies_text(&self, ranking: &Ranking) -> String {

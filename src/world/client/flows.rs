@@ -197,11 +197,18 @@ impl World<'_> {
     pub(super) fn end_part_of_step(&mut self, part: PartOfStep, operation: Operation) {
         let id = part.flow;
         let (_, step) = self.spec_of(id);
-        let ended = &mut self.flows.running[id].attempt.ended;
-        ended.push(EndedPart {
+        let part = EndedPart {
             nth: usize::from(part.nth),
             operation,
-        });
+        };
+        if let Some(log) = &mut self.flows.log
+            && let Some(record) = self.clients.history_of(&operation)
+        {
+            log.add(&self.flows.running[id], part, record);
+        }
+
+        let ended = &mut self.flows.running[id].attempt.ended;
+        ended.push(part);
         if ended.len() < usize::from(step.keys) {
             return;
         }
@@ -355,7 +362,10 @@ impl World<'_> {
     fn end_flow(&mut self, id: FlowId, broken: Option<Break>) {
         let ended = self.flows.running.remove(id);
 
-        if self.is_measured(&ended) {
+        let is_measured = self.is_measured(&ended);
+        self.log_end(&ended, broken.filter(|_| is_measured));
+
+        if is_measured {
             let tally = &mut self.flows.tallies[ended.flow];
             if let Some(cause) = broken {
                 tally.count_broken(ended.entered_at, ended.step(), cause);

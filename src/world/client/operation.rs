@@ -615,7 +615,7 @@ impl Clients {
     }
 
     /// The place of an operation's current attempt in the history; `None` if it is not recorded.
-    fn history_of(&self, operation: &Operation) -> Option<HistoryIx> {
+    pub(super) fn history_of(&self, operation: &Operation) -> Option<HistoryIx> {
         self.requests.of(operation)?.current.history
     }
 

@@ -79,6 +79,20 @@ impl Changes {
         Some(versions.get(earlier)?.version)
     }
 
+    /// The versions that each change has written.
+    pub(crate) fn by_change(&self) -> FxHashMap<(Link, ChangeNumber), Vec<Version>> {
+        let mut written: FxHashMap<_, Vec<Version>> = FxHashMap::default();
+        for (&link, versions) in &self.versions {
+            for linked in versions {
+                written
+                    .entry((link, linked.change))
+                    .or_default()
+                    .push(linked.version);
+            }
+        }
+        written
+    }
+
     fn versions_of(&self, link: Link) -> &[LinkedVersion] {
         self.versions.get(&link).map_or(&[], Vec::as_slice)
     }

@@ -3,9 +3,11 @@
 
 pub(crate) mod changes;
 pub(crate) mod judging;
+pub(crate) mod log;
 
 use crate::event::{ClosedLoopId, FlowId};
 use crate::flow::changes::Changes;
+use crate::flow::log::FlowLog;
 use crate::id_slab::IdSlab;
 use crate::request_record::ChangeNumber;
 use crate::requests::Operation;
@@ -21,6 +23,8 @@ pub(crate) struct Flows {
     pub(crate) changes: Changes,
     /// In the order of [`Case::flows`].
     pub(crate) tallies: Vec<FlowTally>,
+    /// `None` unless the trial is recorded.
+    pub(crate) log: Option<Box<FlowLog>>,
 }
 
 impl Flows {

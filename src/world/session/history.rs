@@ -1,7 +1,8 @@
-//! The history of a trial: a record of each operation.
+//! The history of a trial: a record of each operation, and of each flow that broke.
 
-use edgelag_core::base::{Failure, KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_core::base::{Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
 use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::Break;
 use edgelag_core::truth::{
     Cause, ClientId, Place, SessionOp, ViolatedGuarantees, WriteOrder, find_violations,
 };
@@ -16,6 +17,8 @@ pub struct History {
     pub unordered: Vec<NamespaceIx>,
     /// The order of writes in each namespace. Where it is missing, it is that of the versions.
     pub orders: Vec<WriteOrder>,
+    /// The measured flows that broke, in the order of their end. The history of one key has none.
+    pub broken_flows: Vec<BrokenFlow>,
 }
 
 /// One operation of a client. An update has two records: a read, and a write that begins after the
@@ -119,7 +122,66 @@ impl Record {
     }
 }
 
+/// A measured flow that broke. Of steps with several keys, it has the key that broke it.
+#[derive(Clone, Debug)]
+pub struct BrokenFlow {
+    /// Its position in the case.
+    pub flow: FlowIx,
+    /// Why it broke.
+    pub cause: Break,
+    /// The attempts at each step, up to the step that broke. No list is empty. If the client has
+    /// repeated an operation within an attempt, this is the last one.
+    pub attempts: Vec<Vec<Record>>,
+    /// If it found too new a version: for how long the required one had been replaced.
+    pub keep_needed: Option<Span>,
+    /// If its last step is held against another key: the change that only one of the two steps saw.
+    pub change: Option<ChangeVersions>,
+}
+
+/// What one change has written to two keys. A write that was repeated has several versions, and
+/// one that reached no replica has none.
+#[derive(Clone, Debug)]
+pub struct ChangeVersions {
+    /// Of the key against which the last step is held.
+    pub of_earlier_key: Vec<Version>,
+    /// Of the key of the last step.
+    pub of_last_key: Vec<Version>,
+}
+
+impl BrokenFlow {
+    /// The position of the step that broke, from 0.
+    pub fn last_step(&self) -> usize {
+        self.attempts.len() - 1
+    }
+
+    /// The operation with which it began.
+    pub fn first(&self) -> &Record {
+        &self.attempts[0][0]
+    }
+
+    /// The operation with which it broke.
+    pub fn last(&self) -> &Record {
+        self.result_of(self.last_step())
+    }
+
+    /// The last attempt at a step.
+    ///
+    /// # Panics
+    /// If the flow did not reach the step.
+    pub fn result_of(&self, step: usize) -> &Record {
+        self.attempts[step].last().expect("a step has an attempt")
+    }
+}
+
 impl History {
+    /// All operations on a key.
+    pub fn of_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
+        let records = self.records.iter();
+        records
+            .filter(|record| record.namespace == namespace && record.key == key)
+            .collect()
+    }
+
     /// The place of an operation's version in the order of writes, by which reads are judged.
     pub fn place(&self, record: &Record) -> Place {
         match self.orders.get(record.namespace.index()) {

@@ -48,6 +48,7 @@ fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explana
                 scenario: "case",
                 trial_context,
                 reads: &reads,
+                flows: &[],
                 remedies: None,
             },
             &history,

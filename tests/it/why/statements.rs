@@ -557,6 +557,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
             scenario: "case",
             trial_context,
             reads: &reads,
+            flows: &[],
             remedies: None,
         };
         assert_story_holds(&why, &reads[0], counts);

@@ -32,6 +32,7 @@ fn a_run_explains_a_stale_read_under_any_policy() {
                 files: &|_: &str| Err("no file is needed".to_owned()),
             },
             reads: &[],
+            flows: &[],
             remedies: None,
         };
         assert_clear_texts("the chart", &why.diagram(&read.explanation));

@@ -1,6 +1,7 @@
 //! The lane of a cache that passed the old value on, and its steps.
 
-use super::draft::{Draft, duration};
+use super::draft::Draft;
+use super::sheet::duration;
 use crate::charts::Tone;
 use crate::text::format::capitalised;
 use crate::why::read_context::ReadContext;
@@ -98,8 +99,15 @@ impl Cache {
         }
     }
 
+    /// Adds a lane for each of the caches on the way to a reader.
+    pub(super) fn add_all(caches: &[Cache], draft: &mut Draft) {
+        for (position, cache) in caches.iter().enumerate() {
+            cache.add_to(draft, position + 1 == caches.len());
+        }
+    }
+
     /// `is_last`: whether no other cache lies between this one and the reader.
-    pub(super) fn add_to(&self, draft: &mut Draft, is_last: bool) {
+    fn add_to(&self, draft: &mut Draft, is_last: bool) {
         let context = draft.context;
         let kind = self.kind();
         let (valid_until, ending) = self.end(&context);
@@ -119,12 +127,12 @@ impl Cache {
         if self.purge_fault(&context) == Some(PurgeFault::Early) {
             text += " The purge has already passed.";
         }
-        draft.step(self.stored, Tone::Neutral, text);
+        draft.sheet.step(self.stored, Tone::Neutral, text);
 
         let matters = is_last || served_expired.is_some();
         if matters && valid_until != Time::NEVER {
             let text = self.ending_in_words(draft, valid_until, ending);
-            draft.step(valid_until, Tone::Neutral, text);
+            draft.sheet.step(valid_until, Tone::Neutral, text);
         }
     }
 
@@ -158,7 +166,9 @@ impl Cache {
     /// The time for which the entry was served although it had expired, and the entries after it.
     fn add_later_entries(&self, draft: &mut Draft, valid_until: Time, held_until: Time) {
         let context = draft.context;
-        draft.period(valid_until..held_until, Tone::Old, "expired");
+        draft
+            .sheet
+            .period(valid_until..held_until, Tone::Old, "expired");
 
         for step in context
             .facts

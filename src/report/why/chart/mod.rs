@@ -2,7 +2,9 @@
 
 mod cache;
 mod draft;
+pub(super) mod flow;
 mod replicas;
+mod sheet;
 
 use super::detour::served_elsewhere;
 use super::read_context::ReadContext;
@@ -13,24 +15,24 @@ use edgelag_core::base::Time;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_experiment::why::RedirectionReason;
+use sheet::Sheet;
 
 /// The lanes follow the old value: from the replicas through the caches to the reader.
 pub(super) fn chart(context: &ReadContext, name: String, subtitle: String) -> Chart {
     let caches = Cache::on_the_way(context);
-    let mut draft = Draft::new(*context);
+    let mut sheet = Sheet::around(context.facts.missed.committed);
+    let mut draft = Draft::new(*context, None, &mut sheet);
 
     add_write(&mut draft, &caches);
     replicas::add(&mut draft);
-    for (position, cache) in caches.iter().enumerate() {
-        cache.add_to(&mut draft, position + 1 == caches.len());
-    }
+    Cache::add_all(&caches, &mut draft);
     add_read(&mut draft);
 
     Chart {
         name,
         title: format!("Stale because {}", reason(context, &caches)),
         subtitle,
-        plot: Plot::Story(draft.finish()),
+        plot: Plot::Story(sheet.finish()),
     }
 }
 
@@ -86,7 +88,7 @@ fn add_write(draft: &mut Draft, caches: &[Cache]) {
     if context.facts.cause == Cause::WrongClock {
         text += " But the old value has a later time stamp.";
     }
-    draft.step(missed.committed, Tone::Neutral, text);
+    draft.sheet.step(missed.committed, Tone::Neutral, text);
 }
 
 /// The stale read: in the lane of the cache beside the reader, or else in a lane of its own.
@@ -101,9 +103,11 @@ fn add_read(draft: &mut Draft) {
         (facts.served.arrived, "gets")
     } else {
         draft.begin_lane(format!("Reader in {reader}"));
-        draft.period(read.begun..read.ended, Tone::Neutral, "waits");
+        draft
+            .sheet
+            .period(read.begun..read.ended, Tone::Neutral, "waits");
         draft.old_value(read.ended..Time::NEVER);
-        draft.include(read.ended);
+        draft.sheet.include(read.ended);
         (read.begun, "starts a read that returns")
     };
 
@@ -124,5 +128,5 @@ fn add_read(draft: &mut Draft) {
     if facts.source == AnswerSource::Coalesced || facts.cause == Cause::Coalesced {
         text += " It shares the answer to an earlier read.";
     }
-    draft.step(at, Tone::Old, text);
+    draft.sheet.step(at, Tone::Old, text);
 }

@@ -75,7 +75,7 @@ pub(super) fn add(draft: &mut Draft) {
             if position + 1 == answers_shown && sources.len() > answers_shown {
                 text += &format!(" In all, {} replicas answer.", sources.len());
             }
-            draft.step(source.read_at, Tone::Neutral, text);
+            draft.sheet.step(source.read_at, Tone::Neutral, text);
         }
         if let Some(time) = first_arrival.take_if(|time| Some(*time) == arrival(&context, source)) {
             add_arrival(draft, source.holder, time);
@@ -210,7 +210,7 @@ fn add_lane(draft: &mut Draft, holder: ReplicaReceipt) {
         match change.state {
             State::Old => draft.old_value(change.at..end),
             State::New => draft.new_value(change.at..end),
-            State::Down => draft.period(change.at..end, Tone::Failed, "down"),
+            State::Down => draft.sheet.period(change.at..end, Tone::Failed, "down"),
         }
     }
 }
@@ -228,7 +228,7 @@ fn add_loss(draft: &mut Draft, holder: ReplicaReceipt, setback: Setback) {
     };
     let replica = draft.city(holder.at);
     let text = format!("The replica in {replica} {event}, {}.", draft.when(time));
-    draft.step(time, Tone::Failed, text);
+    draft.sheet.step(time, Tone::Failed, text);
 }
 
 fn add_arrival(draft: &mut Draft, holder: ReplicaReceipt, time: Time) {
@@ -244,7 +244,7 @@ fn add_arrival(draft: &mut Draft, holder: ReplicaReceipt, time: Time) {
     };
     let replica = draft.city(holder.at);
     let text = format!("The replica in {replica} {event}, {}.", draft.when(time));
-    draft.step(time, Tone::Neutral, text);
+    draft.sheet.step(time, Tone::Neutral, text);
 }
 
 fn answer_in_words(draft: &Draft, source: Source) -> String {

@@ -1,0 +1,184 @@
+//! Reconstructs why a flow broke: the write that only one of two steps saw, and why the other one
+//! did not.
+
+use super::facts::ReadHistory;
+use super::failed_read::{ActiveFault, active_during};
+use super::flow_selection::SelectedFlow;
+use super::missed_write::committed;
+use super::numbers::VersionNumbers;
+use super::selection::overdue;
+use edgelag_core::base::{Time, Version};
+use edgelag_core::case::Case;
+use edgelag_core::observe::{Break, FaultPeriod};
+use edgelag_scenario::SingleCase;
+use edgelag_world::{BrokenFlow, History, Record, trace_key_until};
+
+/// The story of one broken flow.
+#[derive(Debug)]
+pub struct FlowExplanation {
+    /// The flow and the reason for its selection.
+    pub pick: SelectedFlow,
+    /// The step against which the last one is held; `None` if the flow has failed.
+    pub earlier: Option<StepFacts>,
+    /// The step that broke.
+    pub last: StepFacts,
+    /// If the flow has failed: the faults that were active during its last attempt.
+    pub faults: Vec<ActiveFault>,
+}
+
+/// A step of a broken flow, and the write to its key that matters.
+#[derive(Debug)]
+pub struct StepFacts {
+    /// Its position in the flow, from 0.
+    pub step: usize,
+    /// Its last attempt.
+    pub operation: Record,
+    /// The numbers by which the story calls the versions of its key.
+    pub numbers: VersionNumbers,
+    /// The write that only one of the two steps saw, or the part of such a change that has this
+    /// key. `None` if it never committed.
+    pub write: Option<DecisiveWrite>,
+    /// Why the step missed that write, if it is a read that began after the commit.
+    pub stale: Option<ReadHistory>,
+}
+
+/// A write that only one of two steps saw.
+#[derive(Clone, Copy, Debug)]
+pub struct DecisiveWrite {
+    /// The write.
+    pub record: Record,
+    /// When it committed.
+    pub committed: Time,
+}
+
+/// A trial that was recorded.
+#[derive(Clone, Copy)]
+pub(super) struct Evidence<'a> {
+    pub(super) case: &'a Case,
+    pub(super) single_case: &'a SingleCase,
+    pub(super) trial: u32,
+    pub(super) history: &'a History,
+    pub(super) faults: &'a [FaultPeriod],
+    /// When the recording ends; [`Time::NEVER`] for the whole trial.
+    pub(super) until: Time,
+}
+
+/// The writes to a key among which the first to commit is decisive.
+#[derive(Clone, Copy)]
+enum Candidates<'a> {
+    Versions(&'a [Version]),
+    NewerThan(Version),
+}
+
+impl FlowExplanation {
+    /// Explains a selected flow. If a read of it is stale, repeats the trial to trace its key.
+    pub(super) fn of(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
+        let flow = &pick.record;
+        let last_step = flow.last_step();
+        let requirement = evidence.case.flows[flow.flow].steps[last_step].requirement;
+        let Some(requirement) = requirement.filter(|_| flow.cause != Break::Failed) else {
+            return FlowExplanation {
+                earlier: None,
+                last: StepFacts::of(evidence, flow, last_step, Candidates::Versions(&[])),
+                faults: active_during(flow.last(), evidence.faults),
+                pick,
+            };
+        };
+
+        let seen = [flow.result_of(requirement.step).version];
+        let (of_earlier, of_last) = match &flow.change {
+            Some(change) => (
+                Candidates::Versions(&change.of_earlier_key),
+                Candidates::Versions(&change.of_last_key),
+            ),
+            None if flow.cause == Break::TooNew => {
+                let newer = Candidates::NewerThan(seen[0]);
+                (newer, newer)
+            }
+            None => (Candidates::Versions(&seen), Candidates::Versions(&seen)),
+        };
+        let mut earlier = StepFacts::of(evidence, flow, requirement.step, of_earlier);
+        let mut last = StepFacts::of(evidence, flow, last_step, of_last);
+
+        match flow.cause {
+            Break::TooNew => earlier.explain_staleness(evidence),
+            _ => last.explain_staleness(evidence),
+        }
+        FlowExplanation {
+            pick,
+            earlier: Some(earlier),
+            last,
+            faults: Vec::new(),
+        }
+    }
+
+    /// What the trial has recorded of the flow.
+    pub fn flow(&self) -> &BrokenFlow {
+        &self.pick.record
+    }
+
+    /// The step against which the last one is held, if any, and the last one.
+    pub fn steps(&self) -> impl Iterator<Item = &StepFacts> {
+        self.earlier.iter().chain([&self.last])
+    }
+}
+
+impl StepFacts {
+    fn of(evidence: Evidence, flow: &BrokenFlow, step: usize, candidates: Candidates) -> StepFacts {
+        let operation = *flow.result_of(step);
+        let of_key = evidence.history.of_key(operation.namespace, operation.key);
+        let numbers = VersionNumbers::new(
+            evidence.case,
+            operation.namespace,
+            evidence.history,
+            &of_key,
+        );
+
+        let is_candidate = |version: Version| match candidates {
+            Candidates::Versions(all) => all.iter().any(|one| one.number() == version.number()),
+            Candidates::NewerThan(seen) => numbers.of(version) > numbers.of(seen),
+        };
+        let mut writes = Vec::new();
+        for &record in of_key {
+            if let Some(committed) = committed(&record)
+                && is_candidate(record.version)
+            {
+                writes.push(DecisiveWrite { record, committed });
+            }
+        }
+
+        StepFacts {
+            step,
+            operation,
+            numbers,
+            write: writes.into_iter().min_by_key(|write| write.committed),
+            stale: None,
+        }
+    }
+
+    /// Whether a version of its key is that of the decisive write, or newer.
+    pub fn is_new(&self, version: Version) -> bool {
+        let number = self.numbers.of(version);
+        self.write
+            .is_some_and(|write| number >= self.numbers.of(write.record.version))
+    }
+
+    fn explain_staleness(&mut self, evidence: Evidence) {
+        let read = &self.operation;
+        let Some(write) = self.write else { return };
+        if overdue(read).is_none() || write.committed > read.begun || self.is_new(read.version) {
+            return;
+        }
+
+        let Evidence { case, trial, .. } = evidence;
+        let traced = trace_key_until(case, trial, read.namespace, read.key, evidence.until);
+        self.stale = Some(ReadHistory::of_missed(
+            case,
+            evidence.single_case,
+            evidence.history,
+            read,
+            write.committed,
+            &traced.trace.steps,
+        ));
+    }
+}

@@ -1,0 +1,84 @@
+//! Selects the broken flows to explain.
+
+use std::cmp::Reverse;
+
+use super::selection::{ReadSelector, overdue};
+use edgelag_core::base::{FlowIx, Span};
+use edgelag_core::observe::{Break, FlowTally};
+use edgelag_world::BrokenFlow;
+
+/// A selected broken flow.
+#[derive(Clone, Debug)]
+pub struct SelectedFlow {
+    /// What the trial has recorded of it.
+    pub record: BrokenFlow,
+    /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
+    pub is_nearest: bool,
+    /// The number of flows that it was selected from.
+    pub among: usize,
+}
+
+/// The client with the greatest share of broken flows; `None` if none broke.
+pub(super) fn most_broken(tallies: &[FlowTally]) -> Option<FlowIx> {
+    let mut shares = Vec::new();
+    for (position, tally) in tallies.iter().enumerate() {
+        let outcomes = tally.outcomes();
+        if outcomes.all_broken() > 0 {
+            let share = outcomes.all_broken() as f64 / outcomes.count() as f64;
+            shares.push((FlowIx::from_position(position), share));
+        }
+    }
+
+    let worst = shares.into_iter().max_by(|a, b| a.1.total_cmp(&b.1));
+    worst.map(|(flow, _)| flow)
+}
+
+/// Selects from the broken flows of a client: the one nearest to the time of `selector`, or else a
+/// typical one for each cause, the most frequent cause first.
+pub(super) fn pick_flows(
+    broken: &[BrokenFlow],
+    client: FlowIx,
+    selector: &ReadSelector,
+) -> Vec<SelectedFlow> {
+    let mut matching: Vec<&BrokenFlow> = broken.iter().collect();
+    matching.retain(|flow| flow.flow == client && is_covered(flow, selector));
+
+    if let Some(time) = selector.at {
+        let nearest = matching.iter().min_by_key(|flow| {
+            let begun = flow.first().begun;
+            begun.since(time).max(time.since(begun))
+        });
+        return Vec::from_iter(nearest.map(|&flow| SelectedFlow {
+            record: flow.clone(),
+            is_nearest: true,
+            among: matching.len(),
+        }));
+    }
+
+    matching.sort_by_key(|flow| lateness(flow));
+    let mut picks = Vec::new();
+    for cause in Break::ALL {
+        let mut with_cause = matching.clone();
+        with_cause.retain(|flow| flow.cause == cause);
+        if !with_cause.is_empty() {
+            picks.push(SelectedFlow {
+                record: with_cause[(with_cause.len() - 1) / 2].clone(),
+                is_nearest: false,
+                among: with_cause.len(),
+            });
+        }
+    }
+    picks.sort_by_key(|pick| Reverse(pick.among));
+    picks
+}
+
+/// Whether one of the steps of a flow has the selected namespace, location and key.
+fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
+    let mut operations = flow.attempts.iter().flatten();
+    operations.any(|operation| selector.has_subject_of(operation))
+}
+
+/// For how long the version had been replaced that a flow needed, or else that it got.
+fn lateness(flow: &BrokenFlow) -> Option<Span> {
+    flow.keep_needed.or_else(|| overdue(flow.last()))
+}

@@ -1,0 +1,262 @@
+//! The chart of one broken flow: the writes of its keys, the way of the old value to the step that
+//! got it, and the steps of the user.
+
+use super::cache::Cache;
+use super::draft::Draft;
+use super::replicas;
+use super::sheet::{Sheet, duration};
+use crate::charts::{Chart, Plot, Tone};
+use crate::text::names::city;
+use crate::why::flow_context::FlowContext;
+use crate::why::not_stale::failure_reason;
+use crate::why::read_context::ReadContext;
+use edgelag_core::base::{Span, Time};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::Break;
+use edgelag_experiment::fault_label;
+use edgelag_experiment::why::{DecisiveWrite, ReadHistory, StepFacts};
+use edgelag_world::Record;
+
+/// The most attempts at a step that are drawn: the first ones, and the last.
+const MAX_ATTEMPTS: usize = 10;
+/// The most faults that get a lane.
+const MAX_FAULTS: usize = 3;
+
+/// The lanes lead from the store through replicas and caches to the user.
+pub(in crate::why) fn chart(context: &FlowContext, name: String, subtitle: String) -> Chart {
+    let facts = context.facts;
+    let mut sheet = Sheet::around(facts.last.operation.ended);
+
+    if context.cause() == Break::Failed {
+        add_faults(&mut sheet, context);
+    } else {
+        add_keys(&mut sheet, context);
+    }
+    for step in facts.steps() {
+        if let Some(stale) = &step.stale {
+            add_way_of_old_value(&mut sheet, context, step, stale);
+        }
+    }
+    add_user(&mut sheet, context);
+
+    Chart {
+        name,
+        title: format!("Broken because {}", reason(context)),
+        subtitle,
+        plot: Plot::Story(sheet.finish()),
+    }
+}
+
+/// Completes "Broken because".
+fn reason(context: &FlowContext) -> &'static str {
+    match context.cause() {
+        Break::TooNew => "the old value is no longer kept",
+        Break::TooOld if context.has_two_keys() => "one key is new and the other is old",
+        Break::TooOld => "a read goes back to the old value",
+        Break::OwnMissed => "the user's write is not visible yet",
+        Break::Failed => "a step fails",
+    }
+}
+
+fn add_faults(sheet: &mut Sheet, context: &FlowContext) {
+    let case = context.case;
+    let namespace = &case.namespaces[context.facts.last.operation.namespace];
+
+    for active in context.facts.faults.iter().take(MAX_FAULTS) {
+        let label = fault_label(case, &case.faults[active.fault], namespace);
+        sheet.begin_lane(format!("Fault: {label}"));
+        sheet.period(active.from..active.until, Tone::Failed, "active");
+    }
+}
+
+/// A lane for each key, with the commit of its decisive write.
+fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
+    let mut first_commit = None;
+    for (step, write) in context.keys() {
+        let key = context.key(step.step);
+        sheet.begin_lane(format!("In the store: {key}"));
+        let Some(write) = write else {
+            sheet.period(Time::MIN..Time::NEVER, Tone::Old, "old value");
+            continue;
+        };
+
+        sheet.period(Time::MIN..write.committed, Tone::Old, "old value");
+        // The user's lane has the user's own write.
+        if context.cause() != Break::OwnMissed {
+            let text = commit_in_words(context, &key, write, first_commit);
+            sheet.step(write.committed, Tone::Neutral, text);
+        }
+        first_commit.get_or_insert(write.committed);
+
+        let mut gone = write.committed;
+        let is_kept = context.cause() == Break::TooNew && step.step == context.facts.last.step;
+        if is_kept && context.keep() > Span::ZERO {
+            gone = write.committed + context.keep();
+            let after = duration(context.keep());
+            sheet.period(write.committed..gone, Tone::Neutral, "both");
+            let text = format!("After {after}, the store drops the old value of {key}.");
+            sheet.step(gone, Tone::Neutral, text);
+        }
+        sheet.period(gone..Time::NEVER, Tone::New, "new value");
+    }
+}
+
+/// `first_commit` is that of the other key of the change, if that came first.
+fn commit_in_words(
+    context: &FlowContext,
+    key: &str,
+    write: DecisiveWrite,
+    first_commit: Option<Time>,
+) -> String {
+    if let Some(first) = first_commit {
+        let later = duration(write.committed.since(first));
+        return format!("The same change commits {key} {later} later.");
+    }
+
+    let writer = city(context.location(&write.record));
+    if context.has_two_keys() {
+        format!("A change from {writer} commits {key}.")
+    } else {
+        format!("A write from {writer} commits.")
+    }
+}
+
+/// The lanes of the replicas and caches that made a read stale.
+fn add_way_of_old_value(
+    sheet: &mut Sheet,
+    context: &FlowContext,
+    step: &StepFacts,
+    stale: &ReadHistory,
+) {
+    let read = ReadContext::of(context.case, stale);
+    let caches = Cache::on_the_way(&read);
+    let key = context.has_two_keys().then(|| context.key(step.step));
+    let mut draft = Draft::new(read, key, sheet);
+
+    // A replica that was right when it filled a cache would only repeat the lane of its key.
+    if caches.is_empty() || stale.snapshot.read_at >= stale.missed.committed {
+        replicas::add(&mut draft);
+    }
+    Cache::add_all(&caches, &mut draft);
+}
+
+fn add_user(sheet: &mut Sheet, context: &FlowContext) {
+    let facts = context.facts;
+    sheet.begin_lane("What the user gets".to_owned());
+
+    for step in facts.steps() {
+        let attempts = &facts.flow().attempts[step.step];
+        let repeated = &attempts[..attempts.len() - 1];
+        let last = &step.operation;
+        for attempt in repeated.iter().take(MAX_ATTEMPTS - 1).chain([last]) {
+            // An answer can take no time.
+            let end = attempt.ended.max(attempt.begun + Span::from_nanos(1));
+            sheet.period(attempt.begun..end, tone_of(step, attempt), "");
+        }
+
+        if let Some(first) = repeated.first() {
+            let text = attempt_in_words(context, step, first) + ".";
+            sheet.step(first.begun, Tone::Neutral, text);
+        }
+
+        let is_last = step.step == facts.last.step;
+        let mut text = match repeated.len() {
+            0 => attempt_in_words(context, step, last),
+            retries => retry_in_words(context, step, retries),
+        };
+        if is_last {
+            text += &ending(context);
+        }
+        let tone = if is_last { Tone::Failed } else { Tone::Neutral };
+        sheet.step(last.begun, tone, text + ".");
+    }
+}
+
+fn tone_of(step: &StepFacts, attempt: &Record) -> Tone {
+    if attempt.failure.is_some() {
+        Tone::Failed
+    } else if step.is_new(attempt.version) {
+        Tone::New
+    } else {
+        Tone::Old
+    }
+}
+
+/// A sentence without its full stop.
+fn attempt_in_words(context: &FlowContext, step: &StepFacts, attempt: &Record) -> String {
+    let user = format!("In {}, the user", city(context.location(attempt)));
+    let key = context.key(step.step);
+    let verb = match context.spec().steps[step.step].kind {
+        OpKind::Read | OpKind::List => "reads",
+        OpKind::Write => "writes",
+        OpKind::Update => "updates",
+        OpKind::Delete => "deletes",
+    };
+
+    let mut text = format!("{user} {verb} {key}");
+    if let Some(wait) = wait_before(context, step, attempt) {
+        text += &format!(" {} later", duration(wait));
+    }
+    if attempt.failure.is_some() || !attempt.writes() {
+        text += &format!(", and {}", result(context, step, attempt));
+    }
+    text
+}
+
+/// The time since the end of the earlier step, if this is the first attempt at the last one and the
+/// user has waited.
+fn wait_before(context: &FlowContext, step: &StepFacts, attempt: &Record) -> Option<Span> {
+    let earlier = context.facts.earlier.as_ref()?;
+    let wait = attempt.begun.since(earlier.operation.ended);
+    (step.step > earlier.step && wait > Span::ZERO).then_some(wait)
+}
+
+/// The last attempt at a step, as a sentence without its full stop.
+fn retry_in_words(context: &FlowContext, step: &StepFacts, retries: usize) -> String {
+    let first = &context.facts.flow().attempts[step.step][0];
+    let last = &step.operation;
+    let subject = match retries {
+        1 => "The retry".to_owned(),
+        _ => format!("The last of {retries} retries"),
+    };
+    format!(
+        "{subject}, {} after the first attempt, {}",
+        duration(last.begun.since(first.begun)),
+        result(context, step, last)
+    )
+}
+
+/// What an attempt gets, as a predicate.
+fn result(context: &FlowContext, step: &StepFacts, attempt: &Record) -> String {
+    if let Some(failure) = attempt.failure {
+        let after = duration(attempt.ended.since(attempt.begun));
+        return format!("fails after {after}: {}", failure_reason(failure));
+    }
+
+    let words = match tone_of(step, attempt) {
+        _ if attempt.writes() => "succeeds",
+        _ if context.cause() == Break::Failed => "gets an answer",
+        Tone::New => "gets the new value",
+        _ if attempt.version.is_absent() => "gets \"not\u{a0}found\"",
+        _ => "gets the old value",
+    };
+    words.to_owned()
+}
+
+/// Continues the sentence about the last attempt.
+fn ending(context: &FlowContext) -> String {
+    let Some(earlier) = &context.facts.earlier else {
+        return String::new();
+    };
+    let needed = match context.cause() {
+        Break::TooNew => "old",
+        _ => "new",
+    };
+
+    if context.has_two_keys() {
+        let other = context.key(earlier.step);
+        format!(". To match {other}, it needs the {needed} one")
+    } else {
+        format!(". It needs the {needed} one")
+    }
+}

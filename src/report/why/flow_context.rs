@@ -1,0 +1,78 @@
+//! Names of the keys and steps of a broken flow, as they appear in sentences.
+
+use edgelag_core::base::Span;
+use edgelag_core::case::{Case, Flow, FlowStep};
+use edgelag_core::observe::Break;
+use edgelag_experiment::why::{DecisiveWrite, FlowExplanation, StepFacts};
+use edgelag_world::Record;
+
+/// The context of all sentences about one flow.
+#[derive(Clone, Copy)]
+pub(super) struct FlowContext<'a> {
+    pub(super) case: &'a Case,
+    pub(super) facts: &'a FlowExplanation,
+}
+
+impl<'a> FlowContext<'a> {
+    pub(super) const fn of(case: &'a Case, facts: &'a FlowExplanation) -> FlowContext<'a> {
+        FlowContext { case, facts }
+    }
+
+    /// The flow as the scenario defines it.
+    pub(super) fn spec(&self) -> &'a Flow {
+        &self.case.flows[self.facts.flow().flow]
+    }
+
+    pub(super) fn cause(&self) -> Break {
+        self.facts.flow().cause
+    }
+
+    /// For how long the last step can still have a version that was replaced.
+    pub(super) fn keep(&self) -> Span {
+        let requirement = self.spec().steps[self.facts.last.step].requirement;
+        let keep = requirement.and_then(|requirement| requirement.keep);
+        keep.unwrap_or(Span::ZERO)
+    }
+
+    /// Whether the last step is held against another key than its own.
+    pub(super) fn has_two_keys(&self) -> bool {
+        self.facts.flow().change.is_some()
+    }
+
+    /// What the key of a step is called: by its name in the scenario if that is unambiguous, or by
+    /// its namespace.
+    pub(super) fn key(&self, step: usize) -> String {
+        let steps = &self.spec().steps;
+        let own = &steps[step];
+        let namespace = &self.case.namespaces[own.namespace].name;
+        let is_namesake =
+            |other: &FlowStep| other.key_name == own.key_name && other.namespace != own.namespace;
+
+        match &own.key_name {
+            None => namespace.clone(),
+            Some(name) if steps.iter().any(is_namesake) => format!("{namespace}/{name}"),
+            Some(name) => name.clone(),
+        }
+    }
+
+    /// The name of the location of an operation.
+    pub(super) fn location(&self, operation: &Record) -> &'a str {
+        &self.case.locations[operation.location].name
+    }
+
+    /// The `NAME` of the `[client.NAME]` that has sent an operation.
+    pub(super) fn client(&self, operation: &Record) -> &'a str {
+        &self.case.populations[operation.client.population].name
+    }
+
+    /// A step for each key with its decisive write, in the order of the commits. A write that never
+    /// committed comes last.
+    pub(super) fn keys(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
+        let earlier = self.facts.earlier.iter().filter(|_| self.has_two_keys());
+        let steps = earlier.chain([&self.facts.last]);
+
+        let mut keys: Vec<_> = steps.map(|step| (step, step.write)).collect();
+        keys.sort_by_key(|(_, write)| (write.is_none(), write.map(|write| write.committed)));
+        keys
+    }
+}

@@ -1,0 +1,259 @@
+//! The story of a broken flow: the writes that matter, what each step saw, and why that breaks.
+
+use super::flow_context::FlowContext;
+use super::not_stale::{failure_reason, fault_sentence};
+use super::read_context::{ReadContext, format_duration, format_time, join_with_and, version_name};
+use super::sentences::way_of_the_old_value;
+use edgelag_core::base::Span;
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::Break;
+use edgelag_experiment::why::{DecisiveWrite, StepFacts};
+
+/// The most attempts whose times are listed.
+const MAX_LISTED: usize = 5;
+
+/// Identifies the flow, and says why it broke.
+pub(super) fn heading(context: &FlowContext) -> String {
+    let pick = &context.facts.pick;
+    let client = &context.spec().name;
+    let which = match pick.among {
+        _ if pick.is_nearest => {
+            format!("The broken flow of {client} nearest to the requested time")
+        }
+        1 => format!("The only broken flow of {client} with this cause"),
+        count => format!("A typical broken flow of {client} (1 of {count} with this cause)"),
+    };
+
+    let last = &context.facts.last;
+    format!("{which}: step {} {}", last.step + 1, problem(context))
+}
+
+/// What the last step does.
+fn problem(context: &FlowContext) -> String {
+    let key = context.key(context.facts.last.step);
+    let Some(earlier) = &context.facts.earlier else {
+        return "fails".to_owned();
+    };
+    let number = earlier.step + 1;
+
+    match context.cause() {
+        Break::TooNew => format!("needs a version of {key} that is no longer kept"),
+        Break::OwnMissed => format!("does not find what step {number} wrote"),
+        _ if context.has_two_keys() => {
+            format!(
+                "finds a version of {key} that is too old for {}",
+                context.key(earlier.step)
+            )
+        }
+        _ => format!("finds an older version of {key} than step {number}"),
+    }
+}
+
+/// The sentences below the heading.
+pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
+    let facts = context.facts;
+    let mut sentences = Vec::from_iter(write_sentence(context));
+
+    for step in 0..facts.flow().attempts.len() {
+        let of_step = facts.steps().find(|of_step| of_step.step == step);
+        sentences.push(step_sentence(context, step, of_step));
+
+        let Some(of_step) = of_step else { continue };
+        if step == facts.last.step {
+            sentences.extend(verdict(context));
+        }
+        // The step with the older version has missed the write.
+        let is_older = (context.cause() == Break::TooNew) != (step == facts.last.step);
+        if is_older && facts.earlier.is_some() {
+            sentences.extend(why_it_missed(context, of_step));
+        }
+    }
+
+    let namespace = &context.case.namespaces[facts.last.operation.namespace];
+    for fault in &facts.faults {
+        sentences.push(fault_sentence(context.case, namespace, fault));
+    }
+    sentences
+}
+
+/// Who wrote the decisive versions, and when; `None` if a step of the flow did, or none matters.
+fn write_sentence(context: &FlowContext) -> Option<String> {
+    if matches!(context.cause(), Break::Failed | Break::OwnMissed) {
+        return None;
+    }
+
+    let keys = context.keys();
+    let writer = keys[0].1?.record;
+    let mut committed = Vec::new();
+    let mut rest = String::new();
+    for (step, write) in keys {
+        let key = context.key(step.step);
+        match write {
+            Some(write) => committed.push(format!(
+                "{} of {key} at {}",
+                version_name(&step.numbers, write.record.version),
+                format_time(write.committed)
+            )),
+            None => rest = format!(", but never its version of {key}"),
+        }
+    }
+
+    Some(format!(
+        "A {} by {} in {} committed {}{rest}.",
+        if context.has_two_keys() {
+            "change"
+        } else {
+            "write"
+        },
+        context.client(&writer),
+        context.location(&writer),
+        join_with_and(&committed)
+    ))
+}
+
+/// What a step did, where and when. With `facts`, also its version.
+fn step_sentence(context: &FlowContext, step: usize, facts: Option<&StepFacts>) -> String {
+    let attempts = &context.facts.flow().attempts[step];
+    let last = context.facts.flow().result_of(step);
+    let kind = context.spec().steps[step].kind;
+
+    let times: Vec<String> = attempts.iter().map(|one| format_time(one.begun)).collect();
+    let when = match &times[..] {
+        [only] => format!("at {only}"),
+        [first, .., last] if times.len() > MAX_LISTED => {
+            format!("{} times, from {first} to {last}", times.len())
+        }
+        _ => format!("{} times, at {}", times.len(), join_with_and(&times)),
+    };
+    let action = format!(
+        "Step {} {} {} (key {}) in {} {when}",
+        step + 1,
+        verb(kind, last.failure.is_some()),
+        context.key(step),
+        context.case.key_name(last.namespace, last.key),
+        context.location(last)
+    );
+
+    let subject = if times.len() == 1 {
+        "It"
+    } else {
+        "The last attempt"
+    };
+    let ended = format_time(last.ended);
+    if let Some(failure) = last.failure {
+        return format!(
+            "{action}. {subject} failed at {ended}: {}.",
+            failure_reason(failure)
+        );
+    }
+    let Some(facts) = facts else {
+        return format!("{action}.");
+    };
+
+    let version = version_name(&facts.numbers, last.version);
+    match kind {
+        OpKind::Read => format!("{action}. {subject} got {version}."),
+        _ => format!("{action}. The store acknowledged {version} at {ended}."),
+    }
+}
+
+const fn verb(kind: OpKind, has_failed: bool) -> &'static str {
+    match (kind, has_failed) {
+        (OpKind::Read | OpKind::List, false) => "read",
+        (OpKind::Read | OpKind::List, true) => "tried to read",
+        (OpKind::Write, false) => "wrote",
+        (OpKind::Write, true) => "tried to write",
+        (OpKind::Update, false) => "updated",
+        (OpKind::Update, true) => "tried to update",
+        (OpKind::Delete, false) => "deleted",
+        (OpKind::Delete, true) => "tried to delete",
+    }
+}
+
+/// What the last step needed instead; nothing if it failed.
+fn verdict(context: &FlowContext) -> Vec<String> {
+    let last = &context.facts.last;
+    let Some(earlier) = &context.facts.earlier else {
+        return Vec::new();
+    };
+    let seen = version_name(&earlier.numbers, earlier.operation.version);
+    let key = context.key(last.step);
+    let other = context.key(earlier.step);
+
+    let needed = match (context.cause(), last.write) {
+        _ if !context.has_two_keys() => format!("{seen}, as in step {}", earlier.step + 1),
+        (Break::TooNew, _) => {
+            format!("{key} as it was before the change, to match {seen} of {other}")
+        }
+        (_, Some(write)) => {
+            let version = version_name(&last.numbers, write.record.version);
+            format!("{version}, to match {seen} of {other}")
+        }
+        (_, None) => format!("the version of that change, to match {seen} of {other}"),
+    };
+
+    let mut sentences = vec![format!("But it needed {needed}.")];
+    if let Some(age) = context.facts.flow().keep_needed {
+        sentences.extend(no_longer_kept(context, age));
+    }
+    sentences
+}
+
+/// `age` is the time for which the required version had been replaced when the store was read.
+fn no_longer_kept(context: &FlowContext, age: Span) -> Vec<String> {
+    let last = &context.facts.last;
+    let kept = match context.keep() {
+        Span::ZERO => "old versions are not kept".to_owned(),
+        keep => format!("old versions are kept for only {}", format_duration(keep)),
+    };
+    let Some(write) = last.write.filter(|_| age > Span::ZERO) else {
+        return vec![format!("That version was just being replaced, and {kept}.")];
+    };
+
+    let replaced = format!(
+        "That version had been replaced {} before, and {kept}.",
+        format_duration(age)
+    );
+    let looked = write.committed + age;
+    if looked >= last.operation.begun {
+        return vec![replaced];
+    }
+    let cached = format!("Its answer had left the store at {}.", format_time(looked));
+    vec![cached, replaced]
+}
+
+/// Why a step has an older version than the decisive write.
+fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
+    let Some(write) = step.write else {
+        return Vec::new();
+    };
+    if step.is_new(step.operation.version) {
+        return vec![format!(
+            "Two changes overlapped: the earlier one wrote {} last.",
+            context.key(step.step)
+        )];
+    }
+    if step.operation.writes() {
+        return Vec::new();
+    }
+
+    let Some(stale) = &step.stale else {
+        return vec![not_yet_written(context, step, write)];
+    };
+    let mut sentences = vec![format!(
+        "The read was stale: {} had committed {} before it began.",
+        version_name(&step.numbers, write.record.version),
+        format_duration(step.operation.begun.since(write.committed))
+    )];
+    sentences.extend(way_of_the_old_value(&ReadContext::of(context.case, stale)));
+    sentences
+}
+
+fn not_yet_written(context: &FlowContext, step: &StepFacts, write: DecisiveWrite) -> String {
+    format!(
+        "The read came too early: {} of {} committed only {} after it began.",
+        version_name(&step.numbers, write.record.version),
+        context.key(step.step),
+        format_duration(write.committed.since(step.operation.begun))
+    )
+}

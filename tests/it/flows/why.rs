@@ -1,0 +1,448 @@
+//! `why` explains a broken flow: what it records agrees with the counts of the trial, and its story
+//! with the scenario.
+
+use edgelag_core::base::Span;
+use edgelag_core::observe::Break;
+use edgelag_experiment::why::{FlowExplanation, RecordedTrial, WhyQuery};
+use edgelag_report::why::Why;
+use edgelag_world::record_trial;
+use serde_json::Value;
+
+use crate::edgelag::Folder;
+use crate::lab::{load, load_with};
+use crate::pictures::{assert_clear_texts, words};
+
+/// A page stays in the cache for 60 s, but its assets are kept for only 10 s.
+const DEPLOYMENT: &str = r#"
+    horizon = "20min"
+    trials = 4
+    [namespace.pages]
+    keys.count = 4
+    replicas = ["IAD"]
+    replication.single = {}
+    cache.edge.ttl = "60s"
+    [namespace.assets]
+    keys.count = 4
+    replicas = ["IAD"]
+    replication.single = {}
+    [client.deploy]
+    at = "IAD"
+    arrivals.every = "100s"
+    steps = [{ write = "assets" }, { write = "pages", after = "5s" }]
+    [client.visitors]
+    at = "FRA"
+    arrivals.poisson = "1/s"
+    steps = [{ read = "pages" }, { read = "assets", keep = "10s" }]
+"#;
+
+/// The backup lags by 10 s, and the last retry comes 3 s after the first attempt.
+const SIGNUP: &str = r#"
+    horizon = "2min"
+    trials = 4
+    [namespace.db]
+    keys.count = 10
+    replicas = ["IAD", "FRA"]
+    [namespace.db.replication.primary-backup]
+    primary = "IAD"
+    mode = "asynchronous"
+    read_from = "nearest"
+    lag = "10s"
+    [client.signup]
+    at = "IAD"
+    arrivals.poisson = "1/s"
+    [[client.signup.steps]]
+    write = "db"
+    [[client.signup.steps]]
+    read = "db"
+    at = "FRA"
+    after = "200ms"
+    retries = { retries = 3, backoff = "1s", growth = "constant", jitter = false }
+"#;
+
+/// Two keys in one namespace, whose entries in the cache expire at different times.
+const ONE_NAMESPACE: &str = r#"
+    horizon = "10min"
+    trials = 4
+    [namespace.shop]
+    keys.count = 8
+    replicas = ["IAD"]
+    replication.single = {}
+    cache.edge.ttl = "20s"
+    [client.editors]
+    at = "IAD"
+    arrivals.poisson = "2/min"
+    steps = [{ write = "shop", key = "archive" }, { write = "shop", key = "index" }]
+    [client.readers]
+    at = ["FRA", "NRT"]
+    arrivals.poisson = "2/s"
+    steps = [{ read = "shop", key = "index" }, { read = "shop", key = "archive" }]
+    [client.lists]
+    at = ["FRA", "NRT"]
+    arrivals.poisson = "2/s"
+    steps = [{ read = "shop", key = "index" }]
+"#;
+
+/// The second step of a visit needs this version or a newer one, which is written 5 s too late.
+const WRONG_ORDER: [&str; 3] = [
+    r#"client.deploy.steps=[{ write = "pages" }, { write = "assets", after = "5s" }]"#,
+    r#"client.visitors.steps=[{ read = "pages" }, { read = "assets", requires = "at-least" }]"#,
+    "namespace.pages.cache={}",
+];
+
+const OUTAGE: [&str; 2] = [
+    r#"fault.cut={ what.cut-off.at = ["FRA"], at = "100s", for = "900s" }"#,
+    "namespace.pages.cache={}",
+];
+
+fn strings(settings: &[&str]) -> Vec<String> {
+    settings.iter().map(|&one| one.to_owned()).collect()
+}
+
+/// An explained flow, its heading and sentences as one text, and the words of its chart.
+struct Explained {
+    flow: FlowExplanation,
+    text: String,
+    chart: String,
+}
+
+fn explain(text: &str, settings: &[&str], query: &WhyQuery) -> Vec<Explained> {
+    let scenario = load_with(text, &strings(settings));
+    let trial = RecordedTrial::find(&scenario, query).unwrap();
+
+    let mut explained = Vec::new();
+    for flow in trial.explain_flows() {
+        let why = Why {
+            scenario: "flows",
+            trial_context: trial.context(&|_| Err("no file is needed".to_owned())),
+            reads: &[],
+            flows: std::slice::from_ref(&flow),
+            remedies: None,
+        };
+        let story = why.flow_story(&flow);
+        let svg = why.charts()[0].to_svg();
+        assert_clear_texts(&story.heading, &svg);
+
+        explained.push(Explained {
+            flow,
+            text: format!("{}\n{}", story.heading, story.sentences.join("\n")),
+            chart: words(&svg).replace('\u{a0}', " "),
+        });
+    }
+    explained
+}
+
+fn typical(text: &str, settings: &[&str]) -> Explained {
+    let mut explained = explain(text, settings, &WhyQuery::default());
+    assert_eq!(explained.len(), 1);
+    explained.remove(0)
+}
+
+#[track_caller]
+fn assert_says(text: &str, phrases: &[&str]) {
+    for phrase in phrases {
+        assert!(text.contains(phrase), "{phrase:?} is not in\n{text}");
+    }
+}
+
+/// A visit breaks from 10 s after the commit of the assets until the old page expires. The page
+/// commits 5 s after the assets and was cached before that, so this is at most 65 s, plus its way.
+#[test]
+fn an_old_page_needs_assets_that_are_gone() {
+    let Explained { flow, text, chart } = typical(DEPLOYMENT, &[]);
+    let page = flow.earlier.as_ref().unwrap();
+    let (page_write, asset_write) = (page.write.unwrap(), flow.last.write.unwrap());
+
+    let between = page_write.committed.since(asset_write.committed);
+    assert!((5.0..5.1).contains(&between.as_secs_f64()), "{between:?}");
+    let age = flow.flow().keep_needed.unwrap().as_secs_f64();
+    assert!((10.0..65.5).contains(&age), "{age}");
+
+    // The assets are not cached, so they are read within the round trip of the step.
+    let since_commit = flow.last.operation.begun.since(asset_write.committed);
+    assert!((0.0..0.2).contains(&(age - since_commit.as_secs_f64())));
+    let entry = page.stale.as_ref().unwrap().value_path.edge.unwrap();
+    assert!(entry.expires > page.operation.begun);
+
+    assert_says(
+        &text,
+        &[
+            "step 2 needs a version of assets that is no longer kept",
+            "A change by deploy in IAD committed version",
+            "The read was stale",
+            "The edge cache in FRA stored version",
+            "old versions are kept for only 10 s.",
+        ],
+    );
+    assert_says(
+        &chart,
+        &[
+            "In the store: assets",
+            "In the store: pages",
+            "Edge cache in Frankfurt: pages",
+            "After 10 s, the store drops",
+        ],
+    );
+}
+
+/// Without a cache no read is stale. The page is read before its commit, and the assets 30 s later.
+#[test]
+fn a_page_that_stays_open_is_not_called_stale() {
+    let settings = [
+        "namespace.pages.cache={}",
+        "client.visitors.steps.2.after=30s",
+    ];
+    let Explained { flow, text, .. } = typical(DEPLOYMENT, &settings);
+
+    assert_eq!(flow.flow().cause, Break::TooNew);
+    assert!(flow.steps().all(|step| step.stale.is_none()));
+    assert!(!text.contains("was stale"), "{text}");
+}
+
+/// The visit reads the assets within the 5 s between the two commits.
+#[test]
+fn a_page_that_is_written_first_finds_no_assets() {
+    let Explained { flow, text, .. } = typical(DEPLOYMENT, &WRONG_ORDER);
+
+    let committed = flow.last.write.unwrap().committed;
+    let early = committed.since(flow.last.operation.begun).as_secs_f64();
+    assert!(0.0 < early && early < 5.1, "{early}");
+    assert_says(
+        &text,
+        &[
+            "step 2 finds a version of assets that is too old for pages",
+            "of assets committed only",
+        ],
+    );
+}
+
+/// Each of the four attempts comes before the backup has the write. It also lacks earlier writes to
+/// the key, but the story must be about the user's own.
+#[test]
+fn retries_end_before_the_own_write_arrives() {
+    for second in [30, 60, 90] {
+        let query = WhyQuery {
+            client: Some("signup".to_owned()),
+            at: Some(format!("{second}s")),
+            ..WhyQuery::default()
+        };
+        let settings = ["namespace.db.keys.count=1"];
+        let Explained { flow, text, chart } = explain(SIGNUP, &settings, &query).remove(0);
+
+        let own = flow.flow().first();
+        let stale = flow.last.stale.as_ref().unwrap();
+        assert_eq!(stale.missed.record.version, own.version);
+        assert_eq!(flow.flow().attempts[1].len(), 4);
+        assert!((own.begun.as_secs_f64() - f64::from(second)).abs() < 10.0);
+
+        assert_says(
+            &text,
+            &[
+                "step 2 does not find what step 1 wrote",
+                "in FRA 4 times",
+                "The replica in FRA returned version",
+            ],
+        );
+        assert_says(&chart, &["Replica in Frankfurt", "The last of 3 retries"]);
+    }
+}
+
+#[test]
+fn two_keys_of_one_namespace_are_called_by_their_names() {
+    let query = WhyQuery {
+        client: Some("readers".to_owned()),
+        each_cause: true,
+        ..WhyQuery::default()
+    };
+    let explained = explain(ONE_NAMESPACE, &[], &query);
+
+    let causes: Vec<Break> = explained.iter().map(|one| one.flow.flow().cause).collect();
+    assert!(causes.contains(&Break::TooNew) && causes.contains(&Break::TooOld));
+    assert!(explained[0].flow.pick.among >= explained[1].flow.pick.among);
+    for Explained { flow, chart, .. } in explained {
+        assert_ne!(flow.flow().first().key, flow.flow().last().key);
+        assert_says(&chart, &["In the store: index", "In the store: archive"]);
+    }
+}
+
+#[test]
+fn a_failed_step_names_the_fault() {
+    let Explained { text, chart, .. } = typical(DEPLOYMENT, &OUTAGE);
+    assert_says(&text, &["step 1 fails", "from 100.000 s to 1000.000 s."]);
+    assert_says(&chart, &["Fault: ", "fails after"]);
+}
+
+/// Scenarios of all causes, also with several keys in a step, changes that overlap, and sessions.
+fn variants() -> Vec<(&'static str, Vec<&'static str>)> {
+    let several_keys = vec![
+        "client.visitors.steps.1.keys=2",
+        "client.visitors.steps.2.keys=3",
+    ];
+    let overlapping = vec![
+        r#"client.deploy.arrivals={ poisson = "10/min" }"#,
+        r#"client.deploy.steps.2.after={ uniform = { min = "0s", max = "60s" } }"#,
+    ];
+    let same_key = vec![
+        r#"client.visitors.steps.1={ read = "assets" }"#,
+        "client.visitors.steps.2.after=30s",
+    ];
+    vec![
+        (DEPLOYMENT, vec![]),
+        (DEPLOYMENT, several_keys),
+        (DEPLOYMENT, overlapping),
+        (DEPLOYMENT, same_key),
+        (DEPLOYMENT, WRONG_ORDER.to_vec()),
+        (
+            DEPLOYMENT,
+            vec![OUTAGE[0], "client.visitors.steps.2.keys=3"],
+        ),
+        (SIGNUP, vec!["client.signup.sessions.users=5"]),
+        (ONE_NAMESPACE, vec![]),
+    ]
+}
+
+/// The recorded flows are those that the tallies count, by step and cause.
+#[test]
+fn each_counted_break_is_recorded() {
+    for (text, settings) in variants() {
+        let scenario = load_with(text, &strings(&settings));
+        let (observations, history) = record_trial(&scenario.cases[0], 0).unwrap();
+        assert!(!history.broken_flows.is_empty(), "{settings:?}");
+
+        let mut tallies = observations.flows;
+        for flow in &history.broken_flows {
+            tallies[flow.flow].steps[flow.last_step()].broken[flow.cause as usize] -= 1;
+        }
+        let mut steps = tallies.iter().flat_map(|tally| &tally.steps);
+        assert!(steps.all(|step| step.broken == [0; 4]), "{settings:?}");
+    }
+}
+
+/// Of the two steps, one has seen the decisive write and the other has not, unless changes overlap.
+#[test]
+fn the_decisive_write_separates_the_two_steps() {
+    for (text, settings) in variants() {
+        let case = &load_with(text, &strings(&settings)).cases[0];
+        for (_, client) in case.reported_flows() {
+            for at in [None, Some("40s"), Some("110s"), Some("400s"), Some("1100s")] {
+                let query = WhyQuery {
+                    client: Some(client.name.clone()),
+                    at: at.map(str::to_owned),
+                    each_cause: at.is_none(),
+                    ..WhyQuery::default()
+                };
+                for explained in explain(text, &settings, &query) {
+                    assert_is_consistent(&explained);
+                }
+            }
+        }
+    }
+}
+
+#[track_caller]
+fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
+    let Some(earlier) = &flow.earlier else {
+        assert!(flow.flow().last().failure.is_some(), "{text}");
+        return;
+    };
+    let (older, newer) = match flow.flow().cause {
+        Break::TooNew => (earlier, &flow.last),
+        _ => (&flow.last, earlier),
+    };
+
+    assert!(newer.is_new(newer.operation.version), "{text}");
+    assert_eq!(
+        older.is_new(older.operation.version),
+        text.contains("overlapped"),
+        "{text}"
+    );
+    if let Some(age) = flow.flow().keep_needed.filter(|&age| age > Span::ZERO) {
+        assert!(
+            newer.write.unwrap().committed + age <= newer.operation.ended,
+            "{text}"
+        );
+    }
+    if let Some(stale) = &older.stale {
+        assert_eq!(stale.missed.committed, older.write.unwrap().committed);
+    }
+}
+
+/// Of several cases, the first with broken flows is explained, or else the first with stale reads.
+#[test]
+fn broken_flows_come_before_stale_reads_of_an_earlier_case() {
+    let position_with = |keep: &str| {
+        let variants = format!(
+            "[variant.a]\nclient.visitors.steps.2.keep = \"1h\"\n\
+             [variant.b]\nclient.visitors.steps.2.keep = \"{keep}\""
+        );
+        let scenario = load(&format!("{DEPLOYMENT}\n{variants}"));
+        let trial = RecordedTrial::find(&scenario, &WhyQuery::default());
+        trial.unwrap().position
+    };
+    assert_eq!(position_with("10s"), 1);
+    assert_eq!(position_with("2h"), 0);
+}
+
+#[test]
+fn the_command_explains_a_flow_unless_an_option_selects_reads() {
+    let folder = Folder::empty().file("d.toml", DEPLOYMENT);
+    let why = |options: &str| folder.edgelag(&format!("why d.toml {options}")).run();
+
+    let text = why("-o flow").exits(0).stdout();
+    assert!(
+        text.starts_with("1. A typical broken flow of visitors"),
+        "{text}"
+    );
+    for name in ["flow/why-1.svg", "flow/report.html"] {
+        assert_says(&folder.text(name), &["Broken because"]);
+    }
+    assert_says(&folder.text("flow/why.csv"), &["assets,too_new,1,heading"]);
+
+    let json: Value = serde_json::from_str(&why("-o flow --format json").stdout()).unwrap();
+    assert_eq!(json["flows"][0]["cause"], "too_new");
+    assert_eq!(
+        json["flows"][0]["steps"][0]["attempts"][0]["stale_cause"],
+        "edge_cache"
+    );
+    assert_eq!(json["reads"], Value::Array(Vec::new()));
+
+    let text = why("-o read --namespace pages").exits(0).stdout();
+    assert!(
+        text.contains("1. The most overdue") && !text.contains("flow of"),
+        "{text}"
+    );
+
+    let text = why("-o kept --set client.visitors.steps.2.keep=1h")
+        .exits(0)
+        .stdout();
+    assert!(text.starts_with("No flow broke in trial 0: "), "{text}");
+    assert_says(&text, &["1. The most overdue"]);
+
+    let error = why("-o none --client visitor").exits(2).stderr();
+    assert_says(
+        &error,
+        &[
+            "unknown client with steps `visitor`",
+            "did you mean `visitors`?",
+        ],
+    );
+}
+
+#[test]
+fn a_scenario_without_steps_has_no_client_to_select() {
+    let folder = Folder::with_small();
+    let ran = folder.edgelag("why small.toml --client users").run();
+    assert_says(
+        &ran.exits(2).stderr(),
+        &["no client of this scenario has `steps`"],
+    );
+}
+
+#[test]
+fn the_page_of_a_run_shows_a_broken_flow() {
+    let folder = Folder::empty().file("d.toml", DEPLOYMENT);
+    folder.edgelag("run d.toml -q -o out").run().exits(0);
+    assert_says(
+        &folder.text("out/report.html"),
+        &["One typical broken flow of visitors"],
+    );
+}
