@@ -56,6 +56,10 @@ pub(super) fn is_about_observations(goal: &Goal) -> bool {
 pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Span> {
     let case = figures.case();
     let measured = case.horizon.since(case.warmup);
+    if let Some(client) = &value.flow {
+        return unreached_keep(goal, client, figures);
+    }
+
     let namespace = namespace_of(value, figures)?;
     let scope = Scope::of_namespace(&namespace.name);
 
@@ -75,6 +79,33 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
         return Some(measured);
     }
     None
+}
+
+/// The longest `keep` of a client's flows that old values would outlast in a longer run, for all
+/// that is known. No flow can break for it before they do.
+fn unreached_keep(goal: &Goal, client: &str, figures: &Figures) -> Option<Span> {
+    let metric = goal.selection.figure.main_measure().metric;
+    if !matches!(metric, MetricName::Broken | MetricName::BrokenTooNew) {
+        return None;
+    }
+    let case = figures.case();
+    let (_, flow) = case
+        .reported_flows()
+        .find(|(_, flow)| flow.name == client)?;
+
+    let mut longest = None;
+    for requirement in flow.steps.iter().filter_map(|step| step.requirement) {
+        let earlier = &flow.steps[requirement.step];
+        if let Some(keep) = requirement.keep
+            && earlier.kind == OpKind::Read
+            && let Some(stale_for) = max_staleness(&case.namespaces[earlier.namespace], figures)
+            && stale_for.is_at_least
+            && stale_for.value() <= keep.as_secs_f64()
+        {
+            longest = longest.max(Some(keep));
+        }
+    }
+    longest
 }
 
 fn namespace_of<'a>(value: &FigureValue, figures: &Figures<'a>) -> Option<&'a Namespace> {

@@ -98,7 +98,11 @@ fn label(extremes: &Extremes) -> String {
         Figure::FailedAfter => format!("Fewest {known}failures"),
         Figure::OwnMissed => format!("Fewest {known}own writes missed"),
         Figure::UnansweredFor => format!("Shortest {known}time without an answer"),
-        figure @ (Figure::StaleFor(_) | Figure::Read(_) | Figure::Write(_) | Figure::Cost) => {
+        figure @ (Figure::StaleFor(_)
+        | Figure::FlowTime(_)
+        | Figure::Read(_)
+        | Figure::Write(_)
+        | Figure::Cost) => {
             format!("Lowest {known}{}", figure.label())
         }
         figure => format!("Fewest {known}{}", figure.label()),

@@ -197,6 +197,21 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     assert_eq!(named.status, Status::Meets);
 }
 
+/// Pages stay for a day, so nearly all visits break in truth; but none within hours.
+#[test]
+fn a_run_that_ends_before_old_versions_are_dropped_meets_no_goal() {
+    let text = SITE.replace("\"30s\"", "'24h'").replace("\"40s\"", "'5h'");
+
+    for goal in ["broken == 0", "broken < 20%", "broken_too_new == 0"] {
+        let doubt = check(goal, &text).doubt;
+        assert!(
+            matches!(doubt, Some(Doubt::OutlastsRun { .. })),
+            "{goal}: {doubt:?}"
+        );
+    }
+    assert_eq!(check("broken_too_old == 0", &text).status, Status::Meets);
+}
+
 #[test]
 fn flows_that_cannot_break_are_not_shown_as_good() {
     let text = SITE.replace("keep = \"40s\"", "requires = 'nothing'");
