@@ -16,8 +16,8 @@ mod validation;
 pub mod why;
 
 pub use curves::{
-    CausePoint, CurvePoint, Curves, LatencyClass, TimelineMetric, TimelinePoint, VisibilityPoint,
-    curves,
+    CausePoint, CurvePoint, Curves, FlowCurve, LatencyClass, StepTime, TimelineMetric,
+    TimelinePoint, VisibilityPoint, curves,
 };
 pub use decision::assessment::Assessment;
 pub use decision::assumed::{Aspect, Assuming};
@@ -30,6 +30,8 @@ pub use decision::decisive_values::Assumption;
 pub use decision::differences::{Extremes, Trend, is_clearly_worse, unbeaten};
 pub use decision::figures::{FigureValue, Figures, Lack, Missing};
 pub use decision::findings::{CaseVerdict, Finding, NamespaceFinding};
+pub use decision::flow_advice::{Effect, FlowAdvice, FlowDoubt, StepBreaks};
+pub use decision::flow_times::{TimeSetting, TimeToChoose};
 pub use decision::precision::is_precise;
 pub use decision::profile::{Incidents, MainCause, Profile};
 pub use decision::regret::{Regret, regrets};

@@ -1,11 +1,12 @@
 //! Computes the results case by case, so that the trials of a case can be dropped before the next
 //! case is loaded.
 
-use crate::curves::{Curves, curves};
+use crate::curves::{Curves, FlowCurve, curves, flow_curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::checks::Check;
 use crate::decision::compare::{Comparison, Side, compare_sides};
 use crate::decision::conclusion::Decision;
+use crate::decision::flow_advice::FlowAdvice;
 use crate::decision::profile::CaseResults;
 use crate::faults::Faults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
@@ -27,6 +28,10 @@ pub struct Results {
     pub summary: Summary,
     /// The curves, by case and namespace.
     pub curves: Vec<Curves>,
+    /// The curves of flows, by case, client and step.
+    pub flow_curves: Vec<FlowCurve>,
+    /// What each case says about its flows, in the order of `case_runs`.
+    pub flow_advice: Vec<Vec<FlowAdvice>>,
     /// The faults, by case and namespace.
     pub faults: Vec<Faults>,
     /// How each case does against its goals, in the order of `case_runs`.
@@ -98,6 +103,7 @@ impl Results {
             || curves(outcome),
         );
         let theory = beside_theory(outcome.case, &case_summary);
+        let flow_advice = FlowAdvice::of_case(outcome, &case_summary);
 
         let mut summary = Summary::default();
         summary.push(case_summary);
@@ -106,6 +112,8 @@ impl Results {
             case_runs: vec![CaseRun::of(outcome)],
             summary,
             curves,
+            flow_curves: flow_curves(outcome),
+            flow_advice: vec![flow_advice],
             faults: Faults::of(outcome),
             assessments: vec![Assessment::of(outcome)],
             theory,
@@ -129,6 +137,8 @@ impl Results {
         self.case_runs.extend(more.case_runs);
         self.summary.append(more.summary);
         self.curves.extend(more.curves);
+        self.flow_curves.extend(more.flow_curves);
+        self.flow_advice.extend(more.flow_advice);
         self.faults.extend(more.faults);
         self.assessments.extend(more.assessments);
         self.theory.extend(more.theory);
@@ -173,6 +183,7 @@ impl Results {
         let labels = scenario.cases.iter().map(|case| case.label.as_str());
         let position_by_label: FxHashMap<&str, usize> = labels.zip(0..).collect();
         let mut curves = self.curves.chunk_by(|a, b| a.case == b.case);
+        let mut flows = self.flow_advice.iter();
 
         let mut cases = Vec::new();
         for (summary, assessment) in self.summary.cases().iter().zip(&self.assessments) {
@@ -184,6 +195,7 @@ impl Results {
                 summary,
                 assessment,
                 curves: curves.next().unwrap_or_default(),
+                flows: flows.next().map_or(&[], Vec::as_slice),
             });
         }
 

@@ -58,7 +58,7 @@ pub(crate) fn assert_one_answer(folder: &Folder, ran: &Ran) {
 
 /// Runs a scenario, and returns its answer.
 #[track_caller]
-fn answer_to(scenario: &str, options: &str, exit_code: i32) -> Answer {
+pub(crate) fn answer_to(scenario: &str, options: &str, exit_code: i32) -> Answer {
     let folder = Folder::empty().file("s.toml", scenario);
     let ran = folder
         .edgelag(&format!("run s.toml -o out {options}"))
@@ -71,7 +71,7 @@ fn answer_to(scenario: &str, options: &str, exit_code: i32) -> Answer {
 
 /// The number that follows `before` in a sentence.
 #[track_caller]
-fn number_after(sentence: &str, before: &str) -> f64 {
+pub(crate) fn number_after(sentence: &str, before: &str) -> f64 {
     let Some((_, rest)) = sentence.split_once(before) else {
         panic!("no `{before}` in: {sentence}");
     };

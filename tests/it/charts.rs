@@ -203,6 +203,21 @@ fn setting(data: &mut Data) -> Value {
     })
 }
 
+fn needed_time(data: &mut Data) -> Value {
+    let sample = |data: &mut Data| {
+        let share = data.number() / data.scale.max(1.0);
+        json!({ "x": data.number(), "y": share, "low": data.number(), "high": data.number() })
+    };
+    let mark = |data: &mut Data| json!({ "at": data.number(), "label": data.text() });
+    json!({
+        "name": data.text(),
+        "curve": data.curve("x", sample),
+        "limit": data.maybe(Data::limit),
+        "present": mark(data),
+        "chosen": mark(data),
+    })
+}
+
 fn trade_off(data: &mut Data) -> Value {
     let dimension = |data: &mut Data| json!({ "name": data.text(), "quantity": data.quantity(), "limit": data.maybe(Data::limit) });
     let dot = |data: &mut Data| {
@@ -310,6 +325,11 @@ fn timelines() {
 #[test]
 fn a_figure_over_a_setting() {
     assert_holds_for_any_data("setting", setting);
+}
+
+#[test]
+fn broken_flows_over_a_time() {
+    assert_holds_for_any_data("needed_time", needed_time);
 }
 
 #[test]

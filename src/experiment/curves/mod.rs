@@ -2,6 +2,7 @@
 //! locations and, with fewer points, for each location.
 
 mod causes;
+mod flows;
 mod grid;
 mod latency;
 mod latency_classes;
@@ -17,6 +18,8 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
+pub(crate) use flows::{FlowCounts, NeededTimes, flow_curves};
+pub use flows::{FlowCurve, StepTime};
 pub use latency_classes::LatencyClass;
 use propagation::Propagation;
 

@@ -1,5 +1,7 @@
 //! What a reader has to know besides the verdict.
 
+use std::mem::discriminant;
+
 use edgelag_core::base::Span;
 use edgelag_core::case::{Figure, Objective};
 
@@ -7,6 +9,7 @@ use super::assumed::{Aspect, Assuming};
 use super::checks::{Check, Status};
 use super::choice::{figures_with_goals, with_status};
 use super::figures::FigureValue;
+use super::flow_advice::FlowDoubt;
 use super::profile::Profile;
 use super::ranking::Ranking;
 use super::verdict::Verdict;
@@ -74,6 +77,13 @@ pub enum Caveat {
         /// The further cases that the reader might choose, and that have less of the same trouble.
         others: Vec<usize>,
     },
+    /// What is said about the flows of a client holds only within limits.
+    Flow {
+        /// The name of the client.
+        client: String,
+        /// The limit.
+        doubt: FlowDoubt,
+    },
     /// Users have sessions, but none reads a write back.
     OwnWritesUntested,
     /// In these cases, old values were still readable when the trials ended.
@@ -92,6 +102,7 @@ pub(super) fn caveats(
     let chosen = verdict.chosen();
 
     let mut caveats = Vec::new();
+    caveats.extend(doubts_about_flows(profiles, chosen));
     caveats.extend(misses_in_futures(profiles, chosen));
     caveats.extend(maximum_near_limit(profiles, chosen));
     caveats.extend(unchecked_load(profiles, chosen, objective));
@@ -141,6 +152,40 @@ fn expensive_winners(profiles: &[Profile], verdict: &Verdict) -> Option<Caveat> 
         figures: vec![Figure::Cost],
         others: Vec::new(),
     })
+}
+
+/// Those of the chosen case or, without a choice, those that all cases have.
+fn doubts_about_flows(profiles: &[Profile], chosen: &[usize]) -> Vec<Caveat> {
+    let relevant = match chosen.first() {
+        Some(&case) => &profiles[case..=case],
+        None => profiles,
+    };
+    let is_shared = |client: &str, doubt: &FlowDoubt| {
+        relevant.iter().all(|profile| {
+            let flows = profile.flows.iter().filter(|it| it.client == client);
+            let mut doubts = flows.flat_map(|advice| &advice.doubts);
+            doubts.any(|other| discriminant(other) == discriminant(doubt))
+        })
+    };
+    // Only the verdict on a single case recommends times.
+    let applies = |doubt: &FlowDoubt| {
+        let is_about_advice = matches!(
+            doubt,
+            FlowDoubt::GoalUnproven(_) | FlowDoubt::NeedsRerun | FlowDoubt::EarlyReadCached(_)
+        );
+        profiles.len() == 1 || !is_about_advice
+    };
+
+    let mut caveats = Vec::new();
+    for advice in relevant.iter().take(1).flat_map(|profile| &profile.flows) {
+        for &doubt in &advice.doubts {
+            if applies(&doubt) && is_shared(&advice.client, &doubt) {
+                let client = advice.client.clone();
+                caveats.push(Caveat::Flow { client, doubt });
+            }
+        }
+    }
+    caveats
 }
 
 fn waiting_users(profiles: &[Profile]) -> Option<Caveat> {

@@ -219,12 +219,16 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     })
 }
 
-/// Suggests a horizon that is well beyond the present one, and beyond the `needed` time.
 fn outlasts_run(case: &Case, needed: Span) -> Doubt {
-    let too_short = case.horizon.since(Time::ZERO).max(needed);
     Doubt::OutlastsRun {
-        horizon: Span::from_nanos(too_short.as_nanos().saturating_mul(HORIZON_FACTOR)),
+        horizon: longer_horizon(case, needed),
     }
+}
+
+/// A horizon that is well beyond the present one, and beyond the `needed` time.
+pub(super) fn longer_horizon(case: &Case, needed: Span) -> Span {
+    let too_short = case.horizon.since(Time::ZERO).max(needed);
+    Span::from_nanos(too_short.as_nanos().saturating_mul(HORIZON_FACTOR))
 }
 
 /// See [`Check::used`].

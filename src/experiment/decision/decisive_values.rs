@@ -146,7 +146,7 @@ impl<'a> SystemValues<'a> {
 
         match selection.figure {
             Figure::StaleFor(stat) => self.of_staleness(Staleness::of(case, profile, stat, value)),
-            Figure::Stale | Figure::WentBack => self.of_stale_reads(case, profile),
+            Figure::Broken | Figure::Stale | Figure::WentBack => self.of_stale_reads(case, profile),
             Figure::OwnMissed => {
                 let mut found = self.of_stale_reads(case, profile);
                 found.extend(self.write_through(value.value()));

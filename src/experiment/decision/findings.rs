@@ -5,11 +5,14 @@ use edgelag_core::truth::Cause;
 
 use super::checks::Status;
 use super::figures::{Lack, Missing};
+use super::flow_advice::FlowAdvice;
 use super::profile::{Incidents, Profile};
 use super::ranking::Ranking;
 
-/// A verdict has at most this many lines.
+/// A verdict has at most this many lines, unless flows need more.
 const MAX_LINES: usize = 3;
+/// Further clients with steps are left to the table.
+const MAX_FLOWS: usize = 3;
 
 /// The verdict on a single case.
 #[derive(Clone, PartialEq, Debug)]
@@ -39,6 +42,8 @@ pub enum Finding {
     /// Writes are lost, operations fail or servers are saturated: one figure, or failed reads and
     /// failed writes together.
     Trouble(Vec<Figure>),
+    /// What happens to the flows at this position of [`Profile::flows`], and the times to choose.
+    Flow(usize),
     /// The faults lose no acknowledged write.
     NoLostWrites,
     /// No operation fails during the faults.
@@ -71,6 +76,7 @@ impl Finding {
                 figures.clone()
             }
             Finding::Above(figure) => vec![*figure],
+            Finding::Flow(_) => vec![Figure::Broken],
             Finding::NoLostWrites => vec![Figure::LostWrites],
             Finding::OnlyDelays => vec![Figure::UnansweredFor],
             Finding::StalePossible => vec![Figure::MAX_STALENESS],
@@ -104,11 +110,15 @@ impl CaseVerdict {
         } else {
             gravest_of_each_namespace(profile)
         };
-        findings.truncate(room);
-
-        let spare_lines = if profile.namespaces.is_empty() {
+        let flows = stated_flows(profile);
+        let spare_lines = if !flows.is_empty() {
+            findings = with_flows(profile, findings, &flows, room);
+            0
+        } else if profile.namespaces.is_empty() {
+            findings.truncate(room);
             room - findings.len()
         } else {
+            findings.truncate(room);
             // Namespaces often differ by design, and then latency is the price of freshness.
             1
         };
@@ -126,6 +136,47 @@ impl CaseVerdict {
         let stated = findings.flat_map(|about| about.finding.figures());
         stated.chain(missed_figure(profile)).collect()
     }
+}
+
+/// The positions of the flows that get a line, the most broken first. One that only writes gets
+/// none unless it breaks.
+fn stated_flows(profile: &Profile) -> Vec<usize> {
+    let flows = &profile.flows;
+    let broken = |advice: &FlowAdvice| -> f64 {
+        advice.breaks.iter().map(|breaks| breaks.share.value).sum()
+    };
+
+    let mut positions: Vec<usize> = (0..flows.len()).collect();
+    positions.retain(|&it| flows[it].has_reads || !flows[it].breaks.is_empty());
+    positions.sort_by(|&a, &b| broken(&flows[b]).total_cmp(&broken(&flows[a])));
+    positions.truncate(MAX_FLOWS);
+    positions
+}
+
+/// Flows are what the user has asked about, so they always get their lines. Only trouble stands
+/// before them, and the `others` get the `room` that is left.
+fn with_flows(
+    profile: &Profile,
+    mut others: Vec<NamespaceFinding>,
+    flows: &[usize],
+    room: usize,
+) -> Vec<NamespaceFinding> {
+    if profile.flows.iter().any(|advice| advice.requires_own_write) {
+        let repetitions = [Finding::Above(Figure::OwnMissed), Finding::NoOwnMissed];
+        others.retain(|about| !repetitions.contains(&about.finding));
+    }
+    let is_trouble = |about: &NamespaceFinding| matches!(about.finding, Finding::Trouble(_));
+    let lines_of = |&flow: &usize| 1 + usize::from(profile.flows[flow].has_times());
+    others.sort_by_key(|about| !is_trouble(about));
+    others.truncate(room.saturating_sub(flows.iter().map(lines_of).sum()));
+
+    let after_trouble = others.partition_point(is_trouble);
+    let of_flows = flows.iter().map(|&flow| NamespaceFinding {
+        namespace: None,
+        finding: Finding::Flow(flow),
+    });
+    others.splice(after_trouble..after_trouble, of_flows);
+    others
 }
 
 /// The figure that the line about a missed goal states.

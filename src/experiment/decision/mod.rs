@@ -12,6 +12,8 @@ pub(crate) mod decisive_values;
 pub(crate) mod differences;
 pub(crate) mod figures;
 pub(crate) mod findings;
+pub(crate) mod flow_advice;
+pub(crate) mod flow_times;
 pub(crate) mod precision;
 pub(crate) mod profile;
 mod ranking;

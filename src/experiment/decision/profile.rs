@@ -10,6 +10,7 @@ use edgelag_scenario::{SystemValue, horizon_to_fill_caches};
 
 use super::assessment::Assessment;
 use super::figures::{FigureValue, Figures, Missing};
+use super::flow_advice::FlowAdvice;
 use crate::curves::Curves;
 use crate::summary::{CaseSummary, Row, metric_of};
 
@@ -35,6 +36,8 @@ pub struct Profile {
     pub incidents: Incidents,
     /// A profile for each namespace with reads, if this is the only case and has several.
     pub namespaces: Vec<Profile>,
+    /// One for each client with steps; empty in the profile of a namespace.
+    pub flows: Vec<FlowAdvice>,
     /// Why reads are stale; `None` if none is.
     pub stale_cause: Option<MainCause<Cause>>,
     /// Why reads fail; `None` if none does.
@@ -106,6 +109,7 @@ pub(crate) struct CaseResults<'a> {
     pub(crate) assessment: &'a Assessment,
     /// One for each namespace.
     pub(crate) curves: &'a [Curves],
+    pub(crate) flows: &'a [FlowAdvice],
 }
 
 impl Incidents {
@@ -212,14 +216,21 @@ impl Profile {
         selections.push(Figure::Load.into());
         selections.push(Profile::READ_WAIT.into());
         selections.push(Profile::STALE_IN_LISTS.into());
-        Profile::new(results, None, selections)
+        Profile {
+            flows: results.flows.to_vec(),
+            ..Profile::new(results, None, selections)
+        }
     }
 
-    /// The same with what is shown only of a single case: phases, cities and namespaces.
+    /// The same with what is shown only of a single case: phases, cities, flows and namespaces.
     pub(crate) fn of_only_case(results: CaseResults, further: &[Selection]) -> Profile {
         let mut selections = further.to_vec();
         selections.extend(phase_selections());
         selections.extend(BY_CITY.map(|figure| Selection::of(figure).in_cities(Cities::Each)));
+        for advice in results.flows {
+            selections.push(Selection::of(Figure::Broken).of_flow(&advice.client));
+            selections.extend(advice.selections());
+        }
         let mut profile = Profile::of_case(results, &selections);
 
         for namespace in &results.case.namespaces {
@@ -265,6 +276,7 @@ impl Profile {
             assessment: results.assessment.clone(),
             incidents: Incidents::of(results),
             namespaces: Vec::new(),
+            flows: Vec::new(),
             stale_cause: None,
             read_failure: None,
             write_failure: None,

@@ -12,6 +12,7 @@ use super::conclusion::Decision;
 use super::differences::Trend;
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile, Reading};
+use super::rounding::round_up_time;
 use super::verdict::Verdict;
 
 /// The goal of all cases that have one: `read.p99 < 100ms`.
@@ -59,6 +60,7 @@ fn case() -> Profile {
         },
         incidents: Incidents::None,
         namespaces: Vec::new(),
+        flows: Vec::new(),
         stale_cause: None,
         read_failure: None,
         write_failure: None,
@@ -583,4 +585,27 @@ fn a_value_gets_more_digits_if_it_would_read_like_its_limit() {
     let digits = |seconds| decision.extra_digits(&Figure::READ_P99.into(), seconds);
 
     assert_eq!([0.05, 0.1, 0.1003, 0.100_04].map(digits), [0, 0, 1, 2]);
+}
+
+/// 3,601 s are 60.02 min, and 7,300 s are 2.03 h.
+#[test]
+fn a_time_to_choose_is_rounded_up_to_two_digits_of_its_unit() {
+    let examples = [
+        (0.0, 0.001),
+        (0.2, 0.2),
+        (0.200_000_001, 0.21),
+        (0.991, 1.0),
+        (1.81, 1.9),
+        (131.0, 140.0),
+        (3_600.0, 3_600.0),
+        (3_601.0, 3_660.0),
+        (7_300.0, 7_560.0),
+    ];
+    for (seconds, expected) in examples {
+        let rounded = round_up_time(seconds);
+        assert!(
+            (rounded / expected - 1.0).abs() < 1e-12,
+            "{seconds}: {rounded}"
+        );
+    }
 }

@@ -2,7 +2,7 @@
 //! before the first one that gets no answer, and end after the last one.
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Incident, Measure, OpLabel, Stat, Timing};
+use edgelag_core::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
 use edgelag_core::model::workload::OpKind;
 
 /// −ln 0.05, for a confidence of 95 %.
@@ -51,18 +51,38 @@ fn operations_per_second(
 ) -> f64 {
     let mut rate = 0.0;
     for clients in case.clients(namespace) {
+        let share = share_of_arrivals(case, clients);
         for stream in &clients.streams {
             if location.is_some_and(|location| location != stream.location) {
                 continue;
             }
-            rate += if op == OpLabel::Op(OpKind::Read) {
+            let per_second = if op == OpLabel::Op(OpKind::Read) {
                 stream.reads_per_second()
             } else {
                 stream.writes_per_second()
             };
+            rate += share * per_second;
         }
     }
     rate
+}
+
+/// The share of a population's operations that arrive at times of their own. The keys of a step
+/// arrive together, and a step that repeats the kind of an earlier one follows that closely.
+fn share_of_arrivals(case: &Case, clients: &Population) -> f64 {
+    let Some(position) = clients.step else {
+        return 1.0;
+    };
+    let steps = &case.flows[position.flow].steps;
+    let step = &steps[position.index];
+
+    let is_repetition = steps[..position.index].iter().any(|earlier| {
+        earlier.namespace == step.namespace && earlier.kind == step.kind && earlier.at == step.at
+    });
+    if is_repetition {
+        return 0.0;
+    }
+    1.0 / f64::from(step.keys)
 }
 
 /// The longest time for which an incident can be active at a stretch.

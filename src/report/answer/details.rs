@@ -8,6 +8,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use super::flow_tables::by_step_and_cause;
 use super::names::{CaseKind, place, replica_locations};
 use super::setting_grid::SettingGrid;
 use super::simulated::{Fact, store};
@@ -36,6 +37,9 @@ pub(crate) struct Details {
     pub(crate) stores: Vec<Fact>,
     /// What presets assume, and the scenario has not replaced.
     pub(crate) assumptions: Vec<Fact>,
+    /// For a single case, a table for each client with steps.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) flows: Vec<Table>,
     pub(crate) all_figures: AllFigures,
 }
 
@@ -61,6 +65,7 @@ impl Details {
             grid: SettingGrid::of(&wording),
             stores: stores(&wording, &run.cases()),
             assumptions: assumptions(&wording, run.scenario),
+            flows: by_step_and_cause(&wording),
             all_figures: AllFigures {
                 symbols: symbols(&all.blocks, &all_remarks),
                 tables: all.blocks,

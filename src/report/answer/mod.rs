@@ -6,6 +6,8 @@
 pub(crate) mod assumptions;
 mod choice;
 pub(crate) mod details;
+mod flow_tables;
+mod flows;
 pub(crate) mod illustration;
 pub(crate) mod junit;
 pub(crate) mod live_figures;
@@ -25,7 +27,7 @@ mod warnings;
 mod wording;
 
 use edgelag_core::case::{Case, Figure};
-use edgelag_experiment::{Decision, Results, Verdict};
+use edgelag_experiment::{Decision, Profile, Results, Verdict};
 use edgelag_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 
@@ -56,7 +58,8 @@ pub struct Answer {
     /// How far the round trips of the model are from real ones, for the page; `None` if the
     /// scenario states them.
     pub accuracy: Option<String>,
-    /// Whether the run is a single case with stale reads, which `edgelag why` can explain.
+    /// Whether the run is a single case with stale reads or broken flows, which `edgelag why` can
+    /// explain.
     pub suggests_why: bool,
 }
 
@@ -147,9 +150,14 @@ impl Answer {
             remarks,
             simulated: simulated::facts(&wording, &cases, extent),
             accuracy: simulated::accuracy(&cases),
-            suggests_why: matches!(&decision.profiles[..], [only] if only.number(Figure::Stale) > 0.0),
+            suggests_why: matches!(&decision.profiles[..], [only] if is_explainable(only)),
         }
     }
+}
+
+fn is_explainable(profile: &Profile) -> bool {
+    let mut flows = profile.flows.iter();
+    profile.number(Figure::Stale) > 0.0 || flows.any(|advice| !advice.breaks.is_empty())
 }
 
 fn verdict_in_words(wording: &Wording, cases: &[&Case]) -> Vec<Statement> {

@@ -1,6 +1,6 @@
 //! The reader's names for cases and places: "Workers KV", "TTL 60 s", "Frankfurt".
 
-use edgelag_core::case::{Case, Population, Stream, SweepAxis};
+use edgelag_core::case::{Case, FlowStep, Population, Stream, SweepAxis};
 use edgelag_core::model::topology;
 use edgelag_experiment::{Decision, MAX_NAMED};
 use edgelag_scenario::text::escape;
@@ -54,14 +54,30 @@ pub(super) fn quoted(name: &str) -> String {
     format!("\"{}\"", escape(name))
 }
 
-/// The clients of a case, without the copies of writers that stand for a stream of changes.
+/// The key that a step uses, in quotes: its own name, or else that of its namespace.
+pub(super) fn key_of_step(case: &Case, step: &FlowStep) -> String {
+    let namespace = &case.namespaces[step.namespace].name;
+    quoted(step.key_name.as_ref().unwrap_or(namespace))
+}
+
+/// The traffic that the scenario states, with a population for each step of a flow. It leaves out
+/// read-backs, and the copies of writers that stand for a stream of changes.
 pub(super) fn clients(case: &Case) -> impl Iterator<Item = &Population> {
     case.populations.iter().filter(|population| {
         let has_source = case.namespaces[population.namespace]
             .change_stream
             .is_some();
-        !has_source || population.writes_per_second() == 0.0
+        let is_read_back = population.follows_a_step()
+            && population
+                .step
+                .is_some_and(|step| !case.flows[step.flow].is_reported);
+        !is_read_back && (!has_source || population.writes_per_second() == 0.0)
     })
+}
+
+/// One population for each `[client.NAME]` table.
+pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &Population> {
+    clients(case).filter(|population| !population.follows_a_step())
 }
 
 /// The sum of a rate over all clients, without peaks and flash crowds.

@@ -3,14 +3,16 @@
 use edgelag_core::case::{Case, Figure, Period, Selection};
 use edgelag_experiment::{CaseVerdict, Finding, Incidents, Profile, Status};
 
+use super::flows::FlowWording;
 use super::names::{place, quoted};
 use super::simulated::faults_in_words;
 use super::statement::Statement;
 use super::text::{WIDTH, first_that_fits, list};
 use super::wording::{
     Wording, advice_and_reason, cause_of_staleness, exceeded_limit, goal_in_brackets,
+    spread_of_times,
 };
-use crate::text::numbers::{AT_LEAST, amount};
+use crate::text::numbers::AT_LEAST;
 
 /// The line on latency names at most this many namespaces.
 const MAX_NAMESPACES: usize = 4;
@@ -23,6 +25,12 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) ->
     };
 
     for about in &findings.findings {
+        if let Finding::Flow(position) = about.finding {
+            let advice = &profile.flows[position];
+            lines.extend(FlowWording { case, advice }.lines(wording, profile));
+            continue;
+        }
+
         let subject = about
             .namespace
             .map_or(profile, |index| &profile.namespaces[index]);
@@ -110,6 +118,7 @@ fn sentence(wording: &Wording, profile: &Profile, finding: &Finding) -> String {
         Finding::Trouble(figures) => {
             wording.trouble(&[profile], figures) + &time_unanswered(wording, profile, figures)
         }
+        Finding::Flow(_) => unreachable!("flows have lines of their own"),
         Finding::NoLostWrites => "no acknowledged write is lost.".to_owned(),
         Finding::NoFailures => format!("{during_all}no operation fails."),
         Finding::OnlyDelays => format!(
@@ -206,18 +215,11 @@ fn latency(wording: &Wording, profile: &Profile) -> Option<String> {
     } else {
         ("writes", Figure::WRITE_P50, Figure::WRITE_P99)
     };
-    let median = amount(p50, profile.value(p50)?.value());
-    let slow = amount(p99, profile.value(p99)?.value());
-
-    let at_most = match median.strip_prefix('<') {
-        Some(bound) => format!("less than {bound}"),
-        None => format!("at most {median}"),
-    };
-    if median == slow {
-        return Some(format!("99 in 100 {operations} take {at_most}."));
-    }
-    Some(format!(
-        "Half of the {operations} take {at_most}; 1 in 100 takes {slow} or more."
+    let median = profile.value(p50)?.value();
+    Some(spread_of_times(
+        operations,
+        median,
+        profile.value(p99)?.value(),
     ))
 }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use edgelag_core::base::{LocationIx, Span, Time};
-use edgelag_core::case::{Case, Figure, Incident, IncidentKind, Namespace, Stream, Timing};
+use edgelag_core::case::{
+    Case, Figure, Flow, FlowStep, Incident, IncidentKind, Namespace, Stream, Timing,
+};
 use edgelag_core::model::cache::{Tier, TierSpec};
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::price::CostItem;
@@ -16,7 +18,10 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use super::names::{CaseKind, clients, place, regular_rate, replica_locations};
+use super::names::{
+    CaseKind, arriving_clients, clients, key_of_step, place, quoted, regular_rate,
+    replica_locations,
+};
 use super::tables::Extent;
 use super::text::list;
 use super::wording::Wording;
@@ -28,6 +33,10 @@ const MAX_CITIES: usize = 2;
 const MAX_PLACES: usize = 5;
 /// Further faults or peaks are only counted.
 const MAX_INCIDENTS: usize = 4;
+/// Further clients with steps are only counted.
+const MAX_FLOWS: usize = 4;
+/// The stores of more namespaces are not described.
+const MAX_NAMESPACES: usize = 3;
 /// Lower rates are given per hour.
 const LEAST_PER_SECOND: f64 = 0.1;
 
@@ -57,6 +66,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     }
 
     let mut facts = vec![Fact::new("Users", users(wording, cases))];
+    facts.extend(flows(cases).into_iter().map(|text| Fact::new("Flow", text)));
     if wording.names.kind() == CaseKind::System && regions_differ(cases) {
         let text = "the regions differ, which affects latency; see --regions";
         facts.push(Fact::new("Store", text.to_owned()));
@@ -128,7 +138,7 @@ fn users(wording: &Wording, cases: &[&Case]) -> String {
     }
 
     // The intervals then do not cover the variation of the traffic.
-    let mut populations = cases.iter().flat_map(|case| clients(case));
+    let mut populations = cases.iter().flat_map(|case| arriving_clients(case));
     if populations.all(|population| population.trace.is_some()) {
         parts.push("the same trace in each trial".to_owned());
     }
@@ -138,7 +148,7 @@ fn users(wording: &Wording, cases: &[&Case]) -> String {
 }
 
 fn cities(case: &Case) -> String {
-    let locations = clients(case).flat_map(|population| &population.at);
+    let locations = arriving_clients(case).flat_map(|population| &population.at);
     let locations: Vec<LocationIx> = locations.copied().unique().collect();
     let names = places(case, locations.iter().copied());
 
@@ -189,6 +199,99 @@ fn rate(per_second: f64, noun: &str) -> Option<String> {
     Some(format!("{count} {noun}{plural}/{unit}"))
 }
 
+/// A line for each client with steps, with as many details as all cases share.
+fn flows(cases: &[&Case]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (_, flow) in cases[0].reported_flows() {
+        let forms = common_to(cases, |case| {
+            let mut flows = case.reported_flows();
+            let same = flows.find(|(_, other)| other.name == flow.name);
+            same.map_or_else(Vec::new, |(_, same)| forms_of_flow(case, same))
+        });
+        let differs = || format!("{} differs between the cases", quoted(&flow.name));
+        lines.push(forms.into_iter().next().unwrap_or_else(differs));
+    }
+
+    if lines.len() > MAX_FLOWS {
+        let more = lines.len() - (MAX_FLOWS - 1);
+        lines.truncate(MAX_FLOWS - 1);
+        lines.push(format!("and {more} more"));
+    }
+    lines
+}
+
+/// Descriptions of a flow, each with fewer details than the one before.
+fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
+    let name = quoted(&flow.name);
+    let steps = |describe: fn(&Case, &FlowStep) -> String| {
+        flow.steps
+            .iter()
+            .map(|step| describe(case, step))
+            .join(", then ")
+    };
+
+    // The rate of a closed loop is a result.
+    let first = &flow.steps[0];
+    let clients = &case.populations[first.population];
+    let streams = clients.streams.iter().filter(|stream| stream.is_regular());
+    let operations: f64 = streams.map(|stream| stream.per_second).sum();
+    let how_often = rate(operations / f64::from(first.keys), "flow")
+        .filter(|_| !clients.has_closed_loop())
+        .map_or_else(String::new, |rate| format!(" ({rate})"));
+
+    vec![
+        format!("{name}{how_often}: {}", steps(step_with_details)),
+        format!("{name}: {}", steps(step_with_details)),
+        format!("{name}{how_often}: {}", steps(bare_step)),
+        format!("{name}: {}", steps(bare_step)),
+    ]
+}
+
+fn bare_step(case: &Case, step: &FlowStep) -> String {
+    format!("{} {}", step.kind.name(), key_of_step(case, step))
+}
+
+/// Such as `read "db" in Tokyo after 200 ms (3 retries)`.
+fn step_with_details(case: &Case, step: &FlowStep) -> String {
+    let time = |span: Span| exact_time(span.as_secs_f64());
+
+    let mut text = bare_step(case, step);
+    if !step.at.is_empty() {
+        let names = places(case, step.at.iter().copied());
+        text += &match &names[..] {
+            [only] => format!(" in {only}"),
+            _ => format!(" in one of {} places", step.at.len()),
+        };
+    }
+    if let Some(after) = &step.after {
+        text += &match after.as_constant() {
+            Some(constant) => format!(" after {}", time(constant)),
+            None => format!(" after about {}", time(after.quantile(0.5))),
+        };
+    }
+
+    let mut remarks = Vec::new();
+    if step.keys > 1 {
+        remarks.push(format!("{} keys", step.keys));
+    }
+    if let Some(requirement) = step.requirement {
+        let keep = requirement.keep.filter(|&keep| keep > Span::ZERO);
+        remarks.extend(keep.map(|keep| format!("kept for {}", time(keep))));
+        if requirement.by_version {
+            remarks.push("by version".to_owned());
+        }
+    }
+    remarks.extend(step.retries.map(|rule| match rule.retries {
+        1 => "1 retry".to_owned(),
+        count => format!("{count} retries"),
+    }));
+
+    if remarks.is_empty() {
+        return text;
+    }
+    format!("{text} ({})", remarks.join(", "))
+}
+
 fn keys(case: &Case) -> String {
     // A namespace with a source has the keys of that source.
     let own = case
@@ -230,6 +333,17 @@ pub(super) fn store(case: &Case) -> Vec<String> {
     if let [namespace] = &case.namespaces[..] {
         parts.extend(replication(namespace));
         parts.extend(caches(namespace));
+    } else if case.reported_flows().next().is_some() && case.namespaces.len() <= MAX_NAMESPACES {
+        // Flows break because their namespaces differ.
+        for namespace in &case.namespaces {
+            let rules: Vec<String> = replication(namespace)
+                .into_iter()
+                .chain(caches(namespace))
+                .collect();
+            if !rules.is_empty() {
+                parts.push(format!("{}: {}", quoted(&namespace.name), rules.join(", ")));
+            }
+        }
     }
     parts
 }

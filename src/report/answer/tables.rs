@@ -5,6 +5,7 @@ use edgelag_experiment::{FigureValue, Incidents, Profile, Shown, Status, Verdict
 use edgelag_scenario::text::escape;
 use itertools::Itertools;
 
+use super::flow_tables::TimeColumn;
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::wording::{Wording, label};
 use crate::charts::Tone;
@@ -56,7 +57,30 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     for selections in [&mut required, &mut optional] {
         constant.extend(selections.extract_if(.., |selection| is_constant(wording, selection)));
     }
-    let table = |columns: &[Selection]| table_of_cases(wording, cases, columns);
+    let times = TimeColumn::all(&wording.decision.profiles);
+    let (constant_times, varying_times): (Vec<_>, Vec<_>) = times.iter().partition(|time| {
+        let profiles = wording.decision.profiles.iter();
+        profiles.map(|case| time.text(case)).all_equal()
+    });
+    let table = |columns: &[Selection]| {
+        let mut table = table_of_cases(wording, cases, columns);
+        // The times stand beside the broken flows, unless a period covers the columns there.
+        let broken = columns.iter().rposition(|it| it.figure == Figure::Broken);
+        let position = match wording.decision.incidents {
+            Incidents::None => broken.map_or(0, |position| position + 1),
+            _ => columns.len(),
+        };
+        for time in varying_times.iter().rev() {
+            table
+                .columns
+                .insert(position, TableColumn::titled(time.heading(&times)));
+            for (row, profile) in table.rows.iter_mut().zip(wording.profiles(cases)) {
+                row.cells
+                    .insert(position, TableCell::plain(time.text(profile)));
+            }
+        }
+        table
+    };
 
     let mut columns = required;
     for selection in optional {
@@ -72,14 +96,18 @@ fn of_cases(wording: &Wording, extent: Extent, max_rows: usize) -> Tables {
     let blocks = split(&table(&columns));
 
     let mut constants = None;
-    if !constant.is_empty() {
+    if !constant.is_empty() || !constant_times.is_empty() {
         let first = &wording.decision.profiles[0];
         let constant = arranged(wording, &constant);
-        let mut values = constant.iter().map(|selection| {
+        let of_figures = constant.iter().map(|selection| {
             let value = cell(wording, first, selection).marked_text();
             let period = wording.period(selection).map(|period| format!(" {period}"));
             format!("{} {value}{}", label(selection), period.unwrap_or_default())
         });
+        let of_times = constant_times
+            .iter()
+            .map(|time| format!("{} {}", time.heading(&times), time.text(first)));
+        let mut values = of_times.chain(of_figures);
         let all = if blocks.is_empty() {
             "In all cases"
         } else {
@@ -324,6 +352,9 @@ fn of_one_case(wording: &Wording, profile: &Profile, extent: Extent) -> Vec<Tabl
     let mut blocks = Vec::new();
     let mut rest = selections.clone();
     if !profile.namespaces.is_empty() {
+        let of_flows: Vec<Selection> = rest.extract_if(.., |it| it.figure.is_of_flows()).collect();
+        blocks.push(table_of_figures(wording, profile, &of_flows));
+
         let by_namespace = |namespaces| table_of_namespaces(wording, namespaces, &selections);
         let all = &profile.namespaces;
         let fits = |&count: &usize| all.chunks(count).all(|chunk| by_namespace(chunk).fits());

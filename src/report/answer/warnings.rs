@@ -3,11 +3,11 @@
 use edgelag_core::case::Figure;
 use edgelag_experiment::{Caveat, MAX_NAMED};
 
-use super::assumptions;
 use super::choice::with_objective;
 use super::names::CaseKind;
 use super::text::list;
 use super::wording::{Wording, exceeded_limit, label};
+use super::{assumptions, flows};
 use crate::text::numbers::horizon_option;
 
 /// The text that follows `Warning: `.
@@ -72,6 +72,7 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             }
             text
         }
+        Caveat::Flow { client, doubt } => flows::warning(client, *doubt),
         Caveat::OwnWritesUntested => {
             "whether users see their own writes is untested. Set sessions.read_back.".to_owned()
         }

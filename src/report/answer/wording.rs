@@ -12,7 +12,7 @@ use itertools::Itertools;
 use super::names::{Names, place, quoted};
 use super::text::list;
 use crate::text::numbers::{
-    UNKNOWN, count, horizon_option, limit, missing_text, range, value_text,
+    UNKNOWN, amount, count, horizon_option, limit, missing_text, range, value_text,
 };
 
 /// A decision with the names of its cases.
@@ -316,6 +316,21 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
             why_missing(*missing, selection.figure),
         ),
     }
+}
+
+/// A sentence on the `median` and the 99th percentile of the seconds that `things` take.
+pub(super) fn spread_of_times(things: &str, median: f64, p99: f64) -> String {
+    let median = amount(Figure::READ_P50, median);
+    let slow = amount(Figure::READ_P99, p99);
+
+    let at_most = match median.strip_prefix('<') {
+        Some(bound) => format!("less than {bound}"),
+        None => format!("at most {median}"),
+    };
+    if median == slow {
+        return format!("99 in 100 {things} take {at_most}.");
+    }
+    format!("Half of the {things} take {at_most}; 1 in 100 takes {slow} or more.")
 }
 
 /// A goal in a sentence, such as `(goal < 5 s)`.

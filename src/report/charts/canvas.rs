@@ -11,6 +11,7 @@ use super::layout::{Frame, Layout, Point, Spot};
 use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
 use super::typography::{Font, LINE, Label};
 use super::values::{Limit, Sample};
+use crate::text::numbers::{percent, range};
 
 /// The height of the labels below a horizontal axis.
 pub(super) const TICK_ROW: i32 = 28 * PX;
@@ -206,6 +207,36 @@ impl<B: DrawingBackend> Canvas<B> {
             }
         }
         Ok(())
+    }
+
+    /// Gives a curve of shares a tooltip for each sample that is not too near the one before it.
+    /// `describe` words a position and its share; the interval follows.
+    pub(super) fn tooltips_of_shares(
+        &mut self,
+        panel: &Panel<B>,
+        frame: Frame,
+        curve: &[Sample],
+        describe: fn(f64, &str) -> String,
+    ) {
+        const HALF_STRIP: i32 = 8 * PX;
+
+        let mut free_from = i32::MIN;
+        for sample in curve {
+            let (x, _) = self.locate(panel, (sample.x, sample.y));
+            if x < free_from {
+                continue;
+            }
+            free_from = x + 2 * HALF_STRIP;
+
+            let share = |share: f64| percent(share.clamp(0.0, 1.0));
+            let text = format!(
+                "{} (95 % interval: {})",
+                describe(sample.x.max(0.0), &share(sample.y)),
+                range(&share(sample.low), &share(sample.high))
+            );
+            let strip = Frame::between((x - HALF_STRIP, frame.top), (x + HALF_STRIP, frame.bottom));
+            self.tooltip(strip, text);
+        }
     }
 
     pub(super) fn tooltip(&mut self, frame: Frame, text: String) {

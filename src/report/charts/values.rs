@@ -1,6 +1,7 @@
 //! The numbers in the data of charts. JSON has no infinity, so all of them are finite.
 
 use edgelag_core::case::Unit;
+use edgelag_core::stats::Estimate;
 use serde::{Deserialize, Serialize};
 
 /// What the numbers of an axis mean.
@@ -59,6 +60,19 @@ impl Quantity {
 }
 
 impl Sample {
+    /// An estimate at `x`, with the digits that a chart can show.
+    pub(crate) fn of(x: f64, estimate: &Estimate) -> Sample {
+        let (low, high) = estimate
+            .interval
+            .unwrap_or((estimate.value, estimate.value));
+        Sample {
+            x: for_drawing(x),
+            y: for_drawing(estimate.value),
+            low: for_drawing(low),
+            high: for_drawing(high),
+        }
+    }
+
     /// A point without any doubt.
     pub(crate) fn exact(x: f64, y: f64) -> Sample {
         Sample {

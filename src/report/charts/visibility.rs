@@ -9,7 +9,7 @@ use super::layout::{Frame, Spot};
 use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
 use super::typography::Font;
 use super::values::{Quantity, Sample, Value};
-use crate::text::numbers::{exact_time, percent, range};
+use crate::text::numbers::{exact_time, percent};
 
 const MAX_SAMPLES: usize = 1_000;
 /// An area that is nowhere higher than this needs no name.
@@ -58,7 +58,9 @@ impl Draw for Visibility {
         if curve.iter().any(|sample| sample.y > VISIBLE_SHARE) {
             name_area(canvas, &panel, &curve, frame, Tone::New)?;
         }
-        add_tooltips(canvas, &panel, &curve, frame);
+        canvas.tooltips_of_shares(&panel, frame, &curve, |seconds, share| {
+            format!("After {}: {share} new", exact_time(seconds))
+        });
         Ok(())
     }
 }
@@ -210,33 +212,4 @@ fn name_area<B: DrawingBackend>(
     };
     canvas.label((corner, frame.top), &[spot], &label)?;
     Ok(())
-}
-
-/// A strip for each sample that is not too near the one before it.
-fn add_tooltips<B: DrawingBackend>(
-    canvas: &mut Canvas<B>,
-    panel: &Panel<B>,
-    curve: &[Sample],
-    frame: Frame,
-) {
-    const HALF_STRIP: i32 = 8 * PX;
-
-    let mut free_from = i32::MIN;
-    for sample in curve {
-        let (x, _) = canvas.locate(panel, (sample.x, sample.y));
-        if x < free_from {
-            continue;
-        }
-        free_from = x + 2 * HALF_STRIP;
-
-        let share = |share: f64| percent(share.clamp(0.0, 1.0));
-        let text = format!(
-            "After {}: {} new (95 % interval: {})",
-            exact_time(sample.x.max(0.0)),
-            share(sample.y),
-            range(&share(sample.low), &share(sample.high))
-        );
-        let strip = Frame::between((x - HALF_STRIP, frame.top), (x + HALF_STRIP, frame.bottom));
-        canvas.tooltip(strip, text);
-    }
 }

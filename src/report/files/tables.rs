@@ -9,7 +9,7 @@ use edgelag_core::base::parallel;
 use edgelag_experiment::Row;
 
 /// In the order in which they are listed.
-const WRITERS: [fn(&Report) -> CsvTable; 11] = [
+const WRITERS: [fn(&Report) -> CsvTable; 12] = [
     summary,
     goals::table,
     comparison,
@@ -18,6 +18,7 @@ const WRITERS: [fn(&Report) -> CsvTable; 11] = [
     curves::staleness,
     curves::visibility,
     curves::causes,
+    curves::flow_times,
     curves::timeline,
     faults::intervals,
     faults::recoveries,

@@ -1,4 +1,4 @@
-//! The three folds at the end of the page: all figures, the scenario, and the files.
+//! The folds at the end of the page: flows, all figures, the scenario, and the files.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::tables::{Intervals, joined, legend, table};
 use crate::TABLES;
+use crate::answer::Table;
 use crate::answer::details::AllFigures;
 use crate::charts::Chart;
 
@@ -17,6 +18,18 @@ const MAX_VARIANTS: usize = 20;
 pub(super) struct VariantText {
     name: String,
     resolved: String,
+}
+
+pub(super) fn flows(tables: &[Table]) -> Markup {
+    html! {
+        @if !tables.is_empty() {
+            details #flows {
+                summary { "Each flow: breaks by step and cause, time and retries" }
+                p .soft { "Over the whole run. Times and retries are those of unbroken flows." }
+                @for block in tables { (table(block, Intervals::InTooltips)) }
+            }
+        }
+    }
 }
 
 pub(super) fn all_figures(all: &AllFigures) -> Markup {

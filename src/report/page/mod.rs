@@ -134,6 +134,7 @@ impl PageContent {
                 @if let Some(answer) = &self.answer { (self.evidence(answer)) }
                 @for section in &self.parts { (part(section)) }
                 div .folds {
+                    (folds::flows(&self.details.flows))
                     (folds::all_figures(&self.details.all_figures))
                     (folds::scenario(&self.resolved, &self.variants))
                     (folds::downloads(&self.files, &charts))

@@ -1,4 +1,5 @@
 //! Flows: steps that follow one another, the versions that they require, and the times to choose.
 
+mod answer;
 mod figures;
 mod why;

@@ -4,6 +4,7 @@
 //! figure has one value on the page.
 
 mod cities;
+mod flows;
 mod incidents;
 mod one_case;
 mod setting;
@@ -25,7 +26,9 @@ const MAX_CHARTS: usize = 4;
 pub(crate) const STORY: &str = "story";
 
 /// The names that charts of a run can have, which are also those of their files.
-pub(crate) const CHART_NAMES: [&str; 12] = [
+pub(crate) const CHART_NAMES: [&str; 14] = [
+    flows::NAMES[0],
+    flows::NAMES[1],
     incidents::FAILURES,
     incidents::LOAD,
     one_case::VISIBILITY,
@@ -59,6 +62,9 @@ impl Illustrations {
         }
 
         let mut shown = Vec::new();
+        if decision.profiles.len() == 1 {
+            shown.extend(flows::charts(&source).into_iter().map(Shown::Chart));
+        }
         if decision.incidents != Incidents::None {
             shown.extend(incidents::timelines(&source));
         }

@@ -63,17 +63,11 @@ fn samples_from_zero(points: &[CurvePoint]) -> Option<Vec<Sample>> {
         samples.push(Sample::exact(start, 0.0));
     }
 
-    for CurvePoint { at, estimate } in points {
-        let (low, high) = estimate
-            .interval
-            .unwrap_or((estimate.value, estimate.value));
-        samples.push(Sample {
-            x: for_drawing(*at),
-            y: for_drawing(estimate.value),
-            low: for_drawing(low),
-            high: for_drawing(high),
-        });
-    }
+    samples.extend(
+        points
+            .iter()
+            .map(|point| Sample::of(point.at, &point.estimate)),
+    );
     Some(samples)
 }
 

@@ -1,0 +1,201 @@
+//! The share of broken flows against a time that the user can choose: for how long old versions are
+//! kept, or how much longer a step waits. One run gives the whole curve, because each flow records
+//! the time that it needed.
+
+use itertools::izip;
+
+use super::CurvePoint;
+use super::grid::grid;
+use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
+use edgelag_core::base::FlowIx;
+use edgelag_core::case::{Flow, MetricName};
+use edgelag_core::observe::{Break, FlowTally};
+use edgelag_core::stats::{Estimate, Histogram, Resolution, SampledEstimate};
+
+edgelag_core::named! {
+    /// A time of a step that decides whether flows break.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum StepTime {
+        /// For how long a replaced version can still be read.
+        Keep = "keep",
+        /// How much later than now the last attempt begins.
+        FurtherWait = "further_wait",
+    }
+}
+
+/// The share of broken flows if one time changes, and nothing else.
+#[derive(Clone, Debug)]
+pub struct FlowCurve {
+    /// The label of the case; empty if there is only one.
+    pub case: String,
+    /// The name of the client.
+    pub client: String,
+    /// The position of the step, from 0.
+    pub step: usize,
+    /// The time that changes.
+    pub time: StepTime,
+    /// The share of all flows that break, for any cause, with a time of `at` seconds. The points
+    /// reach from 0 to the longest time that any flow needed.
+    pub points: Vec<CurvePoint>,
+}
+
+/// The curves of all flows of a case.
+pub(crate) fn flow_curves(outcome: &CaseTrials) -> Vec<FlowCurve> {
+    let mut curves = Vec::new();
+    for counts in FlowCounts::all(outcome) {
+        let times = counts.needed_times();
+        curves.extend(times.iter().filter_map(|needed| counts.curve(needed)));
+    }
+    curves
+}
+
+/// What the trials of a case have counted for one flow.
+pub(crate) struct FlowCounts<'a> {
+    pub(crate) outcome: &'a CaseTrials<'a>,
+    pub(crate) index: FlowIx,
+    pub(crate) flow: &'a Flow,
+    pub(crate) tallies: Vec<&'a FlowTally>,
+    /// The changes that put it to the test, in all trials; `None` if it compares nothing that
+    /// changes.
+    pub(crate) changes: Option<u64>,
+    /// For each trial, the number of broken flows.
+    pub(crate) broken: Vec<u64>,
+    /// For each trial, the number of all flows.
+    flows: Vec<u64>,
+    sample: EffectiveSample,
+}
+
+/// The times that flows needed at one step.
+pub(crate) struct NeededTimes<'a> {
+    pub(crate) step: usize,
+    pub(crate) time: StepTime,
+    /// In nanoseconds, for each trial.
+    histograms: Vec<&'a Histogram>,
+    /// For each trial, the flows that broke because the present time is too short.
+    pub(crate) broken: Vec<u64>,
+    /// The broken flows for which the time is not known, in all trials. They are not in `broken`.
+    pub(crate) unknown: u64,
+}
+
+impl<'a> FlowCounts<'a> {
+    /// One for each flow that results have figures of.
+    pub(crate) fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowCounts<'a>> {
+        outcome.case.reported_flows().map(move |(index, flow)| {
+            let tallies = per_trial(&outcome.trials, |trial| &trial.flows[index]);
+            let changes = changes_per_trial(outcome, flow).map(|counts| counts.iter().sum());
+            FlowCounts {
+                outcome,
+                index,
+                flow,
+                changes,
+                broken: per_trial(&tallies, |tally| tally.outcomes().all_broken()),
+                flows: per_trial(&tallies, |tally| tally.outcomes().count()),
+                tallies,
+                sample: EffectiveSample::of_flow(outcome, flow, changes),
+            }
+        })
+    }
+
+    /// The share of all flows that these numbers of each trial are; `None` without flows.
+    pub(crate) fn share(&self, broken: &[u64]) -> Option<SampledEstimate> {
+        // A flow that reads several keys can need both times, but breaks only once.
+        let counts: Vec<(u64, u64)> = izip!(broken, &self.flows)
+            .map(|(&broken, &flows)| (broken.min(flows), flows))
+            .collect();
+        self.sample.sampled_share(MetricName::Broken, &counts)
+    }
+
+    /// The times of each step that requires a version: the wait, and `keep` if it applies.
+    pub(crate) fn needed_times(&self) -> Vec<NeededTimes<'a>> {
+        let mut all = Vec::new();
+        for (step, spec) in self.flow.steps.iter().enumerate() {
+            let Some(requirement) = spec.requirement else {
+                continue;
+            };
+            let tallies: Vec<_> = self.tallies.iter().map(|&it| &it.steps[step]).collect();
+
+            all.push(NeededTimes {
+                step,
+                time: StepTime::FurtherWait,
+                histograms: tallies.iter().map(|&it| &it.wait_needed).collect(),
+                broken: per_trial(&tallies, |tally| tally.wait_needed.count()),
+                unknown: tallies.iter().map(|tally| tally.wait_unknown).sum(),
+            });
+            if requirement.keep.is_some() {
+                all.push(NeededTimes {
+                    step,
+                    time: StepTime::Keep,
+                    histograms: tallies.iter().map(|&it| &it.keep_needed).collect(),
+                    broken: per_trial(&tallies, |tally| tally.broken[Break::TooNew as usize]),
+                    unknown: 0,
+                });
+            }
+        }
+        all
+    }
+
+    /// The share of flows that break with each of the ascending times, in nanoseconds. Between the
+    /// ends of the histograms' buckets, it errs on the high side.
+    pub(crate) fn shares_with(&self, needed: &NeededTimes, times: &[u64]) -> Vec<SampledEstimate> {
+        let too_short = per_trial(&needed.histograms, |trial| count_from(trial, times));
+
+        let share_at = |position: usize| {
+            let broken: Vec<u64> = izip!(&self.broken, &needed.broken, &too_short)
+                .map(|(all, &now, then)| all.saturating_sub(now) + then[position])
+                .collect();
+            self.share(&broken)
+        };
+        (0..times.len()).map_while(share_at).collect()
+    }
+
+    /// `None` if no flow needed any such time.
+    fn curve(&self, needed: &NeededTimes) -> Option<FlowCurve> {
+        let longest = needed.longest_nanos()?;
+
+        // Counts are exact at the begin of a bucket.
+        let mut times = vec![0];
+        times.extend(grid(&needed.histograms).into_iter().map(|end| end + 1));
+        times.retain(|&time| time <= longest);
+        times.push(longest + 1);
+
+        let shares = self.shares_with(needed, &times);
+        let point = |(nanos, estimate): (u64, Estimate)| CurvePoint {
+            at: nanos as f64 / 1e9,
+            estimate,
+        };
+        let estimates = shares.into_iter().map(|share| share.estimate);
+        Some(FlowCurve {
+            case: self.outcome.case.label.clone(),
+            client: self.flow.name.clone(),
+            step: needed.step,
+            time: needed.time,
+            points: times.into_iter().zip(estimates).map(point).collect(),
+        })
+    }
+}
+
+impl NeededTimes<'_> {
+    /// The longest one in any trial; `None` if no flow needed any.
+    pub(crate) fn longest_nanos(&self) -> Option<u64> {
+        self.histograms.iter().filter_map(|trial| trial.max()).max()
+    }
+}
+
+/// For each of the ascending `times`, the number of values that may be at least as great.
+fn count_from(histogram: &Histogram, times: &[u64]) -> Vec<u64> {
+    let fine = Resolution::Fine;
+    let begins: Vec<u64> = times
+        .iter()
+        .map(|&it| fine.begin(fine.bucket(it)))
+        .collect();
+    let ends_before: Vec<u64> = begins.iter().map(|it| it.saturating_sub(1)).collect();
+    let all = histogram.count();
+
+    izip!(times, begins, histogram.count_up_to_each(&ends_before))
+        .map(|(&time, begin, shorter)| match begin {
+            _ if Some(time) > histogram.max() => 0,
+            0 => all,
+            _ => all - shorter,
+        })
+        .collect()
+}

@@ -1,0 +1,301 @@
+//! The times to choose for a flow: for how long to keep old versions, and how long to wait.
+//!
+//! Each is the longest time that a simulated flow needed, rounded up. With a goal for broken flows,
+//! it is the shortest round time that meets the goal.
+
+use edgelag_core::base::{FlowIx, Span};
+use edgelag_core::case::{Case, Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
+use edgelag_core::model::workload::OpKind;
+
+use super::figures::Figures;
+use super::rounding::round_up_time;
+use crate::curves::{FlowCounts, NeededTimes, StepTime};
+
+/// The search for a goal lowers a time by this factor in each step. That skips no round time.
+const SEARCH_FACTOR: f64 = 0.99;
+/// It ends after this number of steps, at about a millionth of the longest time.
+const SEARCH_STEPS: usize = 1_400;
+
+/// The value that a time of the scenario needs. All times are in seconds.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct TimeToChoose {
+    /// The position of the step at which flows need it, from 0.
+    pub step: usize,
+    /// Which time it is.
+    pub setting: TimeSetting,
+    /// Its present value. `None` if that is no single time, as with retries; the others are then
+    /// in addition to it.
+    pub present: Option<f64>,
+    /// The round time that is enough for each flow whose need is known; `None` if none needed any.
+    pub for_all: Option<f64>,
+    /// The shortest round time with which the goals for broken flows are met, if the trials show
+    /// one.
+    pub for_goal: Option<f64>,
+    /// Whether the present value is too short, at least once the other times have changed.
+    pub is_too_short: bool,
+    /// Whether some flows may need more than `for_all`, because the run ended before it showed.
+    pub is_at_least: bool,
+}
+
+/// A time of a scenario that saves flows.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TimeSetting {
+    /// `keep` of the step.
+    Keep,
+    /// The wait before the step, or the time for which it retries.
+    Wait,
+    /// The wait before a step of the flow that changes both keys: that which writes the key that
+    /// is read first.
+    WaitOfWriter {
+        /// The flow that writes.
+        flow: FlowIx,
+        /// The position of its step, from 0.
+        step: usize,
+    },
+    /// The wait between the two writes of the flow that changes both keys, after their order has
+    /// been reversed. It now begins with the key that is read first.
+    ReversedWrites {
+        /// The flow that writes.
+        flow: FlowIx,
+    },
+}
+
+impl TimeSetting {
+    /// The time on the horizontal axis of its curve.
+    pub fn step_time(self) -> StepTime {
+        match self {
+            TimeSetting::Keep => StepTime::Keep,
+            _ => StepTime::FurtherWait,
+        }
+    }
+}
+
+impl TimeToChoose {
+    /// The time to recommend; `None` if there is none.
+    pub fn chosen(&self) -> Option<f64> {
+        self.for_goal.or(self.for_all)
+    }
+
+    /// The value of the setting at which its curve begins.
+    pub fn origin(&self) -> f64 {
+        match self.setting {
+            TimeSetting::Keep => 0.0,
+            _ => self.present.unwrap_or(0.0),
+        }
+    }
+}
+
+/// One for each of the `needed` times of a flow, without regard to goals.
+pub(super) fn times_to_choose(
+    counts: &FlowCounts,
+    needed: &[NeededTimes],
+    figures: &Figures,
+) -> Vec<TimeToChoose> {
+    let mut times = Vec::new();
+    for of_step in needed {
+        let time = match of_step.time {
+            StepTime::FurtherWait => wait(counts, of_step),
+            StepTime::Keep => keep(counts, of_step, &times, figures),
+        };
+        times.push(time);
+    }
+    times
+}
+
+fn wait(counts: &FlowCounts, needed: &NeededTimes) -> TimeToChoose {
+    let case = counts.outcome.case;
+    let step = &counts.flow.steps[needed.step];
+    let setting = setting_of_writer(counts, step).unwrap_or(TimeSetting::Wait);
+    let present = match setting {
+        // Uncertain inputs may give each trial another wait.
+        _ if !case.uncertainty.inputs.is_empty() => None,
+        TimeSetting::WaitOfWriter { flow, step } => constant_wait(&case.flows[flow].steps[step]),
+        TimeSetting::Wait if step.retries.is_none_or(|rule| rule.retries == 0) => {
+            constant_wait(step)
+        }
+        _ => None,
+    };
+
+    let longest = needed.longest_nanos().map(seconds_beyond);
+    TimeToChoose {
+        step: needed.step,
+        setting,
+        present,
+        for_all: longest.map(|longest| round_up_time(present.unwrap_or(0.0) + longest)),
+        for_goal: None,
+        is_too_short: longest.is_some(),
+        is_at_least: needed.unknown > 0,
+    }
+}
+
+/// If the step follows a read of another key, and a single flow changes both keys, that flow can
+/// wait in place of all readers.
+fn setting_of_writer(counts: &FlowCounts, step: &FlowStep) -> Option<TimeSetting> {
+    let earlier = &counts.flow.steps[step.requirement?.step];
+    if earlier.kind != OpKind::Read || earlier.key == step.key {
+        return None;
+    }
+
+    let flows = counts.outcome.case.reported_flows();
+    let mut writers = flows.filter(|(_, flow)| flow.changes_both(earlier.key, step.key));
+    let (Some((flow, writer)), None) = (writers.next(), writers.next()) else {
+        return None;
+    };
+
+    let of_earlier = writer.step_that_writes(earlier.key)?;
+    Some(if of_earlier > writer.step_that_writes(step.key)? {
+        TimeSetting::WaitOfWriter {
+            flow,
+            step: of_earlier,
+        }
+    } else {
+        TimeSetting::ReversedWrites { flow }
+    })
+}
+
+/// `None` if the wait before the step is random.
+fn constant_wait(step: &FlowStep) -> Option<f64> {
+    match &step.after {
+        Some(after) => after.as_constant().map(Span::as_secs_f64),
+        None => Some(0.0),
+    }
+}
+
+/// `before` are the times of the steps up to this one.
+fn keep(
+    counts: &FlowCounts,
+    needed: &NeededTimes,
+    before: &[TimeToChoose],
+    figures: &Figures,
+) -> TimeToChoose {
+    let case = counts.outcome.case;
+    let requirement = counts.flow.steps[needed.step].requirement;
+    let requirement = requirement.expect("only a requirement has times");
+    let present = requirement.keep.unwrap_or(Span::ZERO).as_secs_f64();
+
+    // While anybody waits, the required version grows older. So a longer wait needs a longer
+    // `keep`, which is at least that wait even if no flow has needed any so far.
+    let mut longest = needed.longest_nanos().map(seconds_beyond);
+    let mut has_longer_wait = false;
+    for wait in before {
+        let is_in_between = wait.setting != TimeSetting::Keep && wait.step > requirement.step;
+        if let Some(for_all) = wait.for_all.filter(|_| is_in_between) {
+            let added = for_all - wait.origin() + reversed_wait(case, wait.setting);
+            longest = Some(longest.unwrap_or(0.0).max(wait.origin()) + added);
+            has_longer_wait = true;
+        }
+    }
+
+    let has_broken = needed.broken.iter().any(|&flows| flows > 0);
+    let is_too_short = has_broken || (has_longer_wait && longest > Some(present));
+    let mut for_all = longest.map(round_up_time);
+    if !is_too_short {
+        for_all = for_all.map(|rounded| rounded.min(present));
+    }
+
+    // The oldest value of the earlier read requires the oldest version.
+    let earlier = &counts.flow.steps[requirement.step];
+    let of_earlier =
+        Selection::of(Figure::MAX_STALENESS).in_namespace(&case.namespaces[earlier.namespace].name);
+    let outlasts_run = figures.get(of_earlier).is_ok_and(|time| time.is_at_least);
+
+    TimeToChoose {
+        step: needed.step,
+        setting: TimeSetting::Keep,
+        present: Some(present),
+        for_all,
+        for_goal: None,
+        is_too_short,
+        is_at_least: earlier.kind == OpKind::Read && outlasts_run,
+    }
+}
+
+/// A writer's present waits shorten the time for which old versions are needed, as long as it
+/// writes in the wrong order.
+fn reversed_wait(case: &Case, setting: TimeSetting) -> f64 {
+    const NEARLY_ALL: f64 = 0.99;
+
+    let TimeSetting::ReversedWrites { flow } = setting else {
+        return 0.0;
+    };
+    let steps = case.flows[flow].steps.iter();
+    let waits = steps.filter_map(|step| step.after.as_ref());
+    waits.map(|it| it.quantile(NEARLY_ALL).as_secs_f64()).sum()
+}
+
+/// A flow breaks unless the time is longer than the one that it needed.
+fn seconds_beyond(nanos: u64) -> f64 {
+    (nanos + 1) as f64 / 1e9
+}
+
+/// The goals for the broken flows of this client. Empty if any of them is about a city, a cause or
+/// a period, or allows none: the time that is enough for all flows is then the one to choose.
+pub(super) fn goals_of_curve<'a>(counts: &FlowCounts<'a>) -> Vec<&'a Goal> {
+    let case = counts.outcome.case;
+    let mut goals: Vec<&Goal> = case.goals.iter().collect();
+    goals.retain(|goal| {
+        let client = goal.selection.flow.as_ref();
+        goal.selection.figure.counts_broken_flows()
+            && client.is_none_or(|name| *name == counts.flow.name)
+    });
+
+    let is_of_curve = |goal: &&Goal| {
+        let is_whole_run = match goal.selection.period {
+            Period::Usual => case.fixed_incidents().is_empty(),
+            ref period => *period == Period::WholeRun,
+        };
+        is_whole_run
+            && goal.selection.figure == Figure::Broken
+            && goal.selection.cities == Cities::Together
+            && goal.operator != Operator::Equal
+            && !goal.operator.sets_minimum()
+    };
+    if !goals.iter().all(is_of_curve) {
+        goals.clear();
+    }
+    goals
+}
+
+/// What goals say about the values of one time.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) enum GoalTime {
+    /// They are met from this round time on.
+    From(f64),
+    /// Any time that the curve covers meets them.
+    Any,
+    /// Not even the time that is enough for all flows proves them.
+    Unproven,
+}
+
+/// Judges the goals at round times, as they are judged after a run: by the whole interval.
+pub(super) fn time_for_goals(
+    counts: &FlowCounts,
+    needed: &NeededTimes,
+    time: &TimeToChoose,
+    goals: &[&Goal],
+) -> GoalTime {
+    let origin = time.origin();
+    let mut candidates = vec![origin];
+    let mut length = time.for_all.unwrap_or(origin) - origin;
+    for _ in 0..SEARCH_STEPS {
+        candidates.push(round_up_time(origin + length));
+        length *= SEARCH_FACTOR;
+    }
+    candidates.sort_by(f64::total_cmp);
+    candidates.dedup();
+
+    let nanos = |seconds: &f64| ((seconds - origin) * 1e9).round() as u64;
+    let on_curve: Vec<u64> = candidates.iter().map(nanos).collect();
+    let mut shares = counts.shares_with(needed, &on_curve).into_iter();
+    let last_unmet = shares.rposition(|share| {
+        let judged = share.with_interim_interval(counts.outcome.analyses);
+        let interval = judged.estimate.interval;
+        !interval.is_some_and(|(_, high)| goals.iter().all(|goal| goal.allows(high)))
+    });
+
+    match last_unmet.map(|position| candidates.get(position + 1)) {
+        Some(Some(&seconds)) => GoalTime::From(seconds),
+        Some(None) => GoalTime::Unproven,
+        None => GoalTime::Any,
+    }
+}

@@ -1,0 +1,313 @@
+//! The verdict on the flows of a client, in words: how many break, why, and the time to choose.
+
+use edgelag_core::case::{Case, Figure, Flow, Period, Selection};
+use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::Break;
+use edgelag_experiment::{
+    Effect, FigureValue, FlowAdvice, FlowDoubt, Incidents, Profile, StepBreaks, TimeSetting,
+    TimeToChoose,
+};
+use edgelag_scenario::text::escape;
+
+use super::names::{key_of_step, place, quoted};
+use super::text::list;
+use super::wording::{Wording, spread_of_times};
+use crate::text::numbers::{exact_time, horizon_option, percent, with_separators};
+
+/// The flows of one client in one case.
+#[derive(Clone, Copy)]
+pub(super) struct FlowWording<'a> {
+    pub(super) case: &'a Case,
+    pub(super) advice: &'a FlowAdvice,
+}
+
+impl FlowWording<'_> {
+    /// What happens and, if the run shows any, the times to choose. The lines have no capitals.
+    pub(super) fn lines(self, wording: &Wording, profile: &Profile) -> Vec<String> {
+        let has_broken = !self.advice.breaks.is_empty();
+        let mut lines = vec![if has_broken {
+            self.broken(wording, profile)
+        } else {
+            self.intact(profile)
+        }];
+
+        if self.advice.has_times() {
+            lines.push(if has_broken {
+                self.remedy(wording)
+            } else {
+                self.shortest_keeps()
+            });
+        }
+        lines
+    }
+
+    /// Such as `"visitors" flows`.
+    pub(super) fn flows(self) -> String {
+        format!("{} flows", quoted(&self.advice.client))
+    }
+
+    fn flow(&self) -> &Flow {
+        &self.case.flows[self.advice.flow]
+    }
+
+    fn selection(self, figure: Figure) -> Selection {
+        Selection::of(figure).of_flow(&self.advice.client)
+    }
+
+    /// The key of the step at this position, in quotes.
+    pub(super) fn key(self, step: usize) -> String {
+        key_of_step(self.case, &self.flow().steps[step])
+    }
+
+    /// The key of the earlier step whose version this one requires.
+    pub(super) fn earlier_key(self, step: usize) -> String {
+        let requirement = self.flow().steps[step].requirement;
+        self.key(requirement.map_or(step, |requirement| requirement.step))
+    }
+
+    fn intact(self, profile: &Profile) -> String {
+        let time = |figure| {
+            let selection = self.selection(figure).in_period(Period::WholeRun);
+            Some(profile.value(selection)?.value())
+        };
+        let times = time(Figure::FLOW_P50).zip(time(Figure::FLOW_P99));
+        let spread = |noun: &str| times.map(|(p50, p99)| spread_of_times(noun, p50, p99));
+
+        // Untested is not passed.
+        if !self.advice.is_tested() {
+            return spread(&self.flows()).unwrap_or_default();
+        }
+        let none = format!("no {} flow breaks.", quoted(&self.advice.client));
+        match spread("flows") {
+            Some(spread) if !self.advice.has_times() => format!("{none} {spread}"),
+            _ => none,
+        }
+    }
+
+    fn shortest_keeps(self) -> String {
+        let sentence = |time: &TimeToChoose| {
+            let key = self.key(time.step);
+            match time.for_all {
+                Some(enough) => format!(
+                    "Keeping old versions of {key} for {}{} would be enough.",
+                    exact_time(enough),
+                    now(time)
+                        .filter(|_| time.present != time.for_all)
+                        .unwrap_or_default()
+                ),
+                None => format!("None needed an old version of {key}."),
+            }
+        };
+        let sentences: Vec<String> = self.advice.ample_keeps().map(sentence).collect();
+        sentences.join(" ")
+    }
+
+    fn broken(self, wording: &Wording, profile: &Profile) -> String {
+        // Flows break at changes, which need not happen during an incident.
+        let usual = self.selection(Figure::Broken);
+        let whole_run = usual.clone().in_period(Period::WholeRun);
+        let share = |selection: &Selection| profile.value(selection).map(FigureValue::value);
+        let selection = if share(&usual) >= share(&whole_run) {
+            usual
+        } else {
+            whole_run
+        };
+
+        // The goal's line has the same value, with the digits that its limit needs.
+        let of_all_flows = Selection {
+            flow: None,
+            ..selection.clone()
+        };
+        let is_worst = share(&of_all_flows) == share(&selection);
+        format!(
+            "{}{} of {} break, {}.",
+            wording.when_taken(&[profile], &selection),
+            wording.reading(profile, if is_worst { &of_all_flows } else { &selection }),
+            self.flows(),
+            self.because()
+        )
+    }
+
+    fn because(self) -> String {
+        match &self.advice.breaks[..] {
+            [] => String::new(),
+            [only] => format!("because {}", self.cause(only)),
+            [first, second] if self.are_mismatches(first, second) => format!(
+                "because {} and {} are from different changes",
+                self.earlier_key(first.step),
+                self.key(first.step)
+            ),
+            [main, ..] => format!("most often because {}", self.cause(main)),
+        }
+    }
+
+    /// Whether one step finds both older and newer versions than belong to another key.
+    fn are_mismatches(self, first: &StepBreaks, second: &StepBreaks) -> bool {
+        let is_mismatch = |it: &StepBreaks| matches!(it.cause, Break::TooNew | Break::TooOld);
+        first.step == second.step
+            && is_mismatch(first)
+            && is_mismatch(second)
+            && self.follows_other_read(first.step)
+    }
+
+    fn follows_other_read(self, step: usize) -> bool {
+        let steps = &self.flow().steps;
+        steps[step].requirement.is_some_and(|requirement| {
+            let earlier = &steps[requirement.step];
+            earlier.kind == OpKind::Read && earlier.key != steps[step].key
+        })
+    }
+
+    fn cause(self, breaks: &StepBreaks) -> String {
+        let step = &self.flow().steps[breaks.step];
+        let there = match step.at[..] {
+            [only] => format!(" in {}", place(&self.case.locations[only].name)),
+            _ => String::new(),
+        };
+        let subject = if self.follows_other_read(breaks.step) {
+            self.earlier_key(breaks.step)
+        } else {
+            format!("step {}", breaks.step + 1)
+        };
+        let needs = format!("{subject} needs a version of {}", self.key(breaks.step));
+
+        match breaks.cause {
+            Break::TooNew => format!("{needs} that is gone"),
+            Break::TooOld => format!("{needs} that has not arrived{there} yet"),
+            Break::OwnMissed => format!("they do not find their own write{there}"),
+            Break::Failed => format!("step {} fails{there}", breaks.step + 1),
+        }
+    }
+
+    fn remedy(self, wording: &Wording) -> String {
+        let changes: Vec<String> = self.advice.too_short().map(|it| self.change(it)).collect();
+        if changes.is_empty() {
+            return "the run does not show how long they would have to wait.".to_owned();
+        }
+        let changes = list(&changes);
+
+        let of_run = match wording.decision.incidents {
+            Incidents::None => "",
+            _ => " of the whole run",
+        };
+        let effect = match self.advice.effect {
+            Effect::NoneBreaks => "none would".to_owned(),
+            Effect::MeetsGoals => "they would meet the goal".to_owned(),
+            Effect::FewBreak => "hardly any would".to_owned(),
+            Effect::NoneUpTo(step) => format!("they would get past step {}", step + 1),
+            Effect::FailuresRemain(share) => {
+                format!("{}{of_run} still would, because steps fail", percent(share))
+            }
+            Effect::UnknownRemain(share) => format!(
+                "up to {}{of_run} still would; the run does not show how long these need",
+                percent(share).trim_start_matches('<')
+            ),
+            Effect::Open => "fewer would, but the run is too short to show what is enough".into(),
+        };
+        format!(
+            "{}with {changes}, {effect}.{}",
+            self.wrong_order(),
+            self.alternative()
+        )
+    }
+
+    /// The start of a sentence if a writer has the wrong order; otherwise empty.
+    fn wrong_order(self) -> String {
+        let mut writers = self.advice.too_short().filter_map(|it| match it.setting {
+            TimeSetting::ReversedWrites { flow } => Some(&self.case.flows[flow].name),
+            _ => None,
+        });
+        writers.next().map_or_else(String::new, |name| {
+            format!("{} writes in the wrong order: ", quoted(name))
+        })
+    }
+
+    /// What follows `with`, such as `a wait of 1.9 s (now 200 ms) before step 2`.
+    fn change(self, time: &TimeToChoose) -> String {
+        let length = exact_time(time.chosen().unwrap_or_default());
+        let now = now(time).unwrap_or_default();
+        let key = self.key(time.step);
+        let earlier_key = self.earlier_key(time.step);
+        let step = time.step + 1;
+
+        match (time.setting, time.present) {
+            (TimeSetting::Keep, _) => format!("old versions of {key} kept for {length}{now}"),
+            (TimeSetting::Wait, Some(_)) => {
+                format!("a wait of {length}{now} before step {step}, or retries for that long")
+            }
+            (TimeSetting::Wait, None) => {
+                format!("{length} more of waiting or retrying at step {step}")
+            }
+            (TimeSetting::WaitOfWriter { flow, .. }, present) => {
+                let writer = quoted(&self.case.flows[flow].name);
+                let further = if present.is_some() { "" } else { "further " };
+                format!("a {further}wait of {length}{now} before {writer} writes {earlier_key}")
+            }
+            (TimeSetting::ReversedWrites { .. }, _) => {
+                format!("{key} written {length} before {earlier_key}")
+            }
+        }
+    }
+
+    /// Readers can retry in place of a writer that waits. The sentence begins with a space.
+    fn alternative(self) -> String {
+        let times: Vec<&TimeToChoose> = self.advice.too_short().collect();
+        let [time] = times[..] else {
+            return String::new();
+        };
+        if matches!(time.setting, TimeSetting::Keep | TimeSetting::Wait) {
+            return String::new();
+        }
+
+        let length = exact_time(time.chosen().unwrap_or_default() - time.origin());
+        let has_retries = self.flow().steps[time.step].retries.is_some();
+        let longer = if has_retries { " longer" } else { "" };
+        format!(" Or let step {} retry for {length}{longer}.", time.step + 1)
+    }
+}
+
+/// Such as ` (now 10 min)`; `None` without a present value above 0.
+fn now(time: &TimeToChoose) -> Option<String> {
+    let present = time.present.filter(|&seconds| seconds > 0.0)?;
+    Some(format!(" (now {})", exact_time(present)))
+}
+
+/// The text that follows `Warning: `.
+pub(super) fn warning(client: &str, doubt: FlowDoubt) -> String {
+    let name = quoted(client);
+    let untested = format!("whether {name} flows find the right versions is untested");
+
+    match doubt {
+        FlowDoubt::NothingRequired => {
+            format!("{untested}: no read requires a version that anybody changes.")
+        }
+        FlowDoubt::NoChanges => format!("{untested}: none changes between warm-up and horizon."),
+        FlowDoubt::OutlastsRun { horizon } => format!(
+            "old values outlast the run, so {name} flows may need old versions for much longer. \
+             Rerun with {}.",
+            horizon_option(horizon)
+        ),
+        FlowDoubt::FewChanges(count) => format!(
+            "{name} flows met only {}, and the next may need more time. Rerun with more trials.",
+            changes(count.max(1))
+        ),
+        FlowDoubt::GoalUnproven(count) => format!(
+            "even if no {name} flow breaks, {} cannot prove the goal. Rerun with more trials.",
+            changes(count.max(1))
+        ),
+        FlowDoubt::NeedsRerun => {
+            format!("one time can change what else {name} flows need. Rerun with the new times.")
+        }
+        FlowDoubt::EarlyReadCached(step) => format!(
+            "an early read can put the old value into a cache, so a shorter wait may do. \
+             Try some with --vary client.{}.steps.{}.after=A,B.",
+            escape(client),
+            step + 1
+        ),
+    }
+}
+
+fn changes(count: u64) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{} change{plural}", with_separators(count as f64))
+}
