@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_core::case::KeyMix;
 use edgelag_core::case::{Case, Flow, Namespace, Population, Stream};
-use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec};
+use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, Tier};
 use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 
@@ -68,7 +68,9 @@ fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     if start != StartSpec::Stationary || !can_start_early(case, index) {
         return Span::ZERO;
     }
-    let settling_time = settling_time(case, index);
+    // A longer lead than necessary does no harm, so each tier counts by its own rules.
+    let lifetime = longest_lifetime(&case.namespaces[index], |_| Span::MAX);
+    let settling_time = settling_time(case, index, lifetime);
     if settling_time == Span::ZERO {
         return Span::ZERO;
     }
@@ -104,14 +106,14 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
         .unwrap_or_default()
 }
 
-/// Time that the caches and replicas of a namespace need to reach their long-run state.
-fn settling_time(case: &Case, index: NamespaceIx) -> Span {
+/// Time that the caches and replicas of a namespace need to reach their long-run state, if the
+/// caches serve a value for `lifetime`.
+fn settling_time(case: &Case, index: NamespaceIx, mut lifetime: Span) -> Span {
     let namespace = &case.namespaces[index];
     let lag = namespace
         .policy
         .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
 
-    let mut lifetime = longest_lifetime(namespace);
     if case.clients(index).any(Population::lists_keys) {
         lifetime = lifetime.max(namespace.list_ttl);
     }
@@ -127,14 +129,22 @@ fn settling_time(case: &Case, index: NamespaceIx) -> Span {
 
 /// The longest time for which caches serve a value after a replica has sent it, summed over all
 /// tiers. Only failing fetches can extend this time. [`Span::MAX`] if entries need not end.
-fn longest_lifetime(namespace: &Namespace) -> Span {
+///
+/// `limit` is what else is known to end the entries of a tier.
+fn longest_lifetime(namespace: &Namespace, limit: impl Fn(Tier) -> Span) -> Span {
     let mut lifetime = Span::ZERO;
-    for tier in namespace.tiers() {
+    for tier in Tier::ALL {
+        let Some(rules) = namespace.tier(tier) else {
+            continue;
+        };
+
         // With polls, even the entry of a key that was read only once stays.
-        if tier.keeps_entries_forever() {
-            return Span::MAX;
-        }
-        lifetime += tier.added_lifetime();
+        let by_own_rules = if rules.keeps_entries_forever() {
+            Span::MAX
+        } else {
+            rules.added_lifetime()
+        };
+        lifetime += by_own_rules.min(limit(tier));
     }
     lifetime
 }
@@ -281,12 +291,13 @@ fn sufficient_horizon(settling_time: Span) -> Span {
 pub(crate) fn steady_state_warnings(case: &Case) -> Vec<UnsettledWarning> {
     let mut warnings = Vec::new();
     for index in namespace_indices(case) {
-        let settling_time = settling_time(case, index);
+        let namespace = &case.namespaces[index];
+        let lifetime = longest_lifetime(namespace, |tier| case.renewal_by_front(namespace, tier));
+        let settling_time = settling_time(case, index, lifetime);
         if is_cold_on_purpose(case, index) || has_settled(case, index, settling_time) {
             continue;
         }
 
-        let namespace = &case.namespaces[index];
         let warning = Warning {
             subject: format!("caches of {}", namespace.name),
             text: unsettled_text(case, index, settling_time),
@@ -333,7 +344,7 @@ fn has_settled(case: &Case, index: NamespaceIx, settling_time: Span) -> bool {
         return true;
     }
 
-    if !is_renewed(namespace, before_measurement) {
+    if !is_renewed(case, namespace, before_measurement) {
         return false;
     }
     if starts_cold(namespace) {
@@ -388,7 +399,7 @@ fn endless_text(case: &Case, index: NamespaceIx) -> String {
         || case
             .clients(index)
             .any(|clients| clients.writes_per_second() > 0.0);
-    if !is_written || is_renewed(namespace, Span::MAX) {
+    if !is_written || is_renewed(case, namespace, Span::MAX) {
         return format!(
             "caches of `{name}` keep their entries without end, and have not reached their \
              long-run state: {period}; raise `horizon` to see later times"
@@ -511,15 +522,19 @@ fn sub_cache_count(namespace: &Namespace) -> usize {
 
 /// Whether purges or polls tell the caches of writes, and a write passes all tiers within
 /// `elapsed`.
-fn is_renewed(namespace: &Namespace, elapsed: Span) -> bool {
+fn is_renewed(case: &Case, namespace: &Namespace, elapsed: Span) -> bool {
     let mut is_told = false;
     let mut delay = Span::ZERO;
-    for tier in namespace.tiers() {
-        let purge = tier.purge.as_ref().filter(|purge| purge.may_arrive());
-        is_told |= purge.is_some() || tier.refresh_every.is_some();
+    for tier in Tier::ALL {
+        let Some(rules) = namespace.tier(tier) else {
+            continue;
+        };
+        let purge = rules.purge.as_ref().filter(|purge| purge.may_arrive());
+        is_told |= purge.is_some() || rules.refresh_every.is_some();
 
         let until_purge = purge.map_or(Span::MAX, |purge| purge.batch);
-        delay += until_purge.min(tier.max_time_to_renewal());
+        let by_front = case.renewal_by_front(namespace, tier);
+        delay += until_purge.min(rules.max_time_to_renewal()).min(by_front);
     }
     is_told && delay <= elapsed && delay < Span::MAX
 }

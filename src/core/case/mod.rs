@@ -3,7 +3,7 @@
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
 //! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
-//! `flow.rs`, `peaks.rs`, `uncertainty.rs`.
+//! `flow.rs`, `peaks.rs`, `renewal.rs`, `uncertainty.rs`.
 
 mod change_stream;
 mod figure;
@@ -17,6 +17,7 @@ mod namespace;
 mod needs;
 mod peaks;
 mod population;
+mod renewal;
 mod routing;
 mod sessions;
 mod shortcuts;

@@ -445,6 +445,7 @@ impl Needs {
             ttl: _,
             sliding_ttl: _,
             ttl_capped: _,
+            cap: _,
             ttl_from: _,
             negative: _,
             negative_ttl: _,

@@ -3,7 +3,7 @@
 
 use edgelag_core::base::{LocationIx, Probability, Span};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::cache::TierSpec;
+use edgelag_core::model::cache::{Tier, TierSpec};
 use edgelag_core::model::faults::Schedule;
 
 /// A time is clearly longer than another if it exceeds it by this factor.
@@ -40,9 +40,12 @@ pub(super) fn has_longer_ttl(
     longest: Span,
 ) -> bool {
     let mut ttl = Span::ZERO;
-    for tier in namespace.tiers() {
-        if !is_always_written_through(case, namespace, tier, reader) {
-            ttl = ttl.max(time_until_removal(tier));
+    for tier in Tier::ALL {
+        if let Some(rules) = namespace.tier(tier)
+            && !is_always_written_through(case, namespace, rules, reader)
+        {
+            let by_front = case.renewal_by_front(namespace, tier);
+            ttl = ttl.max(time_until_removal(rules).min(by_front));
         }
     }
 
@@ -51,7 +54,7 @@ pub(super) fn has_longer_ttl(
 
 /// How long an old value may wait for the end of its TTL, for a poll, or for a purge to be sent.
 fn time_until_removal(tier: &TierSpec) -> Span {
-    let without_purge = tier.ttl.mean.min(tier.refresh_every.unwrap_or(Span::MAX));
+    let without_purge = tier.mean_ttl().min(tier.refresh_every.unwrap_or(Span::MAX));
     match &tier.purge {
         Some(purge) if !purge.may_be_lost() => purge.batch.min(without_purge),
         _ => without_purge,

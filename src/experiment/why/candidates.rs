@@ -369,7 +369,7 @@ impl<'a> CandidateList<'a> {
             .tiers()
             .skip(1)
             .filter(|tier| tier.rules.purge.is_none());
-        let longest_ttl = unpurged.map(|tier| tier.rules.ttl.longest).max();
+        let longest_ttl = unpurged.map(|tier| tier.rules.longest_ttl()).max();
         if let Some(ttl) = longest_ttl.filter(|&ttl| ttl < Span::MAX) {
             return ttl + SECOND;
         }
@@ -390,6 +390,9 @@ impl<'a> CandidateList<'a> {
             }
             if purge.delay.is_some() {
                 settings.push(tier.setting("purge.delay={ constant = \"0s\" }"));
+            }
+            if purge.batch > Span::ZERO {
+                settings.push(tier.setting("purge.batch=0s"));
             }
         }
         self.add_all(Remedy::ReliablePurge, &settings);
@@ -462,8 +465,8 @@ impl<'a> CandidateList<'a> {
     /// The TTL of a tier. If it has none, the time that serves as a scale for one.
     fn ttl_to_shorten(&self, tier: CacheTier) -> Span {
         let rules = tier.rules;
-        if !rules.ttl.is_never() {
-            return rules.ttl.mean;
+        if rules.mean_ttl() < Span::MAX {
+            return rules.mean_ttl();
         }
 
         let simulated = self.context.case.simulated_span();
@@ -563,7 +566,7 @@ impl CacheTier<'_> {
         let refresh_ahead = self.rules.refresh_ahead;
         if refresh_ahead > Span::ZERO && refresh_ahead >= ttl {
             let scaled = u128::from(refresh_ahead.as_nanos()) * u128::from(ttl.as_nanos())
-                / u128::from(self.rules.ttl.mean.as_nanos().max(1));
+                / u128::from(self.rules.mean_ttl().as_nanos().max(1));
             let scaled = round_down(scaled as u64, 3);
             settings.push(self.setting(&format!("refresh_ahead={}", toml_duration(scaled))));
         }

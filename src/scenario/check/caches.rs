@@ -148,7 +148,7 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
                     "set `ttl` to a duration or to \"never\", or set `sliding_ttl` or \
                      `refresh_every`",
                 ));
-            } else if rules.ttl.is_never() && rules.refresh_ahead > Span::ZERO {
+            } else if rules.refresh_ahead > Span::ZERO && !expires(&namespace.cache, tier) {
                 errors.push(Diagnostic::new_with_help(
                     "`refresh_ahead` counts back from the expiry, but entries never expire",
                     table.span(),
@@ -160,6 +160,21 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
             }
         }
     }
+}
+
+/// Whether the values in a tier expire, by its TTL or by its cap.
+fn expires(cache: &CacheSpec, tier: Tier) -> bool {
+    let tiers: Vec<_> = cache.tiers().skip_while(|&(it, _)| it != tier).collect();
+
+    let mut capped: Option<TierSpec> = None;
+    for (_, table) in tiers.into_iter().rev() {
+        let mut rules = table.get_ref().clone();
+        if let Some(behind) = &capped {
+            rules.cap_by(behind);
+        }
+        capped = Some(rules);
+    }
+    capped.is_some_and(|rules| rules.mean_ttl() < Span::MAX)
 }
 
 /// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of

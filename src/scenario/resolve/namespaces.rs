@@ -383,19 +383,19 @@ impl<'a> NamespaceContext<'a> {
 /// A list is kept until an edge cache would fetch a value again. Nothing purges a list, so it does
 /// not inherit a TTL without an end.
 fn default_list_ttl(edge: &TierSpec) -> Span {
-    let ttl = edge.ttl.mean.min(edge.refresh_every.unwrap_or(Span::MAX));
+    let ttl = edge.mean_ttl().min(edge.refresh_every.unwrap_or(Span::MAX));
     if ttl == Span::MAX { Span::ZERO } else { ttl }
 }
 
-/// The rules of a tier. A TTL below the minimum of a service may be shorter than its
+/// The rules of a tier. A cap, or a TTL below the minimum of a service, may be shorter than its
 /// `refresh_ahead`; the refresh is then due as soon as an entry is stored.
 fn resolve_tier(spec: &TierSpec, behind: Option<&TierSpec>) -> TierSpec {
     let mut rules = spec.clone();
     if let Some(behind) = behind {
-        rules.apply_cap(behind);
+        rules.cap_by(behind);
     }
 
-    rules.refresh_ahead = rules.refresh_ahead.min(rules.ttl.mean);
+    rules.refresh_ahead = rules.refresh_ahead.min(rules.mean_ttl());
     rules
 }
 

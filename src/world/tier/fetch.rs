@@ -312,11 +312,14 @@ impl World<'_> {
             return;
         }
 
-        let entry = state
-            .cache(answering)
-            .and_then(|(cache, _)| cache.entry(fetch.key));
-        let cap = entry.map_or(self.context.now(), |entry| entry.expires);
-        self.tiers.caps.insert(id, cap);
+        // Later requests may extend a sliding TTL, but the fetching cache does not learn of them.
+        let ends = state.cache(answering).and_then(|(cache, _)| {
+            let entry = cache.entry(fetch.key)?;
+            Some(entry.expires.min(cache.idle_at(fetch.key)))
+        });
+        self.tiers
+            .caps
+            .insert(id, ends.unwrap_or(self.context.now()));
     }
 
     /// A cache answers the fetch of the cache in front of it.

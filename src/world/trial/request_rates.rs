@@ -193,7 +193,9 @@ pub(crate) fn listed_keys(clients: &Population, key: KeyId, key_count: u32) -> R
 /// second for a key. Each has one fetch per cycle.
 fn miss_rate(rate: f64, rules: &TierSpec) -> f64 {
     let caches = f64::from(rules.sub_caches);
-    let lifetime = rules.ttl.mean.min(rules.refresh_every.unwrap_or(Span::MAX));
+    let lifetime = rules
+        .mean_ttl()
+        .min(rules.refresh_every.unwrap_or(Span::MAX));
     if rate > 0.0 {
         caches / (lifetime.as_secs_f64() + caches / rate)
     } else {

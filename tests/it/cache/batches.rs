@@ -1,5 +1,6 @@
 //! Purges that are collected and sent together, and the time at which faults act on a purge.
 
+use crate::edgelag::Folder;
 use crate::lab::{self, TRIALS, agrees_within};
 
 const READS: f64 = 2.5;
@@ -133,4 +134,18 @@ fn faults_act_on_a_purge_when_it_is_sent() {
     // The batch is lost, and its repetition 40 s later is not.
     let both = longest_stale("batch = '10s', repeat_after = '40s'", after_commit);
     assert!((39.0..=50.0).contains(&both), "{both}");
+}
+
+/// Messages take no time here, so purges that are neither collected nor lost leave no stale read.
+#[test]
+fn the_remedy_for_late_purges_also_ends_batches() {
+    let text = batched(2, "loss = '50%'").replace("20min", "4min");
+    let folder = Folder::empty().file("s.toml", text);
+    let ran = folder.edgelag("why s.toml --format json").run().exits(0);
+
+    let json: serde_json::Value = serde_json::from_str(&ran.stdout()).unwrap();
+    let mut tested = json["remedies"]["tested"].as_array().unwrap().iter();
+    let remedy = tested.find(|one| one["remedy"] == "no late or lost purge");
+    let stale = &remedy.expect("it is tested")["stale"]["after"]["value"];
+    assert!(stale.as_f64().unwrap() < 0.001, "{stale}");
 }

@@ -2,12 +2,14 @@
 //! with their invariants.
 
 mod batches;
+mod caps;
 mod errors;
 mod independent;
 mod laws;
 mod naive;
 mod polls;
 mod recorded;
+mod renewal;
 mod rules;
 mod scenarios;
 mod traces;

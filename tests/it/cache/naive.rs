@@ -125,7 +125,10 @@ fn fetch(caches: &mut [Cache], now: f64, last_use: f64, current: u64) -> Entry {
     let source = ask(behind, now, current);
     let mut expires = now + cache.rules.ttl;
     if cache.rules.is_capped {
-        expires = expires.min(source.expires);
+        let until_idle = behind
+            .first()
+            .map_or(f64::INFINITY, |it| it.rules.sliding_ttl);
+        expires = expires.min(source.expires).min(now + until_idle);
     }
 
     let entry = Entry {

@@ -22,7 +22,7 @@ fn in_each_tier(rules: &str) -> [String; 3] {
 }
 
 /// Twenty keys with these rates each, for a number of seconds.
-fn twenty_keys(caches: &str, reads: f64, writes: f64, seconds: u32) -> ScenarioText {
+pub(super) fn twenty_keys(caches: &str, reads: f64, writes: f64, seconds: u32) -> ScenarioText {
     scenario()
         .seed(50)
         .times("0s", &format!("{seconds}s"))
@@ -33,7 +33,7 @@ fn twenty_keys(caches: &str, reads: f64, writes: f64, seconds: u32) -> ScenarioT
         .writers("origin", &format!("{}/s", 20.0 * writes))
 }
 
-fn stale(found: &Finding) -> Estimate {
+pub(super) fn stale(found: &Finding) -> Estimate {
     found.read("stale_rate", "rate")
 }
 
@@ -156,6 +156,7 @@ fn combined_rules_agree_with_a_naive_simulation() {
         vec![capped(f64::INFINITY), Rules::ttl(15.0)],
         vec![capped(8.0), capped(12.0), Rules::ttl(30.0)],
         vec![Rules::ttl(3.0), sliding(6.0, Rules::ttl(40.0))],
+        vec![capped(60.0), sliding(6.0, Rules::ttl(40.0))],
         vec![polled, Rules::ttl(10.0)],
     ] {
         let expected = naive::simulate(&tiers, 0.5, 0.05);

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::snapshot::Snapshot;
-use super::ttl::Ttl;
+use super::ttl::{Ttl, TtlCap};
 use crate::base::{KeyId, Probability, Span, Spanned, Time, Version, defaults};
 use crate::dist::Dist;
 
@@ -30,6 +30,9 @@ pub struct TierSpec {
     /// as in DNS; default false.
     #[serde(default)]
     pub ttl_capped: bool,
+    /// What `ttl_capped` allows at most; see [`TierSpec::cap_by`].
+    #[serde(skip)]
+    pub cap: TtlCap,
     /// Start of the TTL: when the entry is stored (default) or when its value was read from a
     /// replica.
     #[serde(default)]
@@ -82,25 +85,60 @@ pub struct TierSpec {
 }
 
 impl TierSpec {
-    /// Adapts the rules to the tier `behind` this one, if the TTL is capped. Not all values come
+    /// Derives the cap from the tier `behind` this one, if the TTL is capped. Not all values come
     /// from an entry of that tier: some from a write, or straight from the replicas. They last at
-    /// most as long as a new entry there would.
-    pub fn apply_cap(&mut self, behind: &TierSpec) {
+    /// most as long as a new entry there would without further requests.
+    pub fn cap_by(&mut self, behind: &TierSpec) {
         if !self.ttl_capped {
             return;
         }
 
-        let limit = behind
-            .ttl
-            .longest
-            .max(behind.negative_ttl.unwrap_or_default());
-        self.ttl.limit_to(limit);
-        self.negative_ttl = self.negative_ttl.map(|ttl| ttl.min(limit));
+        let until_idle = behind.sliding_ttl.unwrap_or(Span::MAX);
+        let not_found = if behind.negative {
+            behind.longest_negative_ttl()
+        } else {
+            Span::ZERO
+        };
+        self.cap = TtlCap {
+            value: behind.longest_ttl().min(until_idle),
+            not_found: not_found.min(until_idle),
+        };
+    }
+
+    /// The mean TTL of values, but no more than the cap; [`Span::MAX`] if they do not expire. With
+    /// a cap, this is only an upper bound.
+    pub fn mean_ttl(&self) -> Span {
+        self.ttl.mean.min(self.cap.value)
+    }
+
+    /// The longest TTL of values, but no more than the cap.
+    pub fn longest_ttl(&self) -> Span {
+        self.ttl.longest.min(self.cap.value)
+    }
+
+    fn longest_negative_ttl(&self) -> Span {
+        let ttl = self.negative_ttl.unwrap_or(self.ttl.longest);
+        ttl.min(self.cap.not_found)
     }
 
     /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
-    /// not store it.
-    pub fn expiry(&self, snapshot: Snapshot, now: Time, mut ttl: Span) -> Option<Time> {
+    /// not store it. The cap counts from `now`, wherever the TTL starts.
+    #[inline]
+    pub fn expiry(&self, snapshot: Snapshot, now: Time, ttl: Span) -> Option<Time> {
+        let expires = self.uncapped_expiry(snapshot, now, ttl)?;
+        match self.cap.of(snapshot.version) {
+            Span::MAX => Some(expires),
+            cap => Some(expires.min(now + cap)),
+        }
+    }
+
+    /// As [`TierSpec::expiry`], without the cap.
+    pub(super) fn uncapped_expiry(
+        &self,
+        snapshot: Snapshot,
+        now: Time,
+        mut ttl: Span,
+    ) -> Option<Time> {
         if snapshot.version.is_absent() {
             if !self.negative {
                 return None;
@@ -126,12 +164,14 @@ impl TierSpec {
             .is_some_and(|expires| now < expires + self.stale_while_revalidate)
     }
 
-    /// The mean TTL of entries with this version, which may be a "not found".
+    /// The mean TTL of entries with this version, which may be a "not found", but no more than the
+    /// cap.
     pub fn mean_ttl_of(&self, version: Version) -> Span {
-        match self.negative_ttl {
+        let ttl = match self.negative_ttl {
             Some(negative_ttl) if version.is_absent() => negative_ttl,
             _ => self.ttl.mean,
-        }
+        };
+        ttl.min(self.cap.of(version))
     }
 
     /// The longest time after expiry that an entry can be served, for any reason.
@@ -142,8 +182,7 @@ impl TierSpec {
     /// The longest time for which an entry can be served after it was stored. This includes
     /// `stale_while_revalidate`, but not `stale_if_error`.
     pub fn max_serving_time(&self) -> Span {
-        let negative_ttl = self.negative_ttl.unwrap_or(Span::ZERO);
-        self.ttl.longest.max(negative_ttl) + self.stale_while_revalidate
+        self.longest_ttl().max(self.longest_negative_ttl()) + self.stale_while_revalidate
     }
 
     /// The longest time that this tier adds to the life of a value. A capped entry ends with the
@@ -168,7 +207,27 @@ impl TierSpec {
         let is_polled_in_time = self
             .refresh_every
             .is_some_and(|interval| interval < self.max_serving_time());
-        self.ttl.is_never() || is_polled_in_time
+        self.mean_ttl() == Span::MAX || is_polled_in_time
+    }
+
+    /// The shortest time between two fetches of a key by one cache, as long as they succeed. With a
+    /// timer, all gaps have this length. `None` if the rules allow a fetch at any time.
+    pub(crate) fn shortest_gap_between_fetches(&self) -> Option<Span> {
+        let ends_early = self.purge.is_some()
+            || self.entries.is_some()
+            || self.ttl.is_random()
+            || self.ttl_from == TtlFrom::Origin;
+        if ends_early || !self.negative || !self.coalesce {
+            return None;
+        }
+
+        let until_refresh = self.mean_ttl().min(self.longest_negative_ttl()) - self.refresh_ahead;
+        match (self.refresh_every, self.sliding_ttl) {
+            (None, until_idle) => Some(until_refresh.min(until_idle.unwrap_or(Span::MAX))),
+            (Some(interval), None) if interval < until_refresh => Some(interval),
+            // A miss can come at any time between two polls.
+            (Some(_), _) => None,
+        }
     }
 
     /// Whether a hit within the TTL changes nothing, and nothing but a read fills an entry.

@@ -8,7 +8,7 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use crate::base::{KeyId, RngStream, Span, Time};
+use crate::base::{KeyId, RngStream, Span, Time, Version};
 use crate::dist::Dist;
 
 /// The TTL of entries that do not expire.
@@ -23,8 +23,6 @@ pub struct Ttl {
     pub longest: Span,
     /// Whether the scenario sets no `ttl`, not even `"never"`.
     pub is_omitted: bool,
-    /// No entry draws a longer TTL.
-    limit: Span,
     /// The distribution from which each entry draws; `None` if all TTLs are equal.
     random: Option<Dist<Span>>,
 }
@@ -39,7 +37,6 @@ impl From<Dist<Span>> for Ttl {
                 mean: ttl,
                 longest: ttl,
                 is_omitted: false,
-                limit: Span::MAX,
                 random: None,
             };
         }
@@ -55,7 +52,6 @@ impl From<Dist<Span>> for Ttl {
             mean: Span::from_nanos_f64(dist.clamped_mean(longest)),
             longest,
             is_omitted: false,
-            limit: Span::MAX,
             random: Some(dist),
         }
     }
@@ -73,13 +69,6 @@ impl Ttl {
             is_omitted: true,
             ..Ttl::never()
         }
-    }
-
-    /// Shortens all TTLs that exceed `limit`. The mean of a random TTL is then only an upper bound.
-    pub(super) fn limit_to(&mut self, limit: Span) {
-        self.mean = self.mean.min(limit);
-        self.longest = self.longest.min(limit);
-        self.limit = limit;
     }
 
     /// Whether entries do not expire.
@@ -100,8 +89,35 @@ impl Ttl {
         };
 
         let key_stream = cache_stream.substream(u64::from(key.0));
-        let drawn = random.first_of(key_stream.substream(now.label()));
-        drawn.min(self.limit)
+        random.first_of(key_stream.substream(now.label()))
+    }
+}
+
+/// How long an entry lasts at most after its fill, whatever its TTL; [`Span::MAX`] for no limit.
+#[derive(Clone, Copy, Debug)]
+pub struct TtlCap {
+    pub(super) value: Span,
+    pub(super) not_found: Span,
+}
+
+impl Default for TtlCap {
+    fn default() -> TtlCap {
+        TtlCap {
+            value: Span::MAX,
+            not_found: Span::MAX,
+        }
+    }
+}
+
+impl TtlCap {
+    /// The limit for an entry with this version.
+    #[inline]
+    pub(super) fn of(self, version: Version) -> Span {
+        if version.is_absent() {
+            self.not_found
+        } else {
+            self.value
+        }
     }
 }
 

@@ -162,11 +162,12 @@ impl<F: Copy + PartialEq> Cache<F> {
     #[inline]
     fn store(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec) {
         let ttl = self.ttl(key, now, rules);
-        self.store_with_ttl(key, snapshot, now, rules, ttl);
+        let expires = rules.expiry(snapshot, now, ttl);
+        self.store_until(key, snapshot, now, rules, expires);
     }
 
-    /// Stores a value with this TTL instead of the TTL of the tier. If the rules never allow the
-    /// value to be served, nothing is stored, but the previous entry is still removed.
+    /// Stores a value with this TTL instead of the TTL of the tier. Such a TTL may also replace
+    /// that of the next tier, so [`TierSpec::cap`] does not apply.
     #[inline]
     pub fn store_with_ttl(
         &mut self,
@@ -176,7 +177,22 @@ impl<F: Copy + PartialEq> Cache<F> {
         rules: &TierSpec,
         ttl: Span,
     ) {
-        if let Some(expires) = rules.expiry(snapshot, now, ttl)
+        let expires = rules.uncapped_expiry(snapshot, now, ttl);
+        self.store_until(key, snapshot, now, rules, expires);
+    }
+
+    /// If the rules never allow the value to be served, nothing is stored, but the previous entry
+    /// is still removed.
+    #[inline]
+    fn store_until(
+        &mut self,
+        key: KeyId,
+        snapshot: Snapshot,
+        now: Time,
+        rules: &TierSpec,
+        expires: Option<Time>,
+    ) {
+        if let Some(expires) = expires
             && now < expires + rules.max_stale_time()
         {
             self.entries.insert(key, TierEntry { snapshot, expires });

@@ -147,7 +147,7 @@ impl<'c> CachedReads<'c> {
             return reads_per_second;
         }
         // After each miss, the cache answers all reads of the key for one TTL.
-        let hits_per_miss = reads_per_second * self.first.ttl.mean.as_secs_f64();
+        let hits_per_miss = reads_per_second * self.first.mean_ttl().as_secs_f64();
         reads_per_second / (1.0 + hits_per_miss)
     }
 
@@ -270,12 +270,12 @@ struct TierTtls {
 }
 
 impl TierTtls {
-    /// `None` if a tier is missing, or if writes purge the upper tier, whose TTL then limits
-    /// nothing.
+    /// `None` if a tier is missing, or if the upper tier has no TTL that limits anything: writes
+    /// purge its entries, a timer renews them, or they do not expire.
     fn of(namespace: &Namespace) -> Option<TierTtls> {
         let edge = namespace.edge.as_ref()?;
         let upper = &namespace.upper.as_ref()?.rules;
-        if upper.purge.is_some() {
+        if upper.purge.is_some() || upper.keeps_entries_forever() {
             return None;
         }
         Some(TierTtls {
