@@ -138,7 +138,7 @@ impl CaseVerdict {
     }
 }
 
-/// The positions of the flows that get a line, the most broken first. One that only writes gets
+/// The positions of the flows that get a line, the most broken first. One that is no subject gets
 /// none unless it breaks.
 fn stated_flows(profile: &Profile) -> Vec<usize> {
     let flows = &profile.flows;
@@ -147,7 +147,7 @@ fn stated_flows(profile: &Profile) -> Vec<usize> {
     };
 
     let mut positions: Vec<usize> = (0..flows.len()).collect();
-    positions.retain(|&it| flows[it].has_reads || !flows[it].breaks.is_empty());
+    positions.retain(|&it| flows[it].is_subject || !flows[it].breaks.is_empty());
     positions.sort_by(|&a, &b| broken(&flows[b]).total_cmp(&broken(&flows[a])));
     positions.truncate(MAX_FLOWS);
     positions

@@ -28,8 +28,9 @@ pub struct FlowAdvice {
     pub flow: FlowIx,
     /// The name of the client.
     pub client: String,
-    /// Whether a step reads. Otherwise the flow is mostly the cause of what others experience.
-    pub has_reads: bool,
+    /// Whether the scenario asks about this flow. One that only writes, or a single read beside
+    /// longer flows, is mostly the cause of what others experience.
+    pub is_subject: bool,
     /// Whether a step requires what the flow itself has written.
     pub requires_own_write: bool,
     /// Where and why flows broke, the most frequent first; empty if none did.
@@ -110,11 +111,14 @@ impl FlowAdvice {
 
     fn of(counts: &FlowCounts, figures: &Figures) -> FlowAdvice {
         let flow = counts.flow;
+        let mut flows = counts.outcome.case.reported_flows();
+        let has_longer_flows = flows.any(|(_, other)| other.has_reads() && other.steps.len() > 1);
+
         let needed = counts.needed_times();
         let mut advice = FlowAdvice {
             flow: counts.index,
             client: flow.name.clone(),
-            has_reads: flow.has_reads(),
+            is_subject: flow.has_reads() && (flow.steps.len() > 1 || !has_longer_flows),
             requires_own_write: (0..flow.steps.len()).any(|step| flow.requires_own_write(step)),
             breaks: breaks(counts),
             times: times_to_choose(counts, &needed, figures),
@@ -241,7 +245,7 @@ impl FlowAdvice {
         // A change in the warm-up can break flows, too.
         let has_met_change = self.breaks.iter().any(|it| it.cause != Break::Failed);
         let changes = match counts.changes {
-            _ if !self.has_reads => return Vec::new(),
+            _ if !self.is_subject => return Vec::new(),
             None if !has_met_change => return vec![FlowDoubt::NothingRequired],
             Some(0) if !has_met_change => return vec![FlowDoubt::NoChanges],
             changes => changes.unwrap_or(0),

@@ -4,7 +4,7 @@
 //! it is the shortest round time that meets the goal.
 
 use edgelag_core::base::{FlowIx, Span};
-use edgelag_core::case::{Case, Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
+use edgelag_core::case::{Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
 use edgelag_core::model::workload::OpKind;
 
 use super::figures::Figures;
@@ -174,14 +174,14 @@ fn keep(
     let present = requirement.keep.unwrap_or(Span::ZERO).as_secs_f64();
 
     // While anybody waits, the required version grows older. So a longer wait needs a longer
-    // `keep`, which is at least that wait even if no flow has needed any so far.
+    // `keep`, even if no flow has needed any so far.
     let mut longest = needed.longest_nanos().map(seconds_beyond);
     let mut has_longer_wait = false;
     for wait in before {
         let is_in_between = wait.setting != TimeSetting::Keep && wait.step > requirement.step;
         if let Some(for_all) = wait.for_all.filter(|_| is_in_between) {
-            let added = for_all - wait.origin() + reversed_wait(case, wait.setting);
-            longest = Some(longest.unwrap_or(0.0).max(wait.origin()) + added);
+            let so_far = keep_at_present_wait(counts, wait, longest.unwrap_or(0.0));
+            longest = Some(so_far + for_all - wait.origin());
             has_longer_wait = true;
         }
     }
@@ -210,17 +210,23 @@ fn keep(
     }
 }
 
-/// A writer's present waits shorten the time for which old versions are needed, as long as it
-/// writes in the wrong order.
-fn reversed_wait(case: &Case, setting: TimeSetting) -> f64 {
-    const NEARLY_ALL: f64 = 0.99;
-
-    let TimeSetting::ReversedWrites { flow } = setting else {
-        return 0.0;
+/// The `keep` to which a longer wait adds, if flows have `needed` so many seconds. Few flows may
+/// have met the time between the two steps, so that time counts, too.
+fn keep_at_present_wait(counts: &FlowCounts, wait: &TimeToChoose, needed: f64) -> f64 {
+    let longest_change = |flow: FlowIx| {
+        let trials = counts.outcome.trials.iter();
+        let longest = trials
+            .filter_map(|trial| trial.flows[flow].time.max())
+            .max();
+        longest.map_or(0.0, seconds_beyond)
     };
-    let steps = case.flows[flow].steps.iter();
-    let waits = steps.filter_map(|step| step.after.as_ref());
-    waits.map(|it| it.quantile(NEARLY_ALL).as_secs_f64()).sum()
+
+    match wait.setting {
+        TimeSetting::WaitOfWriter { flow, .. } => needed.max(longest_change(flow)),
+        // In the wrong order, the time between the writes has shortened the need.
+        TimeSetting::ReversedWrites { flow } => needed + longest_change(flow),
+        TimeSetting::Keep | TimeSetting::Wait => needed.max(wait.origin()),
+    }
 }
 
 /// A flow breaks unless the time is longer than the one that it needed.
@@ -263,11 +269,14 @@ pub(super) enum GoalTime {
     From(f64),
     /// Any time that the curve covers meets them.
     Any,
-    /// Not even the time that is enough for all flows proves them.
+    /// No time proves them.
     Unproven,
 }
 
 /// Judges the goals at round times, as they are judged after a run: by the whole interval.
+///
+/// A longer time never breaks more flows, so the first one that proves them counts. The interval of
+/// a later one can be wider, because a share of 0 rests on the number of changes alone.
 pub(super) fn time_for_goals(
     counts: &FlowCounts,
     needed: &NeededTimes,
@@ -287,15 +296,15 @@ pub(super) fn time_for_goals(
     let nanos = |seconds: &f64| ((seconds - origin) * 1e9).round() as u64;
     let on_curve: Vec<u64> = candidates.iter().map(nanos).collect();
     let mut shares = counts.shares_with(needed, &on_curve).into_iter();
-    let last_unmet = shares.rposition(|share| {
+    let first_met = shares.position(|share| {
         let judged = share.with_interim_interval(counts.outcome.analyses);
         let interval = judged.estimate.interval;
-        !interval.is_some_and(|(_, high)| goals.iter().all(|goal| goal.allows(high)))
+        interval.is_some_and(|(_, high)| goals.iter().all(|goal| goal.allows(high)))
     });
 
-    match last_unmet.map(|position| candidates.get(position + 1)) {
-        Some(Some(&seconds)) => GoalTime::From(seconds),
-        Some(None) => GoalTime::Unproven,
-        None => GoalTime::Any,
+    match first_met {
+        Some(0) => GoalTime::Any,
+        Some(position) => GoalTime::From(candidates[position]),
+        None => GoalTime::Unproven,
     }
 }

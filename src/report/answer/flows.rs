@@ -133,7 +133,7 @@ impl FlowWording<'_> {
             [] => String::new(),
             [only] => format!("because {}", self.cause(only)),
             [first, second] if self.are_mismatches(first, second) => format!(
-                "because {} and {} are from different changes",
+                "because {} does not match {}",
                 self.earlier_key(first.step),
                 self.key(first.step)
             ),

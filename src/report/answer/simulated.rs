@@ -266,7 +266,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
     if let Some(after) = &step.after {
         text += &match after.as_constant() {
             Some(constant) => format!(" after {}", time(constant)),
-            None => format!(" after about {}", time(after.quantile(0.5))),
+            None => " after a random time".to_owned(),
         };
     }
 

@@ -290,6 +290,16 @@ fn untested_flows_have_not_passed() {
 }
 
 #[test]
+fn a_single_read_beside_a_flow_is_only_traffic() {
+    let lists =
+        "[client.lists]\nat = \"FRA\"\narrivals.poisson = \"1/s\"\nsteps = [{ read = \"db\" }]";
+    let answer = answer_to(&format!("{SIGNUP}{lists}"), "", 0);
+
+    let said = [verdict(&answer), answer.warnings].concat().join(" ");
+    assert!(!said.contains("lists"), "{said}");
+}
+
+#[test]
 fn each_of_several_cases_has_its_time() {
     let lag = "namespace.db.replication.primary-backup.lag";
     let answer = answer_to(SIGNUP, &format!("--vary {lag}=10ms,2.01s,4.01s"), 0);
@@ -314,7 +324,7 @@ fn steps_are_operations_but_no_further_users() {
 
     assert_eq!(
         facts[0].text,
-        "in Ashburn; 3 reads/s and 1 write/s; 10,000 keys"
+        "in Washington; 3 reads/s and 1 write/s; 10,000 keys"
     );
     assert_eq!(
         facts[1].text,

@@ -56,11 +56,19 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
         None => "",
     };
 
+    // The curve leaves out that a longer wait makes the required version older.
+    let is_keep = |time: &TimeToChoose| time.setting == TimeSetting::Keep;
+    let condition = if !is_keep(time) && words.advice.too_short().any(is_keep) {
+        "old versions are kept that much longer, too"
+    } else {
+        "nothing else changes"
+    };
+
     Some(Chart {
         name: String::new(),
         title: title(words, time, chosen),
         subtitle: format!(
-            "Share of {} that break, if nothing else changes.{hint}",
+            "Share of {} that break, if {condition}.{hint}",
             words.flows()
         ),
         plot: Plot::NeededTime(NeededTime {
