@@ -1,5 +1,6 @@
 //! Ranks the remedies for stale reads or broken flows, and explains some of these.
 
+use edgelag_core::case::Figure;
 use edgelag_experiment::why::{Effect, FigureChange, TestedRemedy, WhyQuery};
 use edgelag_report::why::{Story, remedy_label};
 
@@ -23,7 +24,8 @@ pub struct Diagnosis {
     json: String,
 }
 
-/// A change of the scenario, and what it does to all reads of a namespace.
+/// A change of the scenario, and what it does to all reads of a namespace, or to all flows of a
+/// client.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Remedy {
@@ -35,8 +37,11 @@ pub struct Remedy {
     pub effect: Effect,
     /// Whether it helps and can be set, unlike the absence of a fault or of a lag.
     pub is_recommended: bool,
-    /// The share of stale reads, 0 to 1; `None` if no read is answered with the remedy.
+    /// The share of stale reads, 0 to 1; `None` if no read is answered with the remedy, and for a
+    /// remedy for flows.
     pub stale: Option<Change>,
+    /// The share of broken flows, 0 to 1, if the remedy is for those.
+    pub broken: Option<Change>,
     /// The figures that clearly get worse, the gravest first.
     pub costs: Vec<Change>,
 }
@@ -113,7 +118,7 @@ impl Diagnosis {
         }
     }
 
-    /// The recommended remedy that leaves the fewest stale reads, if there is one.
+    /// The recommended remedy that leaves the fewest stale reads or broken flows, if there is one.
     pub fn best(&self) -> Option<&Remedy> {
         self.remedies.iter().find(|remedy| remedy.is_recommended)
     }
@@ -133,12 +138,14 @@ impl std::fmt::Display for Diagnosis {
 
 impl Remedy {
     fn new(tested: &TestedRemedy) -> Remedy {
+        let share_of = |figure| tested.share.as_ref().filter(|share| share.figure == figure);
         Remedy {
             name: remedy_label(&tested.remedy),
             settings: tested.settings.clone(),
             effect: tested.effect,
             is_recommended: tested.is_recommended(),
-            stale: tested.stale.as_ref().map(Change::new),
+            stale: share_of(Figure::Stale).map(Change::new),
+            broken: share_of(Figure::Broken).map(Change::new),
             costs: tested.costs.iter().map(Change::new).collect(),
         }
     }

@@ -52,9 +52,11 @@ impl<'a> Inquiry<'a> {
         let context = self.trial.context(files);
         let reads = self.trial.explain(&context);
         let flows = self.trial.explain_flows();
-        let plan = reads
-            .first()
-            .map(|read| self.trial.plan_remedies(&context, read));
+        let plan = match (flows.first(), reads.first()) {
+            (Some(flow), _) => Some(self.trial.plan_flow_remedies(&context, flow)),
+            (None, Some(read)) => Some(self.trial.plan_remedies(&context, read)),
+            (None, None) => None,
+        };
 
         Explained {
             inquiry: self,

@@ -267,6 +267,11 @@ impl<'a> Figures<'a> {
         }
     }
 
+    /// A rate, added up over the selected namespaces.
+    pub(crate) fn sum(&self, selection: &Selection) -> Result<FigureValue, Missing> {
+        total(self.parts(selection))
+    }
+
     /// The figure in each city that has a value, in the order of the case's locations. Cities have
     /// figures only for the whole run.
     pub fn by_city(&self, selection: impl Into<Selection>) -> Vec<FigureValue> {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::explanation::TrialContext;
 use super::facts::ReadHistory;
 use super::remedy::{Remedy, Timer};
@@ -34,6 +36,63 @@ pub(super) struct Candidate {
     pub(super) remedy: Remedy,
     /// Assignments, as for `--set`.
     pub(super) settings: Vec<String>,
+    /// Whether the users of the system can apply it.
+    pub(super) is_allowed: bool,
+}
+
+/// A stale read, as far as it decides which remedies are worth a test.
+#[derive(Clone, Copy)]
+pub(super) struct Symptom {
+    namespace: NamespaceIx,
+    /// `None` without a stale read.
+    cause: Option<Cause>,
+    overdue: Span,
+    is_from_cache: bool,
+    /// Whether the read has missed the expiry of a value.
+    is_expiry: bool,
+}
+
+impl Symptom {
+    pub(super) fn of_read(read: &ReadHistory) -> Symptom {
+        Symptom {
+            namespace: read.read.namespace,
+            cause: Some(read.cause),
+            overdue: read.overdue,
+            is_from_cache: read.value_path.entries().next().is_some(),
+            is_expiry: read.missed.is_expiry,
+        }
+    }
+
+    /// For a namespace whose stale reads are not the problem.
+    pub(super) const fn none(namespace: NamespaceIx) -> Symptom {
+        Symptom {
+            namespace,
+            cause: None,
+            overdue: Span::ZERO,
+            is_from_cache: false,
+            is_expiry: false,
+        }
+    }
+
+    /// That of the most overdue read of a namespace.
+    pub(super) fn of_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
+        let reads = history.records.iter();
+        let worst = reads
+            .filter(|read| read.namespace == namespace)
+            .filter_map(|read| Some((overdue(read)?, read.cause?)))
+            .max_by_key(|&(overdue, _)| overdue);
+        let Some((overdue, cause)) = worst else {
+            return Symptom::none(namespace);
+        };
+
+        Symptom {
+            namespace,
+            cause: Some(cause),
+            overdue,
+            is_from_cache: cause != Cause::ReplicaBehind,
+            is_expiry: false,
+        }
+    }
 }
 
 /// The remedies for the namespace of a stale read. Those for the part of the system that made this
@@ -41,19 +100,23 @@ pub(super) struct Candidate {
 pub(super) fn candidates(
     context: &TrialContext,
     history: &History,
-    read: &ReadHistory,
+    read: Symptom,
 ) -> Vec<Candidate> {
     let mut list = CandidateList::new(context, history, read);
+    if read.cause.is_none() {
+        // Flows can still break, if their operations fail.
+        list.add_faults();
+        return list.candidates;
+    }
 
     list.add_for_cause();
 
-    let is_from_cache = read.value_path.entries().next().is_some();
     if context.case.reads_own_writes(list.namespace_index) {
         // The scenario asks about users' own writes.
         list.add_for_own_writes();
     }
     list.add_change_stream();
-    if is_from_cache && read.cause != Cause::ReplicaBehind {
+    if read.is_from_cache && read.cause != Some(Cause::ReplicaBehind) {
         list.add_caches();
         list.add_replication();
     } else {
@@ -74,7 +137,7 @@ pub(super) fn candidates(
 struct CandidateList<'a> {
     context: &'a TrialContext<'a>,
     scenario: &'a SingleCase,
-    read: &'a ReadHistory,
+    read: Symptom,
     namespace_index: NamespaceIx,
     namespace: &'a Namespace,
     /// The dotted key of the namespace in the scenario.
@@ -95,8 +158,8 @@ struct CacheTier<'a> {
 }
 
 impl<'a> CandidateList<'a> {
-    fn new(context: &'a TrialContext<'a>, history: &History, read: &'a ReadHistory) -> Self {
-        let namespace_index = read.read.namespace;
+    fn new(context: &'a TrialContext<'a>, history: &History, read: Symptom) -> Self {
+        let namespace_index = read.namespace;
         let namespace = &context.case.namespaces[namespace_index];
 
         let mut causes = Vec::new();
@@ -139,7 +202,12 @@ impl<'a> CandidateList<'a> {
     fn add_with_full_keys(&mut self, remedy: Remedy, settings: Vec<String>) {
         let is_known = self.candidates.iter().any(|other| other.remedy == remedy);
         if !settings.is_empty() && !is_known {
-            self.candidates.push(Candidate { remedy, settings });
+            self.candidates.push(Candidate {
+                is_allowed: remedy.is_allowed_in(self.namespace),
+                remedy,
+                // The steps of a flow are populations with the name of the same client.
+                settings: settings.into_iter().unique().collect(),
+            });
         }
     }
 
@@ -163,10 +231,10 @@ impl<'a> CandidateList<'a> {
     /// The remedies for causes that nothing else cures.
     fn add_for_cause(&mut self) {
         match self.read.cause {
-            Cause::LostWrite | Cause::Promotion => self.add_against_losses(),
-            Cause::WrongClock => self.add_clocks(),
-            Cause::Overwritten => self.add_version_check(),
-            Cause::PastRead => self.add_reads_of_present(),
+            Some(Cause::LostWrite | Cause::Promotion) => self.add_against_losses(),
+            Some(Cause::WrongClock) => self.add_clocks(),
+            Some(Cause::Overwritten) => self.add_version_check(),
+            Some(Cause::PastRead) => self.add_reads_of_present(),
             _ => {}
         }
     }
@@ -527,8 +595,7 @@ impl<'a> CandidateList<'a> {
             return;
         };
         let mut clients = self.context.case.clients(self.namespace_index);
-        let values_expire =
-            self.read.missed.is_expiry || clients.any(|clients| clients.expires.is_some());
+        let values_expire = self.read.is_expiry || clients.any(|clients| clients.expires.is_some());
         if values_expire && self.namespace.serves_expired {
             self.add(Remedy::KnownExpiry, "cache.serves_expired=false");
         }
@@ -686,7 +753,7 @@ impl CandidateList<'_> {
         let key = "replication.primary-backup.fence_after";
         if let Some(promote_after) =
             self.value_at::<Span>("replication.primary-backup.promote_after")
-            && self.read.cause == Cause::Promotion
+            && self.read.cause == Some(Cause::Promotion)
             && self.may_cut_off_replicas()
         {
             let current = self.value_at(key).unwrap_or(promote_after);

@@ -1,12 +1,13 @@
 //! Judges a remedy: compares the figures of a case without and with it, over the same trials.
 
-use crate::decision::figures::{FigureValue, Figures};
+use super::target::Target;
+use crate::decision::figures::{FigureValue, Figures, Missing};
 use crate::trials::MAX_ANALYSES;
-use edgelag_core::case::{Case, Figure, Goal, Period, Selection};
+use edgelag_core::case::{Case, Figure, Goal};
 use edgelag_core::stats::{Estimate, InterimAnalyses, interim_difference};
 use edgelag_core::truth::Cause;
 
-/// A share of stale reads has changed if it is this much lower or higher, relative to its value.
+/// The share of the target has changed if it is this much lower or higher, relative to its value.
 const MIN_EFFECT: f64 = 0.05;
 
 /// Any other figure has changed if it is this much higher, relative to its value.
@@ -15,33 +16,21 @@ const MIN_COST: f64 = 0.2;
 /// A maximum has no interval and varies much, so it must be this much lower, relative to its value.
 const MIN_EFFECT_ON_MAXIMUM: f64 = 1.0 / 3.0;
 
-/// The figures that a remedy may make worse, the gravest first.
-const COSTS: [Figure; 10] = [
-    Figure::LostWrites,
-    Figure::FailedReads,
-    Figure::FailedWrites,
-    Figure::Busy,
-    Figure::READ_P50,
-    Figure::READ_P99,
-    Figure::WRITE_P50,
-    Figure::WRITE_P99,
-    Figure::Cost,
-    Figure::Origin,
-];
-
 edgelag_core::named! {
-    /// What a remedy does to all reads, from best to worst.
+    /// What a remedy does to all reads or flows, from best to worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
     pub enum Effect {
-        /// Clearly fewer reads are stale, or a figure that the scenario asks about is clearly lower.
+        /// Clearly fewer reads are stale or fewer flows break, or a figure that the scenario asks
+        /// about is clearly lower.
         Helps = "helps",
-        /// Operations fail that were answered without it, or its queues overflow.
+        /// Operations fail that were answered without it, other flows break, or its queues
+        /// overflow.
         Fails = "fails",
-        /// It has at least halved the stale reads, but the trials are too few to rule out chance.
+        /// It has at least halved the share, but the trials are too few to rule out chance.
         Promising = "promising",
         /// The trials cannot tell its effect from none, or the effect is below a twentieth.
         Unclear = "unclear",
-        /// Clearly more reads are stale.
+        /// Clearly more reads are stale, or more flows break.
         Harms = "harms",
     }
 }
@@ -62,6 +51,16 @@ pub struct FigureChange {
 }
 
 impl FigureChange {
+    fn new(figure: Figure, before: &FigureValue, after: &FigureValue) -> FigureChange {
+        FigureChange {
+            figure,
+            before: before.estimate,
+            after: after.estimate,
+            difference: difference(before, after),
+            is_after_lower_bound: after.is_at_least,
+        }
+    }
+
     fn rise(&self) -> f64 {
         self.after.value - self.before.value
     }
@@ -108,12 +107,15 @@ impl FigureChange {
 }
 
 fn is_failure(cost: &FigureChange) -> bool {
-    matches!(cost.figure, Figure::FailedReads | Figure::FailedWrites)
+    matches!(
+        cost.figure,
+        Figure::FailedReads | Figure::FailedWrites | Figure::Broken
+    )
 }
 
-/// The figures of one namespace without and with a remedy.
+/// The figures of a case without and with a remedy.
 pub(super) struct BeforeAndAfter<'a> {
-    pub(super) namespace: &'a str,
+    pub(super) target: &'a Target,
     /// See [`asked_figures`].
     pub(super) asked: &'a [Figure],
     pub(super) before: Figures<'a>,
@@ -123,7 +125,7 @@ pub(super) struct BeforeAndAfter<'a> {
 /// What the trials say about a remedy.
 pub(super) struct Judgement {
     pub(super) effect: Effect,
-    pub(super) stale: Option<FigureChange>,
+    pub(super) share: Option<FigureChange>,
     pub(super) asked: Vec<FigureChange>,
     pub(super) costs: Vec<FigureChange>,
 }
@@ -132,7 +134,7 @@ impl Judgement {
     /// For a remedy with which no read is answered, or a trial cannot finish.
     pub(super) const BREAKS_DOWN: Judgement = Judgement {
         effect: Effect::Fails,
-        stale: None,
+        share: None,
         asked: Vec::new(),
         costs: Vec::new(),
     };
@@ -140,7 +142,7 @@ impl Judgement {
 
 impl BeforeAndAfter<'_> {
     pub(super) fn judge(&self) -> Judgement {
-        let Some(stale) = self.change(Figure::Stale) else {
+        let Some(share) = self.change(self.target.figure()) else {
             return Judgement::BREAKS_DOWN;
         };
         let asked: Vec<FigureChange> = self
@@ -149,26 +151,29 @@ impl BeforeAndAfter<'_> {
             .filter_map(|&figure| self.change(figure))
             .filter(|change| change.before.value > 0.0)
             .collect();
-        let mut costs: Vec<FigureChange> = COSTS
-            .into_iter()
-            .filter_map(|figure| self.change(figure))
-            .filter(FigureChange::is_cost)
-            .collect();
+        let mut costs = Vec::from_iter(self.harm_to_other_flows());
+        let changes = self
+            .target
+            .costs()
+            .iter()
+            .filter_map(|&figure| self.change(figure));
+        costs.extend(changes.filter(FigureChange::is_cost));
 
-        let mut effect = if stale.is_clearly_higher() {
+        let mut effect = if share.is_clearly_higher() {
             Effect::Harms
-        } else if stale.is_clearly_lower() || asked.iter().any(FigureChange::is_clearly_lower) {
+        } else if share.is_clearly_lower() || asked.iter().any(FigureChange::is_clearly_lower) {
             Effect::Helps
-        } else if stale.is_halved() && !costs.iter().any(is_failure) {
+        } else if share.is_halved() && !costs.iter().any(is_failure) {
             Effect::Promising
         } else {
             Effect::Unclear
         };
 
         // However few they are, failed reads must not be what the fresh ones owe their share to.
-        if stale.is_clearly_lower()
+        if share.figure == Figure::Stale
+            && share.is_clearly_lower()
             && let Some(failed) = self.change(Figure::FailedReads)
-            && failed.rise() > -stale.rise() / 2.0
+            && failed.rise() > -share.rise() / 2.0
         {
             effect = Effect::Unclear;
             if failed.surely_rises() {
@@ -192,7 +197,7 @@ impl BeforeAndAfter<'_> {
 
         Judgement {
             effect,
-            stale: Some(stale),
+            share: Some(share),
             asked,
             costs,
         }
@@ -200,27 +205,41 @@ impl BeforeAndAfter<'_> {
 
     /// `None` unless the figure has a value without and with the remedy.
     fn change(&self, figure: Figure) -> Option<FigureChange> {
-        let selection = over_whole_run(figure, self.namespace);
-        let before = self.before.get(&selection).ok()?;
+        let before = value_for(self.target, self.before, figure).ok()?;
         if figure == Figure::LostWrites {
             return self.change_of_losses(before);
         }
-        let after = self.after.get(&selection).ok()?;
+        let after = value_for(self.target, self.after, figure).ok()?;
+        Some(FigureChange::new(figure, &before, &after))
+    }
 
-        Some(FigureChange {
-            figure,
-            before: before.estimate,
-            after: after.estimate,
-            difference: difference(&before, &after),
-            is_after_lower_bound: after.is_at_least,
-        })
+    /// The greatest clear rise of the broken share of another flow. The order of writes that one
+    /// flow needs can be wrong for another.
+    fn harm_to_other_flows(&self) -> Option<FigureChange> {
+        let Target::BrokenFlows(own) = self.target else {
+            return None;
+        };
+
+        let case = self.before.case();
+        let mut rises = Vec::new();
+        for (_, flow) in case.reported_flows().filter(|(_, flow)| flow.name != *own) {
+            let other = Target::BrokenFlows(flow.name.clone());
+            if let Ok(before) = value_for(&other, self.before, Figure::Broken)
+                && let Ok(after) = value_for(&other, self.after, Figure::Broken)
+            {
+                rises.push(FigureChange::new(Figure::Broken, &before, &after));
+            }
+        }
+        rises.retain(FigureChange::is_clearly_higher);
+        rises
+            .into_iter()
+            .max_by(|a, b| a.rise().total_cmp(&b.rise()))
     }
 
     /// Compares the writes that the same trials lose. What might be lost in a rare trial is left
     /// out: its bound can exceed a loss that occurs in every trial without the remedy.
     fn change_of_losses(&self, mut before: FigureValue) -> Option<FigureChange> {
-        let selection = over_whole_run(Figure::LostWrites, self.namespace);
-        let mut after = match self.after.get(&selection) {
+        let mut after = match value_for(self.target, self.after, Figure::LostWrites) {
             Ok(after) => after,
             Err(_) if self.after.case().loses_writes() => return None,
             // The remedy removes all that can lose a write.
@@ -236,21 +255,35 @@ impl BeforeAndAfter<'_> {
         after.variation.independent_chances = None;
 
         Some(FigureChange {
-            figure: Figure::LostWrites,
-            before: before.estimate,
-            after: after.estimate,
-            difference: difference(&before, &after),
             is_after_lower_bound: false,
+            ..FigureChange::new(Figure::LostWrites, &before, &after)
         })
     }
 }
 
-/// The figures of staleness that a case asks about for a namespace: those of its goals and its
-/// objective, and that of its read-backs, which has no value if there are none.
+/// A figure over the whole run, as remedies are compared by it.
+fn value_for(target: &Target, figures: Figures, figure: Figure) -> Result<FigureValue, Missing> {
+    let selection = target.select(figures.case(), figure);
+    if figure == Figure::Origin {
+        // A remedy for a flow can move reads from one namespace to another.
+        return figures.sum(&selection);
+    }
+
+    let mut value = figures.get(selection)?;
+    if figure == Figure::Broken {
+        // Only the flows of the same trials are compared. After few changes, the bound for a share
+        // of zero is so high that removing all breaks would be less clear than removing a few.
+        value.variation.independent_chances = None;
+    }
+    Ok(value)
+}
+
+/// The figures of staleness that a case asks about for the namespace of a target: those of its
+/// goals and its objective, and that of its read-backs, which has no value if there are none.
 ///
 /// `cause` is that of the explained read. A lost write is graver than all staleness, so then only
 /// lost writes count.
-pub(super) fn asked_figures(case: &Case, namespace: &str, cause: Cause) -> Vec<Figure> {
+pub(super) fn asked_figures(case: &Case, target: &Target, cause: Cause) -> Vec<Figure> {
     if cause.is_loss() {
         return vec![Figure::LostWrites];
     }
@@ -265,44 +298,36 @@ pub(super) fn asked_figures(case: &Case, namespace: &str, cause: Cause) -> Vec<F
     }
     for selection in goals.chain(objective) {
         let figure = selection.figure;
-        if is_staleness_of(selection, namespace) && !figures.contains(&figure) {
+        if target.is_subject_of(case, selection) && !figures.contains(&figure) {
             figures.push(figure);
         }
     }
     figures
 }
 
-fn is_staleness_of(selection: &Selection, namespace: &str) -> bool {
-    let is_staleness = matches!(
-        selection.figure,
-        Figure::Stale | Figure::StaleFor(_) | Figure::OwnMissed | Figure::WentBack
-    );
-    let named = selection.namespace.as_deref();
-    is_staleness && named.is_none_or(|name| name == namespace)
-}
-
-/// A goal on staleness whose figure is beyond its limit.
+/// A goal on staleness or on broken flows whose figure is beyond its limit.
 #[derive(Clone, PartialEq, Debug)]
 pub struct MissedGoal {
     /// The goal, as the scenario states it.
     pub goal: Goal,
-    /// Its figure in the namespace of the remedies, in the cities and the period of the goal.
+    /// Its figure for the target of the remedies, in the cities and the period of the goal.
     pub value: Estimate,
     /// Whether the true value may be higher, because the trials were too short.
     pub is_lower_bound: bool,
 }
 
-/// The goals on the staleness of a namespace that these figures miss; none without figures.
-pub(super) fn missed_goals(figures: Option<Figures>, namespace: &str) -> Vec<MissedGoal> {
+/// The goals on a target that these figures miss; none without figures.
+pub(super) fn missed_goals(figures: Option<Figures>, target: &Target) -> Vec<MissedGoal> {
     let Some(figures) = figures else {
         return Vec::new();
     };
 
+    let case = figures.case();
     let mut missed = Vec::new();
-    for goal in &figures.case().goals {
-        if is_staleness_of(&goal.selection, namespace)
+    for goal in &case.goals {
+        if target.is_subject_of(case, &goal.selection)
             && !goal.operator.sets_minimum()
-            && let Ok(value) = figures.get(goal.selection.clone().in_namespace(namespace))
+            && let Ok(value) = figures.get(target.narrow(case, goal.selection.clone()))
             && !goal.allows(value.value())
         {
             missed.push(MissedGoal {
@@ -313,16 +338,6 @@ pub(super) fn missed_goals(figures: Option<Figures>, namespace: &str) -> Vec<Mis
         }
     }
     missed
-}
-
-/// Selects a figure of a namespace. Namespaces share the servers.
-pub(super) fn over_whole_run(figure: Figure, namespace: &str) -> Selection {
-    let selection = Selection::of(figure).in_period(Period::WholeRun);
-    if figure == Figure::Busy {
-        selection
-    } else {
-        selection.in_namespace(namespace)
-    }
 }
 
 /// Whether all trials gave the same value, as when they replay a trace without random delays.

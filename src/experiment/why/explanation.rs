@@ -25,6 +25,15 @@ pub struct TrialContext<'a> {
     pub files: &'a FilesOfAny<'a>,
 }
 
+impl TrialContext<'_> {
+    /// Loads the case with further settings; `None` if they make it invalid.
+    pub(super) fn load_with(&self, settings: &[String]) -> Option<Case> {
+        let files = |name: &str| (self.files)(name);
+        let case = self.single_case.load_with(settings, &files).ok()?;
+        Some(case.with_start_times_of(self.case))
+    }
+}
+
 /// The story of one stale read.
 #[derive(Debug)]
 pub struct Explanation {

@@ -1,24 +1,26 @@
-//! Ranks remedies by their effect on all reads.
+//! Ranks remedies by their effect on a target: all reads of a namespace, or all flows of a client.
 //!
 //! The case is simulated as it is and with each remedy, in the same trials and so with the same
-//! random numbers. The trials double until the shares of stale reads are precise, or a budget is
+//! random numbers. The trials double until the shares of the target are precise, or a budget is
 //! used up.
 
 use std::cmp::Ordering;
 
-use super::candidates::{Candidate, candidates};
+use super::candidates::{Candidate, Symptom, candidates};
 use super::effect::{
     BeforeAndAfter, Effect, FigureChange, Judgement, MissedGoal, asked_figures, is_constant,
-    missed_goals, over_whole_run,
+    missed_goals,
 };
 use super::explanation::TrialContext;
 use super::facts::ReadHistory;
+use super::flow_candidates::flow_candidates;
 use super::query::WhyQuery;
 use super::remedy::{Caveat, Remedy};
+use super::target::Target;
 use crate::decision::figures::{FigureValue, Figures};
 use crate::summary::{Summary, summarise, summarise_overall};
 use crate::trials::CaseTrials;
-use edgelag_core::base::{NamespaceIx, parallel};
+use edgelag_core::base::{FlowIx, parallel};
 use edgelag_core::case::{Case, Figure};
 use edgelag_core::stats::{Estimate, InterimAnalyses};
 use edgelag_core::truth::Cause;
@@ -32,16 +34,23 @@ const MAX_TRIALS: u32 = 256;
 
 /// This many remedies are tested whatever the budget.
 const MIN_REMEDIES: usize = 5;
+/// The same for a flow: the changes of its steps, and the first ones of its namespaces.
+const MIN_REMEDIES_FOR_FLOWS: usize = 12;
 
-/// A share of stale reads is precise if its half-width is at most this part of it.
+/// A pilot, which finds the time for a remedy, gets this part of the trials that the budget allows.
+const BUDGET_PER_PILOT: u64 = 48;
+
+/// A share is precise if its half-width is at most this part of it.
 const PRECISION: f64 = 0.05;
 /// Shares below this part of the share without a remedy need not be more precise than one of that
-/// size: such a remedy removes nearly all stale reads either way.
+/// size: such a remedy removes nearly all of the problem either way.
 const NEARLY_NONE: f64 = 0.1;
 
 /// Remedies have about the same effect if what they leave of a figure differs by at most this part
 /// of its value without a remedy.
 const SAME_EFFECT: f64 = 0.05;
+/// The same for flows. A stale read is often harmless, but each broken flow is an error.
+const SAME_EFFECT_ON_FLOWS: f64 = 0.01;
 
 /// What it costs to set up a trial and to keep its results, in events.
 const EVENTS_OF_SETUP: u64 = 10_000;
@@ -86,27 +95,27 @@ impl Budget {
     }
 }
 
-/// The remedies for the stale reads of one namespace.
+/// The remedies for the stale reads of one namespace, or for the broken flows of one client.
 #[derive(Clone, Debug)]
 pub struct Ranking {
-    /// The namespace whose reads are counted.
-    pub namespace: NamespaceIx,
-    /// The share of its answered reads that are stale without a remedy, 0 to 1; `None` if the
-    /// trials give none.
-    pub stale: Option<Estimate>,
+    /// The reads or flows that are counted.
+    pub target: Target,
+    /// The share of them that are stale or break without a remedy, 0 to 1; `None` if the trials
+    /// give none.
+    pub share: Option<Estimate>,
     /// The share of reads after a user's own write that are stale without a remedy, 0 to 1, if that
     /// is the problem to solve: some are, and no goal on another figure of staleness is missed.
     pub own_missed: Option<Estimate>,
     /// The share of acknowledged writes that are lost without a remedy, 0 to 1, if that is the
     /// problem to solve: the explained read has missed a lost write.
     pub lost_writes: Option<Estimate>,
-    /// The goals on staleness that are missed without a remedy.
+    /// The goals on the target that are missed without a remedy.
     pub missed_goals: Vec<MissedGoal>,
     /// The trials of the case, and of each remedy.
     pub trials: u32,
     /// By effect, then settings before hypothetical remedies, then by the number of missed goals,
-    /// then by what remains of the figures that the scenario asks about, or else of the stale
-    /// reads. Among remedies with about the same effect, the one that costs least comes first.
+    /// then by what remains of the figures that the scenario asks about, or else of the share.
+    /// Among remedies with about the same effect, the one that costs least comes first.
     pub tested: Vec<TestedRemedy>,
     /// The number of remedies that customers of the service cannot apply.
     pub not_allowed: usize,
@@ -126,14 +135,16 @@ pub struct TestedRemedy {
     pub settings: Vec<String>,
     /// Whether it helps.
     pub effect: Effect,
-    /// The share of stale reads; `None` if no read is answered with it, or its queues overflow.
-    pub stale: Option<FigureChange>,
+    /// The share of stale reads or of broken flows; `None` if no read is answered with it, or its
+    /// queues overflow.
+    pub share: Option<FigureChange>,
     /// The figures of staleness that the scenario asks about, by its read-backs, its goals or its
     /// objective, unless they are zero without a remedy.
     pub asked: Vec<FigureChange>,
-    /// The figures that clearly get worse, the gravest first.
+    /// The figures that clearly get worse, the gravest first. [`Figure::Broken`] stands for another
+    /// flow here.
     pub costs: Vec<FigureChange>,
-    /// The goals on staleness that are missed with it.
+    /// The goals on the target that are missed with it.
     pub missed_goals: Vec<MissedGoal>,
 }
 
@@ -143,10 +154,10 @@ impl TestedRemedy {
         self.effect == Effect::Helps && !self.remedy.is_hypothetical()
     }
 
-    /// What it does to the share of stale reads or to a figure that the scenario asks about;
+    /// What it does to the share of the target or to a figure that the scenario asks about;
     /// `None` if that is unknown.
     pub fn change(&self, figure: Figure) -> Option<&FigureChange> {
-        let mut changes = self.stale.iter().chain(&self.asked);
+        let mut changes = self.share.iter().chain(&self.asked);
         changes.find(|change| change.figure == figure)
     }
 
@@ -155,15 +166,15 @@ impl TestedRemedy {
     }
 
     /// The part that remains of the figures that are asked about, on average, if it lowers any of
-    /// them; otherwise the part that remains of the stale reads.
+    /// them; otherwise the part that remains of the share.
     fn remaining_part(&self) -> f64 {
         let part = |change: &FigureChange| change.after.value / change.before.value;
         if self.lowers_asked_figure() {
             return self.asked.iter().map(part).sum::<f64>() / self.asked.len() as f64;
         }
 
-        let stale = self.stale.filter(|stale| stale.before.value > 0.0);
-        stale.as_ref().map_or(f64::INFINITY, part)
+        let share = self.share.filter(|share| share.before.value > 0.0);
+        share.as_ref().map_or(f64::INFINITY, part)
     }
 
     /// The cheaper remedy is the lesser. A caveat that moves no figure weighs less than any cost
@@ -186,21 +197,21 @@ impl TestedRemedy {
         self.costs.iter().map(FigureChange::factor).product()
     }
 
-    fn remaining_stale(&self) -> f64 {
-        self.stale.map_or(f64::INFINITY, |stale| stale.after.value)
+    fn remaining_share(&self) -> f64 {
+        self.share.map_or(f64::INFINITY, |share| share.after.value)
     }
 }
 
 impl Ranking {
     /// The figure that states the problem: lost writes, missed own writes, or else the share of
-    /// stale reads.
+    /// the target.
     pub fn main_figure(&self) -> Figure {
         if self.lost_writes.is_some() {
             Figure::LostWrites
         } else if self.own_missed.is_some() {
             Figure::OwnMissed
         } else {
-            Figure::Stale
+            self.target.figure()
         }
     }
 
@@ -212,9 +223,9 @@ impl Ranking {
 
 /// The remedies to test, and the trials that they may have.
 pub struct RemedyPlan {
-    namespace: NamespaceIx,
-    /// Why the explained read is stale.
-    cause: Cause,
+    target: Target,
+    /// Why the explained read is stale; `None` for a flow.
+    cause: Option<Cause>,
     baseline: Case,
     remedies: Vec<PlannedRemedy>,
     max_trials: u32,
@@ -246,27 +257,66 @@ impl RemedyPlan {
         events: u64,
         budget: Budget,
     ) -> RemedyPlan {
-        let namespace = read.read.namespace;
+        let candidates = candidates(context, history, Symptom::of_read(read));
         let affordable = affordable_trials(context.case, events, budget);
+        let target = Target::StaleReads(read.read.namespace);
+        RemedyPlan {
+            cause: Some(read.cause),
+            ..RemedyPlan::of(context, target, candidates, affordable, budget)
+        }
+    }
+
+    /// Plans the remedies for a flow. `history` and `events` are those of a whole trial in which it
+    /// breaks.
+    ///
+    /// This simulates a few trials, to find the times to wait and to keep.
+    pub fn for_flow(
+        context: &TrialContext,
+        history: &History,
+        flow: FlowIx,
+        events: u64,
+        budget: Budget,
+    ) -> RemedyPlan {
+        let affordable = affordable_trials(context.case, events, budget);
+        let pilot_trials = (affordable / BUDGET_PER_PILOT).clamp(1, FIRST_TRIALS.into()) as u32;
+        let candidates = flow_candidates(context, history, flow, pilot_trials);
+
+        let target = Target::BrokenFlows(context.case.flows[flow].name.clone());
+        RemedyPlan::of(context, target, candidates, affordable, budget)
+    }
+
+    /// `affordable` counts the trials of all cases together.
+    fn of(
+        context: &TrialContext,
+        target: Target,
+        candidates: Vec<Candidate>,
+        affordable: u64,
+        budget: Budget,
+    ) -> RemedyPlan {
         let max_remedies = if budget.tests_all {
             usize::MAX
         } else {
             let cases = (affordable / u64::from(MIN_TRIALS)) as usize;
-            cases.saturating_sub(1).max(MIN_REMEDIES)
+            cases.saturating_sub(1).max(match target {
+                Target::StaleReads(_) => MIN_REMEDIES,
+                Target::BrokenFlows(_) => MIN_REMEDIES_FOR_FLOWS,
+            })
         };
 
         let mut plan = RemedyPlan {
-            namespace,
-            cause: read.cause,
+            target,
+            cause: None,
             // Loaded as the remedies are, so that uncertain inputs have the same values in all.
-            baseline: load(context, &[]).unwrap_or_else(|| context.case.clone()),
+            baseline: context
+                .load_with(&[])
+                .unwrap_or_else(|| context.case.clone()),
             remedies: Vec::new(),
             max_trials: MIN_TRIALS,
             not_allowed: 0,
             invalid: Vec::new(),
             untested: Vec::new(),
         };
-        for candidate in candidates(context, history, read) {
+        for candidate in candidates {
             plan.add(context, candidate, max_remedies);
         }
 
@@ -276,8 +326,12 @@ impl RemedyPlan {
     }
 
     fn add(&mut self, context: &TrialContext, candidate: Candidate, max_remedies: usize) {
-        let Candidate { remedy, settings } = candidate;
-        if !remedy.is_allowed_in(&context.case.namespaces[self.namespace]) {
+        let Candidate {
+            remedy,
+            settings,
+            is_allowed,
+        } = candidate;
+        if !is_allowed {
             self.not_allowed += 1;
             return;
         }
@@ -285,7 +339,7 @@ impl RemedyPlan {
             self.untested.push(remedy);
             return;
         }
-        let Some(case) = load(context, &settings) else {
+        let Some(case) = context.load_with(&settings) else {
             self.invalid.push(remedy);
             return;
         };
@@ -328,12 +382,14 @@ impl RemedyPlan {
             let with_remedy = arms[position + 1].figures(summaries[position + 1].as_ref());
             tested.push(self.judge(planned, baseline, with_remedy));
         }
-        sort_best_first(&mut tested);
+        sort_best_first(&mut tested, &self.target);
 
-        let missed_goals = missed_goals(baseline, self.namespace_name());
+        let missed_goals = missed_goals(baseline, &self.target);
         Some(Ranking {
-            namespace: self.namespace,
-            stale: self.stale_reads(baseline).map(|stale| stale.estimate),
+            target: self.target.clone(),
+            share: self
+                .value(baseline, self.target.figure())
+                .map(|share| share.estimate),
             own_missed: self.own_missed(baseline, &missed_goals),
             lost_writes: self.lost_writes(baseline),
             missed_goals,
@@ -345,40 +401,35 @@ impl RemedyPlan {
         })
     }
 
-    fn namespace_name(&self) -> &str {
-        &self.baseline.namespaces[self.namespace].name
-    }
-
-    fn stale_reads(&self, figures: Option<Figures>) -> Option<FigureValue> {
-        let selection = over_whole_run(Figure::Stale, self.namespace_name());
-        figures?.get(selection).ok()
+    fn value(&self, figures: Option<Figures>, figure: Figure) -> Option<FigureValue> {
+        figures?
+            .get(self.target.select(&self.baseline, figure))
+            .ok()
     }
 
     /// See [`Ranking::lost_writes`].
     fn lost_writes(&self, baseline: Option<Figures>) -> Option<Estimate> {
-        let selection = over_whole_run(Figure::LostWrites, self.namespace_name());
-        let share = baseline?.get(selection).ok()?;
-        (self.cause.is_loss() && share.value() > 0.0).then_some(share.estimate)
+        let share = self.value(baseline, Figure::LostWrites)?;
+        (self.cause?.is_loss() && share.value() > 0.0).then_some(share.estimate)
     }
 
     /// See [`Ranking::own_missed`]. The verdict of a run has the same order: goals, own writes, all
     /// reads.
     fn own_missed(&self, baseline: Option<Figures>, missed: &[MissedGoal]) -> Option<Estimate> {
         let mut figures = missed.iter().map(|missed| missed.goal.selection.figure);
-        if self.cause.is_loss() || figures.any(|figure| figure != Figure::OwnMissed) {
+        if self.cause?.is_loss() || figures.any(|figure| figure != Figure::OwnMissed) {
             return None;
         }
 
-        let selection = over_whole_run(Figure::OwnMissed, self.namespace_name());
-        let share = baseline?.get(selection).ok()?;
+        let share = self.value(baseline, Figure::OwnMissed)?;
         (share.value() > 0.0).then_some(share.estimate)
     }
 
-    /// Whether more trials would not change the shares of stale reads that are shown.
+    /// Whether more trials would not change the shares that are shown.
     fn is_precise(&self, arms: &[Arm]) -> bool {
         let shares = parallel::map(arms, |arm| {
             let summary = arm.summary(summarise_overall);
-            self.stale_reads(arm.figures(summary.as_ref()))
+            self.value(arm.figures(summary.as_ref()), self.target.figure())
         });
         let Some(baseline) = &shares[0] else {
             return true;
@@ -397,10 +448,14 @@ impl RemedyPlan {
         baseline: Option<Figures>,
         with_remedy: Option<Figures>,
     ) -> TestedRemedy {
+        let asked = match self.cause {
+            Some(cause) => asked_figures(&self.baseline, &self.target, cause),
+            None => Vec::new(),
+        };
         let judgement = match (baseline, with_remedy) {
             (Some(before), Some(after)) => BeforeAndAfter {
-                namespace: self.namespace_name(),
-                asked: &asked_figures(&self.baseline, self.namespace_name(), self.cause),
+                target: &self.target,
+                asked: &asked,
                 before,
                 after,
             }
@@ -416,10 +471,10 @@ impl RemedyPlan {
             remedy: planned.remedy.clone(),
             settings: planned.settings.clone(),
             effect: judgement.effect,
-            stale: judgement.stale,
+            share: judgement.share,
             asked: judgement.asked,
             costs: judgement.costs,
-            missed_goals: missed_goals(with_remedy, self.namespace_name()),
+            missed_goals: missed_goals(with_remedy, &self.target),
         }
     }
 }
@@ -448,13 +503,6 @@ impl<'a> Arm<'a> {
     fn figures<'s>(&'s self, summary: Option<&'s Summary>) -> Option<Figures<'s>> {
         Some(Figures::new(self.trials.case, summary?.cases().first()?))
     }
-}
-
-/// Loads the case with further settings; `None` if they make it invalid.
-fn load(context: &TrialContext, settings: &[String]) -> Option<Case> {
-    let files = |name: &str| (context.files)(name);
-    let case = context.single_case.load_with(settings, &files).ok()?;
-    Some(case.with_start_times_of(context.case))
 }
 
 /// The trials that the budget allows, if a recorded trial of the case has this many events.
@@ -502,7 +550,11 @@ fn add_trials(arms: &mut [Arm], total: u32, on_progress: &OnProgress) -> Option<
     Some(())
 }
 
-fn sort_best_first(tested: &mut [TestedRemedy]) {
+fn sort_best_first(tested: &mut [TestedRemedy], target: &Target) {
+    let same_effect = match target {
+        Target::StaleReads(_) => SAME_EFFECT,
+        Target::BrokenFlows(_) => SAME_EFFECT_ON_FLOWS,
+    };
     let group = |one: &TestedRemedy| {
         let is_hypothetical = one.remedy.is_hypothetical();
         (
@@ -516,13 +568,13 @@ fn sort_best_first(tested: &mut [TestedRemedy]) {
         group(a)
             .cmp(&group(b))
             .then(a.remaining_part().total_cmp(&b.remaining_part()))
-            .then(a.remaining_stale().total_cmp(&b.remaining_stale()))
+            .then(a.remaining_share().total_cmp(&b.remaining_share()))
     });
 
     // "About the same" is not transitive, so each remedy is compared with the best of those left.
     let mut rest = tested;
     while let [best, others @ ..] = &*rest {
-        let limit = best.remaining_part() + SAME_EFFECT;
+        let limit = best.remaining_part() + same_effect;
         let count = others
             .iter()
             .take_while(|other| group(other) == group(best) && other.remaining_part() <= limit)

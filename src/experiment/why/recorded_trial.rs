@@ -206,6 +206,12 @@ impl<'a> RecordedTrial<'a> {
             self.budget,
         )
     }
+
+    /// The remedies for the client of an explained flow.
+    pub fn plan_flow_remedies(&self, context: &TrialContext, flow: &FlowExplanation) -> RemedyPlan {
+        let flow = flow.flow().flow;
+        RemedyPlan::for_flow(context, &self.history, flow, self.events, self.budget)
+    }
 }
 
 /// Checks that a trial of a case can be recorded with all its operations.

@@ -1,9 +1,9 @@
-//! The remedies for stale reads, and who can apply them.
+//! The remedies for stale reads and broken flows, and who can apply them.
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Adjustable, Namespace};
 
-/// A change of a scenario that may make fewer reads stale.
+/// A change of a scenario that may make fewer reads stale, or fewer flows break.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Remedy {
     /// Shorten a duration to this value.
@@ -83,6 +83,53 @@ pub enum Remedy {
     NoChangeLag,
     /// The fault with this name does not happen.
     NoFault(String),
+    /// A remedy for stale reads, in the namespace with this name.
+    InNamespace(String, Box<Remedy>),
+    /// Changes of the steps of flows, all together; at least one.
+    Steps(Vec<StepChange>),
+}
+
+/// A change of the steps of flows. Keys have the names of their namespaces, or those of `key`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum StepChange {
+    /// The flows that change two keys write them in this order.
+    Order {
+        /// The key that is written first.
+        first: String,
+        /// The other key.
+        second: String,
+    },
+    /// This time passes between the writes of two keys.
+    DelayWrite(Span),
+    /// This time passes before a read.
+    DelayRead(Span),
+    /// A step is repeated.
+    Retry {
+        /// The most retries.
+        retries: u8,
+        /// The sum of the waits between the attempts.
+        within: Span,
+    },
+    /// A replaced version can still be read for this time.
+    Keep(Span),
+    /// A read names the version that it needs.
+    ByVersion,
+    /// Both keys are in the namespace with this name.
+    OneNamespace(String),
+}
+
+impl StepChange {
+    const fn caveat(&self) -> Option<Caveat> {
+        match self {
+            StepChange::DelayWrite(_) => Some(Caveat::SlowChanges),
+            StepChange::Retry { .. } => Some(Caveat::RetriesWait),
+            StepChange::Keep(_) => Some(Caveat::Storage),
+            StepChange::Order { .. }
+            | StepChange::DelayRead(_)
+            | StepChange::ByVersion
+            | StepChange::OneNamespace(_) => None,
+        }
+    }
 }
 
 /// A duration of a scenario that makes reads fresher if it is shorter.
@@ -120,6 +167,12 @@ pub enum Caveat {
     Waits,
     /// Most stores have no such setting, and an application cannot add it.
     RarelyOffered,
+    /// A change takes longer until it is complete.
+    SlowChanges,
+    /// The flows that retry take longer.
+    RetriesWait,
+    /// Old versions need storage, which is not simulated.
+    Storage,
 }
 
 /// Who decides about a remedy if a vendor runs the store.
@@ -134,7 +187,10 @@ enum Owner {
 impl Remedy {
     /// Whether it removes a fault, a delay or a loss. That shows how much is due to them, but is
     /// nothing that one can simply set.
-    pub const fn is_hypothetical(&self) -> bool {
+    pub fn is_hypothetical(&self) -> bool {
+        if let Remedy::InNamespace(_, remedy) = self {
+            return remedy.is_hypothetical();
+        }
         matches!(
             self,
             Remedy::ReliablePurge | Remedy::NoLag | Remedy::NoChangeLag | Remedy::NoFault(_)
@@ -142,14 +198,18 @@ impl Remedy {
     }
 
     /// Its drawbacks, whatever the trials show.
-    pub const fn caveats(&self) -> &'static [Caveat] {
+    pub fn caveats(&self) -> Vec<Caveat> {
         match self {
-            Remedy::Bounds { waits: false, .. } => &[Caveat::LeaderAnswers, Caveat::RarelyOffered],
-            Remedy::Bounds { waits: true, .. } => &[Caveat::Waits, Caveat::RarelyOffered],
-            Remedy::Token | Remedy::PrimaryAfterWrite(_) => &[Caveat::LeaderAnswers],
-            Remedy::ArrivalOrder => &[Caveat::RarelyOffered],
-            Remedy::WaitingToken => &[Caveat::Waits],
-            _ => &[],
+            Remedy::Bounds { waits: false, .. } => {
+                vec![Caveat::LeaderAnswers, Caveat::RarelyOffered]
+            }
+            Remedy::Bounds { waits: true, .. } => vec![Caveat::Waits, Caveat::RarelyOffered],
+            Remedy::Token | Remedy::PrimaryAfterWrite(_) => vec![Caveat::LeaderAnswers],
+            Remedy::ArrivalOrder => vec![Caveat::RarelyOffered],
+            Remedy::WaitingToken => vec![Caveat::Waits],
+            Remedy::InNamespace(_, remedy) => remedy.caveats(),
+            Remedy::Steps(changes) => changes.iter().filter_map(StepChange::caveat).collect(),
+            _ => Vec::new(),
         }
     }
 
@@ -172,12 +232,14 @@ impl Remedy {
         }
     }
 
-    const fn owner(&self) -> Owner {
+    fn owner(&self) -> Owner {
         match self {
             Remedy::Shorten(Timer::LocalTtl | Timer::CachePoll | Timer::ChangeBatch, _)
             | Remedy::CompareVersions
             | Remedy::NoChangeLag
-            | Remedy::NoHedge => Owner::Application,
+            | Remedy::NoHedge
+            | Remedy::Steps(_) => Owner::Application,
+            Remedy::InNamespace(_, remedy) => remedy.owner(),
 
             Remedy::Shorten(Timer::EdgeTtl, _) => Owner::Customer(Adjustable::Ttl),
             Remedy::BypassCaches => Owner::Customer(Adjustable::Bypass),

@@ -15,7 +15,7 @@ use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
 use edgelag_experiment::why::{
     CacheEntry, Explanation, FigureChange, FlowExplanation, Ranking, ReadHistory, Redirection,
-    RedirectionReason, Remedy, ReplicaReceipt, StepFacts, TestedRemedy,
+    RedirectionReason, Remedy, ReplicaReceipt, StepFacts, Target, TestedRemedy,
 };
 use edgelag_world::{HypotheticalRead, Record};
 
@@ -211,25 +211,32 @@ fn probe_entry(context: &ReadContext, probe: &HypotheticalRead) -> Value {
 fn ranking_entry(why: &Why, ranking: &Ranking) -> Value {
     let case = why.trial_context.case;
     let names = |remedies: &[Remedy]| remedies.iter().map(label).collect::<Vec<_>>();
+    let (kind, subject) = match &ranking.target {
+        Target::StaleReads(namespace) => ("namespace", &case.namespaces[*namespace].name),
+        Target::BrokenFlows(client) => ("client", client),
+    };
+    let share = ranking.target.figure().base_name();
+    let tested = ranking.tested.iter().map(|one| remedy_entry(one, share));
     json!({
-        "namespace": case.namespaces[ranking.namespace].name,
+        kind: subject,
         "verdict": why.verdict_on(ranking),
         "trials": ranking.trials,
-        "stale": ranking.stale.as_ref().map(estimate_entry),
-        "tested": ranking.tested.iter().map(remedy_entry).collect::<Vec<_>>(),
+        share: ranking.share.as_ref().map(estimate_entry),
+        "tested": tested.collect::<Vec<_>>(),
         "not_allowed": ranking.not_allowed,
         "invalid": names(&ranking.invalid),
         "untested": names(&ranking.untested),
     })
 }
 
-fn remedy_entry(tested: &TestedRemedy) -> Value {
+/// `share` is the name of the target's figure.
+fn remedy_entry(tested: &TestedRemedy, share: &str) -> Value {
     json!({
         "remedy": label(&tested.remedy),
         "effect": tested.effect.name(),
         "hypothetical": tested.remedy.is_hypothetical(),
         "settings": tested.settings,
-        "stale": tested.stale.as_ref().map(change_entry),
+        share: tested.share.as_ref().map(change_entry),
         "asked": tested.asked.iter().map(change_entry).collect::<Vec<_>>(),
         "costs": tested.costs.iter().map(change_entry).collect::<Vec<_>>(),
     })

@@ -163,8 +163,13 @@ impl Why<'_> {
         let (Some(ranking), Some(read)) = (self.remedies, self.reads.first()) else {
             return Vec::new();
         };
-        let namespace = &self.trial_context.case.namespaces[ranking.namespace];
-        remedies::advice(namespace, read.facts.cause)
+        let Some(namespace) = ranking.target.namespace() else {
+            return Vec::new();
+        };
+        remedies::advice(
+            &self.trial_context.case.namespaces[namespace],
+            read.facts.cause,
+        )
     }
 
     /// The story of a read of the trial.
@@ -319,8 +324,9 @@ impl Why<'_> {
         }
 
         if let Some(ranking) = self.remedies {
+            let namespace = ranking.target.namespace();
             let of_all = TableRow {
-                namespace: &case.namespaces[ranking.namespace].name,
+                namespace: namespace.map_or("", |namespace| &case.namespaces[namespace].name),
                 ..TableRow::default()
             };
             rows.push(of_all.cells(&case.label, "verdict", &self.verdict_on(ranking)));

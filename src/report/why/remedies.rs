@@ -14,13 +14,16 @@ use edgelag_core::case::{Case, Figure, Namespace};
 use edgelag_core::stats::Estimate;
 use edgelag_core::truth::Cause;
 use edgelag_experiment::why::{
-    Caveat, Effect, FigureChange, MissedGoal, Ranking, Remedy, TestedRemedy, Timer,
+    Caveat, Effect, FigureChange, MissedGoal, Ranking, Remedy, StepChange, Target, TestedRemedy,
+    Timer,
 };
 use edgelag_scenario::text::escape;
 
 /// The width of the table, in columns.
 const WIDTH: usize = 80;
 const INDENT: &str = "  ";
+/// Joins the parts of a remedy.
+const AND: &str = " + ";
 
 /// The remedy as a noun phrase.
 pub fn label(remedy: &Remedy) -> String {
@@ -39,6 +42,10 @@ pub fn label(remedy: &Remedy) -> String {
         Remedy::ReadQuorum(size) => return format!("R = {size}"),
         Remedy::WriteQuorum(size) => return format!("W = {size}"),
         Remedy::NoFault(name) => return format!("no fault `{}`", escape(name)),
+        Remedy::InNamespace(name, remedy) => {
+            return format!("{} for {}", label(remedy), escape(name));
+        }
+        Remedy::Steps(changes) => return changes.iter().map(step_label).join(AND),
 
         Remedy::BypassCaches => "reads bypass the caches",
         Remedy::NoUpper => "no upper cache",
@@ -72,6 +79,24 @@ pub fn label(remedy: &Remedy) -> String {
     fixed.to_owned()
 }
 
+fn step_label(change: &StepChange) -> String {
+    match change {
+        StepChange::Order { first, second } => {
+            format!("write {} before {}", escape(first), escape(second))
+        }
+        StepChange::DelayWrite(time) => {
+            format!("wait {} between the writes", format_duration(*time))
+        }
+        StepChange::DelayRead(time) => format!("wait {} before the read", format_duration(*time)),
+        StepChange::Retry { retries, within } => {
+            format!("{retries} retries within {}", format_duration(*within))
+        }
+        StepChange::Keep(time) => format!("keep old versions for {}", format_duration(*time)),
+        StepChange::ByVersion => "version in the key".to_owned(),
+        StepChange::OneNamespace(name) => format!("both keys in namespace {}", escape(name)),
+    }
+}
+
 const fn timer_name(timer: Timer) -> &'static str {
     match timer {
         Timer::LocalTtl => "local TTL",
@@ -88,7 +113,7 @@ const fn timer_name(timer: Timer) -> &'static str {
 }
 
 /// The case, if there are several; then lost writes, that no remedy meets the goals, or else the
-/// stale reads, and the best remedy.
+/// stale reads or broken flows, and the best remedy.
 pub(super) fn verdict(case: &Case, ranking: &Ranking) -> String {
     let finding = loss_and_best_remedy(case, ranking)
         .or_else(|| goals_out_of_reach(case, ranking))
@@ -120,13 +145,15 @@ fn loss_and_best_remedy(case: &Case, ranking: &Ranking) -> Option<String> {
 
 /// Such as ` of sessions`; empty if the case has no other namespace.
 fn of_namespace(case: &Case, ranking: &Ranking) -> String {
-    match case.namespaces.len() {
-        1 => String::new(),
-        _ => format!(" of {}", escape(&case.namespaces[ranking.namespace].name)),
+    match ranking.target.namespace() {
+        Some(namespace) if case.namespaces.len() > 1 => {
+            format!(" of {}", escape(&case.namespaces[namespace].name))
+        }
+        _ => String::new(),
     }
 }
 
-/// `None` unless goals on staleness are missed without a remedy, and also with the best one.
+/// `None` unless goals on the target are missed without a remedy, and also with the best one.
 fn goals_out_of_reach(case: &Case, ranking: &Ranking) -> Option<String> {
     let best = ranking.best();
     let still_missed = best.map_or(&ranking.missed_goals, |best| &best.missed_goals);
@@ -146,11 +173,14 @@ fn goals_out_of_reach(case: &Case, ranking: &Ranking) -> Option<String> {
         .map(|missed| format!("`{}`", escape(&missed.goal.text)))
         .join(" and ");
 
-    let namespace = &case.namespaces[ranking.namespace];
-    let other_values = if best.is_some_and(|best| can_be_shorter(&best.remedy, namespace)) {
-        "Try shorter values with `run --vary`, or"
-    } else {
-        "Compare"
+    let other_values = match (ranking.target.namespace(), best) {
+        (Some(namespace), Some(best))
+            if can_be_shorter(&best.remedy, &case.namespaces[namespace]) =>
+        {
+            "Try shorter values with `run --vary`, or"
+        }
+        (None, Some(_)) => "Apply the best one and run `why` again, or compare",
+        _ => "Compare",
     };
     let remedy = match best {
         Some(best) => format!(
@@ -185,13 +215,14 @@ fn format_miss(missed: &MissedGoal) -> String {
 }
 
 fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
-    let mut reads = match ranking.own_missed {
-        Some(_) => "reads after a user's own write".to_owned(),
-        None => "all reads".to_owned(),
+    let (mut subject, problem) = match (&ranking.target, ranking.own_missed) {
+        (Target::BrokenFlows(client), _) => (format!("the flows of {}", escape(client)), "break"),
+        (_, Some(_)) => ("reads after a user's own write".to_owned(), "are stale"),
+        (_, None) => ("all reads".to_owned(), "are stale"),
     };
-    reads += &of_namespace(case, ranking);
-    let Some(share) = ranking.own_missed.or(ranking.stale) else {
-        return format!("The share of {reads} that are stale is unknown: the trials give none.");
+    subject += &of_namespace(case, ranking);
+    let Some(share) = ranking.own_missed.or(ranking.share) else {
+        return format!("The share of {subject} that {problem} is unknown: the trials give none.");
     };
     let share = format_value(ranking.main_figure(), &share).replace(UNCERTAIN, "About ");
 
@@ -203,7 +234,7 @@ fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
         Some(best) => format!("Best remedy: {}.", label(&best.remedy)),
         None => without_remedy(ranking).to_owned(),
     };
-    format!("{share} of {reads} are stale. {remedy}")
+    format!("{share} of {subject} {problem}. {remedy}")
 }
 
 fn lowers(tested: &TestedRemedy, figure: Figure) -> bool {
@@ -262,7 +293,7 @@ fn groups(ranking: &Ranking) -> Vec<Group<'_>> {
     .collect()
 }
 
-/// The remedies that change the stale reads, as aligned lines; empty without any.
+/// The remedies that change the share of the target, as aligned lines; empty without any.
 pub(super) fn table(ranking: &Ranking) -> String {
     let groups = groups(ranking);
     let figure = ranking.main_figure();
@@ -272,13 +303,17 @@ pub(super) fn table(ranking: &Ranking) -> String {
     for group in &groups {
         text += &columns.row(group.title, &figure.label(), "side effects");
         for tested in &group.remedies {
-            let name = format!("{INDENT}{}", label(&tested.remedy));
-            let notes = side_effects(tested, figure);
-            let first_note = notes.first().map_or("none found", String::as_str);
+            let names = name_lines(&tested.remedy);
+            let mut notes = side_effects(tested, figure);
+            if notes.is_empty() {
+                notes.push("none found".to_owned());
+            }
 
-            text += &columns.row(&name, &effect(tested, figure), first_note);
-            for note in notes.iter().skip(1) {
-                text += &columns.row("", "", note);
+            let mut effect = effect(tested, figure);
+            for line in names.into_iter().zip_longest(notes) {
+                let (name, note) = line.or_default();
+                text += &columns.row(&name, &effect, &note);
+                effect.clear();
             }
             for setting in &tested.settings {
                 text += &format!("{INDENT}{INDENT}--set {}\n", shell_quote(&escape(setting)));
@@ -287,6 +322,24 @@ pub(super) fn table(ranking: &Ranking) -> String {
         text.push('\n');
     }
     text
+}
+
+/// The indented label, with a line for each part.
+fn name_lines(remedy: &Remedy) -> Vec<String> {
+    let Remedy::Steps(changes) = remedy else {
+        return vec![format!("{INDENT}{}", label(remedy))];
+    };
+
+    let mut lines = Vec::new();
+    for change in changes {
+        let joint = if lines.is_empty() {
+            ""
+        } else {
+            AND.trim_start()
+        };
+        lines.push(format!("{INDENT}{joint}{}", step_label(change)));
+    }
+    lines
 }
 
 /// The widths of the first two columns of the table.
@@ -302,7 +355,9 @@ impl Columns {
         for group in groups {
             name = name.max(group.title.width());
             for tested in &group.remedies {
-                name = name.max(INDENT.width() + label(&tested.remedy).width());
+                for line in name_lines(&tested.remedy) {
+                    name = name.max(line.width());
+                }
                 effect_width = effect_width.max(effect(tested, figure).width());
             }
         }
@@ -316,7 +371,9 @@ impl Columns {
     /// A note that does not fit gets a line of its own, aligned to the right.
     fn row(&self, name: &str, effect: &str, note: &str) -> String {
         let start = format!("{name:0$}  {effect:1$}  ", self.name, self.effect);
-        if start.width() + note.width() <= WIDTH {
+        if note.is_empty() {
+            format!("{name}\n")
+        } else if start.width() + note.width() <= WIDTH {
             format!("{start}{note}\n")
         } else if name.is_empty() {
             format!("{note:>WIDTH$}\n")
@@ -362,18 +419,25 @@ fn effect(tested: &TestedRemedy, figure: Figure) -> String {
 
 /// The other figures that the scenario asks about, those that clearly get worse, and the caveats.
 fn side_effects(tested: &TestedRemedy, main_figure: Figure) -> Vec<String> {
-    if tested.stale.is_none() && tested.effect == Effect::Fails {
+    if tested.share.is_none() && tested.effect == Effect::Fails {
         return vec!["no answers, or queues overflow".to_owned()];
     }
 
-    let stale = tested.stale.iter().filter(|stale| stale.is_clearly_lower());
+    let share = tested.share.iter().filter(|share| share.is_clearly_lower());
     let asked = tested
         .asked
         .iter()
         .filter(|asked| asked.figure != Figure::Stale);
 
     let mut notes = Vec::new();
-    for change in asked.chain(&tested.costs).chain(stale) {
+    for cost in tested
+        .costs
+        .iter()
+        .filter(|cost| cost.figure == Figure::Broken)
+    {
+        notes.push(format!("another flow breaks: {}", format_change(cost)));
+    }
+    for change in asked.chain(&tested.costs).chain(share) {
         // The main figure has a column of its own.
         if change.figure != main_figure {
             notes.push(format!(
@@ -383,7 +447,7 @@ fn side_effects(tested: &TestedRemedy, main_figure: Figure) -> Vec<String> {
             ));
         }
     }
-    for &caveat in tested.remedy.caveats() {
+    for caveat in tested.remedy.caveats() {
         notes.push(caveat_text(caveat).to_owned());
     }
     notes
@@ -394,16 +458,18 @@ const fn caveat_text(caveat: Caveat) -> &'static str {
         Caveat::LeaderAnswers => "some reads go to the primary",
         Caveat::Waits => "some operations wait for a replica",
         Caveat::RarelyOffered => "few stores have this setting",
+        Caveat::SlowChanges => "changes appear later",
+        Caveat::RetriesWait => "retries take time",
+        Caveat::Storage => "more storage",
     }
 }
 
 /// The tested remedies that the table lacks, by their names only.
 pub(super) fn without_use(ranking: &Ranking) -> Vec<String> {
+    let worse = &*format!("More {}", ranking.target.figure().label());
+
     let mut sentences = Vec::new();
-    for (title, effect) in [
-        ("No clear effect", Effect::Unclear),
-        ("More stale reads", Effect::Harms),
-    ] {
+    for (title, effect) in [("No clear effect", Effect::Unclear), (worse, Effect::Harms)] {
         let tested = ranking.tested.iter().filter(|one| one.effect == effect);
         sentences.extend(listing(title, tested.map(|one| &one.remedy)));
     }

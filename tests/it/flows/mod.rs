@@ -2,4 +2,5 @@
 
 mod answer;
 mod figures;
+mod remedies;
 mod why;

@@ -1,0 +1,72 @@
+//! A few trials that show where a flow breaks, and how long to wait or to keep so that it does not.
+
+use super::explanation::TrialContext;
+use edgelag_core::base::{FlowIx, Span};
+use edgelag_core::observe::{Break, FlowTally, Merge, StepTally};
+use edgelag_core::stats::Histogram;
+use edgelag_world::{Execution, run_trial};
+
+/// The causes that waiting can remove.
+pub(super) const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::OwnMissed];
+
+/// What happened to one flow in a few trials.
+#[derive(Clone)]
+pub(super) struct Pilot {
+    steps: Vec<StepTally>,
+}
+
+impl Pilot {
+    /// Simulates the case with further settings: the trial of the context, and those after it.
+    /// `None` if the settings are invalid, or queues overflow.
+    pub(super) fn run(
+        context: &TrialContext,
+        settings: &[String],
+        flow: FlowIx,
+        trials: u32,
+    ) -> Option<Pilot> {
+        let case = context.load_with(settings)?;
+        let mut sum = FlowTally::new(case.locations.len(), case.flows[flow].steps.len());
+        for trial in (context.trial..).take(trials as usize) {
+            let observations = run_trial(&case, trial, Execution::Direct, 1, &|_| true).ok()?;
+            sum.merge(&observations.flows[flow]);
+        }
+        Some(Pilot { steps: sum.steps })
+    }
+
+    /// The number of flows that broke at a step for one of these causes.
+    pub(super) fn broken_at(&self, step: usize, causes: &[Break]) -> u64 {
+        let broken = &self.steps[step].broken;
+        causes.iter().map(|&cause| broken[cause as usize]).sum()
+    }
+
+    /// Whether any flow broke for one of these causes.
+    pub(super) fn has(&self, causes: &[Break]) -> bool {
+        (0..self.steps.len()).any(|step| self.broken_at(step, causes) > 0)
+    }
+
+    /// How much longer the flows that came too early would have had to wait; `None` if that is
+    /// known of none.
+    pub(super) fn time_to_wait(&self) -> Option<Span> {
+        let steps = self.steps.iter();
+        steps
+            .filter_map(|step| time_to_cover(&step.wait_needed))
+            .max()
+    }
+
+    /// For how long old versions would have had to be kept; `None` if they were kept long enough.
+    pub(super) fn time_to_keep(&self) -> Option<Span> {
+        let steps = self.steps.iter();
+        let longest = steps
+            .filter_map(|step| time_to_cover(&step.keep_needed))
+            .max();
+        longest.filter(|_| self.has(&[Break::TooNew]))
+    }
+}
+
+/// The longest time, with a margin for the flows of other trials. If the density of the times falls
+/// linearly to a bound, as behind a TTL, the greatest of n lies more than x/√n of the bound below
+/// it with probability exp(−x²): 2 % for x = 2.
+fn time_to_cover(times: &Histogram) -> Option<Span> {
+    let margin = 2.0 / (times.count() as f64).sqrt();
+    Some(Span::from_nanos_f64(times.max()? as f64 * (1.0 + margin)))
+}
