@@ -62,6 +62,11 @@ def cache_traffic():
     return chosen_metrics("hit ratio", "origin requests")
 
 
+def flows():
+    """The broken flows, their retries and the times that they needed among these results."""
+    return chosen_metrics("broken flows", "retries", "longest")
+
+
 def chosen_metrics(*beginnings):
     """The metrics of all arrangements whose names have one of these beginnings."""
     rows = []
@@ -130,6 +135,7 @@ TABLES = {
     "real-systems": real_systems,
     "failovers": failovers,
     "cache-traffic": cache_traffic,
+    "flows": flows,
     "pbs": pbs,
     "presets": presets,
 }

@@ -15,6 +15,7 @@ import tomllib
 from testbed import clock, prediction, report
 from testbed.arrangement import Arrangement
 from testbed.estimates import GROUPS
+from testbed.flows import has_flows
 from testbed.measurement import measure
 from testbed.priority import precise_timers
 from testbed.processes import MissingProgram, Processes
@@ -111,9 +112,13 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
         measurements = [measure_once(name, duration, seed + run) for run in range(RUNS.get(name, 1))]
     settings = {**measurements[0].services, "horizon": f"{duration}s"}
     trials = max(GROUPS, len(measurements))
-    predicted = prediction.trials(options.edgelag, path, settings, trials)
-    traffic = prediction.traffic(options.edgelag, path, settings, trials) if name in WITH_TRAFFIC else None
-    result = report.create(scenario, predicted, measurements, duration, priority, confidence, traffic)
+    if has_flows(scenario):
+        predicted = prediction.flows(options.edgelag, path, settings, trials)
+        result = report.of_flows(scenario, predicted, measurements, duration, priority, confidence)
+    else:
+        predicted = prediction.trials(options.edgelag, path, settings, trials)
+        traffic = prediction.traffic(options.edgelag, path, settings, trials) if name in WITH_TRAFFIC else None
+        result = report.create(scenario, predicted, measurements, duration, priority, confidence, traffic)
     result.print()
     if options.out:
         result.write(options.out / name)

@@ -27,15 +27,11 @@ http {{
     server {{
         listen 127.0.0.1:{port};
         keepalive_requests 1000000;
-        location / {{
-            proxy_pass http://source;
-            proxy_http_version 1.1;
-            proxy_set_header Connection "";
-            proxy_cache pages;
-            proxy_cache_key $uri;
-            add_header X-Cache $upstream_cache_status always;
-            {rules}
-        }}
+        proxy_http_version 1.1;
+        proxy_set_header Connection "";
+        proxy_cache_key $uri;
+        add_header X-Cache $upstream_cache_status always;
+        {locations}
     }}
 }}
 """
@@ -46,7 +42,7 @@ class Nginx(EdgeCaches):
         folder, port = self.processes.subfolder(at), self.processes.free_port()
         configuration = folder / "nginx.conf"
         configuration.write_text(CONFIGURATION.format(
-            folder=folder, port=port, source=source, rules=" ".join(self.rules(tier))))
+            folder=folder, port=port, source=source, locations=" ".join(self.locations(tier))))
         self.processes.start(at, "nginx", "-c", configuration, port=port)
         return port
 
@@ -55,10 +51,18 @@ class Nginx(EdgeCaches):
         name = hashlib.md5(f"/{key}".encode()).hexdigest()
         (self.processes.folder / at / "cache" / name).unlink(missing_ok=True)
 
+    def locations(self, tier):
+        """The block for pages with the rules of a tier, and one for the folder of each other namespace."""
+        for name, namespace in self.scenario["namespace"].items():
+            path, own = ("/", tier) if name == "pages" else (f"/{name}/", namespace.get("cache", {}).get("edge"))
+            rules = " ".join(self.rules(own)) if own else ""
+            yield f"location {path} {{ proxy_pass http://source; {rules} }}"
+
     def rules(self, tier):
         """The directives for the rules of a tier. nginx adds up to a second to each TTL, so the scenarios have the mean
         lifetimes of entries, and nginx their whole seconds."""
         ttl, negative_ttl = (int(seconds(text)) for text in (tier["ttl"], tier.get("negative_ttl", tier["ttl"])))
+        yield "proxy_cache pages;"
         yield f"proxy_cache_valid 200 {ttl}s;"
         yield f"proxy_cache_valid 404 {negative_ttl}s;"
         yield f"proxy_cache_lock {'on' if tier.get('coalesce', True) else 'off'};"

@@ -35,6 +35,14 @@ class Arrangement:
         """Deletes a key. Returns the same as `write`: a deletion is a version, too."""
         raise NotImplementedError
 
+    def key(self, namespace, item):
+        """The key of an item in a namespace, for the steps of flows."""
+        return item
+
+    async def has_version(self, at, key, version):
+        """Asks for one version of a key by its name, for a step with `keep`. Returns whether it can be had."""
+        raise NotImplementedError
+
     async def lost_writes(self, warmup):
         """After the trial: the share of the writes that committed after the warm-up, but that the store does not have
         any more. `None` if the arrangement does not look for them."""

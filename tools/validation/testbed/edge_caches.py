@@ -8,7 +8,7 @@ from .arrangement import Arrangement
 from .distributions import sampler
 from .metrics import period
 from .traffic import Traffic
-from .units import names, share
+from .units import names, seconds, share
 
 
 # After an answer from an expired entry, nginx renews the entry before it answers the next request on the connection.
@@ -18,7 +18,8 @@ PAUSE_OF_CONNECTIONS = 0.1
 
 class EdgeCaches(Arrangement):
     """Caches of the namespace `pages`: an edge cache at each location of the readers, and perhaps an upper cache.
-    Subclasses start them. Editors write at the origin."""
+    Subclasses start them. Editors write at the origin. Flows have a folder for each namespace, in which `KEY.VERSION`
+    names one version."""
 
     # The table of the scenario with the rules of the caches that the readers ask.
     first_tier = "edge"
@@ -27,6 +28,9 @@ class EdgeCaches(Arrangement):
         self.traffic = Traffic()
         self.versions = collections.Counter()
         self.deleted = set()
+        self.keep = {
+            step["read"]: seconds(step["keep"])
+            for client in self.scenario["client"].values() for step in client.get("steps", []) if "keep" in step}
         port = self.processes.free_port()
         self.server = await http.serve(port, self.page)
         self.origin = http.Http(port)
@@ -37,7 +41,8 @@ class EdgeCaches(Arrangement):
             [at] = upper["at"]
             port = self.add_cache(at, upper, self.processes.relay(at, source, port))
             source = at
-        self.edges = names(self.scenario["client"]["readers"]["at"])
+        readers = self.scenario["client"].get("readers") or self.scenario["site"]["edges"]
+        self.edges = names(readers["at"])
         for at in self.edges:
             self.add_cache(at, pages["cache"][self.first_tier], self.processes.relay(at, source, port))
 
@@ -62,7 +67,9 @@ class EdgeCaches(Arrangement):
         self.traffic.origin_requests.append(self.now())
         if self.origin_fails():
             return 500, {}, b"error"
-        return 404 if path in self.deleted else 200, {}, str(self.versions[path]).encode()
+        path_of_key, _, version = path.partition(".")
+        is_missing = path in self.deleted or int(version or 0) > self.versions[path_of_key]
+        return 404 if is_missing else 200, {}, str(version or self.versions[path]).encode()
 
     def origin_fails(self):
         """Whether the origin answers a request that arrives now with an error."""
@@ -80,6 +87,15 @@ class EdgeCaches(Arrangement):
             self.traffic.lookups.append((start, headers["x-cache"] == "HIT"))
         return int(body)
 
+    def key(self, namespace, item):
+        return f"{namespace}/{item}"
+
+    async def has_version(self, at, key, version):
+        status, _, _ = await self.caches[at].get(f"/{key}.{version}")
+        if status not in (200, 404):
+            raise RuntimeError(f"the cache answers with the status {status}")
+        return status == 200
+
     async def write(self, at, key):
         committed = self.commit(at, key)
         self.deleted.discard(f"/{key}")
@@ -93,6 +109,8 @@ class EdgeCaches(Arrangement):
     def commit(self, at, key):
         if self.origin_fails():
             raise RuntimeError("the origin answers with an error")
+        if (keep := self.keep.get(str(key).partition("/")[0])) is not None:
+            asyncio.get_running_loop().call_later(keep, self.deleted.add, f"/{key}.{self.versions[f'/{key}']}")
         self.versions[f"/{key}"] += 1
         for cache in self.purge_delays:
             asyncio.create_task(self.purge_page(at, cache, key))

@@ -4,7 +4,7 @@ import asyncio
 import dataclasses
 import gc
 
-from . import clients, clock
+from . import clients, clock, flows
 from .estimates import quantile
 from .operations import Log
 from .traffic import Traffic
@@ -24,6 +24,7 @@ class Measurement:
     client_lateness: list   # median, 99th percentile and maximum in seconds
     relay_lateness: list
     traffic: Traffic | None
+    flows: list = ()        # of a scenario with steps, whose `log` is empty
 
     @property
     def was_disturbed(self):
@@ -33,7 +34,8 @@ class Measurement:
 async def measure(arrangement, duration):
     """Measures one trial of this many seconds."""
     scenario, processes = arrangement.scenario, arrangement.processes
-    planned = plan(scenario, duration, processes.seed)
+    has_flows = flows.has_flows(scenario)
+    planned = (flows.plan if has_flows else plan)(scenario, duration, processes.seed)
     await arrangement.start()
     services = {key: await service_time(work) for key, work in arrangement.services().items()}
     arrangement.trial_start = clock.now() + 0.1
@@ -43,12 +45,15 @@ async def measure(arrangement, duration):
     # A garbage collection would stop all clients for some milliseconds.
     gc.disable()
     try:
-        operations = await clients.run(arrangement, planned, client_timeout(scenario), lateness)
+        if has_flows:
+            operations, followed = [], await flows.run(arrangement, planned, lateness)
+        else:
+            operations, followed = await clients.run(arrangement, planned, client_timeout(scenario), lateness), ()
     finally:
         gc.enable()
     lost_writes = await arrangement.lost_writes(seconds(scenario.get("warmup", "0s")))
     log = Log(operations, lost_writes)
-    return Measurement(log, services, lateness.quantiles(), processes.relay_lateness(), arrangement.traffic)
+    return Measurement(log, services, lateness.quantiles(), processes.relay_lateness(), arrangement.traffic, followed)
 
 
 def schedule_outages(scenario, processes, trial_start):

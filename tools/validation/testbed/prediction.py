@@ -5,6 +5,7 @@ import pathlib
 import subprocess
 import tempfile
 import tomllib
+import typing
 
 from .failover import promotes
 from .operations import Log, Operation
@@ -36,12 +37,36 @@ def traffic(edgelag, scenario, settings, count):
     return figures
 
 
+class PredictedFlows(typing.NamedTuple):
+    figures: dict   # by client, then by metric and statistic: the value of each trial
+    longest: dict   # by client and "keep" or "further_wait": the longest time that a flow needed in any trial
+
+
+def flows(edgelag, scenario, settings, count):
+    """edgelag's own figures of the flows of each client."""
+    rows, points = tables(edgelag, scenario, {**settings, "trials": count}, "trials.csv", "flow_times.csv")
+    figures = {}
+    for row in rows:
+        table, _, client = row["namespace"].partition(".")
+        if (table, row["location"], row["phase"]) == ("client", "*", "*") and row["value"]:
+            figures.setdefault(client, {}).setdefault((row["metric"], row["stat"]), []).append(float(row["value"]))
+    # Each curve ends at the longest time.
+    return PredictedFlows(figures, {(point["client"], point["time"]): float(point["t_s"]) for point in points})
+
+
 def each_trial(edgelag, scenario, settings):
     """The rows of edgelag's table with the figures of each trial."""
+    [rows] = tables(edgelag, scenario, settings, "trials.csv")
+    return rows
+
+
+def tables(edgelag, scenario, settings, *names):
+    """The rows of each of these tables of one run. edgelag writes no table without rows."""
     with tempfile.TemporaryDirectory() as folder:
         command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", folder]
         subprocess.run([*command, *overrides(settings)], check=True)
-        return csv.DictReader(pathlib.Path(folder, "trials.csv").read_text().splitlines())
+        paths = (pathlib.Path(folder, name) for name in names)
+        return [csv.DictReader(path.read_text().splitlines() if path.exists() else []) for path in paths]
 
 
 def trial(edgelag, scenario, settings, number):

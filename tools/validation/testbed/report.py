@@ -12,6 +12,7 @@ import time
 from . import curves, metrics
 from .comparison import compare, traffic_rows
 from .estimates import GROUPS, STUDENT, batches
+from .flow_metrics import flow_rows
 from .units import seconds
 
 PACKAGES = [
@@ -21,7 +22,7 @@ PACKAGES = [
 
 COLUMNS = ["metric", "unit", "predicted", "±", "measured", "±", "difference", "allowed", "verdict"]
 # From shares, seconds and rates to the units of the table.
-FACTORS = {"%": 100, "ms": 1000, "/s": 1}
+FACTORS = {"%": 100, "ms": 1000, "s": 1, "/s": 1, "per flow": 1}
 CURVE_COLUMNS = ["curve", "source", "time_s", "share", "standard_error"]
 
 
@@ -51,8 +52,9 @@ class Report:
         with open(folder / "comparison.csv", "w", newline="") as file:
             csv.writer(file, lineterminator="\n").writerows([COLUMNS, *map(cells, self.rows)])
         (folder / "run.json").write_text(json.dumps(self.facts, indent=2, ensure_ascii=False) + "\n")
-        with open(folder / "curves.csv", "w", newline="") as file:
-            csv.writer(file, lineterminator="\n").writerows([CURVE_COLUMNS, *self.curves])
+        if self.curves:
+            with open(folder / "curves.csv", "w", newline="") as file:
+                csv.writer(file, lineterminator="\n").writerows([CURVE_COLUMNS, *self.curves])
 
 
 def cells(row):
@@ -83,6 +85,18 @@ def create(scenario, predicted, measurements, duration, priority, confidence, pr
         title=scenario["title"],
         rows=rows,
         curves=curve_rows(predicted, measured, duration),
+        facts=facts(measurements, duration, priority),
+        was_disturbed=any(run.was_disturbed for run in measurements))
+
+
+def of_flows(scenario, predicted, measurements, duration, priority, confidence):
+    """Compares `PredictedFlows` with the flows of one or more measured runs."""
+    warmup = seconds(scenario.get("warmup", "0s"))
+    measured = [part for run in measurements for part in batches(run.flows, warmup, duration, GROUPS)]
+    return Report(
+        title=scenario["title"],
+        rows=flow_rows(predicted, measured, confidence),
+        curves=[],
         facts=facts(measurements, duration, priority),
         was_disturbed=any(run.was_disturbed for run in measurements))
 
@@ -133,7 +147,7 @@ def facts(measurements, duration, priority):
         lateness = map(max, zip(*runs))
         return ", ".join(f"{name} {value * 1e6:.0f} µs" for name, value in zip(("median", "p99", "max"), lateness))
 
-    errors = sorted({operation.error for run in measurements for operation in run.log.operations if operation.error})
+    errors = sorted({work.error for run in measurements for work in (*run.log.operations, *run.flows) if work.error})
     disturbed = sum(run.was_disturbed for run in measurements)
     return {
         "date": time.strftime("%Y-%m-%d"),

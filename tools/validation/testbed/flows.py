@@ -1,0 +1,175 @@
+"""Flows: what the clients of a scenario do in several steps, and where it breaks.
+
+A read with `keep` asks for the version that it requires by name, as a page does with its assets, so the real system
+decides whether it breaks. Other reads ask for the key and compare the version. See docs/src/model/flows.md.
+"""
+
+import asyncio
+import dataclasses
+import random
+
+from . import clock
+from .distributions import sampler
+from .units import names, seconds
+from .workload import arrivals, chooser, waits
+
+CLIENT_KEYS = {"at", "namespace", "arrivals", "steps"}
+STEP_KEYS = {"read", "write", "at", "after", "retries", "keep", "by_version"}
+# After a flow has missed its own write, the testbed looks for the write this often, and for this long, in seconds.
+PAUSE_BETWEEN_LOOKS = 0.05
+LONGEST_LOOK = 60
+
+
+@dataclasses.dataclass(slots=True)
+class Step:
+    """A step of one flow, with all that is random drawn."""
+    kind: str           # "read" or "write"
+    namespace: str
+    at: str
+    after: float        # the time since the end of the step before
+    retries: list       # the wait before each retry
+    is_by_name: bool
+
+
+@dataclasses.dataclass(slots=True)
+class Flow:
+    """One flow. Times are in seconds, `start` and `end` since the start of the trial."""
+    client: str
+    item: int
+    start: float
+    steps: list
+    end: float | None = None
+    cause: str | None = None            # why it broke: "too_new", "too_old", "own_missed" or "failed"
+    retries: int = 0
+    keep_needed: float | None = None    # if the version that it asked for by name had been replaced: how long ago
+    wait_needed: float | None = None    # if it missed its own write: how much later a read found it
+    error: str | None = None
+
+
+def has_flows(scenario):
+    """Whether any client has steps. Then all clients of the scenario are carried out as flows."""
+    return any("steps" in client for client in scenario["client"].values())
+
+
+def plan(scenario, duration, seed):
+    """All flows of a trial, in order of their start. A client without steps has flows of one read. As in
+    `workload.plan`, the reads of each key begin at a random time in the first half of the warm-up."""
+    if "fault" in scenario:
+        raise ValueError("the testbed does not support faults with flows")
+    warmup = seconds(scenario.get("warmup", "0s"))
+    flows = []
+    for name, client in scenario["client"].items():
+        steps = client.get("steps") or [{"read": client["namespace"]}]
+        if unknown := (client.keys() - CLIENT_KEYS) | {key for step in steps for key in step.keys() - STEP_KEYS}:
+            raise ValueError(f"the testbed does not support {', '.join(sorted(unknown))} with flows (client.{name})")
+        kind, namespace = action(steps[0])
+        keys = scenario["namespace"][namespace]["keys"]
+        for at in names(client["at"]):
+            # Clients that begin with the same key share its first time, or the earliest of theirs would count.
+            phases = random.Random(f"{seed}/first reads/{namespace}/{at}")
+            first_reads = [phases.uniform(0, warmup / 2) for _ in range(keys["count"])]
+            rng = random.Random(f"{seed}/{name}/{at}")
+            choose = chooser(keys, {}, rng)
+            for start in arrivals(client["arrivals"], duration, rng):
+                item = choose()
+                if kind != "read" or start >= first_reads[item]:
+                    flows.append(Flow(name, item, start, [draw(step, at, rng) for step in steps]))
+    return sorted(flows, key=lambda flow: flow.start)
+
+
+def action(step):
+    """The kind and the namespace of a step of a scenario."""
+    kind = "read" if "read" in step else "write"
+    return kind, step[kind]
+
+
+def draw(step, at, rng):
+    """A step of a scenario, for a user at a location."""
+    return Step(
+        *action(step), rng.choice(names(step.get("at", at))), sampler(step.get("after", "0s"))(rng),
+        waits(step.get("retries"), rng), "keep" in step)
+
+
+async def run(arrangement, flows, lateness):
+    """Carries out the planned flows, each to its end. Returns them, with what happened."""
+    commits = {}
+    async with asyncio.TaskGroup() as running:
+        for flow in flows:
+            start = arrangement.trial_start + flow.start
+            await asyncio.sleep(start - clock.now())
+            lateness.record(start)
+            running.create_task(User(arrangement, flow, commits).carry_out())
+    return flows
+
+
+class User:
+    """Carries out one flow. `commits` has the time of each key and version, and is shared by all users."""
+
+    def __init__(self, arrangement, flow, commits):
+        self.arrangement = arrangement
+        self.flow = flow
+        self.commits = commits
+        self.written = {}   # versions by key
+        self.seen = None    # the version of the last read
+
+    async def carry_out(self):
+        flow = self.flow
+        flow.start = self.arrangement.now()
+        for step in flow.steps:
+            if step.after:
+                await asyncio.sleep(step.after)
+            key = self.arrangement.key(step.namespace, flow.item)
+            flow.cause = await self.with_retries(step, key)
+            if flow.cause:
+                break
+        flow.end = self.arrangement.now()
+        if flow.cause == "own_missed":
+            flow.wait_needed = await self.time_until_found(step, key)
+
+    async def with_retries(self, step, key):
+        """Carries out a step. Returns why it failed for good, or `None`."""
+        for wait in step.retries:
+            if (cause := await self.attempt(step, key)) in (None, "too_new"):
+                return cause
+            self.flow.retries += 1
+            await asyncio.sleep(wait)
+        return await self.attempt(step, key)
+
+    async def attempt(self, step, key):
+        work = self.write if step.kind == "write" else self.read_by_name if step.is_by_name else self.read
+        try:
+            return await work(step.at, key)
+        except Exception as error:
+            self.flow.error = repr(error)
+            return "failed"
+
+    async def write(self, at, key):
+        version, committed = await self.arrangement.write(at, key)
+        self.written[key] = version
+        self.commits[key, version] = committed
+
+    async def read(self, at, key):
+        """Keys of one change are always written together, so versions with the same number belong together."""
+        found = await self.arrangement.read(at, key)
+        if key in self.written:
+            return "own_missed" if found < self.written[key] else None
+        if self.seen is not None and found != self.seen:
+            return "too_new" if found > self.seen else "too_old"
+        self.seen = found
+        return None
+
+    async def read_by_name(self, at, key):
+        is_there = await self.arrangement.has_version(at, key, self.seen)
+        if (replaced := self.commits.get((key, self.seen + 1))) is not None:
+            self.flow.keep_needed = self.arrangement.now() - replaced
+        if is_there:
+            return None
+        return "too_old" if replaced is None else "too_new"
+
+    async def time_until_found(self, step, key):
+        """The time from the end of the flow until a read finds its write; `None` if none does."""
+        while (waited := self.arrangement.now() - self.flow.end) < LONGEST_LOOK:
+            if await self.attempt(step, key) is None:
+                return waited
+            await asyncio.sleep(PAUSE_BETWEEN_LOOKS)
+        return None
