@@ -63,7 +63,8 @@ pub enum Effect {
     NoneBreaks,
     /// The goals for broken flows are met.
     MeetsGoals,
-    /// Several times change, and each was measured while the others were too short.
+    /// The times are only estimates: each of several was measured while the others were too short,
+    /// or a writer waits, so that its change meets other flows.
     FewBreak,
     /// None breaks up to the step at this position. Later ones have not seen the saved flows.
     NoneUpTo(usize),
@@ -199,9 +200,10 @@ impl FlowAdvice {
             return Effect::FailuresRemain(share);
         }
 
+        let moves_change = self.too_short().any(|time| time.setting.is_of_writer());
         match self.step_before_untested(counts) {
             Some(step) => Effect::NoneUpTo(step),
-            None if self.too_short().count() > 1 => Effect::FewBreak,
+            None if moves_change || self.too_short().count() > 1 => Effect::FewBreak,
             None => Effect::NoneBreaks,
         }
     }
@@ -232,7 +234,7 @@ impl FlowAdvice {
                 self.times[position].for_goal = Some(seconds);
                 self.effect = Effect::MeetsGoals;
             }
-            GoalTime::Unproven if self.effect == Effect::NoneBreaks => {
+            GoalTime::Unproven if matches!(self.effect, Effect::NoneBreaks | Effect::FewBreak) => {
                 let changes = counts.changes.unwrap_or(0);
                 self.doubts.push(FlowDoubt::GoalUnproven(changes));
             }

@@ -61,6 +61,11 @@ pub enum TimeSetting {
 }
 
 impl TimeSetting {
+    /// Whether it belongs to the flow that changes the keys, and not to the one that breaks.
+    pub fn is_of_writer(self) -> bool {
+        !matches!(self, TimeSetting::Keep | TimeSetting::Wait)
+    }
+
     /// The time on the horizontal axis of its curve.
     pub fn step_time(self) -> StepTime {
         match self {

@@ -255,7 +255,7 @@ impl FlowWording<'_> {
         let [time] = times[..] else {
             return String::new();
         };
-        if matches!(time.setting, TimeSetting::Keep | TimeSetting::Wait) {
+        if !time.setting.is_of_writer() {
             return String::new();
         }
 

@@ -1,4 +1,4 @@
-//! The answer gives the time to choose, that time works, and it promises no more than the run shows.
+//! The answer gives a time to choose that works, and promises no more than the run shows.
 
 use edgelag_report::Answer;
 use serde_json::Value;
@@ -7,8 +7,8 @@ use crate::answers::{answer_to, number_after, verdict};
 use crate::edgelag::Folder;
 
 /// A page is cached for T = 600 s, and names assets that are not cached. With visits at the rate
-/// λ = 0.1/s and assets kept for R, each deployment breaks λ²(T − R)² / (2(1 + λT)) of the 360 visits
-/// of an hour at an edge: a share of 2.277e-7 (600 − R)². The trials have 110 deployments or more.
+/// λ = 0.1/s and assets kept for R, each deployment breaks λ²(T − R)² / (2(1 + λT)) of the 360
+/// visits of an hour at an edge: a share of 2.277e-7 (600 − R)². There are over 100 deployments.
 const DEPLOYMENT: &str = r#"
 trials = 10
 horizon = "13h"
@@ -163,12 +163,14 @@ fn the_curve_follows_the_formula_and_is_the_first_chart() {
 #[test]
 fn a_read_of_an_own_write_is_to_wait_for_the_lag() {
     let said = lines(SIGNUP, "");
+    let cause = "because they do not find their own write in Frankfurt.";
     assert_eq!(
-        said[..2],
-        [
-            r#"100 % of "signup" flows break, because they do not find their own write in Frankfurt."#,
-            "With a wait of 4.1 s (now 200 ms) before step 2, or retries for that long, none would.",
-        ]
+        said[0],
+        format!(r#"100 % of "signup" flows break, {cause}"#)
+    );
+    assert_eq!(
+        said[1],
+        "With a wait of 4.1 s (now 200 ms) before step 2, or retries for that long, none would."
     );
 
     let said = lines(SIGNUP, "--set client.signup.steps.2.after=4.1s");
@@ -197,8 +199,9 @@ fn the_writer_is_to_wait_between_its_writes() {
     let said = lines(INDEX, "");
     let cause = r#"because "index" needs a version of "data" that has not arrived yet."#;
     assert!(said[0].ends_with(cause), "{said:?}");
-    let remedy = r#"With a wait of 4.1 s (now 1 s) before "editor" writes "index", none would."#;
-    assert_eq!(said[1], format!("{remedy} Or let step 2 retry for 3.1 s."));
+    let remedy = r#"With a wait of 4.1 s (now 1 s) before "editor" writes "index""#;
+    let rest = "hardly any would. Or let step 2 retry for 3.1 s.";
+    assert_eq!(said[1], format!("{remedy}, {rest}"));
 
     let said = lines(INDEX, "--set client.editor.steps.2.after=4.1s");
     assert!(
@@ -220,7 +223,7 @@ fn a_wrong_order_of_the_writes_comes_first() {
         "{said:?}"
     );
     assert!(
-        said[1].contains(r#" s before "index", none would."#),
+        said[1].contains(r#" s before "index", hardly any would."#),
         "{said:?}"
     );
 }

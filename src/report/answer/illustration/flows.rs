@@ -43,7 +43,14 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
 
     let at = |seconds: f64| time.origin() + seconds;
     let points = curve.points.iter();
-    let samples = points.map(|point| Sample::of(at(point.at), &point.estimate));
+    let mut samples: Vec<Sample> = points
+        .map(|point| Sample::of(at(point.at), &point.estimate))
+        .collect();
+
+    // By itself, a share of 0 has a wide interval. But no more flows break than with less time.
+    if let [.., before, last] = &mut samples[..] {
+        last.high = last.high.min(before.high);
+    }
 
     let present = time.present.unwrap_or(0.0);
     let now = match time.present {
@@ -73,7 +80,7 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
         ),
         plot: Plot::NeededTime(NeededTime {
             name: axis_name(words, time),
-            curve: samples.collect(),
+            curve: samples,
             limit,
             present: TimeMark {
                 at: for_drawing(present),
