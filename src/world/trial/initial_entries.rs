@@ -9,12 +9,14 @@
 //! entry and the time until the next request, 1/r on average at a request rate of r. The initial
 //! entry is drawn as a uniform time between zero and the mean length of a cycle. If this time is
 //! less than the lifetime of an entry, it is the remaining lifetime; otherwise there is no initial
-//! entry (D. R. Cox, Renewal theory, 1962, section 5).
+//! entry (D. R. Cox, Renewal theory, 1962, section 5). Keys that are only read together share that
+//! draw.
 
 use std::ops::Range;
 
 use crate::event::{CacheId, FetchId};
 use crate::trial::Trial;
+use crate::trial::read_together::leading_key;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
@@ -108,6 +110,11 @@ impl Trial<'_> {
             return None;
         }
 
+        let (mut id, mut key, mut delay) = (id, key, Span::ZERO);
+        if let Some(leading) = leading_key(self.case, id, key) {
+            (id.namespace, key, delay) = (leading.namespace, leading.key, leading.lead);
+        }
+
         // Refresh-ahead renews an entry before it expires.
         let lifetime = ttl - rules.refresh_ahead;
         let rate = self.request_rate(id.namespace, id.tier, id.location, key);
@@ -116,7 +123,7 @@ impl Trial<'_> {
             .substream(u64::from(key.0));
 
         let renewed = self.draw_initial_expiry(id.namespace, lifetime, rate, rng_stream)?;
-        Some(renewed + rules.refresh_ahead)
+        Some(renewed + rules.refresh_ahead + delay)
     }
 
     /// Draws the end of an initial entry whose key is requested `rate` times per second; `None` if

@@ -3,6 +3,7 @@
 
 pub(crate) mod initial_entries;
 pub(crate) mod key_choice;
+mod read_together;
 pub(crate) mod request_rates;
 pub(crate) mod streams;
 

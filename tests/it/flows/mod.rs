@@ -3,4 +3,5 @@
 mod answer;
 mod figures;
 mod remedies;
+mod warm_start;
 mod why;
