@@ -86,11 +86,11 @@ fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowSte
 
 /// Whether these clients read the key of a step. Those without `steps` use all keys.
 fn reads_key(case: &Case, clients: &Population, wanted: &FlowStep) -> bool {
-    let gets = clients.mix.share(OpKind::Read) + clients.mix.share(OpKind::Update);
+    let mut streams = clients.streams.iter();
     let own_key = case.step_of(clients).map(|step| step.key);
 
     clients.namespace == wanted.namespace
-        && gets > 0.0
+        && streams.any(|stream| stream.gets_per_second() > 0.0)
         && own_key.is_none_or(|own| own.of == 1 || own == wanted.key)
 }
 
