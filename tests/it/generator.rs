@@ -17,6 +17,7 @@ mod cache;
 mod client;
 mod context;
 pub(crate) mod fault;
+mod flow;
 mod namespace;
 mod network;
 pub(crate) mod part;
@@ -94,6 +95,8 @@ pub(crate) enum Feature {
     Updates,
     /// Lists, and reads of several keys.
     MultiKeyReads,
+    /// The clients `changes` and `visitors`, who take several steps.
+    Flows,
     Traces,
     ClosedLoops,
     Sessions,

@@ -9,7 +9,7 @@ use edgelag_world::{Execution, run_trial};
 use serde_json::Value;
 
 use super::run;
-use crate::generator::{Sample, Scenarios};
+use crate::generator::{Feature, Sample, Scenarios};
 
 /// The result of a comparison that has found no difference.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -104,6 +104,42 @@ fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&Sample)) {
     );
 }
 
+/// As [`assert_agreement`], with flows. They join all keys and need the order of time, so they
+/// would hide most shortcuts from the other scenarios.
+fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+    let scenarios = Scenarios::all_settings()
+        .always(Feature::Flows)
+        .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
+
+    let mut saving = 0;
+    let cases = scenarios.check(cases, |sample| {
+        if sample.case().reported_flows().next().is_none() {
+            return;
+        }
+
+        let agreement = assert_executions_agree(sample.case());
+        if agreement == Agreement::TooLongToCompare {
+            return;
+        }
+        saving += usize::from(agreement == Agreement::DirectSavesEvents);
+
+        if sample.number("seed").is_multiple_of(50) {
+            run(sample.scenario(), Execution::Direct, 1);
+        }
+        on_compared(sample);
+    });
+    assert!(
+        saving > cases / 3,
+        "of {cases}, {saving} have flows and save events"
+    );
+}
+
+#[test]
+#[ignore = "slow: 15 s"]
+fn executions_agree_on_flows() {
+    assert_agreement_on_flows(60, |_| {});
+}
+
 /// A new setting fails here until the generator has it.
 #[test]
 #[ignore = "slow: 90 s"]
@@ -124,7 +160,7 @@ fn executions_agree_on_all_settings() {
         missing.len()
     );
 
-    assert_agreement(1_500, |sample| {
+    let mut note_settings = |sample: &Sample| {
         if missing.is_empty() {
             return;
         }
@@ -134,7 +170,9 @@ fn executions_agree_on_all_settings() {
             true
         };
         visit(&schema, "", Some(&document), &mut found, &schema);
-    });
+    };
+    assert_agreement(1_500, &mut note_settings);
+    assert_agreement_on_flows(200, &mut note_settings);
     assert!(missing.is_empty(), "no compared scenario has {missing:#?}");
 }
 
@@ -143,6 +181,7 @@ fn executions_agree_on_all_settings() {
 #[ignore = "slow: 1,200 s"]
 fn before_release_executions_agree_on_rare_combinations() {
     assert_agreement(21_000, |_| {});
+    assert_agreement_on_flows(3_000, |_| {});
 }
 
 /// Calls `found` with each key and each named value of a schema, as `Definition.key` or

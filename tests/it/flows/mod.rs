@@ -1,7 +1,11 @@
 //! Flows: steps that follow one another, the versions that they require, and the times to choose.
 
 mod answer;
+mod counts;
 mod figures;
+mod formulas;
+mod laws;
 mod remedies;
+mod wait;
 mod warm_start;
 mod why;

@@ -32,18 +32,43 @@ pub(super) fn clients(namespace: &str, scenarios: &Scenarios, context: &Context)
 }
 
 fn population(scenarios: &Scenarios, context: &Context) -> Part {
-    let (at, access) = match context.clock {
-        Clock::Seconds => ("edges".into(), fields("exponential.mean = '10ms'")),
-        Clock::Coarse => (
-            instead(33, context.some_cities(), "edges".into()),
-            instead(30, context.long(), context.delay()),
-        ),
-    };
     let mut traffic = all([arrivals(scenarios, context), operations(scenarios, context)]);
     if context.allows(Feature::Rarities) {
         traffic = instead(12, total_rates(context), traffic);
     }
     let invented = all([traffic, context.rarity(15, own_keys(context))]);
+
+    all([
+        set("at", locations(context)),
+        instead(context.percent(Feature::Traces), trace(context), invented),
+        behaviour(context),
+    ])
+}
+
+/// Clients who take these steps.
+pub(super) fn with_steps(steps: Part, scenarios: &Scenarios, context: &Context) -> Part {
+    all([
+        set("at", locations(context)),
+        arrivals(scenarios, context).without("flash"),
+        set("steps", steps),
+        context.rarity(15, own_keys(context)),
+        behaviour(context).without("sessions.read_back"),
+    ])
+}
+
+fn locations(context: &Context) -> Part {
+    match context.clock {
+        Clock::Seconds => "edges".into(),
+        Clock::Coarse => instead(33, context.some_cities(), "edges".into()),
+    }
+}
+
+/// How clients send their operations, whichever these are.
+fn behaviour(context: &Context) -> Part {
+    let access = match context.clock {
+        Clock::Seconds => fields("exponential.mean = '10ms'"),
+        Clock::Coarse => instead(30, context.long(), context.delay()),
+    };
     let timeout = context.ticks(&[4, 7, 10, 20, 50, 200]);
     let hedge = all([
         set("after", policy::hedge_delay(context)),
@@ -51,8 +76,6 @@ fn population(scenarios: &Scenarios, context: &Context) -> Part {
     ]);
 
     all([
-        set("at", at),
-        instead(context.percent(Feature::Traces), trace(context), invented),
         maybe(45, set("access", access)),
         context.rarity(20, set("expires", context.lifetime())),
         context.feature(Feature::Sessions, sessions(context)),

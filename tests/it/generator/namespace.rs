@@ -2,7 +2,7 @@
 
 use super::part::{Part, all, array, fields, flag, instead, maybe, one_of, set};
 use super::settings::Settings;
-use super::{Clock, Context, Feature, Scenarios, cache, client, fault};
+use super::{Clock, Context, Feature, Scenarios, cache, client, fault, flow};
 
 const PRICE: &str = "reads.each_million = 1, writes = { each_million = 2, unit = '1kB' }, \
     origin_requests = { each_million = 1, unit = '1kB' }, origin_bytes.each_gb = 1, \
@@ -15,8 +15,13 @@ pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> Part {
         namespaces.push(context.feature(Feature::SecondNamespace, other));
     }
     namespaces.push(context.feature(Feature::ChangeStreams, copy(context)));
+    if context.allows(Feature::Flows) {
+        namespaces.push(context.feature(Feature::Flows, flow::flows(scenarios, context)));
+    }
 
-    all(namespaces).map(share_keys_with_copy)
+    all(namespaces)
+        .map(share_keys_with_copy)
+        .map(flow::align_keys)
 }
 
 /// A copy has the keys of its source, of which all or none exist at the start.

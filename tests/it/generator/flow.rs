@@ -1,0 +1,134 @@
+//! Random flows: `changes` write two keys, and `visitors` read them.
+
+use super::part::{Part, all, array, fields, flag, maybe, nothing, one_of, set};
+use super::settings::Settings;
+use super::{Context, Scenarios, client};
+
+/// How steps name one of the two keys.
+#[derive(Clone, Copy)]
+struct Key {
+    written_to: &'static str,
+    read_from: &'static str,
+    name: Option<&'static str>,
+}
+
+impl Key {
+    const fn of(namespace: &'static str) -> Key {
+        Key {
+            written_to: namespace,
+            read_from: namespace,
+            name: None,
+        }
+    }
+
+    fn named(name: &'static str) -> Key {
+        Key {
+            name: Some(name),
+            ..Key::of("kv")
+        }
+    }
+
+    fn write(self) -> Part {
+        let operations = ["write", "write", "write", "update", "delete"];
+        self.step(one_of(operations.map(|op| set(op, self.written_to))))
+    }
+
+    fn read(self) -> Part {
+        self.step(set("read", self.read_from))
+    }
+
+    fn step(self, operation: Part) -> Part {
+        let name = self.name.map_or_else(nothing, |name| set("key", name));
+        all([operation, name, maybe(20, set("keys", one_of([2, 3])))])
+    }
+}
+
+/// Both clients. They are dropped if the scenario lacks their namespace, or if it cannot tell
+/// versions apart.
+pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> Part {
+    let copied = Key {
+        read_from: "copy",
+        ..Key::of("kv")
+    };
+    let pairs = [
+        [Key::of("kv"), Key::of("kv")],
+        [Key::named("file"), Key::named("page")],
+        [Key::named("file"), Key::named("page")],
+        [Key::of("kv"), Key::of("other")],
+        [Key::of("other"), Key::of("kv")],
+        [copied, Key::of("kv")],
+    ];
+
+    let both = one_of(pairs.map(|[first, second]| {
+        let changes = array([
+            all([first.write(), retries(context)]),
+            all([second.write(), later(context)]),
+            maybe(
+                60,
+                all([first.read(), later(context), requirement(context)]),
+            ),
+        ]);
+        let visits = array([
+            all([second.read(), retries(context)]),
+            all([first.read(), later(context), requirement(context)]),
+            maybe(25, all([second.read(), later(context)])),
+        ]);
+        all([
+            set("changes", client::with_steps(changes, scenarios, context)),
+            set("visitors", client::with_steps(visits, scenarios, context)),
+        ])
+    }));
+    maybe(100, set("client", both))
+}
+
+/// The settings of a step that is not the first.
+fn later(context: &Context) -> Part {
+    let at = one_of([context.city(), context.some_cities(), "edges".into()]);
+    all([
+        maybe(40, set("at", at)),
+        maybe(60, set("after", context.delay())),
+        retries(context),
+    ])
+}
+
+fn retries(context: &Context) -> Part {
+    let rule = client::retries(context)
+        .without("budget")
+        .overridden_by(set("retries", one_of([1, 2])));
+    maybe(30, set("retries", rule))
+}
+
+fn requirement(context: &Context) -> Part {
+    let keep = set("keep", context.ticks(&[0, 3, 10, 50]));
+    let version = one_of([
+        nothing(),
+        fields("requires = 'at-least'"),
+        fields("requires = 'same'"),
+        keep,
+    ]);
+    let some = all([version, maybe(35, set("by_version", flag()))]);
+    one_of([
+        some.clone(),
+        some.clone(),
+        some,
+        fields("requires = 'nothing'"),
+    ])
+}
+
+/// Gives all namespaces the same even number of keys, as flows need them.
+pub(super) fn align_keys(mut settings: Settings) -> Settings {
+    let count = settings.get("namespace.kv.keys.count");
+    let count = count.and_then(toml::Value::as_integer);
+    let Some(count) = count.filter(|_| settings.has("client.visitors")) else {
+        return settings;
+    };
+
+    for namespace in ["kv", "other", "copy"] {
+        let key = format!("namespace.{namespace}.keys.count");
+        if settings.has(&key) {
+            let even = count + count % 2;
+            settings = settings.overridden_by(Settings::parse(&format!("{key} = {even}")));
+        }
+    }
+    settings
+}
