@@ -91,6 +91,13 @@ pub(super) fn controls(document: &Document, text: &str) -> Vec<Control> {
             of: name,
             node,
         };
+        let has_steps = node
+            .as_table()
+            .is_some_and(|keys| keys.get("steps").is_some());
+        if has_steps {
+            found.push(part.rate("arrivals.poisson", "Flows in each city"));
+            continue;
+        }
         found.extend([
             part.writes(),
             part.rate("reads", "Reads"),

@@ -2,13 +2,15 @@
 //!
 //! The clients of a namespace with caches start before time zero. This extra time is called the
 //! *lead*, and nothing in it is measured. The caches are empty when the lead begins. The lead is
-//! long enough that their contents at time zero no longer depend on that.
+//! long enough that their contents at time zero no longer depend on that. Flows that wait
+//! between their steps start earlier by that time, so that some are under way at time zero.
 
 use std::collections::BTreeMap;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
 use edgelag_core::case::KeyMix;
-use edgelag_core::case::{Case, Flow, Namespace, Population, Stream};
+use edgelag_core::case::{Case, Namespace, Population, Stream};
+use edgelag_core::dist::Dist;
 use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, Tier};
 use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
@@ -38,29 +40,35 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
         namespace.begins = Time::ZERO.earlier_by(lead);
     }
 
-    // A flow takes its steps in several namespaces, which must all have begun.
-    let spans_namespaces = |flow: &Flow| {
-        let mut steps = flow.steps.iter();
-        steps.any(|step| step.namespace != flow.steps[0].namespace)
-    };
-    if case.flows.iter().any(spans_namespaces) {
-        let earliest = case.begins();
-        for namespace in &mut case.namespaces {
-            namespace.begins = earliest;
+    // Each round carries the earliest begin one namespace further along a chain.
+    while begin_with_partners(case) {}
+}
+
+/// Lets namespaces begin as early as others need them. Returns whether any begin has moved.
+fn begin_with_partners(case: &mut Case) -> bool {
+    // Pairs of a namespace and another one that must have begun by then.
+    let mut needs = Vec::new();
+    for fed in namespace_indices(case) {
+        if let Some(stream) = &case.namespaces[fed].change_stream {
+            needs.push((fed, stream.source));
+        }
+    }
+    for flow in &case.flows {
+        let first = flow.steps[0].namespace;
+        for step in &flow.steps {
+            needs.extend([(first, step.namespace), (step.namespace, first)]);
         }
     }
 
-    // A change stream feeds one namespace with the writes of another. So the source must begin no
-    // later than the namespace that it feeds, and likewise along a chain of sources.
-    for index in namespace_indices(case) {
-        let begins = case.namespaces[index].begins;
-        let mut fed = index;
-        while let Some(stream) = &case.namespaces[fed].change_stream {
-            fed = stream.source;
-            let source = &mut case.namespaces[fed];
-            source.begins = source.begins.min(begins);
+    let mut has_moved = false;
+    for (namespace, needed) in needs {
+        let begins = case.namespaces[namespace].begins;
+        if begins < case.namespaces[needed].begins {
+            case.namespaces[needed].begins = begins;
+            has_moved = true;
         }
     }
+    has_moved
 }
 
 /// How long before time zero the clients of a namespace start.
@@ -70,7 +78,7 @@ fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     }
     // A longer lead than necessary does no harm, so each tier counts by its own rules.
     let lifetime = longest_lifetime(&case.namespaces[index], |_| Span::MAX);
-    let settling_time = settling_time(case, index, lifetime);
+    let settling_time = settling_time(case, index, lifetime) + longest_wait_of_flows(case, index);
     if settling_time == Span::ZERO {
         return Span::ZERO;
     }
@@ -79,10 +87,27 @@ fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     (settling_time + longest_stale_if_error(case, index) + LAG_SETTLING_TIME).min(max_lead)
 }
 
+/// How long flows usually wait before their last step in a namespace. Its traffic is complete only
+/// that long after the first flows have begun.
+fn longest_wait_of_flows(case: &Case, index: NamespaceIx) -> Span {
+    let mut longest = Span::ZERO;
+    for (_, flow) in case.reported_flows() {
+        let mut waited = Span::ZERO;
+        for step in &flow.steps {
+            waited += step.after.as_ref().map_or(Span::ZERO, Dist::median);
+            if step.namespace == index {
+                longest = longest.max(waited);
+            }
+        }
+    }
+    longest
+}
+
 /// Whether a namespace has clients that can start before time zero. Clients that replay a trace
 /// cannot, because a trace has no operations before time zero.
 fn can_start_early(case: &Case, index: NamespaceIx) -> bool {
-    case.clients(index).any(|clients| clients.trace.is_none())
+    case.clients(index)
+        .any(|clients| case.arriving(clients).trace.is_none())
 }
 
 fn namespace_indices(case: &Case) -> impl Iterator<Item = NamespaceIx> + use<> {

@@ -153,6 +153,13 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
             fed.name
         )));
     }
+    if let Some((_, flow)) = case.reported_flows().next().filter(|_| !no_traffic) {
+        return Err(CliError::user(format!(
+            "clients `{}` have `steps`, which `serve` does not simulate\n  = help: remove all \
+             simulated clients: --no-traffic",
+            flow.name
+        )));
+    }
     let reads_several =
         |clients: &&Population| case.step_of(clients).is_some_and(|step| step.keys > 1);
     if let Some(clients) = case
@@ -194,6 +201,11 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         .map(str::to_owned)
         .into();
     settings.push(format!("horizon={horizon}s"));
+    if case.objective.is_some() {
+        // Like a goal, it may name clients that the session does not have. This removes `maximise`,
+        // too.
+        settings.push("minimise=off".to_owned());
+    }
     let tables = case.namespaces.iter().enumerate().map(|(at, namespace)| {
         let name = quoted(&outside_clients(&namespace.name));
         (
@@ -219,13 +231,17 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         let table = read_only_table(scenario, clients);
         format!("client.{}={table}", quoted(&clients.name))
     };
-    settings.extend(case.populations.iter().map(read_only));
+    let arriving = case
+        .populations
+        .iter()
+        .filter(|clients| !clients.follows_a_step());
+    settings.extend(arriving.map(read_only));
     settings.extend(tables.map(|(name, table)| format!("client.{name}={table}")));
     settings
 }
 
 /// Keys of `[client.NAME]` that concern writes.
-const WRITING: [&str; 8] = [
+const WRITING: [&str; 9] = [
     "writes",
     "updates",
     "deletes",
@@ -234,18 +250,23 @@ const WRITING: [&str; 8] = [
     "write_keys",
     "think",
     "expires",
+    "primary_after_write",
 ];
 
 /// The table of some clients, changed so that they only read.
 fn read_only_table(scenario: &Scenario, clients: &Population) -> toml::Value {
-    let table = clients_with(scenario, clients, &WRITING, "");
+    let mut table = clients_with(scenario, clients, &WRITING, "");
     let has_traffic = ["reads", "arrivals", "trace"]
         .iter()
         .any(|key| table.get(key).is_some());
-    if has_traffic {
-        return table;
+    if !has_traffic {
+        table = clients_with(scenario, clients, &WRITING, "reads = \"0/s\"");
     }
-    clients_with(scenario, clients, &WRITING, "reads = \"0/s\"")
+
+    if let Some(toml::Value::Table(sessions)) = table.get_mut("sessions") {
+        sessions.remove("read_back");
+    }
+    table
 }
 
 /// The table of some clients without some keys and with other settings.

@@ -4,6 +4,7 @@
 mod capacity;
 mod faults;
 mod files;
+mod flows;
 mod hostile;
 mod limits;
 mod policies;

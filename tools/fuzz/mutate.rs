@@ -142,11 +142,9 @@ fn any_path(tree: &Table, rng: &mut Rng) -> Path {
                 .iter()
                 .for_each(|(key, value)| below(key.clone(), value)),
             Value::Array(items) => {
-                items
-                    .iter()
-                    .take(20)
-                    .enumerate()
-                    .for_each(|(at, value)| below(at.to_string(), value));
+                for (number, value) in (1..=20).zip(items) {
+                    below(number.to_string(), value);
+                }
             }
             _ => {}
         }
@@ -166,7 +164,7 @@ fn at<'t>(tree: &'t mut Table, path: &[String]) -> Option<&'t mut Value> {
     rest.iter()
         .try_fold(tree.get_mut(first)?, |value, key| match value {
             Value::Table(table) => table.get_mut(key),
-            Value::Array(items) => items.get_mut(key.parse::<usize>().ok()?),
+            Value::Array(items) => items.get_mut(key.parse::<usize>().ok()?.checked_sub(1)?),
             _ => None,
         })
 }
@@ -205,8 +203,8 @@ fn remove(tree: &mut Table, path: &[String]) {
             Some(Value::Array(items)) => {
                 last.parse::<usize>()
                     .ok()
-                    .filter(|&at| at < items.len())
-                    .map(|at| items.remove(at));
+                    .filter(|number| (1..=items.len()).contains(number))
+                    .map(|number| items.remove(number - 1));
             }
             _ => {}
         },

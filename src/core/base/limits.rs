@@ -49,6 +49,9 @@ pub const PEAK_STREAMS: usize = 100_000;
 /// Maximum number of locations in each combination of `{ choose = …, from = … }`.
 pub const COMBINED_LOCATIONS: usize = 64;
 
+/// Maximum number of client populations. Each step of a flow counts as one.
+pub const POPULATIONS: usize = 2_000;
+
 /// Maximum number of entries in any other list or table of a scenario.
 pub const ENTRIES: usize = 5_000;
 
@@ -81,7 +84,7 @@ impl ListLimit {
 pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("require", 1_000, "goals"),
     ListLimit::new("namespace", 200, "namespaces"),
-    ListLimit::new("client", 2_000, "client populations"),
+    ListLimit::new("client", POPULATIONS, "client populations"),
     ListLimit::new("fault", 1_000, "faults"),
     ListLimit::new("peak", 100, "peaks"),
     ListLimit::new("site", LOCATIONS, "sites"),

@@ -231,6 +231,15 @@ impl Case {
         Some(&self.flows[flow].steps[index])
     }
 
+    /// The population whose arrivals lead to the operations of this one: that of the first step of
+    /// its flow, or else itself.
+    pub fn arriving<'a>(&'a self, population: &'a Population) -> &'a Population {
+        match population.step {
+            Some(step) => &self.populations[self.flows[step.flow].steps[0].population],
+            None => population,
+        }
+    }
+
     /// Whether users read what they have just written from this namespace.
     pub fn reads_own_writes(&self, namespace: NamespaceIx) -> bool {
         self.clients(namespace).any(|clients| {

@@ -133,7 +133,10 @@ impl Case {
         }
 
         for population in &self.populations {
-            incidents.extend(self.peaks_of(population));
+            // Later steps only repeat the bursts of the first one.
+            if !population.follows_a_step() {
+                incidents.extend(self.peaks_of(population));
+            }
         }
         incidents
     }

@@ -76,6 +76,9 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Span> {
     let mut durations = Vec::new();
     for population in clients.populations() {
+        if population.follows_a_step() {
+            continue;
+        }
         let think = population.think.as_ref();
         let think = think.map_or(Some(Span::ZERO), Dist::as_constant)?;
         for &location in &population.at {

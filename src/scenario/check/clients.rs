@@ -11,9 +11,6 @@ use edgelag_core::model::replication::{Coupling, Policy, ReadPath};
 use edgelag_core::model::workload::{Hedge, OpKind};
 use edgelag_core::stats::HedgeAfter;
 
-/// Maximum number of retries of an operation.
-const MAX_RETRIES: u8 = 100;
-
 /// Maximum number of hedged requests for a read.
 const MAX_HEDGES: u8 = 10;
 
@@ -92,7 +89,11 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
     }
 
     if !may_read(spec) {
-        let message = "`hedge` applies to reads, but these clients have no reads in their mix";
+        let message = if spec.steps.is_some() {
+            "`hedge` applies to reads, but no step reads"
+        } else {
+            "`hedge` applies to reads, but these clients have no reads in their mix"
+        };
         errors.push(Diagnostic::unlabelled(message, hedge.span()));
     }
 
@@ -157,11 +158,13 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
         let message = "values cannot expire where replicas merge them (`conflicts`)";
         errors.push(Diagnostic::new_with_help(message, place, help));
     } else if write_share == 0.0 {
-        errors.push(Diagnostic::new_with_help(
-            "`expires` has no effect: these clients write no values",
-            place,
-            "add writes to the mix, or remove `expires`",
-        ));
+        let help = if spec.steps.is_some() {
+            "add a step that writes, or remove `expires`"
+        } else {
+            "add writes to the mix, or remove `expires`"
+        };
+        let message = "`expires` has no effect: these clients write no values";
+        errors.push(Diagnostic::new_with_help(message, place, help));
     } else if let Some(expires) = spec.expires.value()
         && expires.as_constant() == Some(Span::ZERO)
     {
@@ -228,8 +231,11 @@ fn check_lists(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut
 /// Checks the number of retries of clients, or of a compare-and-set.
 pub(super) fn check_retry_count(rule: &Retries, place: SourceRange, errors: &mut Vec<Diagnostic>) {
     let count = rule.retries;
-    if count > MAX_RETRIES {
-        let message = format!("`retries` is {count}; it must be from 0 to {MAX_RETRIES}");
+    if count > Retries::MAX {
+        let message = format!(
+            "`retries` is {count}; it must be from 0 to {}",
+            Retries::MAX
+        );
         errors.push(Diagnostic::unlabelled(message, place));
     }
 }
@@ -313,11 +319,13 @@ fn check_think(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut
     };
 
     if clients.population.mix.share(OpKind::Update) == 0.0 {
-        errors.push(Diagnostic::new_with_help(
-            "`think` has no effect: these clients have no updates",
-            think.span(),
-            "add them to the mix, or remove `think`",
-        ));
+        let help = if clients.spec.steps.is_some() {
+            "for a wait between steps, set `after` of the later one"
+        } else {
+            "add them to the mix, or remove `think`"
+        };
+        let message = "`think` has no effect: these clients have no updates";
+        errors.push(Diagnostic::new_with_help(message, think.span(), help));
     } else if matches!(namespace.updates.value(), Some(UpdatesSpec::AtOwner)) {
         errors.push(Diagnostic::new_with_help(
             "`think` has no effect: with `at-owner`, an update has no get",

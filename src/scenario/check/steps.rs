@@ -1,13 +1,19 @@
 //! Checks the steps of flows as they are written, and the keys that their namespaces must have.
 
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
+
 use crate::check::clients::check_retry_count;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::steps::{Requires, StepSpec};
-use crate::text::{Diagnostic, SourceRange};
+use crate::text::{Diagnostic, SourceRange, check_name};
+use edgelag_core::base::limits::POPULATIONS;
 use edgelag_core::base::{Span, Spanned};
 use edgelag_core::case::{Case, Flow, FlowStep};
+use edgelag_core::model::conflicts::Retries;
 use edgelag_core::model::workload::OpKind;
 
 /// Maximum number of steps of a flow.
@@ -15,6 +21,25 @@ const MAX_STEPS: usize = 20;
 
 /// Maximum number of keys that a request has. Workers KV has the same limit.
 const MAX_KEYS: u16 = 100;
+
+/// Maximum number of operations of one flow, if every attempt fails.
+const MAX_OPERATIONS: u64 = 10_000;
+
+/// Checks the number of all steps. Each takes as much memory as a client without steps.
+pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
+    let lists = file.client.values().filter_map(|spec| spec.steps.as_ref());
+    let mut count = file.client.len();
+    for list in lists {
+        // A list that is too long by itself gets an error of its own.
+        count += list.get_ref().len().clamp(1, MAX_STEPS) - 1;
+        if count > POPULATIONS {
+            let message = format!("clients and their steps exceed the limit of {POPULATIONS}");
+            let help = "join clients that have the same steps; `at` can list several locations";
+            return Err(Diagnostic::new_with_help(message, list.span(), help));
+        }
+    }
+    Ok(())
+}
 
 /// Checks all that can be told from one `[client.NAME]` table about its flow.
 pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Diagnostic>) {
@@ -25,21 +50,31 @@ pub(crate) fn check_steps(spec: &ClientSpec, horizon: Span, errors: &mut Vec<Dia
     check_other_keys(spec, errors);
 
     let steps = list.get_ref();
-    if !(1..=MAX_STEPS).contains(&steps.len()) {
-        let count = steps.len();
+    let count = steps.len();
+    if !(1..=MAX_STEPS).contains(&count) {
+        let help = if count == 0 {
+            "for example: steps = [{ write = \"db\" }, { read = \"db\", after = \"1s\" }]"
+        } else {
+            "one step can request several keys (`keys`), and can be repeated (`retries`)"
+        };
         errors.push(Diagnostic::new_with_help(
             format!("the flow has {count} steps; it must have from 1 to {MAX_STEPS}"),
             list.span(),
-            "for example: steps = [{ write = \"db\" }, { read = \"db\", after = \"1s\" }]",
+            help,
         ));
         return;
     }
 
+    let earlier_errors = errors.len();
     check_first_step(steps[0].get_ref(), errors);
     for step in steps {
         check_step(step, errors);
     }
-    check_length(steps, horizon, errors);
+    // Sums of invalid values would only repeat their errors.
+    if errors.len() == earlier_errors {
+        check_length(steps, horizon, errors);
+        check_operations(spec, steps, errors);
+    }
     check_tokens(spec, steps, errors);
 }
 
@@ -91,7 +126,7 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let remove = "remove it: each step names its operation and its namespace";
     reject("namespace", place_of(spec.namespace.as_ref()), remove);
     reject("mix", place_of(spec.mix.as_ref()), remove);
-    for rate in spec.total_rates() {
+    if let Some(rate) = spec.total_rates().next() {
         let help = "say how many flows begin at each location: arrivals.poisson = \"10/s\"";
         reject(rate.key(), Some(rate.place), help);
     }
@@ -102,6 +137,12 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
 
     let keys_per_read = place_of(spec.keys_per_read.as_ref());
     reject("keys_per_read", keys_per_read, "set `keys` of a step");
+    let keys_per_list = place_of(spec.keys_per_list.as_ref());
+    reject(
+        "keys_per_list",
+        keys_per_list,
+        "remove it: steps cannot list keys",
+    );
     let read_back = spec.sessions.as_ref().and_then(|it| it.read_back.as_ref());
     reject("read_back", place_of(read_back), "add a step that reads");
 }
@@ -149,17 +190,40 @@ fn check_step(step: &Spanned<StepSpec>, errors: &mut Vec<Diagnostic>) {
     if let Some(keys) = &spec.keys {
         check_key_count("keys", keys, errors);
     }
+    if let Some(name) = &spec.key
+        && let Err(problem) = check_name(name.get_ref())
+    {
+        errors.push(Diagnostic::from_problem(problem, name.span()));
+    }
     if let Some(retries) = &spec.retries {
-        check_retry_count(retries.get_ref(), retries.span(), errors);
-        if retries.get_ref().budget.is_some() {
-            errors.push(Diagnostic::new_with_help(
-                "the retries of a step have no `budget`",
-                retries.span(),
-                "remove it; `retries` of the clients can have one, for failed operations",
-            ));
-        }
+        check_retries(retries, errors);
     }
     check_requirement(spec, operation.kind, errors);
+}
+
+fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
+    let rule = retries.get_ref();
+    check_retry_count(rule, retries.span(), errors);
+
+    if rule.budget.is_some() {
+        errors.push(Diagnostic::new_with_help(
+            "the retries of a step have no `budget`",
+            retries.span(),
+            "remove it; `retries` of the clients can have one, for failed operations",
+        ));
+    }
+
+    // The default of `longest` would silently shorten the very time that the user looks for.
+    let Retries {
+        backoff, longest, ..
+    } = *rule;
+    if backoff > longest && longest == Retries::default_longest() {
+        errors.push(Diagnostic::new_with_help(
+            format!("`backoff` is {backoff}, but `longest` limits each wait to {longest}"),
+            retries.span(),
+            "set `longest` to at least `backoff`",
+        ));
+    }
 }
 
 /// Reports keys about the required version that have no effect.
@@ -204,6 +268,30 @@ fn check_length(steps: &[Spanned<StepSpec>], horizon: Span, errors: &mut Vec<Dia
     }
 }
 
+/// The limit on the operations of a run counts no retries, so these need a limit of their own.
+fn check_operations(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut Vec<Diagnostic>) {
+    let attempts = |rule: Option<&Retries>| rule.map_or(1, |rule| 1 + u64::from(rule.retries));
+
+    let mut operations = 0;
+    for step in steps {
+        let StepSpec { keys, retries, .. } = step.get_ref();
+        let keys = keys.value().copied().map_or(1, u64::from);
+        operations += keys * attempts(retries.value()) * attempts(spec.retries.value());
+
+        if operations > MAX_OPERATIONS {
+            errors.push(Diagnostic::new_with_help(
+                format!(
+                    "one flow can send {operations} operations up to this step; the limit is \
+                     {MAX_OPERATIONS}"
+                ),
+                step.span(),
+                "use fewer `keys` or `retries`; those of the step and of the clients multiply",
+            ));
+            return;
+        }
+    }
+}
+
 /// What a user remembers for a token, or of a recent write, concerns one namespace.
 fn check_tokens(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut Vec<Diagnostic>) {
     let operations = steps.iter().flat_map(|step| step.get_ref().operations());
@@ -231,47 +319,99 @@ fn check_tokens(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut Vec
 
 /// Checks that the namespaces of each flow hold the same items, and can tell their versions apart.
 pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+    // A wrong number of keys concerns all steps in its namespace, but is one mistake.
+    let mut miscounted = BTreeSet::new();
+
     for (_, flow) in case.reported_flows() {
         let spec = &file.client[flow.steps[0].population.index()];
         let written = spec.steps.value().into_iter().flatten();
         for (step, written) in flow.steps.iter().zip(written) {
-            errors.extend(items_error(case, flow, step, written.span()));
             errors.extend(merging_error(case, flow, step, written.span()));
+
+            let first = &flow.steps[0];
+            let origins = [first.key.origin, step.key.origin];
+            if origins.iter().any(|origin| miscounted.contains(origin)) {
+                continue;
+            }
+            if let Some(error) = incomplete_item_error(case, step, written.span())
+                .or_else(|| different_items_error(case, first, step, written.span()))
+            {
+                errors.push(error);
+                miscounted.insert(step.key.origin);
+            }
         }
     }
 }
 
-fn items_error(
+fn key_count(case: &Case, step: &FlowStep) -> usize {
+    case.namespaces[step.namespace].catalogue.count()
+}
+
+/// The names that steps give to the keys in the namespace of this one: "`a`, `b`, no `key`".
+fn key_names(case: &Case, step: &FlowStep) -> String {
+    case.reported_flows()
+        .flat_map(|(_, flow)| &flow.steps)
+        .filter(|other| other.key.origin == step.key.origin)
+        .map(|other| match &other.key_name {
+            Some(name) => format!("`{name}`"),
+            None => "no `key`".to_owned(),
+        })
+        .unique()
+        .join(", ")
+}
+
+/// The error if the keys of a namespace cannot be divided evenly among their names.
+fn incomplete_item_error(case: &Case, step: &FlowStep, place: SourceRange) -> Option<Diagnostic> {
+    let (count, per_item) = (key_count(case, step), usize::from(step.key.of));
+    if count.is_multiple_of(per_item) {
+        return None;
+    }
+
+    let name = &case.namespaces[step.namespace].name;
+    Some(Diagnostic::new_with_help(
+        format!(
+            "`{name}` has keys.count = {count}, which cannot be split among {per_item} names ({})",
+            key_names(case, step)
+        ),
+        place,
+        format!(
+            "set keys.count = {} in `{name}`, or correct a name",
+            count.next_multiple_of(per_item)
+        ),
+    ))
+}
+
+/// The error if the namespace of a step has another number of items than that of the first step.
+fn different_items_error(
     case: &Case,
-    flow: &Flow,
+    first: &FlowStep,
     step: &FlowStep,
     place: SourceRange,
 ) -> Option<Diagnostic> {
-    let count_of = |step: &FlowStep| case.namespaces[step.namespace].catalogue.count();
-    let name = &case.namespaces[step.namespace].name;
-    let (count, per_item) = (count_of(step), usize::from(step.key.of));
-    if count % per_item != 0 {
-        return Some(Diagnostic::new_with_help(
-            format!("steps name {per_item} keys that belong together, but `{name}` has {count}"),
-            place,
-            format!("set its keys.count = {}", count.next_multiple_of(per_item)),
-        ));
-    }
-
-    let first = &flow.steps[0];
-    let needed = count_of(first).div_ceil(usize::from(first.key.of)) * per_item;
-    if count == needed {
+    let items_of = |step: &FlowStep| key_count(case, step) / usize::from(step.key.of);
+    if items_of(first) == items_of(step) {
         return None;
     }
-    let first_name = &case.namespaces[first.namespace].name;
+
+    let name_of = |step: &FlowStep| &case.namespaces[step.namespace].name;
+    let describe = |step: &FlowStep| match step.key.of {
+        1 => format!("`{}` has {}", name_of(step), items_of(step)),
+        _ => format!(
+            "`{}` has {} for each name ({})",
+            name_of(step),
+            items_of(step),
+            key_names(case, step)
+        ),
+    };
+    let needed = items_of(first) * usize::from(step.key.of);
     Some(Diagnostic::new_with_help(
         format!(
-            "the steps of a flow use the same key, but `{first_name}` has {} keys and `{name}` \
-             has {count}",
-            count_of(first)
+            "the steps of a flow need equally many keys, but {} and {}",
+            describe(first),
+            describe(step)
         ),
         place,
-        format!("set keys.count = {needed} in `{name}`"),
+        format!("set keys.count = {needed} in `{}`", name_of(step)),
     ))
 }
 

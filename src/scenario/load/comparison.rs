@@ -15,11 +15,11 @@ use super::sweep::combinations::paths_of_chosen_replicas;
 use super::system_values::values_of_case;
 use super::{
     COMPARE, CaseCount, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations,
-    finish_cases, uncertain,
+    complete_errors, finish_cases, uncertain,
 };
 use crate::check::size_limits::check_counts;
+use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::workload::omitted_writes;
-use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Table};
@@ -66,6 +66,7 @@ pub(super) fn resolve_variants(
     let mut warnings = IndexSet::new();
     for (variant, case) in variants.iter().zip(&cases) {
         warnings.extend(omitted_writes(&variant.file, case));
+        warnings.extend(flow_warnings(&variant.file, case));
     }
 
     let first = &variants[0];
@@ -130,7 +131,7 @@ fn resolve_cases(
 
             let document = &variant.document;
             let case = variant.resolve(count, &mut common).map_err(|errors| {
-                let errors = with_unknown_names(errors, document);
+                let errors = complete_errors(errors, document);
                 document.failure(add_variant_help(errors, &variant.name))
             })?;
             if let Some(first_case) = cases.first() {
@@ -230,7 +231,7 @@ fn deserialize_middle_values(document: &Document) -> Result<ScenarioFile, Diagno
     uncertain::replace_with_medians(&mut certain)?;
     certain
         .deserialize()
-        .map_err(|errors| with_unknown_names(errors, document))
+        .map_err(|errors| complete_errors(errors, document))
 }
 
 /// Checks that the document of a variant has exactly one case.

@@ -42,7 +42,9 @@ impl NamedSection {
     fn accepts(self, table: &Node) -> bool {
         match self {
             Self::Namespace => table.deserialize::<NamespaceSpec>().is_ok(),
-            Self::Client => table.deserialize::<ClientSpec>().is_ok(),
+            Self::Client => table
+                .deserialize::<ClientSpec>()
+                .is_ok_and(|spec| spec.namespace.is_some() || spec.steps.is_some()),
             Self::Peak => table.deserialize::<PeakSpec>().is_ok(),
             Self::Fault => table.deserialize::<FaultSpec>().is_ok(),
             Self::Site => table.deserialize::<SiteSpec>().is_ok(),

@@ -16,6 +16,7 @@ mod regions;
 mod settings;
 mod short_keys;
 mod single_case;
+mod step_errors;
 mod sweep;
 mod system_parts;
 mod system_values;
@@ -37,6 +38,7 @@ use edgelag_core::model::replication::CustomPolicies;
 use indexmap::IndexSet;
 
 use crate::check::size_limits::{check_counts, check_total_size};
+use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::check::warnings::workload::omitted_writes;
 use crate::offered_load::set_mean_busy;
@@ -48,6 +50,7 @@ use base::parse_with_bases;
 use comparison::VariantDraft;
 use content::FileHashes;
 use settings::apply_settings;
+use step_errors::clarify_step_errors;
 use sweep::{Sweep, SweepPoint, combinations};
 use system_values::{assumed_among, values_of_case};
 
@@ -294,6 +297,7 @@ fn load_sweep(
             goal_keys::check_same_objective(&case, first, document)?;
         }
         warnings.extend(omitted_writes(&file, &case));
+        warnings.extend(flow_warnings(&file, &case));
         cases.push(case);
 
         // Two cases may read a trace with different settings and still get the same rows. Share
@@ -338,10 +342,10 @@ fn resolve_point(
     let uncertain = uncertain::replace_with_medians(&mut document)?;
     let file: ScenarioFile = document
         .deserialize()
-        .map_err(|errors| with_unknown_names(errors, &document))?;
+        .map_err(|errors| complete_errors(errors, &document))?;
 
     let mut case = resolve(&file, &document, &point.label, common).map_err(|errors| {
-        let mut errors = add_point_help(with_unknown_names(errors, &document), point);
+        let mut errors = add_point_help(complete_errors(errors, &document), point);
         if point.is_combination {
             errors = combinations::add_help_for_roles(errors, &document);
         }
@@ -349,6 +353,11 @@ fn resolve_point(
     })?;
     case.uncertainty = uncertain::resolve_trials(&uncertain, &mut document, &case, count, common)?;
     Ok((case, file))
+}
+
+/// The errors of a case, with what its whole document adds to them.
+fn complete_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
+    clarify_step_errors(with_unknown_names(errors, document), document)
 }
 
 /// Adds a line to each error that names the point of the sweep, if there is a sweep.

@@ -81,24 +81,13 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
     let assignment = format!("{path} = {}", node.to_inline());
 
     // Another text can have changed single elements of an array.
-    let source = places_within(node)
+    let source = node
+        .places()
         .into_iter()
         .unique_by(|place| sources.locate(place).map(|located| located.name))
         .map(|place| describe_source(place, sources))
         .join("; ");
     text.push_str(&format!("{assignment:SOURCE_COLUMN$}  # {source}\n"));
-}
-
-/// The places of a value and of all values in it.
-fn places_within(node: &Node) -> Vec<&SourceRange> {
-    let mut places = vec![&node.place];
-    for item in node.as_array().into_iter().flatten() {
-        places.extend(places_within(item));
-    }
-    for entry in node.as_table().into_iter().flatten() {
-        places.extend(places_within(&entry.node));
-    }
-    places
 }
 
 /// Names the source text in which a place lies. The line number is added if that text has several

@@ -13,6 +13,17 @@ use super::quantity::BaseQuantity;
 use crate::spec::clients::TOTAL_RATE_KEYS;
 use crate::text::{Document, Entry, Node, Table, Value, parse_path, quoted};
 
+/// The paths in `[client.NAME]`, besides total rates, that have no meaning beside `steps`.
+const REPLACED_BY_STEPS: [&str; 7] = [
+    "namespace",
+    "mix",
+    "trace",
+    "flash",
+    "keys_per_read",
+    "keys_per_list",
+    "sessions.read_back",
+];
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TrafficForm {
     TotalRates,
@@ -88,17 +99,17 @@ pub(super) fn remove_traffic_replaced_by(document: &mut Document, path: &str) {
     }
 }
 
-/// Removes the single operations of a client if `key` gives it steps, and its steps if `key` gives
-/// it single operations.
+/// Removes the single operations of a client if `key` gives it steps, and the reverse.
+///
+/// Single operations need a `namespace`, so only that key removes steps. A rate or a mix alone is
+/// reported as a conflict with them, which tells more than a missing namespace would.
 fn remove_other_operations(document: &mut Document, client: &str, key: &str, value: &Node) {
-    let selecting = [&TOTAL_RATE_KEYS[..], &["namespace", "mix", "trace"]].concat();
-
-    if key == "steps" && value.as_array().is_some() {
-        for replaced in selecting.into_iter().chain(["flash", "keys_per_read"]) {
-            document.take(&key_path(client, replaced));
-        }
-    } else if selecting.contains(&key) && !value.is_off() {
+    if key == "namespace" && !value.is_off() {
         document.take(&key_path(client, "steps"));
+    } else if key == "steps" && value.as_array().is_some() {
+        for path in TOTAL_RATE_KEYS.into_iter().chain(REPLACED_BY_STEPS) {
+            document.take(&format!("client.{}.{path}", quoted(client)));
+        }
     }
 }
 

@@ -4,6 +4,7 @@ use edgelag_core::base::Span;
 use edgelag_core::case::Case;
 use indexmap::IndexMap;
 use indexmap::map::Entry;
+use itertools::Itertools;
 
 use super::Scenario;
 use crate::check::missing_results::goals_without_results;
@@ -165,7 +166,12 @@ fn other_warnings(case: &Case) -> Vec<Warning> {
         let subject = text.clone();
         warnings.push(Warning { subject, text });
     }
+
+    // The steps of a flow are populations with one name, and would repeat its warnings.
     warnings
+        .into_iter()
+        .unique_by(|warning| warning.subject.clone())
+        .collect()
 }
 
 /// Warnings that are grouped only if their whole texts are equal.

@@ -35,7 +35,7 @@ use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
 use crate::check::size_limits::check_location_pairs;
-use crate::check::steps::check_flows;
+use crate::check::steps::{check_flows, check_step_count};
 use crate::resolve::capacity::check_capacity;
 use crate::resolve::change_streams::{check_change_streams, rebuild_change_populations};
 use crate::resolve::checked_traces::TraceCache;
@@ -90,6 +90,7 @@ pub(crate) fn resolve(
     label: &str,
     common: &mut CommonInputs,
 ) -> Result<Case, Diagnostics> {
+    check_step_count(file)?;
     let draft = CaseDraft::resolve(file, document, common)?;
     let client_specs = draft.clients.specs.clone();
     let site_locations = draft.sites.locations_by_table.clone();

@@ -131,7 +131,6 @@ impl ClientSpec {
         };
         spec.hedge.take_if(|_| !applies_to(&[OpKind::Read]));
         spec.think.take_if(|_| !applies_to(&[OpKind::Update]));
-        spec.keys_per_list.take_if(|_| !applies_to(&[OpKind::List]));
         spec.expires
             .take_if(|_| !applies_to(&[OpKind::Write, OpKind::Update]));
         spec.primary_after_write

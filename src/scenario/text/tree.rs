@@ -94,6 +94,19 @@ impl Node {
         1 + descendants
     }
 
+    /// The places of this value, and of all keys and values in it.
+    pub(crate) fn places(&self) -> Vec<&SourceRange> {
+        let mut places = vec![&self.place];
+        for item in self.as_array().into_iter().flatten() {
+            places.extend(item.places());
+        }
+        for entry in self.as_table().into_iter().flatten() {
+            places.push(&entry.key_place);
+            places.extend(entry.node.places());
+        }
+        places
+    }
+
     /// Moves all places in this subtree by `offset`.
     pub(super) fn shift(&mut self, offset: usize) {
         shift(&mut self.place, offset);

@@ -4,6 +4,7 @@ mod answer;
 mod counts;
 mod figures;
 mod formulas;
+mod input;
 mod laws;
 mod remedies;
 mod wait;

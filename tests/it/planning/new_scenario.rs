@@ -46,6 +46,13 @@ write_keys.popularity = "uniform"  # all keys are written equally often
 # timeout = "1s"  # without one, users wait, and slow reads do not count as failed
 # sessions = { users = 1_000, read_back.after = "100ms" }  # do users see their own writes?
 
+# A flow: do users who save in London see it in Tokyo a second later?
+# [client.editors]
+# at = "London"
+# arrivals.poisson = "1/s"
+# keys.popularity = "uniform"
+# steps = [{ write = "kv" }, { read = "kv", at = "Tokyo", after = "1s" }]
+
 # In the guide (docs/src/how-to): find-capacity.md adds servers with [site] and a rush with [peak];
 # place-replicas.md finds the best regions with replicas = { choose = 3, from = [...] }.
 
@@ -111,6 +118,20 @@ fn its_commented_sessions_work() {
     let text = new_scenario("--on postgres-async").replace("# sessions", "sessions");
     let case = &load(&text).cases[0];
     assert!(case.reads_own_writes(case.populations[0].namespace));
+}
+
+#[test]
+fn its_commented_flow_works() {
+    let text = new_scenario("--on workers-kv");
+    let (before, rest) = text.split_once("# [client.editors]").unwrap();
+    let (flow, _) = rest.split_once("\n\n").unwrap();
+
+    let scenario = load(&format!(
+        "{before}[client.editors]{}",
+        flow.replace("\n# ", "\n")
+    ));
+    assert_eq!(scenario.cases[0].reported_flows().count(), 1);
+    assert_eq!(scenario.warnings(), [""; 0]);
 }
 
 #[test]

@@ -6,7 +6,9 @@ use std::thread;
 
 use snapbox::str;
 
+use super::SCENARIO;
 use super::server::{Server, json};
+use crate::edgelag::Folder;
 
 fn connect(server: &Server) -> TcpStream {
     TcpStream::connect(server.address.strip_prefix("http://").unwrap()).unwrap()
@@ -98,7 +100,7 @@ fn endless_heads_are_rejected() {
 /// Mistakes in arguments and scenarios that cannot be served.
 #[test]
 fn what_cannot_be_served_is_explained() {
-    let folder = crate::edgelag::Folder::with_small();
+    let folder = Folder::with_small();
     folder
         .edgelag("serve small.toml --clock fast")
         .run()
@@ -119,6 +121,29 @@ error: `serve` needs a single system, but the scenario has 2 cases
   = help: use a scenario without `sweep`, `variant` and `compare`
 
 "#]]);
+}
+
+/// Simulated clients of a session only read single keys. So flows are refused, and what follows a
+/// write is left out with the writes.
+#[test]
+fn flows_are_no_background_traffic() {
+    let flow = SCENARIO.replace(
+        "namespace = \"kv\"",
+        "steps = [{ write = \"kv\" }, { read = \"kv\" }]",
+    );
+    let flow = format!("minimise = 'flow.p99{{client=\"users\"}}'\n{flow}");
+    let folder = Folder::empty().file("s.toml", &flow);
+    let refused = folder.edgelag("serve s.toml").run().exits(2);
+    refused.stderr_eq(str![[r#"
+error: clients `users` have `steps`, which `serve` does not simulate
+  = help: remove all simulated clients: --no-traffic
+
+"#]]);
+    Server::of(&flow, "--clock manual --no-traffic");
+
+    let read_back =
+        "mix = { read = 9, write = 1 }\nsessions = { users = 5, read_back.after = '1s' }";
+    Server::of(&format!("{SCENARIO}{read_back}"), "--clock manual");
 }
 
 /// The put needs 100 ms, and the session ends after 10 ms.

@@ -1,10 +1,11 @@
 //! How clients perform read-modify-write updates, and how they retry operations that fail.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer};
 
 use crate::base::math::exp2;
-use crate::base::{Probability, Span, defaults};
+use crate::base::{Probability, Problem, Span, defaults};
 
 /// How clients perform an update (get, change, put).
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
@@ -27,7 +28,10 @@ pub enum UpdatesSpec {
 #[serde(deny_unknown_fields)]
 pub struct Retries {
     /// Maximum number of retries after the first attempt; 0 to 100, default 3.
-    #[serde(default = "defaults::number::<u8, 3>")]
+    #[serde(
+        default = "defaults::number::<u8, 3>",
+        deserialize_with = "bounded_count"
+    )]
     pub retries: u8,
     /// Wait before the first retry; default 0s.
     #[serde(default)]
@@ -36,7 +40,7 @@ pub struct Retries {
     #[serde(default)]
     pub growth: Growth,
     /// Maximum wait; default 20 s, as in the AWS SDKs.
-    #[serde(default = "defaults::seconds::<20>")]
+    #[serde(default = "Retries::default_longest")]
     pub longest: Span,
     /// Whether each wait is random, uniform between 0 and twice as long; default true. Without
     /// jitter, operations that fail together are also repeated together.
@@ -48,7 +52,27 @@ pub struct Retries {
     pub budget: Option<Probability>,
 }
 
+/// Reads the number of retries. Whatever else stands there usually means "until it works".
+fn bounded_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u8, D::Error> {
+    u8::deserialize(deserializer).map_err(|_| {
+        let message = format!(
+            "`retries` must be a whole number from 0 to {}",
+            Retries::MAX
+        );
+        let help = "retries must end; to try for longer, raise `backoff` and `longest`";
+        D::Error::custom(Problem::new(message).help(help))
+    })
+}
+
 impl Retries {
+    /// Maximum number of retries.
+    pub const MAX: u8 = 100;
+
+    /// The longest wait if the scenario sets none.
+    pub fn default_longest() -> Span {
+        defaults::seconds::<20>()
+    }
+
     /// The mean wait before a retry that follows `earlier_retries` others, in nanoseconds.
     pub fn mean_backoff_nanos(&self, earlier_retries: u8) -> f64 {
         let growth = match self.growth {

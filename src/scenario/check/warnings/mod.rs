@@ -2,6 +2,7 @@
 
 pub(crate) mod caches;
 pub(crate) mod faults;
+pub(crate) mod flows;
 pub(crate) mod overload;
 pub(crate) mod percentiles;
 mod situations;

@@ -23,6 +23,8 @@ pub(crate) fn hot_writes(case: &Case) -> Vec<Warning> {
     case.populations
         .iter()
         .filter(|clients| clients.writes_per_second() > 0.0)
+        // A flow that begins with a read writes that key; `write_keys` cannot choose another.
+        .filter(|clients| case.arriving(clients).writes_per_second() > 0.0)
         .filter_map(|clients| hot_writes_warning(case, clients))
         .collect()
 }
@@ -54,9 +56,12 @@ fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
 fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c Popularity> {
     match (&clients.read_keys, &clients.write_keys) {
         (None, None) if clients.trace.is_none() => {
-            let is_read = case
-                .clients(clients.namespace)
-                .any(|readers| readers.read_keys.is_none() && readers.reads_per_second() > 0.0);
+            // Reads that follow a write use its key, whichever that is.
+            let is_read = case.clients(clients.namespace).any(|readers| {
+                readers.read_keys.is_none()
+                    && readers.reads_per_second() > 0.0
+                    && case.arriving(readers).reads_per_second() > 0.0
+            });
             is_read.then(|| case.namespaces[clients.namespace].catalogue.popularity())
         }
         // With `at_home`, users are meant to read and write the same keys: their own.

@@ -1,0 +1,90 @@
+//! Warnings about flows that cannot break in the way that their author probably expects.
+
+use crate::spec::OptionalValue;
+use crate::spec::file::ScenarioFile;
+use crate::spec::steps::Requires;
+use crate::text::{element_key, quoted};
+use edgelag_core::case::{Case, Flow, FlowStep, ItemKey};
+use edgelag_core::model::workload::OpKind;
+
+/// The warnings about all flows; at most one about the reads of each.
+pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (_, flow) in case.reported_flows() {
+        let spec = &file.client[flow.steps[0].population.index()];
+
+        let written = spec.steps.value().into_iter().flatten();
+        let mut unconfirmed = written
+            .enumerate()
+            .filter(|(_, step)| step.get_ref().requires.value() != Some(&Requires::Nothing));
+        warnings.extend(unconfirmed.find_map(|(index, _)| read_warning(case, flow, index)));
+
+        if spec.write_keys.is_some() && flow.steps[0].kind == OpKind::Read {
+            warnings.push(format!(
+                "`write_keys` of clients `{}` has no effect: all steps use the key that the first \
+                 one reads, which `keys` chooses",
+                flow.name
+            ));
+        }
+    }
+    warnings
+}
+
+/// Warns if the step at `index` reads a key whose name may be misspelt, or if it requires nothing
+/// although it follows a step on another key, and both keys change.
+fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
+    let step = &flow.steps[index];
+    if step.kind != OpKind::Read {
+        return None;
+    }
+
+    let number = element_key(index);
+    let subject = format!("step {number} of clients `{}`", flow.name);
+    let read = key_text(case, step);
+    let confirm = format!(
+        "or set client.{}.steps.{number}.requires = \"nothing\" to confirm",
+        quoted(&flow.name)
+    );
+
+    if !is_written(case, step.key) {
+        let mut writes = case.flows.iter().flat_map(Flow::writing_steps);
+        let other = writes.find(|write| write.key.origin == step.key.origin)?;
+        return Some(format!(
+            "{subject} reads {read}, which nobody writes; steps write {}; give them the same \
+             `key`, {confirm}",
+            key_text(case, other)
+        ));
+    }
+
+    if step.requirement.is_some() {
+        return None;
+    }
+    let mut before = flow.steps[..index].iter();
+    let earlier = before.rfind(|earlier| is_written(case, earlier.key))?;
+    Some(format!(
+        "{subject} accepts any version, because no flow writes both {} and {read}; if they belong \
+         together, write them in the `steps` of one client, {confirm}",
+        key_text(case, earlier)
+    ))
+}
+
+/// Whether any clients write this key of an item. Those without `steps` write all keys.
+fn is_written(case: &Case, key: ItemKey) -> bool {
+    case.clients(key.origin).any(|clients| {
+        let step = clients
+            .step
+            .filter(|step| case.flows[step.flow].is_reported);
+        clients.mix.share_of_writes() > 0.0
+            && step.is_none_or(|step| case.flows[step.flow].steps[step.index].key == key)
+    })
+}
+
+/// The key of a step: "`pages`", or "`index` in `site`".
+fn key_text(case: &Case, step: &FlowStep) -> String {
+    let namespace = &case.namespaces[step.namespace].name;
+    match &step.key_name {
+        Some(name) => format!("`{name}` in `{namespace}`"),
+        None if step.key.of > 1 => format!("the key without a name in `{namespace}`"),
+        None => format!("`{namespace}`"),
+    }
+}

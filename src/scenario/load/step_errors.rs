@@ -1,0 +1,68 @@
+//! Improves the errors in the steps of flows with what only the whole document shows.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::text::{Diagnostic, Diagnostics, Document, Node};
+
+/// The most places that an error marks besides its own.
+const MAX_OTHER_PLACES: usize = 3;
+
+/// Explains numbers that name no step, and reports a mistake that several steps share only once.
+pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
+    let lists: Vec<&Node> = document
+        .entries("client")
+        .filter_map(|client| client.node.get("steps"))
+        .collect();
+
+    let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
+    for list in &lists {
+        if let Some(error) = missing_step_error(list) {
+            errors.retain(|other| other.primary.place != list.place);
+            errors.push(error);
+        }
+    }
+    Diagnostics::check(merge_repeated(errors, &lists)).expect_err("there was at least one error")
+}
+
+/// A path such as `steps.3.keep` leaves a table instead of the list if there is no such step.
+fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
+    let entries = steps.as_table()?.iter();
+    let numbered = entries.filter_map(|entry| Some((entry.key.parse::<usize>().ok()?, entry)));
+    // If any number is too large, the largest one is.
+    let (number, entry) = numbered.max_by_key(|&(number, _)| (number == 0, number))?;
+
+    Some(Diagnostic::new_with_help(
+        format!("these clients have no step {number}"),
+        entry.key_place.clone(),
+        "steps count from 1; to add one, set the whole list: steps = [{ … }, { … }]",
+    ))
+}
+
+/// Joins the errors in these lists of steps that have the same words.
+fn merge_repeated(errors: Vec<Diagnostic>, lists: &[&Node]) -> Vec<Diagnostic> {
+    let places = lists.iter().flat_map(|list| list.places());
+    let starts_in_steps: BTreeSet<usize> = places.map(|place| place.start).collect();
+
+    let mut merged: Vec<Diagnostic> = Vec::new();
+    let mut first_with_words = BTreeMap::new();
+    for error in errors {
+        // Without help, a message such as "expected a string" can stand for different mistakes.
+        if error.help.is_empty() || !starts_in_steps.contains(&error.primary.place.start) {
+            merged.push(error);
+            continue;
+        }
+
+        let words = (error.message.clone(), error.help.clone());
+        let position = *first_with_words.entry(words).or_insert(merged.len());
+        match merged.get_mut(position) {
+            None => merged.push(error),
+            Some(first) if first.secondary.len() < MAX_OTHER_PLACES => {
+                *first = first
+                    .clone()
+                    .with_secondary(error.primary.place, "and here");
+            }
+            Some(_) => {}
+        }
+    }
+    merged
+}

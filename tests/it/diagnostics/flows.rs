@@ -1,0 +1,172 @@
+//! Error messages for invalid flows. Each mistake gets one error, however many steps it concerns.
+
+use super::refused;
+use crate::edgelag::Folder;
+use crate::snapshot::{Transcript, stored};
+
+/// A deployment, and visitors whose table ends the text and lacks `steps`.
+const SITE: &str = r#"horizon = "60s"
+namespace.pages = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
+namespace.assets = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
+[client.deploy]
+at = "IAD"
+arrivals.every = "10s"
+steps = [{ write = "assets" }, { write = "pages" }]
+[client.visitors]
+at = "FRA"
+arrivals.poisson = "5/s"
+"#;
+
+/// The steps of a visit, with more keys in the second one.
+fn visit(keys: &str) -> String {
+    format!(r#"steps = [{{ read = "pages" }}, {{ read = "assets", {keys} }}]"#)
+}
+
+/// The message for a scenario that has exactly one error, with help.
+#[track_caller]
+fn only_error(text: &str) -> String {
+    let message = refused(text).stderr();
+    let errors = message.lines().filter(|line| line.starts_with("error"));
+    assert_eq!(errors.count(), 1, "{message}");
+    assert!(message.contains("= help: "), "{message}");
+    message
+}
+
+/// The errors for each of these ends of the visitors' table.
+#[track_caller]
+fn errors_with(ends: &[impl AsRef<str>]) -> Transcript {
+    let mut messages = Transcript::default();
+    for end in ends.iter().map(AsRef::as_ref) {
+        messages.add(end, only_error(&format!("{SITE}{end}\n")));
+    }
+    messages
+}
+
+#[test]
+fn invalid_lists_of_steps() {
+    let too_many = format!("steps = [\n{}]", "{ read = 'pages' },".repeat(21));
+    errors_with(&[
+        "",
+        "steps = []",
+        &too_many,
+        "steps = { read = 'pages' }",
+        "steps = ['pages', 'assets']",
+        "steps = [{ read = 'pages' }, { after = '1s' }]",
+        "steps = [{ read = 'pages', write = 'assets' }]",
+        "steps = [{ read = 'pages', after = '1s' }]",
+        "steps = [{ read = 'pages', at = 'SIN' }]",
+        "steps = [{ write = 'page' }, { read = 'page' }]",
+        "steps = [{ write = 'pages' }, { read = 'pages', aftr = '1s' }, { read = 'pages', aftr = '1s' }]",
+        "steps = [{ write = 'pages' }, { read = 'pages', at = 'Tokio' }, { read = 'pages', at = 'Tokio' }]",
+    ])
+    .assert_eq(stored("diagnostics/flows/invalid_lists_of_steps"));
+}
+
+#[test]
+fn requirements_without_effect() {
+    let mut messages = errors_with(&[
+        "steps = [{ read = 'pages', requires = 'same' }]",
+        "steps = [{ write = 'pages', keep = '1s' }, { write = 'assets', keep = '1s' }]",
+        &visit("requires = 'at-least', keep = '1s'"),
+        &visit("requires = 'nothing', by_version = true"),
+        &visit("requires = 'pages'"),
+    ]);
+
+    let unlinked = SITE.replace(r#", { write = "pages" }"#, "") + &visit("keep = '1s'");
+    messages.add("no flow writes both", only_error(&unlinked));
+    messages.assert_eq(stored("diagnostics/flows/requirements_without_effect"));
+}
+
+/// By hand: waits of 1, 2, 4, 8, 16, 20 and 20 s make 71 s. A flow with one read, and then 100 keys
+/// with 100 retries, sends 1 + 100 × 101 operations. With 10 keys, 40 retries and 30 of the client, it
+/// sends (1 + 10 × 41) × 31.
+#[test]
+fn flows_without_bounds() {
+    errors_with(&[
+        visit("retries = 3"),
+        visit("retries = 'forever'"),
+        visit("retries.retries = 'forever'"),
+        visit("retries.retries = 1000"),
+        visit("retries.retries = inf"),
+        visit("retries = { backoff = '30s' }"),
+        visit("retries = { budget = '10%' }"),
+        visit("retries = { retries = 7, backoff = '1s' }"),
+        visit("after = '2min'"),
+        visit("keys = 1000"),
+        visit("keys = 100, retries.retries = 100"),
+        visit("keys = 10, retries.retries = 40") + "\nretries.retries = 30",
+    ])
+    .assert_eq(stored("diagnostics/flows/flows_without_bounds"));
+}
+
+/// With the two steps of the deployment and that of the visitors, the 100th flow exceeds the limit.
+#[test]
+fn all_steps_together_are_limited() {
+    let steps = "{ read = 'pages' },".repeat(20);
+    let with_flows = |count: usize| {
+        let mut text = format!("{SITE}steps = [{{ read = 'pages' }}]\n");
+        for number in 0..count {
+            text += &format!("[client.c{number}]\nat = 'FRA'\narrivals.every = '1s'\n");
+            text += &format!("steps = [{steps}]\n");
+        }
+        text
+    };
+
+    crate::lab::load(&with_flows(99));
+    let message = only_error(&with_flows(100));
+    assert!(message.starts_with("error: clients and their steps exceed the limit of 2000"));
+}
+
+#[test]
+fn keys_of_clients_that_do_not_fit_steps() {
+    errors_with(
+        &[
+            "namespace = 'pages'",
+            "mix = { read = 1 }",
+            "reads = '5/s'\nwrites = '1/s'",
+            "keys_per_read = 5",
+            "keys_per_list = 5",
+            "think = '1s'",
+            "expires = '1h'",
+            "sessions = { users = 5, read_back.after = '1s' }",
+        ]
+        .map(|keys| format!("{}\n{keys}", visit("after = '1s'"))),
+    )
+    .assert_eq(stored("diagnostics/flows/keys_of_clients"));
+}
+
+/// The deployment and the visitors both use the namespaces, in opposite orders.
+#[test]
+fn numbers_of_keys_that_do_not_fit() {
+    let mut messages = errors_with(&[
+        &visit("key = 'script'"),
+        "steps = [{ read = 'pages', key = 'a' }, { read = 'pages', key = 'b' }]",
+    ]);
+
+    let more_assets = SITE.replace("assets = { keys.count = 10", "assets = { keys.count = 20");
+    messages.add("20 assets", only_error(&(more_assets + &visit("keys = 2"))));
+    messages.assert_eq(stored("diagnostics/flows/numbers_of_keys"));
+}
+
+#[test]
+fn paths_to_missing_steps() {
+    let text = format!("{SITE}{}\n", visit("keep = '1s'"));
+    let folder = Folder::empty().file("s.toml", &text);
+
+    let mut messages = Transcript::default();
+    for options in [
+        "--set client.visitors.steps.0.keep=1h",
+        "--vary client.visitors.steps.9.keep=1s,2s",
+        "--set client.visitors.steps.keep=1h",
+        "--set steps.2.after=1s",
+        "--set client.visitors.reads=5/s",
+        "--set client.visitor.at=SIN",
+    ] {
+        let ran = folder.edgelag(&format!("check s.toml {options}")).run();
+        ran.exits(2).add_stderr_to(&mut messages, options);
+    }
+
+    let variant = "[variant.a]\n[variant.b]\nclient.visitors.steps.3.keep = '1h'";
+    messages.add(variant, only_error(&(text + variant)));
+    messages.assert_eq(stored("diagnostics/flows/paths_to_missing_steps"));
+}
