@@ -124,10 +124,10 @@ impl StepChange {
             StepChange::DelayWrite(_) => Some(Caveat::SlowChanges),
             StepChange::Retry { .. } => Some(Caveat::RetriesWait),
             StepChange::Keep(_) => Some(Caveat::Storage),
-            StepChange::Order { .. }
-            | StepChange::DelayRead(_)
-            | StepChange::ByVersion
-            | StepChange::OneNamespace(_) => None,
+            StepChange::ByVersion => Some(Caveat::NeedsVersion),
+            StepChange::Order { .. } | StepChange::DelayRead(_) | StepChange::OneNamespace(_) => {
+                None
+            }
         }
     }
 }
@@ -173,6 +173,8 @@ pub enum Caveat {
     RetriesWait,
     /// Old versions need storage, which is not simulated.
     Storage,
+    /// The application must pass the version to the reader, which is not simulated.
+    NeedsVersion,
 }
 
 /// Who decides about a remedy if a vendor runs the store.

@@ -461,6 +461,7 @@ const fn caveat_text(caveat: Caveat) -> &'static str {
         Caveat::SlowChanges => "changes appear later",
         Caveat::RetriesWait => "retries take time",
         Caveat::Storage => "more storage",
+        Caveat::NeedsVersion => "readers must know the version",
     }
 }
 
