@@ -121,6 +121,11 @@ impl FlowExplanation {
     pub fn steps(&self) -> impl Iterator<Item = &StepFacts> {
         self.earlier.iter().chain([&self.last])
     }
+
+    /// The one of [`FlowExplanation::steps`] with this position, if any.
+    pub fn of_step(&self, step: usize) -> Option<&StepFacts> {
+        self.steps().find(|facts| facts.step == step)
+    }
 }
 
 impl StepFacts {

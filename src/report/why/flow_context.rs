@@ -1,6 +1,6 @@
 //! Names of the keys and steps of a broken flow, as they appear in sentences.
 
-use edgelag_core::base::Span;
+use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Flow, FlowStep};
 use edgelag_core::observe::Break;
 use edgelag_experiment::why::{DecisiveWrite, FlowExplanation, StepFacts};
@@ -72,7 +72,16 @@ impl<'a> FlowContext<'a> {
         let steps = earlier.chain([&self.facts.last]);
 
         let mut keys: Vec<_> = steps.map(|step| (step, step.write)).collect();
-        keys.sort_by_key(|(_, write)| (write.is_none(), write.map(|write| write.committed)));
+        keys.sort_by_key(|&(step, write)| match write {
+            Some(write) => (write.committed, self.writing_step(step, &write.record)),
+            None => (Time::NEVER, None),
+        });
         keys
+    }
+
+    /// The position of a write in its change, which orders commits at the same instant.
+    fn writing_step(&self, step: &StepFacts, write: &Record) -> Option<usize> {
+        let writer = self.case.populations[write.client.population].step?;
+        self.case.flows[writer.flow].step_that_writes(self.spec().steps[step.step].key)
     }
 }

@@ -3,7 +3,7 @@
 use super::flow_context::FlowContext;
 use super::not_stale::{failure_reason, fault_sentence};
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and, version_name};
-use super::sentences::way_of_the_old_value;
+use super::sentences::{cache_answer_sentence, way_of_the_old_value};
 use edgelag_core::base::Span;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Break;
@@ -55,7 +55,7 @@ pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
     let mut sentences = Vec::from_iter(write_sentence(context));
 
     for step in 0..facts.flow().attempts.len() {
-        let of_step = facts.steps().find(|of_step| of_step.step == step);
+        let of_step = facts.of_step(step);
         sentences.push(step_sentence(context, step, of_step));
 
         let Some(of_step) = of_step else { continue };
@@ -181,7 +181,10 @@ fn verdict(context: &FlowContext) -> Vec<String> {
     let other = context.key(earlier.step);
 
     let needed = match (context.cause(), last.write) {
-        _ if !context.has_two_keys() => format!("{seen}, as in step {}", earlier.step + 1),
+        _ if !context.has_two_keys() => {
+            let done = if earlier.operation.writes() { "written" } else { "read" };
+            format!("{seen}, which step {} had {done}", earlier.step + 1)
+        }
         (Break::TooNew, _) => {
             format!("{key} as it was before the change, to match {seen} of {other}")
         }
@@ -194,32 +197,31 @@ fn verdict(context: &FlowContext) -> Vec<String> {
 
     let mut sentences = vec![format!("But it needed {needed}.")];
     if let Some(age) = context.facts.flow().keep_needed {
-        sentences.extend(no_longer_kept(context, age));
+        sentences.push(no_longer_kept(context, age));
     }
     sentences
 }
 
 /// `age` is the time for which the required version had been replaced when the store was read.
-fn no_longer_kept(context: &FlowContext, age: Span) -> Vec<String> {
+fn no_longer_kept(context: &FlowContext, age: Span) -> String {
     let last = &context.facts.last;
     let kept = match context.keep() {
         Span::ZERO => "old versions are not kept".to_owned(),
         keep => format!("old versions are kept for only {}", format_duration(keep)),
     };
     let Some(write) = last.write.filter(|_| age > Span::ZERO) else {
-        return vec![format!("That version was just being replaced, and {kept}.")];
+        return format!("That version was just being replaced, and {kept}.");
     };
 
-    let replaced = format!(
-        "That version had been replaced {} before, and {kept}.",
-        format_duration(age)
-    );
     let looked = write.committed + age;
+    let age = format_duration(age);
     if looked >= last.operation.begun {
-        return vec![replaced];
+        return format!("That version had been replaced {age} before, and {kept}.");
     }
-    let cached = format!("Its answer had left the store at {}.", format_time(looked));
-    vec![cached, replaced]
+    format!(
+        "That version had been replaced {age} before a cache fetched the key at {}, and {kept}.",
+        format_time(looked)
+    )
 }
 
 /// Why a step has an older version than the decisive write.
@@ -245,13 +247,19 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
         version_name(&step.numbers, write.record.version),
         format_duration(step.operation.begun.since(write.committed))
     )];
-    sentences.extend(way_of_the_old_value(&ReadContext::of(context.case, stale)));
+    let read = ReadContext::of(context.case, stale);
+    sentences.extend(way_of_the_old_value(&read));
+    sentences.extend(cache_answer_sentence(&read));
     sentences
 }
 
 fn not_yet_written(context: &FlowContext, step: &StepFacts, write: DecisiveWrite) -> String {
+    let judgement = match context.cause() {
+        Break::TooNew => "The read came before the write",
+        _ => "The read came too early",
+    };
     format!(
-        "The read came too early: {} of {} committed only {} after it began.",
+        "{judgement}: {} of {} committed {} after it began.",
         version_name(&step.numbers, write.record.version),
         context.key(step.step),
         format_duration(write.committed.since(step.operation.begun))

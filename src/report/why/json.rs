@@ -44,7 +44,7 @@ fn flow_entry(why: &Why, explained: &FlowExplanation) -> Value {
 
     let mut steps = Vec::new();
     for (step, attempts) in flow.attempts.iter().enumerate() {
-        let facts = explained.steps().find(|facts| facts.step == step);
+        let facts = explained.of_step(step);
         let last = flow.result_of(step);
         let attempts = attempts.iter().map(|one| attempt_entry(&context, one));
         steps.push(json!({

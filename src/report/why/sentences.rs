@@ -21,6 +21,8 @@ const MAX_NAMED: usize = 12;
 pub(super) fn sentences(context: &ReadContext, elsewhere: &[HypotheticalRead]) -> Vec<String> {
     let mut sentences = vec![write_sentence(context), commit_sentence(context)];
     sentences.extend(way_of_the_old_value(context));
+
+    sentences.push(read_sentence(context));
     sentences.push(result_sentence(context));
     sentences.push(later_read_sentence(context));
     sentences.extend(other_locations_sentence(context, elsewhere));
@@ -32,8 +34,15 @@ pub(super) fn way_of_the_old_value(context: &ReadContext) -> Vec<String> {
     let mut sentences = replica_sentences(context);
     sentences.extend(cache_sentences(context));
     sentences.extend(detours(context));
-    sentences.push(read_sentence(context));
     sentences
+}
+
+/// How a cache answered the read; `None` if the replicas did.
+pub(super) fn cache_answer_sentence(context: &ReadContext) -> Option<String> {
+    let facts = context.facts;
+    let has_entry = facts.value_path.entries().next().is_some();
+    (has_entry || facts.source != AnswerSource::Fetched)
+        .then(|| format!("The read {}.", how_it_was_answered(context)))
 }
 
 fn write_sentence(context: &ReadContext) -> String {

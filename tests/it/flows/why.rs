@@ -210,7 +210,7 @@ fn a_page_that_is_written_first_finds_no_assets() {
         &text,
         &[
             "step 2 finds a version of assets that is too old for pages",
-            "of assets committed only",
+            "The read came too early",
         ],
     );
 }

@@ -18,7 +18,9 @@ use edgelag_experiment::why::{DecisiveWrite, ReadHistory, StepFacts};
 use edgelag_world::Record;
 
 /// The most attempts at a step that are drawn: the first ones, and the last.
-const MAX_ATTEMPTS: usize = 10;
+const MAX_ATTEMPTS: usize = 5;
+/// Of a longer flow, only this many last steps are drawn, and the one that decides with them.
+const MAX_STEPS: usize = 5;
 /// The most faults that get a lane.
 const MAX_FAULTS: usize = 3;
 
@@ -51,9 +53,9 @@ pub(in crate::why) fn chart(context: &FlowContext, name: String, subtitle: Strin
 fn reason(context: &FlowContext) -> &'static str {
     match context.cause() {
         Break::TooNew => "the old value is no longer kept",
-        Break::TooOld if context.has_two_keys() => "one key is new and the other is old",
+        Break::TooOld if context.has_two_keys() => "one key is new, one is old",
         Break::TooOld => "a read goes back to the old value",
-        Break::OwnMissed => "the user's write is not visible yet",
+        Break::OwnMissed => "the user's write is not visible",
         Break::Failed => "a step fails",
     }
 }
@@ -109,8 +111,10 @@ fn commit_in_words(
     first_commit: Option<Time>,
 ) -> String {
     if let Some(first) = first_commit {
-        let later = duration(write.committed.since(first));
-        return format!("The same change commits {key} {later} later.");
+        return match write.committed.since(first) {
+            Span::ZERO => format!("Right after that, it commits {key}."),
+            later => format!("The same change commits {key} {} later.", duration(later)),
+        };
     }
 
     let writer = city(context.location(&write.record));
@@ -144,100 +148,95 @@ fn add_user(sheet: &mut Sheet, context: &FlowContext) {
     let facts = context.facts;
     sheet.begin_lane("What the user gets".to_owned());
 
-    for step in facts.steps() {
-        let attempts = &facts.flow().attempts[step.step];
-        let repeated = &attempts[..attempts.len() - 1];
-        let last = &step.operation;
-        for attempt in repeated.iter().take(MAX_ATTEMPTS - 1).chain([last]) {
-            // An answer can take no time.
-            let end = attempt.ended.max(attempt.begun + Span::from_nanos(1));
-            sheet.period(attempt.begun..end, tone_of(step, attempt), "");
+    for step in 0..=facts.last.step {
+        if facts.last.step - step < MAX_STEPS || facts.of_step(step).is_some() {
+            add_step(sheet, context, step);
         }
-
-        if let Some(first) = repeated.first() {
-            let text = attempt_in_words(context, step, first) + ".";
-            sheet.step(first.begun, Tone::Neutral, text);
-        }
-
-        let is_last = step.step == facts.last.step;
-        let mut text = match repeated.len() {
-            0 => attempt_in_words(context, step, last),
-            retries => retry_in_words(context, step, retries),
-        };
-        if is_last {
-            text += &ending(context);
-        }
-        let tone = if is_last { Tone::Failed } else { Tone::Neutral };
-        sheet.step(last.begun, tone, text + ".");
     }
 }
 
-fn tone_of(step: &StepFacts, attempt: &Record) -> Tone {
-    if attempt.failure.is_some() {
-        Tone::Failed
-    } else if step.is_new(attempt.version) {
-        Tone::New
+/// Draws the attempts at a step, and describes the first and the last.
+fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
+    let attempts = &context.facts.flow().attempts[step];
+    let repeated = &attempts[..attempts.len() - 1];
+    let last = context.facts.flow().result_of(step);
+
+    for attempt in repeated.iter().take(MAX_ATTEMPTS - 1).chain([last]) {
+        // An answer can take no time.
+        let end = attempt.ended.max(attempt.begun + Span::from_nanos(1));
+        sheet.period(attempt.begun..end, tone_of(context, step, attempt), "");
+    }
+
+    let mut text = first_attempt_in_words(context, step, &attempts[0]);
+    if let Some(first) = repeated.first() {
+        sheet.step(first.begun, Tone::Neutral, text + ".");
+
+        let retry = match repeated.len() {
+            1 => "The retry".to_owned(),
+            retries => format!("The last of {retries} retries"),
+        };
+        let after = duration(last.begun.since(first.begun));
+        text = format!("{retry}, {after} after the first attempt, {}", result(context, step, last));
+    }
+
+    if step == context.facts.last.step {
+        sheet.step(last.begun, Tone::Failed, format!("{text}{}.", ending(context)));
     } else {
-        Tone::Old
+        sheet.step(last.begun, Tone::Neutral, text + ".");
+    }
+}
+
+/// Neutral if the version of the attempt does not matter.
+fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
+    match context.facts.of_step(step) {
+        _ if attempt.failure.is_some() => Tone::Failed,
+        _ if context.cause() == Break::Failed => Tone::Neutral,
+        Some(facts) if facts.is_new(attempt.version) => Tone::New,
+        Some(_) => Tone::Old,
+        None => Tone::Neutral,
     }
 }
 
 /// A sentence without its full stop.
-fn attempt_in_words(context: &FlowContext, step: &StepFacts, attempt: &Record) -> String {
-    let user = format!("In {}, the user", city(context.location(attempt)));
-    let key = context.key(step.step);
-    let verb = match context.spec().steps[step.step].kind {
+fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) -> String {
+    let verb = match context.spec().steps[step].kind {
         OpKind::Read | OpKind::List => "reads",
         OpKind::Write => "writes",
         OpKind::Update => "updates",
         OpKind::Delete => "deletes",
     };
+    let place = city(context.location(attempt));
+    let mut text = format!("In {place}, the user {verb} {}", context.key(step));
 
-    let mut text = format!("{user} {verb} {key}");
-    if let Some(wait) = wait_before(context, step, attempt) {
+    if let Some(previous) = step.checked_sub(1)
+        && context.spec().steps[step].after.is_some()
+    {
+        let wait = attempt.begun.since(context.facts.flow().result_of(previous).ended);
         text += &format!(" {} later", duration(wait));
     }
-    if attempt.failure.is_some() || !attempt.writes() {
+
+    let has_result = match tone_of(context, step, attempt) {
+        Tone::Failed => true,
+        Tone::Neutral => false,
+        Tone::Old | Tone::New => !attempt.writes(),
+    };
+    if has_result {
         text += &format!(", and {}", result(context, step, attempt));
     }
     text
 }
 
-/// The time since the end of the earlier step, if this is the first attempt at the last one and the
-/// user has waited.
-fn wait_before(context: &FlowContext, step: &StepFacts, attempt: &Record) -> Option<Span> {
-    let earlier = context.facts.earlier.as_ref()?;
-    let wait = attempt.begun.since(earlier.operation.ended);
-    (step.step > earlier.step && wait > Span::ZERO).then_some(wait)
-}
-
-/// The last attempt at a step, as a sentence without its full stop.
-fn retry_in_words(context: &FlowContext, step: &StepFacts, retries: usize) -> String {
-    let first = &context.facts.flow().attempts[step.step][0];
-    let last = &step.operation;
-    let subject = match retries {
-        1 => "The retry".to_owned(),
-        _ => format!("The last of {retries} retries"),
-    };
-    format!(
-        "{subject}, {} after the first attempt, {}",
-        duration(last.begun.since(first.begun)),
-        result(context, step, last)
-    )
-}
-
 /// What an attempt gets, as a predicate.
-fn result(context: &FlowContext, step: &StepFacts, attempt: &Record) -> String {
+fn result(context: &FlowContext, step: usize, attempt: &Record) -> String {
     if let Some(failure) = attempt.failure {
         let after = duration(attempt.ended.since(attempt.begun));
         return format!("fails after {after}: {}", failure_reason(failure));
     }
 
-    let words = match tone_of(step, attempt) {
-        _ if attempt.writes() => "succeeds",
-        _ if context.cause() == Break::Failed => "gets an answer",
-        Tone::New => "gets the new value",
+    let words = match tone_of(context, step, attempt) {
+        tone if tone == Tone::Neutral || attempt.writes() => "succeeds",
         _ if attempt.version.is_absent() => "gets \"not\u{a0}found\"",
+        Tone::New => "gets the new value",
         _ => "gets the old value",
     };
     words.to_owned()
@@ -255,8 +254,8 @@ fn ending(context: &FlowContext) -> String {
 
     if context.has_two_keys() {
         let other = context.key(earlier.step);
-        format!(". To match {other}, it needs the {needed} one")
+        format!(". To match {other}, it needs the {needed} value")
     } else {
-        format!(". It needs the {needed} one")
+        format!(". It needs the {needed} value")
     }
 }
