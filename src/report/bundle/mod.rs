@@ -130,11 +130,17 @@ impl<'a> Bundle<'a> {
         let mut illustrations = Illustrations::of(self.decided(decision));
 
         // After an interruption, nobody wants to wait for another simulation.
-        if !self.partial {
+        if self.partial {
+            return illustrations;
+        }
+
+        let is_one_case = decision.profiles.len() == 1;
+        let has_story = is_one_case && illustrations.add_broken_flow(|| {
+            let flow = self.results.typical_flow(self.scenario)?;
+            Some(why::typical_flow_chart(self.scenario, &flow))
+        });
+        if !has_story {
             illustrations.add_explanation(|| {
-                if let Some(flow) = self.results.typical_flow(self.scenario) {
-                    return Some(why::typical_flow_chart(self.scenario, &flow));
-                }
                 let read = self.results.typical_read(self.scenario)?;
                 Some(why::typical_chart(self.scenario, &read))
             });

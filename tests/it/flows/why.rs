@@ -3,12 +3,14 @@
 
 use edgelag_core::base::Span;
 use edgelag_core::observe::Break;
-use edgelag_experiment::why::{FlowExplanation, RecordedTrial, WhyQuery};
+use edgelag_experiment::why::{FlowExplanation, RecordedTrial, WhyQuery, check_recordable};
 use edgelag_report::why::Why;
+use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
 use serde_json::Value;
 
 use crate::edgelag::Folder;
+use crate::generator::{Feature, READS_AND_WRITES, Scenarios};
 use crate::lab::{load, load_with};
 use crate::pictures::{assert_clear_texts, words};
 
@@ -106,8 +108,11 @@ struct Explained {
 }
 
 fn explain(text: &str, settings: &[&str], query: &WhyQuery) -> Vec<Explained> {
-    let scenario = load_with(text, &strings(settings));
-    let trial = RecordedTrial::find(&scenario, query).unwrap();
+    explain_in(&load_with(text, &strings(settings)), query)
+}
+
+fn explain_in(scenario: &Scenario, query: &WhyQuery) -> Vec<Explained> {
+    let trial = RecordedTrial::find(scenario, query).unwrap();
 
     let mut explained = Vec::new();
     for flow in trial.explain_flows() {
@@ -338,6 +343,35 @@ fn the_decisive_write_separates_the_two_steps() {
     }
 }
 
+/// The same under any policy, with faults, caches, updates and streams of changes.
+#[test]
+fn broken_flows_of_random_scenarios_are_explained() {
+    let scenarios = Scenarios::any_policy()
+        .mixes(&[READS_AND_WRITES])
+        .always(Feature::Flows)
+        .allow(&[Feature::Outages, Feature::Sessions, Feature::SecondNamespace, Feature::ChangeStreams])
+        .sometimes(Feature::Caches, 67);
+
+    let mut causes = [0; Break::ALL.len()];
+    scenarios.check(120, |sample| {
+        if check_recordable(sample.scenario(), sample.case(), 0).is_err() {
+            return;
+        }
+        for (_, client) in sample.case().reported_flows() {
+            let query = WhyQuery {
+                client: Some(client.name.clone()),
+                each_cause: true,
+                ..WhyQuery::default()
+            };
+            for explained in explain_in(sample.scenario(), &query) {
+                assert_is_consistent(&explained);
+                causes[explained.flow.flow().cause as usize] += 1;
+            }
+        }
+    });
+    assert!(causes.iter().all(|&count| count > 0), "{causes:?}");
+}
+
 #[track_caller]
 fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
     let Some(earlier) = &flow.earlier else {
@@ -349,7 +383,8 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         _ => (&flow.last, earlier),
     };
 
-    assert!(newer.is_new(newer.operation.version), "{text}");
+    // A read can return a write that never commits.
+    assert_eq!(newer.is_new(newer.operation.version), newer.write.is_some(), "{text}");
     assert_eq!(
         older.is_new(older.operation.version),
         text.contains("overlapped"),

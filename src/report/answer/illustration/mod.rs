@@ -22,7 +22,7 @@ use source::{Shown, Source};
 /// More charts would hide the table.
 const MAX_CHARTS: usize = 4;
 
-/// The name of the chart of a typical stale read.
+/// The name of the chart of a typical stale read or broken flow.
 pub(crate) const STORY: &str = "story";
 
 /// The names that charts of a run can have, which are also those of their files.
@@ -82,6 +82,25 @@ impl Illustrations {
         }
         all.charts.truncate(MAX_CHARTS);
         all
+    }
+
+    /// Adds the story of a broken flow after the charts of flows and incidents, if need be in place
+    /// of the last chart. Returns whether it did. `explain` is only called if there is room.
+    pub(crate) fn add_broken_flow(&mut self, explain: impl FnOnce() -> Option<Chart>) -> bool {
+        let comes_first = |chart: &Chart| {
+            let name = chart.name.as_str();
+            flows::NAMES.contains(&name) || [incidents::FAILURES, incidents::LOAD].contains(&name)
+        };
+        let position = self.charts.iter().take_while(|chart| comes_first(chart)).count();
+
+        if position < MAX_CHARTS
+            && let Some(chart) = explain()
+        {
+            self.charts.insert(position, chart);
+            self.charts.truncate(MAX_CHARTS);
+            return true;
+        }
+        false
     }
 
     /// Adds a chart that explains the one on old and new values, beside it. Explaining takes a
