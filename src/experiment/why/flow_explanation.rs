@@ -49,6 +49,8 @@ pub struct DecisiveWrite {
     pub record: Record,
     /// When it committed.
     pub committed: Time,
+    /// Whether it is not the write of the change, but a later one that has committed first.
+    pub has_overtaken: bool,
 }
 
 /// A trial that was recorded.
@@ -67,6 +69,8 @@ pub(super) struct Evidence<'a> {
 #[derive(Clone, Copy)]
 enum Candidates<'a> {
     Versions(&'a [Version]),
+    /// These versions, which are in order, and all later ones.
+    VersionsOrLater(&'a [Version]),
     NewerThan(Version),
 }
 
@@ -87,6 +91,11 @@ impl FlowExplanation {
 
         let seen = [flow.result_of(requirement.step).version];
         let (of_earlier, of_last) = match &flow.change {
+            // Whichever commits first replaces the required version.
+            Some(change) if flow.cause == Break::TooNew => (
+                Candidates::Versions(&change.of_earlier_key),
+                Candidates::VersionsOrLater(&change.of_last_key),
+            ),
             Some(change) => (
                 Candidates::Versions(&change.of_earlier_key),
                 Candidates::Versions(&change.of_last_key),
@@ -122,6 +131,15 @@ impl FlowExplanation {
         self.earlier.iter().chain([&self.last])
     }
 
+    /// Whether the step at this position is the one of the two that has the older version.
+    pub fn is_behind(&self, step: usize) -> bool {
+        match (&self.earlier, self.flow().cause) {
+            (None, _) => false,
+            (Some(earlier), Break::TooNew) => step == earlier.step,
+            (Some(_), _) => step == self.last.step,
+        }
+    }
+
     /// The one of [`FlowExplanation::steps`] with this position, if any.
     pub fn of_step(&self, step: usize) -> Option<&StepFacts> {
         self.steps().find(|facts| facts.step == step)
@@ -139,24 +157,38 @@ impl StepFacts {
             &of_key,
         );
 
-        let is_candidate = |version: Version| match candidates {
-            Candidates::Versions(all) => all.iter().any(|one| one.number() == version.number()),
-            Candidates::NewerThan(seen) => numbers.of(version) > numbers.of(seen),
-        };
         let mut writes = Vec::new();
         for &record in of_key {
-            if let Some(committed) = committed(&record)
-                && is_candidate(record.version)
-            {
-                writes.push(DecisiveWrite { record, committed });
-            }
+            let Some(committed) = committed(&record) else {
+                continue;
+            };
+            let is_same = |other: &Version| other.number() == record.version.number();
+            let is_newer = |other: &Version| numbers.of(record.version) > numbers.of(*other);
+
+            let has_overtaken = match candidates {
+                Candidates::Versions(all) | Candidates::VersionsOrLater(all)
+                    if all.iter().any(is_same) =>
+                {
+                    false
+                }
+                Candidates::VersionsOrLater(all) if all.first().is_some_and(is_newer) => true,
+                Candidates::NewerThan(seen) if is_newer(&seen) => false,
+                _ => continue,
+            };
+            writes.push(DecisiveWrite {
+                record,
+                committed,
+                has_overtaken,
+            });
         }
 
         StepFacts {
             step,
             operation,
             numbers,
-            write: writes.into_iter().min_by_key(|write| write.committed),
+            write: writes
+                .into_iter()
+                .min_by_key(|write| (write.committed, write.has_overtaken)),
             stale: None,
         }
     }

@@ -135,10 +135,11 @@ impl<'a> Bundle<'a> {
         }
 
         let is_one_case = decision.profiles.len() == 1;
-        let has_story = is_one_case && illustrations.add_broken_flow(|| {
-            let flow = self.results.typical_flow(self.scenario)?;
-            Some(why::typical_flow_chart(self.scenario, &flow))
-        });
+        let has_story = is_one_case
+            && illustrations.add_broken_flow(|| {
+                let flow = self.results.typical_flow(self.scenario)?;
+                Some(why::typical_flow_chart(self.scenario, &flow))
+            });
         if !has_story {
             illustrations.add_explanation(|| {
                 let read = self.results.typical_read(self.scenario)?;

@@ -52,7 +52,7 @@ fn problem(context: &FlowContext) -> String {
 /// The sentences below the heading.
 pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
     let facts = context.facts;
-    let mut sentences = Vec::from_iter(write_sentence(context));
+    let mut sentences = write_sentences(context);
 
     for step in 0..facts.flow().attempts.len() {
         let of_step = facts.of_step(step);
@@ -62,9 +62,7 @@ pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
         if step == facts.last.step {
             sentences.extend(verdict(context));
         }
-        // The step with the older version has missed the write.
-        let is_older = (context.cause() == Break::TooNew) != (step == facts.last.step);
-        if is_older && facts.earlier.is_some() {
+        if facts.is_behind(step) {
             sentences.extend(why_it_missed(context, of_step));
         }
     }
@@ -76,39 +74,50 @@ pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
     sentences
 }
 
-/// Who wrote the decisive versions, and when; `None` if a step of the flow did, or none matters.
-fn write_sentence(context: &FlowContext) -> Option<String> {
+/// Who wrote the decisive versions, and when; nothing if a step of the flow did, or none matters.
+fn write_sentences(context: &FlowContext) -> Vec<String> {
+    let mut sentences = Vec::new();
     if matches!(context.cause(), Break::Failed | Break::OwnMissed) {
-        return None;
+        return sentences;
     }
 
-    let keys = context.keys();
-    let writer = keys[0].1?.record;
-    let mut committed = Vec::new();
+    let mut writer = None;
+    let mut commits = Vec::new();
     let mut rest = String::new();
-    for (step, write) in keys {
+    for (step, write) in context.keys() {
         let key = context.key(step.step);
-        match write {
-            Some(write) => committed.push(format!(
-                "{} of {key} at {}",
-                version_name(&step.numbers, write.record.version),
-                format_time(write.committed)
-            )),
-            None => rest = format!(", but never its version of {key}"),
+        let Some(write) = write else {
+            rest = format!(", but never its version of {key}");
+            continue;
+        };
+
+        let version = version_name(&step.numbers, write.record.version);
+        let commit = format!("{version} of {key} at {}", format_time(write.committed));
+        if write.has_overtaken {
+            sentences.push(format!(
+                "A later write overtook the change, and committed {commit}."
+            ));
+        } else {
+            writer.get_or_insert(write.record);
+            commits.push(commit);
         }
     }
 
-    Some(format!(
-        "A {} by {} in {} committed {}{rest}.",
-        if context.has_two_keys() {
-            "change"
-        } else {
-            "write"
-        },
-        context.client(&writer),
-        context.location(&writer),
-        join_with_and(&committed)
-    ))
+    if let Some(writer) = writer {
+        let sentence = format!(
+            "A {} by {} in {} committed {}{rest}.",
+            if context.has_two_keys() {
+                "change"
+            } else {
+                "write"
+            },
+            context.client(&writer),
+            context.location(&writer),
+            join_with_and(&commits)
+        );
+        sentences.insert(0, sentence);
+    }
+    sentences
 }
 
 /// What a step did, where and when. With `facts`, also its version.
@@ -182,7 +191,11 @@ fn verdict(context: &FlowContext) -> Vec<String> {
 
     let needed = match (context.cause(), last.write) {
         _ if !context.has_two_keys() => {
-            let done = if earlier.operation.writes() { "written" } else { "read" };
+            let done = if earlier.operation.writes() {
+                "written"
+            } else {
+                "read"
+            };
             format!("{seen}, which step {} had {done}", earlier.step + 1)
         }
         (Break::TooNew, _) => {

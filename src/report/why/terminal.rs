@@ -47,7 +47,9 @@ impl Why<'_> {
             if explained == 0 && causes > 0 {
                 text += &format!("Flows of {name} break, too: {option}\n");
             } else if explained < causes {
-                text += &format!("Flows of {name} break for other causes, too: {option} --each-cause\n");
+                text += &format!(
+                    "Flows of {name} break for other causes, too: {option} --each-cause\n"
+                );
             }
         }
 

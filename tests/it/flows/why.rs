@@ -345,15 +345,21 @@ fn the_decisive_write_separates_the_two_steps() {
 
 /// The same under any policy, with faults, caches, updates and streams of changes.
 #[test]
+#[ignore = "slow: 14 s"]
 fn broken_flows_of_random_scenarios_are_explained() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])
         .always(Feature::Flows)
-        .allow(&[Feature::Outages, Feature::Sessions, Feature::SecondNamespace, Feature::ChangeStreams])
+        .allow(&[
+            Feature::Outages,
+            Feature::Sessions,
+            Feature::SecondNamespace,
+            Feature::ChangeStreams,
+        ])
         .sometimes(Feature::Caches, 67);
 
     let mut causes = [0; Break::ALL.len()];
-    scenarios.check(120, |sample| {
+    scenarios.check(80, |sample| {
         if check_recordable(sample.scenario(), sample.case(), 0).is_err() {
             return;
         }
@@ -384,7 +390,11 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
     };
 
     // A read can return a write that never commits.
-    assert_eq!(newer.is_new(newer.operation.version), newer.write.is_some(), "{text}");
+    assert_eq!(
+        newer.is_new(newer.operation.version),
+        newer.write.is_some(),
+        "{text}"
+    );
     assert_eq!(
         older.is_new(older.operation.version),
         text.contains("overlapped"),

@@ -91,7 +91,11 @@ impl Illustrations {
             let name = chart.name.as_str();
             flows::NAMES.contains(&name) || [incidents::FAILURES, incidents::LOAD].contains(&name)
         };
-        let position = self.charts.iter().take_while(|chart| comes_first(chart)).count();
+        let position = self
+            .charts
+            .iter()
+            .take_while(|chart| comes_first(chart))
+            .count();
 
         if position < MAX_CHARTS
             && let Some(chart) = explain()

@@ -88,7 +88,9 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
             let text = commit_in_words(context, &key, write, first_commit);
             sheet.step(write.committed, Tone::Neutral, text);
         }
-        first_commit.get_or_insert(write.committed);
+        if !write.has_overtaken {
+            first_commit.get_or_insert(write.committed);
+        }
 
         let mut gone = write.committed;
         let is_kept = context.cause() == Break::TooNew && step.step == context.facts.last.step;
@@ -110,6 +112,9 @@ fn commit_in_words(
     write: DecisiveWrite,
     first_commit: Option<Time>,
 ) -> String {
+    if write.has_overtaken {
+        return format!("A later write overtakes the change, and commits {key}.");
+    }
     if let Some(first) = first_commit {
         return match write.committed.since(first) {
             Span::ZERO => format!("Right after that, it commits {key}."),
@@ -176,11 +181,18 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
             retries => format!("The last of {retries} retries"),
         };
         let after = duration(last.begun.since(first.begun));
-        text = format!("{retry}, {after} after the first attempt, {}", result(context, step, last));
+        text = format!(
+            "{retry}, {after} after the first attempt, {}",
+            result(context, step, last)
+        );
     }
 
     if step == context.facts.last.step {
-        sheet.step(last.begun, Tone::Failed, format!("{text}{}.", ending(context)));
+        sheet.step(
+            last.begun,
+            Tone::Failed,
+            format!("{text}{}.", ending(context)),
+        );
     } else {
         sheet.step(last.begun, Tone::Neutral, text + ".");
     }
@@ -192,6 +204,8 @@ fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
         _ if attempt.failure.is_some() => Tone::Failed,
         _ if context.cause() == Break::Failed => Tone::Neutral,
         Some(facts) if facts.is_new(attempt.version) => Tone::New,
+        // A read can return a write that never commits.
+        Some(facts) if facts.write.is_none() && !context.facts.is_behind(step) => Tone::New,
         Some(_) => Tone::Old,
         None => Tone::Neutral,
     }
@@ -211,7 +225,9 @@ fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) 
     if let Some(previous) = step.checked_sub(1)
         && context.spec().steps[step].after.is_some()
     {
-        let wait = attempt.begun.since(context.facts.flow().result_of(previous).ended);
+        let wait = attempt
+            .begun
+            .since(context.facts.flow().result_of(previous).ended);
         text += &format!(" {} later", duration(wait));
     }
 
