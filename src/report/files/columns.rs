@@ -320,8 +320,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "why.csv",
-        about: "Explanations of stale reads or broken flows, one row per sentence. `edgelag why` \
-                writes it, with the remedies.",
+        about: "Explanations of stale reads, one row per sentence. `edgelag why` writes it, \
+                with the remedies.",
         groups: &[
             CASE,
             NAMESPACE,
