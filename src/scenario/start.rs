@@ -78,13 +78,30 @@ fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     }
     // A longer lead than necessary does no harm, so each tier counts by its own rules.
     let lifetime = longest_lifetime(&case.namespaces[index], |_| Span::MAX);
-    let settling_time = settling_time(case, index, lifetime) + longest_wait_of_flows(case, index);
+    let settling_time = settling_time(case, index, lifetime) + lead_for_flows(case, index);
     if settling_time == Span::ZERO {
         return Span::ZERO;
     }
 
     let max_lead = Span::from_nanos(case.horizon.as_nanos().saturating_mul(MAX_LEAD_FACTOR));
     (settling_time + longest_stale_if_error(case, index) + LAG_SETTLING_TIME).min(max_lead)
+}
+
+/// The part of the waits of flows that the warm-up does not cover.
+///
+/// Another lead gives a trial other arrivals. So negligible waits get none, and cases that differ
+/// only in them still compare the same flows.
+fn lead_for_flows(case: &Case, index: NamespaceIx) -> Span {
+    /// The share of the measured time in which later steps may be missing.
+    const NEGLIGIBLE_SHARE: f64 = 0.01;
+
+    let complete_at = Time::ZERO + longest_wait_of_flows(case, index);
+    let uncovered = complete_at.max(case.warmup).since(case.warmup);
+    let measured = case.horizon.since(case.warmup);
+    if uncovered.as_secs_f64() <= NEGLIGIBLE_SHARE * measured.as_secs_f64() {
+        return Span::ZERO;
+    }
+    uncovered
 }
 
 /// How long flows usually wait before their last step in a namespace. Its traffic is complete only

@@ -255,6 +255,12 @@ fn only_the_namespaces_of_a_flow_begin_together() {
     let waiting = "client.visitors.steps.2.after=30s";
 
     assert_eq!(leads(&with_settings(&text, &[])), [0.0; 3]);
+    assert_eq!(
+        leads(&with_settings(&text, &[waiting, "warmup=30s"])),
+        [0.0; 3]
+    );
+    let brief = "client.visitors.steps.2.after=500ms";
+    assert_eq!(leads(&with_settings(&text, &[brief])), [0.0; 3]);
     assert_eq!(leads(&with_settings(&text, &[cached])), [21.0, 21.0, 0.0]);
     assert_eq!(leads(&with_settings(&text, &[waiting])), [31.0, 31.0, 0.0]);
     assert_eq!(

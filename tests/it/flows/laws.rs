@@ -275,6 +275,8 @@ fn waiting_as_long_as_needed_breaks_no_flow() {
                 sample,
                 &format!("{{ write = 'kv', keys = {keys} }}, {{ {read} }}"),
             )
+            // Otherwise a long wait starts the flows earlier, and they are no longer the same.
+            .with("start = 'cold'")
         };
         let hasty = waiting(0).trial();
         let step = last_step(&hasty);
