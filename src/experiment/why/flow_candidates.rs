@@ -507,7 +507,10 @@ impl<'a> Draft<'a> {
         let name = &self.case.namespaces[host].name;
 
         let in_order = self.in_right_order().unwrap_or_else(|| self.clone());
-        let mut draft = in_order.with_change(StepChange::OneNamespace(name.clone()));
+        let mut draft = in_order.with_change(StepChange::OneNamespace {
+            name: name.clone(),
+            is_cached: self.case.namespaces[host].tiers().next().is_some(),
+        });
         let count = 2 * self.case.namespaces[host].catalogue.count();
         draft
             .other_settings

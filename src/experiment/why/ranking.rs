@@ -178,11 +178,14 @@ impl TestedRemedy {
     }
 
     /// The cheaper remedy is the lesser. A caveat that moves no figure weighs less than any cost
-    /// that was measured, but a setting that few stores have is of use to few.
+    /// that was measured, but a remedy that suits few comes last.
     fn by_cost(&self, other: &TestedRemedy) -> Ordering {
-        let is_rare = |one: &TestedRemedy| one.remedy.caveats().contains(&Caveat::RarelyOffered);
-        is_rare(self)
-            .cmp(&is_rare(other))
+        let suits_few = |one: &TestedRemedy| {
+            let mut caveats = one.remedy.caveats().into_iter();
+            caveats.any(Caveat::suits_few)
+        };
+        suits_few(self)
+            .cmp(&suits_few(other))
             .then(self.cost_factor().total_cmp(&other.cost_factor()))
             .then(
                 self.remedy

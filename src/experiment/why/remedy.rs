@@ -114,8 +114,13 @@ pub enum StepChange {
     Keep(Span),
     /// A read names the version that it needs.
     ByVersion,
-    /// Both keys are in the namespace with this name.
-    OneNamespace(String),
+    /// Both keys are in one namespace.
+    OneNamespace {
+        /// The name of that namespace.
+        name: String,
+        /// Whether it has caches.
+        is_cached: bool,
+    },
 }
 
 impl StepChange {
@@ -125,9 +130,12 @@ impl StepChange {
             StepChange::Retry { .. } => Some(Caveat::RetriesWait),
             StepChange::Keep(_) => Some(Caveat::Storage),
             StepChange::ByVersion => Some(Caveat::NeedsVersion),
-            StepChange::Order { .. } | StepChange::DelayRead(_) | StepChange::OneNamespace(_) => {
-                None
-            }
+            StepChange::OneNamespace {
+                is_cached: true, ..
+            } => Some(Caveat::ExpireTogether),
+            StepChange::Order { .. }
+            | StepChange::DelayRead(_)
+            | StepChange::OneNamespace { .. } => None,
         }
     }
 }
@@ -175,6 +183,16 @@ pub enum Caveat {
     Storage,
     /// The application must pass the version to the reader, which is not simulated.
     NeedsVersion,
+    /// Caches must drop two entries at the same time. A lone read, an eviction or a rounded expiry
+    /// puts them out of step.
+    ExpireTogether,
+}
+
+impl Caveat {
+    /// Whether few can rely on a remedy with this drawback.
+    pub(super) const fn suits_few(self) -> bool {
+        matches!(self, Caveat::RarelyOffered | Caveat::ExpireTogether)
+    }
 }
 
 /// Who decides about a remedy if a vendor runs the store.

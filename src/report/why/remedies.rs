@@ -93,7 +93,7 @@ fn step_label(change: &StepChange) -> String {
         }
         StepChange::Keep(time) => format!("keep old versions for {}", format_duration(*time)),
         StepChange::ByVersion => "version in the key".to_owned(),
-        StepChange::OneNamespace(name) => format!("both keys in namespace {}", escape(name)),
+        StepChange::OneNamespace { name, .. } => format!("both keys in namespace {}", escape(name)),
     }
 }
 
@@ -461,6 +461,7 @@ const fn caveat_text(caveat: Caveat) -> &'static str {
         Caveat::SlowChanges => "changes appear later",
         Caveat::RetriesWait => "retries take time",
         Caveat::Storage => "more storage",
+        Caveat::ExpireTogether => "fails once a key is cached alone",
         Caveat::NeedsVersion => "readers must know the version",
     }
 }
