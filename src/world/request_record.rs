@@ -128,7 +128,7 @@ pub(crate) struct RequestRecord {
     /// The step of a flow to which it belongs, until it has its own answer or failure.
     pub(crate) step: Option<PartOfStep>,
     /// The change of its flow. A write can get its version after the flow has given up.
-    pub(crate) change: Option<ChangeNumber>,
+    pub(crate) change: Option<PartOfChange>,
     /// The times to live that it sets; [`Rpc::sets_ttls`] says where they apply.
     pub(crate) ttls: RowTtls,
     /// `None` during the first attempt.
@@ -298,6 +298,14 @@ pub(crate) fn stream_of_key(step: RngStream, nth: u16) -> RngStream {
     } else {
         Purpose::FurtherKey.nth(step, nth)
     }
+}
+
+/// The place of a write in the change of its flow.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PartOfChange {
+    pub(crate) change: ChangeNumber,
+    /// The position of its key among those of its step.
+    pub(crate) nth: u16,
 }
 
 /// Identifies the writes of one flow. A flow that begins later has a greater number.

@@ -265,7 +265,13 @@ fn resolve_requirement(
         changes.any(|change| change.changes_both(earlier.key, step.key))
     };
     let before = &flow.steps[..index];
-    let of_same_key = before.iter().rposition(|earlier| earlier.key == step.key);
+    // A read in between must not relieve the step of the flow's own write, or of some of its keys.
+    let of_same_key = (0..index)
+        .filter(|&earlier| before[earlier].key == step.key)
+        .max_by_key(|&earlier| {
+            let earlier = &before[earlier];
+            (earlier.kind != OpKind::Read, earlier.keys.min(step.keys))
+        });
     let Some(earlier) = of_same_key.or_else(|| before.iter().rposition(is_linked)) else {
         if let Some((key, place)) = spec.keys_of_requirement().next() {
             errors.push(Diagnostic::new_with_help(

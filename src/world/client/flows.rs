@@ -11,7 +11,7 @@ use crate::client::retries::backoff;
 use crate::event::{ClosedLoopId, Event, FlowId};
 use crate::flow::judging::{Found, Miss, MissedKey};
 use crate::flow::{Attempt, EndedPart, RunningFlow};
-use crate::request_record::{PartOfStep, stream_of_key};
+use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
 use crate::requests::{Arrival, Operation, RowTtls, sub_cache};
 use crate::session::users::UserAt;
 use crate::trial::streams::Purpose;
@@ -161,7 +161,7 @@ impl<'a> World<'a> {
 
             let record = &mut self.clients.requests[request_id];
             record.step = Some(part);
-            record.change = Some(change);
+            record.change = Some(PartOfChange { change, nth });
             record.ttls = request.ttls.unwrap_or_default();
             self.begin_request(next, Some(request_id));
         }
@@ -334,13 +334,16 @@ impl World<'_> {
     /// Remembers the versions of a step that has succeeded, and schedules the next one, if any.
     fn take_next_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, _) = self.spec_of(id);
-        let running = &mut self.flows.running[id];
-        let Some(step) = flow.steps.get(running.step() + 1) else {
+        let Some(step) = flow.steps.get(self.flows.running[id].step() + 1) else {
             self.end_flow(id, None);
             return;
         };
-        let versions = parts.iter().map(|part| part.operation.snapshot.version);
-        running.versions.push(versions.collect());
+        let versions = parts
+            .iter()
+            .map(|part| self.newest_of_key(parts, &part.operation));
+        let versions = versions.collect();
+        let running = &mut self.flows.running[id];
+        running.versions.push(versions);
 
         let rng_stream = Purpose::NextStep.of(running.attempt.first_stream);
         let location = if !step.at.is_empty() {
@@ -356,6 +359,20 @@ impl World<'_> {
 
         let attempt = Attempt::first(self.context.now() + wait, location, rng_stream);
         self.schedule_attempt(id, attempt);
+    }
+
+    /// The newest version that a step has for the key of one of its operations. It may have drawn
+    /// that key twice.
+    fn newest_of_key(&self, parts: &[EndedPart], operation: &Operation) -> Version {
+        let state = &self.namespaces[operation.namespace];
+        let mut newest = operation.snapshot.version;
+        for other in parts.iter().map(|part| &part.operation) {
+            if other.key == operation.key && !state.sees(other.key, newest, other.snapshot.version)
+            {
+                newest = other.snapshot.version;
+            }
+        }
+        newest
     }
 
     /// Counts a flow that is intact or has broken, and lets a client in a closed loop go on.

@@ -7,9 +7,9 @@ use rustc_hash::FxHashMap;
 
 use crate::World;
 use crate::namespace::NamespaceState;
-use crate::request_record::ChangeNumber;
+use crate::request_record::{ChangeNumber, PartOfChange};
 use edgelag_core::base::{KeyId, PopulationIx, Version};
-use edgelag_core::case::{Item, ItemKey};
+use edgelag_core::case::{FlowStep, Item, ItemKey};
 
 /// One key of an item, as far as it changes together with another.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -42,6 +42,8 @@ struct LinkedVersion {
 pub(crate) struct Changes {
     /// Each list is in the order of the writes of its key.
     versions: FxHashMap<Link, Vec<LinkedVersion>>,
+    /// The first version that each change has written.
+    first_versions: FxHashMap<(Link, ChangeNumber), Version>,
     latest: ChangeNumber,
 }
 
@@ -66,17 +68,31 @@ impl Changes {
         last.map_or(ChangeNumber::INITIAL, |last| last.change)
     }
 
-    /// The oldest version of the key that belongs to this change or a later one; `None` if there is
-    /// none yet.
-    pub(crate) fn first_since(&self, link: Link, change: ChangeNumber) -> Option<Version> {
+    /// The first version that a change has given the key; `None` if it has not written it yet.
+    pub(crate) fn version_of(&self, link: Link, change: ChangeNumber) -> Option<Version> {
         if change == ChangeNumber::INITIAL {
             return Some(Version::new(0, false));
         }
+        self.first_versions.get(&(link, change)).copied()
+    }
 
-        // Changes that overlap in time can be out of order. The search then finds one of them.
+    /// The first version of the key with which another change has replaced this one. If this one
+    /// has not written the key, a change that began later takes its place.
+    pub(crate) fn successor(
+        &self,
+        namespaces: &[NamespaceState],
+        link: Link,
+        change: ChangeNumber,
+    ) -> Option<Version> {
         let versions = self.versions_of(link);
-        let earlier = versions.partition_point(|linked| linked.change < change);
-        Some(versions.get(earlier)?.version)
+        let earlier = match self.version_of(link, change) {
+            Some(own) => count_up_to(versions, namespaces, link, own),
+            // Only changes that overlap in time are out of order.
+            None => versions.partition_point(|linked| linked.change < change),
+        };
+
+        let mut later = versions[earlier..].iter();
+        Some(later.find(|linked| linked.change != change)?.version)
     }
 
     /// The versions that each change has written.
@@ -118,7 +134,7 @@ impl World<'_> {
     pub(crate) fn link_version(
         &mut self,
         writer: PopulationIx,
-        change: ChangeNumber,
+        part: PartOfChange,
         key: KeyId,
         version: Version,
     ) {
@@ -129,13 +145,23 @@ impl World<'_> {
         let flow = &case.flows[step.flow];
         let written = flow.steps[step.index].key;
 
-        for other in flow.writing_steps().filter(|other| other.key != written) {
+        // A step with fewer keys does not write this item.
+        let PartOfChange { change, nth } = part;
+        let is_linked = |other: &&FlowStep| other.key != written && nth < other.keys;
+
+        for other in flow.writing_steps().filter(is_linked) {
             let link = Link {
                 item: written.item_of(key),
                 key: written,
                 other: other.key,
             };
-            let versions = self.flows.changes.versions.entry(link).or_default();
+            let changes = &mut self.flows.changes;
+            changes
+                .first_versions
+                .entry((link, change))
+                .or_insert(version);
+
+            let versions = changes.versions.entry(link).or_default();
             let position = count_up_to(versions, &self.namespaces, link, version);
             versions.insert(position, LinkedVersion { version, change });
         }

@@ -1,7 +1,5 @@
 //! Whether the reads of a step have found the versions that their flow requires.
 
-use std::cmp::Ordering;
-
 use crate::World;
 use crate::flow::RunningFlow;
 use crate::flow::changes::Link;
@@ -67,6 +65,12 @@ impl World<'_> {
         };
         let changes = &self.flows.changes;
         let change = changes.change_of(&self.namespaces, link.reversed(), version);
+
+        // A value that was deleted alone, or has expired, refers to nothing.
+        let written = changes.version_of(link.reversed(), change);
+        if written.is_some_and(|written| is_removed(version, written)) {
+            return None;
+        }
         Some(Wanted::Change(link, change))
     }
 
@@ -74,15 +78,35 @@ impl World<'_> {
     pub(crate) fn oldest_sufficient(&self, wanted: Wanted) -> Option<Version> {
         let version = match wanted {
             Wanted::Version(version) => version,
-            Wanted::Change(link, change) => self.flows.changes.first_since(link, change)?,
+            Wanted::Change(link, change) => {
+                let changes = &self.flows.changes;
+                let own = changes.version_of(link, change);
+                own.or_else(|| changes.successor(&self.namespaces, link, change))?
+            }
         };
-        // An expired value keeps its number, and is still the version that was wanted.
+        // An expired value keeps its number.
         Some(Version::new(version.number(), false))
     }
 
-    /// Compares the answer to a read with what was wanted.
+    /// Compares the answer to a read with what was wanted. "Not found" is newer than the value that
+    /// has expired or was deleted.
     pub(crate) fn compare_answer(&self, read: &Operation, wanted: Wanted) -> Found {
+        if self.finds_removed(read, wanted) {
+            return Found::Newer;
+        }
         self.compare_version(read.namespace, read.key, read.snapshot.version, wanted)
+    }
+
+    /// Whether the wanted value has expired or was deleted, without another change.
+    pub(crate) fn finds_removed(&self, read: &Operation, wanted: Wanted) -> bool {
+        let answer = read.snapshot.version;
+        let value = match wanted {
+            Wanted::Version(version) => Some(version),
+            Wanted::Change(link, change) => self.flows.changes.version_of(link, change),
+        };
+
+        value.is_some_and(|value| is_removed(answer, value))
+            && self.compare_version(read.namespace, read.key, answer, wanted) == Found::Same
     }
 
     /// Compares a version of a key with what is wanted.
@@ -106,12 +130,18 @@ impl World<'_> {
                 }
             }
             Wanted::Change(link, change) => {
-                let found = self.flows.changes.change_of(&self.namespaces, link, answer);
-                match found.cmp(&change) {
-                    Ordering::Less => Found::Older,
-                    Ordering::Equal => Found::Same,
-                    Ordering::Greater => Found::Newer,
+                let changes = &self.flows.changes;
+                let found = changes.change_of(&self.namespaces, link, answer);
+                if found == change {
+                    return Found::Same;
                 }
+
+                // Changes can overtake one another, so the order of this key's writes decides.
+                let is_newer = match changes.version_of(link, change) {
+                    Some(own) => self.namespaces[link.key.origin].sees(key, answer, own),
+                    None => found > change,
+                };
+                if is_newer { Found::Newer } else { Found::Older }
             }
         }
     }
@@ -135,14 +165,29 @@ impl World<'_> {
         // The origin has all versions that were issued, also those that have not committed.
         let origin = &self.namespaces[step.key.origin];
         let ledger = origin.live_ledger().expect("one version is required");
-        let replaced = match wanted {
-            Wanted::Version(version) => ledger.replaced_at(read.key, version),
-            Wanted::Change(link, change) => {
-                let next = self.flows.changes.first_since(link, change.next());
-                next.map_or(Time::NEVER, |next| ledger.reached_at(read.key, next))
+        let replaced = if self.finds_removed(read, wanted) {
+            let answer = read.snapshot.version;
+            let expired = origin.expiry(read.key, Version::new(answer.number(), false));
+            if expired != Time::NEVER {
+                return read.invoked.since(expired.min(read.invoked));
+            }
+            ledger.reached_at(read.key, answer)
+        } else {
+            match wanted {
+                Wanted::Version(version) => ledger.replaced_at(read.key, version),
+                Wanted::Change(link, change) => {
+                    let next = self.flows.changes.successor(&self.namespaces, link, change);
+                    next.map_or(Time::NEVER, |next| ledger.reached_at(read.key, next))
+                }
             }
         };
         // The read can be ahead of the commit.
         looked.since(replaced.min(looked))
     }
+}
+
+/// Whether `found` says "not found" where `value` had put a value. A key that has never existed was
+/// not removed.
+fn is_removed(found: Version, value: Version) -> bool {
+    found.is_absent() && found.number() > 0 && !value.is_absent()
 }

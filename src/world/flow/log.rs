@@ -113,10 +113,12 @@ impl World<'_> {
             _ => return None,
         }
 
-        if let Wanted::Change(link, mut change) = wanted {
+        if let Wanted::Change(link, mut change) = wanted
+            && !self.finds_removed(operation, wanted)
+        {
             if found == Found::Newer {
                 let changes = &self.flows.changes;
-                let next = changes.first_since(link, change.next());
+                let next = changes.successor(&self.namespaces, link, change);
                 let next = next.unwrap_or(operation.snapshot.version);
                 change = changes.change_of(&self.namespaces, link, next);
             }

@@ -22,8 +22,8 @@ impl World<'_> {
 
         let now = self.context.now();
         let key = operation.key;
-        let named = self.named_by(&operation);
-        let required = self.oldest_from_cache(&operation);
+        let required = self.required_version(&operation);
+        let lacks_named = self.lacks_named_version(&operation);
         let state = &mut self.namespaces[operation.namespace];
         let id = state.first_cache(operation.location, operation.sub_cache);
         let Some((cache, rules)) = state.cache_mut(id) else {
@@ -32,9 +32,9 @@ impl World<'_> {
         };
         let lookup = cache.look_up(key, now, rules);
 
-        if required.is_some_and(|required| !lookup.has_version(required)) {
+        if lacks_named || required.is_some_and(|required| !lookup.has_version(required)) {
             // To a cache, a version with a name of its own is another object.
-            if lookup == Lookup::Miss || named.is_some() {
+            if lookup == Lookup::Miss || lacks_named {
                 cache.record_request(key, now, rules);
                 self.fetch_with_token(&operation);
             } else {
@@ -56,6 +56,23 @@ impl World<'_> {
     #[inline]
     fn named_by(&self, read: &Operation) -> Option<Version> {
         self.clients.requests.of(read)?.step?.named_version
+    }
+
+    /// Whether a read names a version, and its first cache has only an older one, or none.
+    #[inline]
+    fn lacks_named_version(&self, read: &Operation) -> bool {
+        let Some(named) = self.named_by(read) else {
+            return false;
+        };
+        let state = &self.namespaces[read.namespace];
+        let id = state.first_cache(read.location, read.sub_cache);
+
+        let held = state.cache(id).and_then(|(cache, rules)| {
+            cache
+                .look_up(read.key, self.context.now(), rules)
+                .snapshot()
+        });
+        held.is_none_or(|held| !state.sees(read.key, held.version, named))
     }
 
     /// The oldest version with which a cache may answer a read; `None` if any will do.

@@ -7,6 +7,7 @@ mod formulas;
 mod input;
 mod laws;
 mod remedies;
+mod versions;
 mod wait;
 mod warm_start;
 mod why;
