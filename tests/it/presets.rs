@@ -58,6 +58,7 @@ fn each_has_one_namespace_and_one_population() {
             let populations: Vec<&str> = case
                 .populations
                 .iter()
+                .filter(|clients| !clients.follows_a_step())
                 .map(|clients| &*clients.name)
                 .collect();
             assert_eq!(
