@@ -23,6 +23,13 @@ pub struct ChangeStream {
 }
 
 impl Case {
+    /// The streams through which changes reach this namespace, the last one first.
+    pub fn streams_into(&self, index: NamespaceIx) -> impl Iterator<Item = &ChangeStream> {
+        let into = move |index: NamespaceIx| self.namespaces[index].change_stream.as_ref();
+        std::iter::successors(into(index), move |stream| into(stream.source))
+            .take(self.namespaces.len())
+    }
+
     /// The namespaces that receive the changes of `source`, each with its stream.
     pub fn receivers_of_changes(
         &self,

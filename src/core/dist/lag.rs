@@ -92,6 +92,31 @@ impl LagCycles {
         LagCycles { bands, middle }
     }
 
+    /// For how long a high lag lasts: the mean time above a level, at the level where that is
+    /// longest. Writes within this time are not independent tests of the tail.
+    pub fn episode(lags: &Dist<Span>) -> Span {
+        /// Higher bands rest on too few draws.
+        const LEAST_SHARE: f64 = 0.001;
+        /// Each trial has other bands, so this many are averaged.
+        const SAMPLES: u32 = 8;
+
+        if lags.as_constant().is_some() {
+            return Span::ZERO;
+        }
+        let longest = |sample: u32| {
+            let LagCycles { bands, middle } = LagCycles::new(lags, RngStream::of_trial(0, sample));
+            let levels = (0..=middle).filter(|&it| bands[it].cumulative_share >= LEAST_SHARE);
+
+            // Only the cycles that pass through a band get above it, so times are as the shares.
+            let time_above = |index: usize| {
+                let band = &bands[index];
+                (band.left - band.entered) * band.cumulative_share / share(&bands, index)
+            };
+            levels.map(time_above).fold(0.0, f64::max)
+        };
+        Span::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
+    }
+
     /// When the cycle of a slice, from 0 to 1, begins: at its peak.
     fn start_of(&self, slice: f64) -> f64 {
         let above = &self.bands[..self.middle];
@@ -302,6 +327,19 @@ mod tests {
     fn the_first_lag_has_the_distribution() {
         let first = lags(&measured(), millis(1.0), 1);
         assert!((share_above(&first, 800.0) - 0.5).abs() < 0.11);
+    }
+
+    /// A uniform lag falls through its upper half, of 0.4 s, at about a second per second. A lag
+    /// beyond a gap is seldom reached, and then lasts for much longer than it is.
+    #[test]
+    fn episodes_last_as_long_as_the_lag_stays_high() {
+        let narrow = LagCycles::episode(&uniform(1_000.0, 1_800.0));
+        assert!(
+            (millis(350.0)..millis(900.0)).contains(&narrow),
+            "{narrow:?}"
+        );
+        assert!(LagCycles::episode(&with_gap()) > millis(10_000.0));
+        assert_eq!(LagCycles::episode(&Dist::constant(millis(5.0))), Span::ZERO);
     }
 
     #[test]

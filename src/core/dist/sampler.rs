@@ -170,6 +170,13 @@ impl<Q: Quantity> Dist<Q> {
         sample
     }
 
+    /// No value lies outside these two. If the tail has no end, the second is the greatest that the
+    /// quantity has.
+    pub fn ends(&self) -> (Q, Q) {
+        let (least, most) = self.sampler.ends();
+        (Q::from_base(least), Q::from_base(most))
+    }
+
     /// The value of a constant distribution, otherwise `None`.
     pub fn as_constant(&self) -> Option<Q> {
         match self.sampler.family {
@@ -198,7 +205,7 @@ impl Sampler {
     fn sample(&self, rng: &mut Rng) -> f64 {
         let random = match &self.family {
             Family::Constant(value) => *value,
-            Family::Uniform(uniform) => uniform.sample(rng),
+            Family::Uniform { uniform, .. } => uniform.sample(rng),
             Family::Exponential { mean } => mean * standard_exponential(rng),
             Family::TruncatedNormal(normal) => loop {
                 let value = normal.sample(rng);
@@ -217,6 +224,21 @@ impl Sampler {
         };
         self.shift + random
     }
+
+    /// No value lies outside these; the second is infinite if the tail has no end.
+    fn ends(&self) -> (f64, f64) {
+        let widest = |a: (f64, f64), b: (f64, f64)| (a.0.min(b.0), a.1.max(b.1));
+        let ends = match &self.family {
+            Family::Constant(value) => Some((*value, *value)),
+            Family::Uniform { ends, .. } => Some(*ends),
+            Family::Mixture { parts, .. } => parts.iter().map(Sampler::ends).reduce(widest),
+            Family::Quantiles(points) => points.iter().map(|&(_, it)| (it, it)).reduce(widest),
+            Family::Half(whole) => Some((whole.ends().0 / 2.0, whole.ends().1 / 2.0)),
+            _ => None,
+        };
+        let (least, most) = ends.unwrap_or((0.0, f64::INFINITY));
+        (self.shift + least, self.shift + most)
+    }
 }
 
 /// The random part of a distribution.
@@ -226,7 +248,10 @@ impl Sampler {
 #[derive(Clone, Debug)]
 enum Family {
     Constant(f64),
-    Uniform(Uniform<f64>),
+    Uniform {
+        uniform: Uniform<f64>,
+        ends: (f64, f64),
+    },
     Exponential {
         mean: f64,
     },
@@ -251,9 +276,10 @@ impl Family {
         if max < min {
             return Err(Problem::new("`max` is less than `min`"));
         }
-        Ok(Family::Uniform(
-            Uniform::new_inclusive(min, max).expect(CHECKED),
-        ))
+        Ok(Family::Uniform {
+            uniform: Uniform::new_inclusive(min, max).expect(CHECKED),
+            ends: (min, max),
+        })
     }
 
     fn normal(mean: f64, sd: f64) -> Family {

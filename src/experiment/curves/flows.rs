@@ -10,7 +10,7 @@ use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
 use edgelag_core::base::FlowIx;
 use edgelag_core::case::{Flow, MetricName};
 use edgelag_core::observe::{Break, FlowTally};
-use edgelag_core::stats::{Estimate, Histogram, Resolution, SampledEstimate};
+use edgelag_core::stats::{Histogram, Resolution, SampledEstimate};
 
 edgelag_core::named! {
     /// A time of a step that decides whether flows break.
@@ -37,6 +37,8 @@ pub struct FlowCurve {
     /// The share of all flows that break, for any cause, with a time of `at` seconds. The points
     /// reach from 0 to the longest time that any flow needed.
     pub points: Vec<CurvePoint>,
+    /// The same without the flows that break for other causes, or at other steps.
+    pub own_points: Vec<CurvePoint>,
 }
 
 /// The curves of all flows of a case.
@@ -137,11 +139,22 @@ impl<'a> FlowCounts<'a> {
     /// The share of flows that break with each of the ascending times, in nanoseconds. Between the
     /// ends of the histograms' buckets, it errs on the high side.
     pub(crate) fn shares_with(&self, needed: &NeededTimes, times: &[u64]) -> Vec<SampledEstimate> {
+        let others = izip!(&self.broken, &needed.broken).map(|(all, &now)| all.saturating_sub(now));
+        self.shares_beside(&others.collect::<Vec<u64>>(), needed, times)
+    }
+
+    /// The same if so many `others` of each trial break whatever the time.
+    fn shares_beside(
+        &self,
+        others: &[u64],
+        needed: &NeededTimes,
+        times: &[u64],
+    ) -> Vec<SampledEstimate> {
         let too_short = per_trial(&needed.histograms, |trial| count_from(trial, times));
 
         let share_at = |position: usize| {
-            let broken: Vec<u64> = izip!(&self.broken, &needed.broken, &too_short)
-                .map(|(all, &now, then)| all.saturating_sub(now) + then[position])
+            let broken: Vec<u64> = izip!(others, &too_short)
+                .map(|(others, then)| others + then[position])
                 .collect();
             self.share(&broken)
         };
@@ -158,18 +171,19 @@ impl<'a> FlowCounts<'a> {
         times.retain(|&time| time <= longest);
         times.push(longest + 1);
 
-        let shares = self.shares_with(needed, &times);
-        let point = |(nanos, estimate): (u64, Estimate)| CurvePoint {
+        let point = |(&nanos, share): (&u64, SampledEstimate)| CurvePoint {
             at: nanos as f64 / 1e9,
-            estimate,
+            estimate: share.estimate,
         };
-        let estimates = shares.into_iter().map(|share| share.estimate);
+        let points = |shares: Vec<SampledEstimate>| times.iter().zip(shares).map(point).collect();
+        let no_others = vec![0; self.broken.len()];
         Some(FlowCurve {
             case: self.outcome.case.label.clone(),
             client: self.flow.name.clone(),
             step: needed.step,
             time: needed.time,
-            points: times.into_iter().zip(estimates).map(point).collect(),
+            points: points(self.shares_with(needed, &times)),
+            own_points: points(self.shares_beside(&no_others, needed, &times)),
         })
     }
 }

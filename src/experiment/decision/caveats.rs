@@ -171,7 +171,7 @@ fn doubts_about_flows(profiles: &[Profile], chosen: &[usize]) -> Vec<Caveat> {
     let applies = |doubt: &FlowDoubt| {
         let is_about_advice = matches!(
             doubt,
-            FlowDoubt::GoalUnproven(_) | FlowDoubt::NeedsRerun | FlowDoubt::EarlyReadCached(_)
+            FlowDoubt::GoalUnproven { .. } | FlowDoubt::NeedsRerun | FlowDoubt::EarlyReadCached(_)
         );
         profiles.len() == 1 || !is_about_advice
     };

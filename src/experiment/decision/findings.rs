@@ -1,6 +1,7 @@
 //! What there is to say about a single case, the gravest first.
 
 use edgelag_core::case::{Figure, Period, Selection};
+use edgelag_core::observe::Break;
 use edgelag_core::truth::Cause;
 
 use super::checks::Status;
@@ -138,23 +139,30 @@ impl CaseVerdict {
     }
 }
 
-/// The positions of the flows that get a line, the most broken first. One that is no subject gets
-/// none unless it breaks.
+/// The positions of the flows that get a line, subjects first, and then the most broken. One
+/// that is no subject gets none unless it breaks, and says more than the failed operations do.
 fn stated_flows(profile: &Profile) -> Vec<usize> {
     let flows = &profile.flows;
     let broken = |advice: &FlowAdvice| -> f64 {
         advice.breaks.iter().map(|breaks| breaks.share.value).sum()
     };
 
+    let has_subject = flows.iter().any(|advice| advice.is_subject);
+    let has_news = |advice: &FlowAdvice| {
+        let mut breaks = advice.breaks.iter();
+        breaks.any(|it| it.cause != Break::Failed || !has_subject)
+    };
+
     let mut positions: Vec<usize> = (0..flows.len()).collect();
-    positions.retain(|&it| flows[it].is_subject || !flows[it].breaks.is_empty());
+    positions.retain(|&it| flows[it].is_subject || has_news(&flows[it]));
     positions.sort_by(|&a, &b| broken(&flows[b]).total_cmp(&broken(&flows[a])));
+    positions.sort_by_key(|&it| !flows[it].is_subject);
     positions.truncate(MAX_FLOWS);
     positions
 }
 
-/// Flows are what the user has asked about, so they always get their lines. Only trouble stands
-/// before them, and the `others` get the `room` that is left.
+/// Flows are what the user has asked about, so they always get their lines. Only trouble beyond
+/// failed writes stands before them, and the `others` get the `room` that is left.
 fn with_flows(
     profile: &Profile,
     mut others: Vec<NamespaceFinding>,
@@ -170,7 +178,9 @@ fn with_flows(
     others.sort_by_key(|about| !is_trouble(about));
     others.truncate(room.saturating_sub(flows.iter().map(lines_of).sum()));
 
-    let after_trouble = others.partition_point(is_trouble);
+    let failed_writes = Finding::Trouble(vec![Figure::FailedWrites]);
+    let is_graver = |about: &&NamespaceFinding| is_trouble(about) && about.finding != failed_writes;
+    let after_trouble = others.iter().take_while(is_graver).count();
     let of_flows = flows.iter().map(|&flow| NamespaceFinding {
         namespace: None,
         finding: Finding::Flow(flow),

@@ -59,8 +59,13 @@ pub struct StepBreaks {
 /// What the chosen times do to the flows of a run.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum Effect {
-    /// None breaks.
+    /// None of them breaks. See [`FlowAdvice::has_limits`] for those of other runs.
     NoneBreaks,
+    /// None or few of them break, but they are too few to show which time meets the goals.
+    GoalsOpen {
+        /// About how many trials in total would, if that is known.
+        trials: Option<u64>,
+    },
     /// The goals for broken flows are met.
     MeetsGoals,
     /// The times are only estimates: each of several was measured while the others were too short,
@@ -88,10 +93,18 @@ pub enum FlowDoubt {
         /// A horizon to try next.
         horizon: Span,
     },
-    /// Only this number of changes happened, so the next may need a longer time.
-    FewChanges(u64),
-    /// With this number of changes, not even a run without broken flows proves the goal.
-    GoalUnproven(u64),
+    /// Few changes happened, so the next may need a longer time.
+    FewChanges {
+        /// Their number, at least 1.
+        changes: u64,
+        /// The trials in total that have enough.
+        trials: u64,
+    },
+    /// Not even a run without broken flows proves the goal.
+    GoalUnproven {
+        /// About how many trials in total would, if that is known.
+        trials: Option<u64>,
+    },
     /// Several times change, or later steps have not seen the flows that they save.
     NeedsRerun,
     /// The read at this position may itself have filled a cache with the old value, so a shorter
@@ -151,6 +164,15 @@ impl FlowAdvice {
     /// The times that have to grow.
     pub fn too_short(&self) -> impl Iterator<Item = &TimeToChoose> + Clone {
         self.times.iter().filter(|time| time.is_too_short)
+    }
+
+    /// Whether there are times to state, and the scenario lets no flow need more than them.
+    pub fn has_limits(&self) -> bool {
+        let mut stated: Vec<&TimeToChoose> = self.too_short().collect();
+        if stated.is_empty() {
+            stated.extend(self.ample_keeps());
+        }
+        !stated.is_empty() && stated.iter().all(|time| time.is_limit)
     }
 
     /// Whether any change has put the flows to the test.
@@ -216,13 +238,15 @@ impl FlowAdvice {
     }
 
     fn needs_rerun(&self, counts: &FlowCounts) -> bool {
-        self.too_short().count() > 1 || self.step_before_untested(counts).is_some()
+        let are_estimates = self.too_short().count() > 1 && !self.has_limits();
+        are_estimates || self.step_before_untested(counts).is_some()
     }
 
     /// Shortens the time to what the goals need. A curve holds only if nothing else changes.
     fn apply_goals(&mut self, counts: &FlowCounts, needed: &[NeededTimes]) {
         let goals = goals_of_curve(counts);
-        if goals.is_empty() || self.effect == Effect::Open || self.needs_rerun(counts) {
+        let is_alone = self.too_short().count() == 1 && !self.needs_rerun(counts);
+        if goals.is_empty() || self.effect == Effect::Open || !is_alone {
             return;
         }
         let Some(position) = self.times.iter().position(|time| time.is_too_short) else {
@@ -234,11 +258,19 @@ impl FlowAdvice {
                 self.times[position].for_goal = Some(seconds);
                 self.effect = Effect::MeetsGoals;
             }
-            GoalTime::Unproven if matches!(self.effect, Effect::NoneBreaks | Effect::FewBreak) => {
-                let changes = counts.changes.unwrap_or(0);
-                self.doubts.push(FlowDoubt::GoalUnproven(changes));
+            GoalTime::Unproven { trials }
+                if matches!(self.effect, Effect::NoneBreaks | Effect::FewBreak) =>
+            {
+                // One number of trials is enough.
+                self.doubts
+                    .retain(|doubt| !matches!(doubt, FlowDoubt::FewChanges { .. }));
+                if self.has_limits() {
+                    self.doubts.push(FlowDoubt::GoalUnproven { trials });
+                } else {
+                    self.effect = Effect::GoalsOpen { trials };
+                }
             }
-            GoalTime::Unproven | GoalTime::Any => {}
+            GoalTime::Unproven { .. } | GoalTime::Any => {}
         }
     }
 
@@ -258,8 +290,10 @@ impl FlowAdvice {
         if times.any(|time| time.setting == TimeSetting::Keep && time.is_at_least) {
             let horizon = longer_horizon(case, Span::ZERO);
             doubts.push(FlowDoubt::OutlastsRun { horizon });
-        } else if changes < ENOUGH_CHANGES {
-            doubts.push(FlowDoubt::FewChanges(changes));
+        } else if changes < ENOUGH_CHANGES && !self.has_limits() {
+            let changes = changes.max(1);
+            let trials = (ENOUGH_CHANGES * counts.broken.len() as u64).div_ceil(changes);
+            doubts.push(FlowDoubt::FewChanges { changes, trials });
         }
         if self.needs_rerun(counts) {
             doubts.push(FlowDoubt::NeedsRerun);

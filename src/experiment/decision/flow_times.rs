@@ -1,15 +1,18 @@
 //! The times to choose for a flow: for how long to keep old versions, and how long to wait.
 //!
-//! Each is the longest time that a simulated flow needed, rounded up. With a goal for broken flows,
-//! it is the shortest round time that meets the goal.
+//! Each is the longest time that a simulated flow needed or, if that is near it, the limit that the
+//! scenario sets, rounded up. With a goal for broken flows, it is the shortest round time that meets
+//! the goal.
 
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::case::{Cities, Figure, FlowStep, Goal, Operator, Period, Selection};
 use edgelag_core::model::workload::OpKind;
+use edgelag_core::stats::additional_trials_needed;
 
-use super::figures::Figures;
+use super::figures::{FigureValue, Figures};
 use super::rounding::round_up_time;
 use crate::curves::{FlowCounts, NeededTimes, StepTime};
+use crate::trials::{Enough, TimeLimit};
 
 /// The search for a goal lowers a time by this factor in each step. That skips no round time.
 const SEARCH_FACTOR: f64 = 0.99;
@@ -28,6 +31,10 @@ pub struct TimeToChoose {
     pub present: Option<f64>,
     /// The round time that is enough for each flow whose need is known; `None` if none needed any.
     pub for_all: Option<f64>,
+    /// Whether the scenario lets no flow need more than `for_all`. Otherwise that is a sample.
+    pub is_limit: bool,
+    /// The part of `for_all` that only a longer wait makes necessary; 0 except for `keep`.
+    pub for_longer_wait: f64,
     /// The shortest round time with which the goals for broken flows are met, if the trials show
     /// one.
     pub for_goal: Option<f64>,
@@ -99,7 +106,7 @@ pub(super) fn times_to_choose(
     let mut times = Vec::new();
     for of_step in needed {
         let time = match of_step.time {
-            StepTime::FurtherWait => wait(counts, of_step),
+            StepTime::FurtherWait => wait(counts, of_step, figures),
             StepTime::Keep => keep(counts, of_step, &times, figures),
         };
         times.push(time);
@@ -107,7 +114,42 @@ pub(super) fn times_to_choose(
     times
 }
 
-fn wait(counts: &FlowCounts, needed: &NeededTimes) -> TimeToChoose {
+/// The time that covers what flows have `needed`; `None` if they needed none. `staleness` is the
+/// longest in the namespace that was behind, which readers see beside the advice.
+fn enough(
+    needed: &NeededTimes,
+    limit: TimeLimit,
+    staleness: Option<&FigureValue>,
+) -> Option<Enough> {
+    // A flow breaks unless the time is longer than the one that it needed.
+    let longest = Span::from_nanos(needed.longest_nanos()? + 1);
+    let mut enough = limit.cover(longest).unwrap_or(Enough {
+        time: longest,
+        is_limit: false,
+    });
+
+    if !enough.is_limit
+        && let Some(staleness) = staleness
+        && let Some(measured) = limit
+            .with_measured(Span::from_nanos_f64(staleness.value() * 1e9))
+            .cover(longest)
+    {
+        enough.time = enough.time.max(measured.time);
+    }
+    Some(enough)
+}
+
+/// The longest staleness that the step can meet; `None` unless it is a read.
+fn max_staleness(step: &FlowStep, figures: &Figures) -> Option<FigureValue> {
+    let name = &figures.case().namespaces[step.namespace].name;
+    let selection = Selection::of(Figure::MAX_STALENESS).in_namespace(name);
+    figures
+        .get(selection)
+        .ok()
+        .filter(|_| step.kind == OpKind::Read)
+}
+
+fn wait(counts: &FlowCounts, needed: &NeededTimes, figures: &Figures) -> TimeToChoose {
     let case = counts.outcome.case;
     let step = &counts.flow.steps[needed.step];
     let setting = setting_of_writer(counts, step).unwrap_or(TimeSetting::Wait);
@@ -121,12 +163,16 @@ fn wait(counts: &FlowCounts, needed: &NeededTimes) -> TimeToChoose {
         _ => None,
     };
 
-    let longest = needed.longest_nanos().map(seconds_beyond);
+    let limit = TimeLimit::of_wait(case, counts.flow, needed.step);
+    let enough = enough(needed, limit, max_staleness(step, figures).as_ref());
+    let longest = enough.map(|it| it.time.as_secs_f64());
     TimeToChoose {
         step: needed.step,
         setting,
         present,
         for_all: longest.map(|longest| round_up_time(present.unwrap_or(0.0) + longest)),
+        is_limit: enough.is_some_and(|it| it.is_limit) && needed.unknown == 0,
+        for_longer_wait: 0.0,
         for_goal: None,
         is_too_short: longest.is_some(),
         is_at_least: needed.unknown > 0,
@@ -178,40 +224,44 @@ fn keep(
     let requirement = requirement.expect("only a requirement has times");
     let present = requirement.keep.unwrap_or(Span::ZERO).as_secs_f64();
 
+    // The oldest value of the earlier read requires the oldest version.
+    let staleness = max_staleness(&counts.flow.steps[requirement.step], figures);
+    let limit = TimeLimit::of_keep(case, counts.flow, needed.step);
+    let enough = enough(needed, limit, staleness.as_ref());
+    let mut is_limit = enough.is_some_and(|it| it.is_limit);
+
     // While anybody waits, the required version grows older. So a longer wait needs a longer
     // `keep`, even if no flow has needed any so far.
-    let mut longest = needed.longest_nanos().map(seconds_beyond);
-    let mut has_longer_wait = false;
+    let mut longest = enough.map(|it| it.time.as_secs_f64());
+    let mut for_longer_wait = 0.0;
     for wait in before {
         let is_in_between = wait.setting != TimeSetting::Keep && wait.step > requirement.step;
         if let Some(for_all) = wait.for_all.filter(|_| is_in_between) {
             let so_far = keep_at_present_wait(counts, wait, longest.unwrap_or(0.0));
             longest = Some(so_far + for_all - wait.origin());
-            has_longer_wait = true;
+            for_longer_wait += for_all - wait.origin();
+            is_limit &= wait.is_limit;
         }
     }
 
     let has_broken = needed.broken.iter().any(|&flows| flows > 0);
-    let is_too_short = has_broken || (has_longer_wait && longest > Some(present));
+    let is_too_short = has_broken || (for_longer_wait > 0.0 && longest > Some(present));
     let mut for_all = longest.map(round_up_time);
     if !is_too_short {
+        is_limit &= longest <= Some(present);
         for_all = for_all.map(|rounded| rounded.min(present));
     }
-
-    // The oldest value of the earlier read requires the oldest version.
-    let earlier = &counts.flow.steps[requirement.step];
-    let of_earlier =
-        Selection::of(Figure::MAX_STALENESS).in_namespace(&case.namespaces[earlier.namespace].name);
-    let outlasts_run = figures.get(of_earlier).is_ok_and(|time| time.is_at_least);
 
     TimeToChoose {
         step: needed.step,
         setting: TimeSetting::Keep,
         present: Some(present),
         for_all,
+        is_limit,
+        for_longer_wait,
         for_goal: None,
         is_too_short,
-        is_at_least: earlier.kind == OpKind::Read && outlasts_run,
+        is_at_least: staleness.is_some_and(|time| time.is_at_least),
     }
 }
 
@@ -223,7 +273,7 @@ fn keep_at_present_wait(counts: &FlowCounts, wait: &TimeToChoose, needed: f64) -
         let longest = trials
             .filter_map(|trial| trial.flows[flow].time.max())
             .max();
-        longest.map_or(0.0, seconds_beyond)
+        longest.map_or(0.0, |nanos| (nanos + 1) as f64 / 1e9)
     };
 
     match wait.setting {
@@ -232,11 +282,6 @@ fn keep_at_present_wait(counts: &FlowCounts, wait: &TimeToChoose, needed: f64) -
         TimeSetting::ReversedWrites { flow } => needed + longest_change(flow),
         TimeSetting::Keep | TimeSetting::Wait => needed.max(wait.origin()),
     }
-}
-
-/// A flow breaks unless the time is longer than the one that it needed.
-fn seconds_beyond(nanos: u64) -> f64 {
-    (nanos + 1) as f64 / 1e9
 }
 
 /// The goals for the broken flows of this client. Empty if any of them is about a city, a cause or
@@ -275,7 +320,10 @@ pub(super) enum GoalTime {
     /// Any time that the curve covers meets them.
     Any,
     /// No time proves them.
-    Unproven,
+    Unproven {
+        /// About how many trials in total would, if that is known.
+        trials: Option<u64>,
+    },
 }
 
 /// Judges the goals at round times, as they are judged after a run: by the whole interval.
@@ -310,6 +358,19 @@ pub(super) fn time_for_goals(
     match first_met {
         Some(0) => GoalTime::Any,
         Some(position) => GoalTime::From(candidates[position]),
-        None => GoalTime::Unproven,
+        None => GoalTime::Unproven {
+            trials: trials_to_prove(counts, goals),
+        },
     }
+}
+
+/// The number of trials in which a time that breaks no flow proves the goals.
+fn trials_to_prove(counts: &FlowCounts, goals: &[&Goal]) -> Option<u64> {
+    let trials = counts.broken.len();
+    let share = counts.share(&vec![0; trials])?;
+    let share = share.with_interim_interval(counts.outcome.analyses);
+
+    let limit = goals.iter().map(|goal| goal.limit).reduce(f64::min)?;
+    let additional = additional_trials_needed(&share.estimate, &share.variation, limit)?;
+    Some(additional + trials as u64)
 }

@@ -9,7 +9,7 @@ use super::choice::{MAX_NAMED, covers_all};
 use super::figures::FigureValue;
 use super::profile::{Incidents, Profile, divert_reads};
 use super::ranking::Ranking;
-use super::rounding::RESOLUTION;
+use super::rounding::{RESOLUTION, Rounded};
 use super::verdict::Verdict;
 
 /// With goals, only the cases near the top matter, so a long table is cut early.
@@ -155,6 +155,7 @@ impl Basis<'_> {
                 Figure::Hits => !has_faults,
                 // A column that is empty in most rows would displace a useful one.
                 Figure::Polls => self.is_in_half_of_cases(figure),
+                Figure::OwnMissed | Figure::Stale => !self.repeats_broken_flows(figure),
                 _ => true,
             };
             if is_telling && self.highest(figure).is_some() {
@@ -180,6 +181,16 @@ impl Basis<'_> {
             }
         }
         figures
+    }
+
+    /// If all reads are those of flows that look for their own write, these figures are the same.
+    fn repeats_broken_flows(&self, figure: Figure) -> bool {
+        self.profiles.iter().all(|case| {
+            let rounded = |it: Figure| Some(Rounded::of(it, case.value(it)?.value(), 0));
+            case.namespaces.is_empty()
+                && case.flows.iter().any(|advice| advice.requires_own_write)
+                && rounded(figure) == rounded(Figure::Broken)
+        })
     }
 
     fn is_in_half_of_cases(&self, figure: Figure) -> bool {

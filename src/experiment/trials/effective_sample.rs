@@ -5,6 +5,7 @@
 use super::case_trials::{CaseTrials, per_trial};
 use edgelag_core::base::{NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Flow, Independent, MetricName};
+use edgelag_core::dist::{Dist, LagCycles};
 use edgelag_core::model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_core::observe::{LocationTally, SiteTally};
 use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
@@ -22,6 +23,8 @@ pub(crate) struct EffectiveSample {
     faults: Option<f64>,
     /// The measured time divided by the time whose writes one failover may lose by chance.
     bursts: f64,
+    /// The measured time divided by that for which a high lag lasts; infinite except for flows.
+    episodes: f64,
     /// The share of requests that find a free server, at the location where it is lowest. Such a
     /// request starts a new busy period; all requests that queue behind it depend on it.
     idle_share: f64,
@@ -51,6 +54,7 @@ impl EffectiveSample {
             fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
             faults: fault_windows(case, index).map(|windows| windows * trials),
             bursts: burst_windows(case, index) * trials,
+            episodes: f64::INFINITY,
             idle_share: lowest_idle_share(outcome),
         }
     }
@@ -71,6 +75,7 @@ impl EffectiveSample {
             faults: windows
                 .reduce(f64::min)
                 .map(|fewest| fewest * trials as f64),
+            episodes: lag_windows(case, flow) * trials as f64,
             idle_share: lowest_idle_share(outcome),
             ..EffectiveSample::of_trials(trials)
         }
@@ -84,6 +89,7 @@ impl EffectiveSample {
             fetches: 0.0,
             faults: None,
             bursts: 0.0,
+            episodes: f64::INFINITY,
             idle_share: 1.0,
         }
     }
@@ -118,6 +124,7 @@ impl EffectiveSample {
         EffectiveSample {
             commits: self.commits * fraction,
             fetches: self.fetches * fraction,
+            episodes: self.episodes * fraction,
             faults: self.faults.map(|faults| faults * fraction),
             ..self
         }
@@ -179,7 +186,9 @@ impl EffectiveSample {
             Independent::Changes if self.commits == 0.0 => return 1.0,
             // A flow also breaks if an operation fails.
             Independent::Changes => {
-                let writes = self.count(Independent::Writes, operations);
+                let writes = self
+                    .count(Independent::Writes, operations)
+                    .min(self.episodes);
                 writes.min(self.count(Independent::Operations, operations))
             }
         };
@@ -239,6 +248,41 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
         }
     }
     measured.as_nanos() as f64 / (burst.as_nanos() as f64).max(1.0)
+}
+
+/// The measured time divided by that for which a high lag lasts in the namespaces whose versions the
+/// flow compares; infinite if each write draws its own lag.
+///
+/// In a log, the lag is a state, and breaks all flows while it is high. So such episodes count as
+/// random faults do in [`fault_windows`].
+fn lag_windows(case: &Case, flow: &Flow) -> f64 {
+    let mut compared = Vec::new();
+    for (index, step) in flow.steps.iter().enumerate() {
+        if let Some(requirement) = step.requirement
+            && case.compared_keys(flow, index).is_some()
+        {
+            compared.extend([flow.steps[requirement.step].namespace, step.namespace]);
+        }
+    }
+    compared.sort_unstable();
+    compared.dedup();
+
+    let mut lags: Vec<&Dist<Span>> = Vec::new();
+    for index in compared {
+        let namespace = &case.namespaces[index];
+        if let Some(of_replicas) = namespace.policy.lags()
+            && namespace.capabilities.keeps_message_order
+        {
+            lags.extend(of_replicas.distributions());
+        }
+        let ordered = case.streams_into(index).filter(|it| !it.unordered);
+        lags.extend(ordered.filter_map(|stream| stream.lag.as_ref()));
+    }
+
+    match lags.into_iter().map(LagCycles::episode).max() {
+        None | Some(Span::ZERO) => f64::INFINITY,
+        Some(episode) => case.horizon.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
+    }
 }
 
 /// The measured time divided by the duration of a random fault; `None` without random faults.

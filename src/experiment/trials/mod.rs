@@ -7,6 +7,7 @@ mod longest_stale;
 mod plan;
 mod running;
 mod saved;
+mod time_limits;
 mod too_short;
 
 pub use case_trials::CaseTrials;
@@ -17,4 +18,5 @@ pub(crate) use longest_stale::LongestStale;
 pub use plan::{MAX_ANALYSES, Plan, TrialId};
 pub use running::{RunError, each_trial};
 pub use saved::{CaseId, decode, encode, matches_case};
+pub(crate) use time_limits::{Enough, TimeLimit};
 pub(crate) use too_short::has_unfinished_fault;

@@ -1,6 +1,7 @@
 //! A few trials that show where a flow breaks, and how long to wait or to keep so that it does not.
 
 use super::explanation::TrialContext;
+use crate::trials::TimeLimit;
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::observe::{Break, FlowTally, Merge, StepTally};
 use edgelag_core::stats::Histogram;
@@ -13,6 +14,10 @@ pub(super) const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::OwnMissed];
 #[derive(Clone)]
 pub(super) struct Pilot {
     steps: Vec<StepTally>,
+    /// For each step, the limit of a further wait.
+    wait_limits: Vec<TimeLimit>,
+    /// For each step, the limit of `keep`.
+    keep_limits: Vec<TimeLimit>,
 }
 
 impl Pilot {
@@ -30,7 +35,19 @@ impl Pilot {
             let observations = run_trial(&case, trial, Execution::Direct, 1, &|_| true).ok()?;
             sum.merge(&observations.flows[flow]);
         }
-        Some(Pilot { steps: sum.steps })
+
+        let flow = &case.flows[flow];
+        let steps = 0..flow.steps.len();
+        Some(Pilot {
+            steps: sum.steps,
+            wait_limits: steps
+                .clone()
+                .map(|it| TimeLimit::of_wait(&case, flow, it))
+                .collect(),
+            keep_limits: steps
+                .map(|it| TimeLimit::of_keep(&case, flow, it))
+                .collect(),
+        })
     }
 
     /// The number of flows that broke at a step for one of these causes.
@@ -47,26 +64,33 @@ impl Pilot {
     /// How much longer the flows that came too early would have had to wait; `None` if that is
     /// known of none.
     pub(super) fn time_to_wait(&self) -> Option<Span> {
-        let steps = self.steps.iter();
+        let steps = self.steps.iter().zip(&self.wait_limits);
         steps
-            .filter_map(|step| time_to_cover(&step.wait_needed))
+            .filter_map(|(step, &limit)| time_to_cover(&step.wait_needed, limit))
             .max()
     }
 
     /// For how long old versions would have had to be kept; `None` if they were kept long enough.
     pub(super) fn time_to_keep(&self) -> Option<Span> {
-        let steps = self.steps.iter();
+        let steps = self.steps.iter().zip(&self.keep_limits);
         let longest = steps
-            .filter_map(|step| time_to_cover(&step.keep_needed))
+            .filter_map(|(step, &limit)| time_to_cover(&step.keep_needed, limit))
             .max();
         longest.filter(|_| self.has(&[Break::TooNew]))
     }
 }
 
-/// The longest time, with a margin for the flows of other trials. If the density of the times falls
-/// linearly to a bound, as behind a TTL, the greatest of n lies more than x/√n of the bound below
-/// it with probability exp(−x²): 2 % for x = 2.
-fn time_to_cover(times: &Histogram) -> Option<Span> {
+/// The limit of the scenario if flows come near it, as in the answer of a run.
+///
+/// Otherwise the longest time, with a margin for the flows of other trials. If the density of the
+/// times falls linearly to a bound, the greatest of n lies more than x/√n of the bound below it with
+/// probability exp(−x²): 2 % for x = 2.
+fn time_to_cover(times: &Histogram, limit: TimeLimit) -> Option<Span> {
+    let enough = limit.cover(Span::from_nanos(times.max()?));
+    if let Some(enough) = enough.filter(|it| it.is_limit) {
+        return Some(enough.time);
+    }
+
     let margin = 2.0 / (times.count() as f64).sqrt();
     Some(Span::from_nanos_f64(times.max()? as f64 * (1.0 + margin)))
 }

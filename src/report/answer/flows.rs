@@ -87,9 +87,14 @@ impl FlowWording<'_> {
     fn shortest_keeps(self) -> String {
         let sentence = |time: &TimeToChoose| {
             let key = self.key(time.step);
+            let would = if time.is_limit {
+                "would be"
+            } else {
+                "would have been"
+            };
             match time.for_all {
                 Some(enough) => format!(
-                    "Keeping old versions of {key} for {}{} would be enough.",
+                    "Keeping old versions of {key} for {}{} {would} enough.",
                     exact_time(enough),
                     now(time)
                         .filter(|_| time.present != time.for_all)
@@ -190,24 +195,46 @@ impl FlowWording<'_> {
             Incidents::None => "",
             _ => " of the whole run",
         };
+        // A sample says nothing about a tail that it has not seen.
+        let would_break = if self.advice.has_limits() {
+            "would break"
+        } else {
+            "of these would have broken"
+        };
         let effect = match self.advice.effect {
-            Effect::NoneBreaks => "none would".to_owned(),
+            Effect::NoneBreaks => format!("none {would_break}"),
+            Effect::GoalsOpen { trials } => return self.too_short_to_tell(&changes, trials),
             Effect::MeetsGoals => "they would meet the goal".to_owned(),
-            Effect::FewBreak => "hardly any would".to_owned(),
+            Effect::FewBreak => format!("hardly any {would_break}"),
             Effect::NoneUpTo(step) => format!("they would get past step {}", step + 1),
             Effect::FailuresRemain(share) => {
-                format!("{}{of_run} still would, because steps fail", percent(share))
+                format!(
+                    "{}{of_run} would still break, because steps fail",
+                    percent(share)
+                )
             }
             Effect::UnknownRemain(share) => format!(
-                "up to {}{of_run} still would; the run does not show how long these need",
+                "up to {}{of_run} would still break; the run does not show how long these need",
                 percent(share).trim_start_matches('<')
             ),
-            Effect::Open => "fewer would, but the run is too short to show what is enough".into(),
+            Effect::Open => {
+                "fewer would break, but the run is too short to show what is enough".into()
+            }
         };
         format!(
             "{}with {changes}, {effect}.{}",
             self.wrong_order(),
             self.alternative()
+        )
+    }
+
+    /// The time that these flows needed is no advice for a goal, so what to do comes first.
+    fn too_short_to_tell(self, changes: &str, trials: Option<u64>) -> String {
+        format!(
+            "{}the run is too short to tell which time meets the goal. {} \
+             These flows alone needed {changes}.",
+            self.wrong_order(),
+            rerun(trials)
         )
     }
 
@@ -231,7 +258,9 @@ impl FlowWording<'_> {
         let step = time.step + 1;
 
         match (time.setting, time.present) {
-            (TimeSetting::Keep, _) => format!("old versions of {key} kept for {length}{now}"),
+            (TimeSetting::Keep, _) => {
+                format!("old versions of {key} kept for {length}{now} after they are replaced")
+            }
             (TimeSetting::Wait, Some(_)) => {
                 format!("a wait of {length}{now} before step {step}, or retries for that long")
             }
@@ -287,16 +316,22 @@ pub(super) fn warning(client: &str, doubt: FlowDoubt) -> String {
              Rerun with {}.",
             horizon_option(horizon)
         ),
-        FlowDoubt::FewChanges(count) => format!(
-            "{name} flows met only {}, and the next may need more time. Rerun with more trials.",
-            changes(count.max(1))
+        FlowDoubt::FewChanges {
+            changes: count,
+            trials,
+        } => format!(
+            "{name} flows met only {}, and the next may need more time. {}",
+            changes(count),
+            rerun(Some(trials))
         ),
-        FlowDoubt::GoalUnproven(count) => format!(
-            "even if no {name} flow breaks, {} cannot prove the goal. Rerun with more trials.",
-            changes(count.max(1))
+        FlowDoubt::GoalUnproven { trials } => format!(
+            "even if no {name} flow breaks, the run is too short to prove the goal. {}",
+            rerun(trials)
         ),
         FlowDoubt::NeedsRerun => {
-            format!("one time can change what else {name} flows need. Rerun with the new times.")
+            format!(
+                "{name} flows that are saved may break for another reason. Rerun with the new times."
+            )
         }
         FlowDoubt::EarlyReadCached(step) => format!(
             "an early read can put the old value into a cache, so a shorter wait may do. \
@@ -304,6 +339,13 @@ pub(super) fn warning(client: &str, doubt: FlowDoubt) -> String {
             escape(client),
             step + 1
         ),
+    }
+}
+
+fn rerun(trials: Option<u64>) -> String {
+    match trials {
+        Some(trials) => format!("Rerun with --trials {trials}."),
+        None => "Rerun with more trials.".to_owned(),
     }
 }
 

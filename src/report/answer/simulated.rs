@@ -25,7 +25,7 @@ use super::names::{
 use super::tables::Extent;
 use super::text::list;
 use super::wording::Wording;
-use crate::text::numbers::{exact_time, number, percent, range, with_separators};
+use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
 
 /// More cities of users are only counted.
 const MAX_CITIES: usize = 2;
@@ -199,6 +199,18 @@ fn rate(per_second: f64, noun: &str) -> Option<String> {
     Some(format!("{count} {noun}{plural}/{unit}"))
 }
 
+/// Changes such as deployments are often rarer than one in an hour.
+fn rate_of_flows(per_second: f64) -> Option<String> {
+    let per_hour = per_second * 3_600.0;
+    if per_hour <= 0.0 || per_hour > 0.99 {
+        return rate(per_second, "flow");
+    }
+
+    let count = number(per_hour * 24.0);
+    let plural = if count == "1" { "" } else { "s" };
+    Some(format!("{count} flow{plural}/day"))
+}
+
 /// A line for each client with steps, with as many details as all cases share.
 fn flows(cases: &[&Case]) -> Vec<String> {
     let mut lines = Vec::new();
@@ -235,7 +247,7 @@ fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
     let clients = &case.populations[first.population];
     let streams = clients.streams.iter().filter(|stream| stream.is_regular());
     let operations: f64 = streams.map(|stream| stream.per_second).sum();
-    let how_often = rate(operations / f64::from(first.keys), "flow")
+    let how_often = rate_of_flows(operations / f64::from(first.keys))
         .filter(|_| !clients.has_closed_loop())
         .map_or_else(String::new, |rate| format!(" ({rate})"));
 
@@ -264,9 +276,13 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
         };
     }
     if let Some(after) = &step.after {
-        text += &match after.as_constant() {
-            Some(constant) => format!(" after {}", time(constant)),
-            None => " after a random time".to_owned(),
+        text += &match after.ends() {
+            (least, most) if least == most => format!(" after {}", time(most)),
+            (_, Span::MAX) => {
+                let median = amount(Figure::FLOW_P50, after.median().as_secs_f64());
+                format!(" after a random time (median {median})")
+            }
+            (least, most) => format!(" after {} to {}", time(least), time(most)),
         };
     }
 

@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use super::flow_tables::TimeColumn;
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
-use super::wording::{Wording, label};
+use super::wording::{Wording, label, whose_flows};
 use crate::charts::Tone;
 use crate::charts::values::for_drawing;
 use crate::text::names::city;
@@ -256,7 +256,8 @@ fn column(wording: &Wording, selection: &Selection) -> TableColumn {
     let heading = if *selection == Selection::of(Figure::Cost) {
         "USD per month".to_owned()
     } else {
-        label(selection)
+        let profiles: Vec<&Profile> = decision.profiles.iter().collect();
+        label(selection) + &whose_flows(&profiles, selection)
     };
     let period = match wording.period(selection) {
         Some(period) => period,
@@ -444,15 +445,51 @@ fn table_of_phases(wording: &Wording, profile: &Profile, selections: &[Selection
     table
 }
 
+/// Of several clients with steps, it names the one that has the value.
+fn label_of_row(wording: &Wording, profile: &Profile, selection: &Selection) -> String {
+    let client = profile.value(selection).and_then(|it| it.flow.as_deref());
+    match client.filter(|_| profile.flows.len() > 1) {
+        Some(client) => wording.label_with_period(&selection.clone().of_flow(client)),
+        None => wording.label_with_period(selection),
+    }
+}
+
+/// If the most broken flows are those of a writer, the readers need rows of their own.
+fn hidden_subjects(profile: &Profile, selection: &Selection) -> Vec<Selection> {
+    let worst = profile.value(selection).and_then(|it| it.flow.as_deref());
+    let subjects = profile.flows.iter().filter(|advice| advice.is_subject);
+    if *selection != Selection::of(Figure::Broken)
+        || worst.is_none()
+        || subjects.clone().any(|it| worst == Some(it.client.as_str()))
+    {
+        return Vec::new();
+    }
+    subjects
+        .map(|it| selection.clone().of_flow(&it.client))
+        .collect()
+}
+
 fn table_of_figures(wording: &Wording, profile: &Profile, selections: &[Selection]) -> Table {
     let decision = wording.decision;
     let mut rows = Vec::new();
-    for selection in selections {
-        let figure = selection.figure;
+    let row_of = |selection: &Selection| {
         let mut value = cell(wording, profile, selection);
         let range = TableCell::plain(std::mem::take(&mut value.interval));
-        let cells = vec![value, range];
-        rows.push(row(wording.label_with_period(selection), cells));
+        row(
+            label_of_row(wording, profile, selection),
+            vec![value, range],
+        )
+    };
+    for selection in selections {
+        let figure = selection.figure;
+        let of_subjects = hidden_subjects(profile, selection);
+        rows.extend(
+            of_subjects
+                .iter()
+                .filter(|it| !selections.contains(it))
+                .map(row_of),
+        );
+        rows.push(row_of(selection));
 
         if *selection == Selection::of(figure)
             && let Some(worst) = decision.worst_city(figure)

@@ -4,7 +4,7 @@ use edgelag_core::base::Failure;
 use edgelag_core::case::{Cities, Figure, Goal, Operator, Period, Selection};
 use edgelag_core::truth::Cause;
 use edgelag_experiment::{
-    Check, Decision, Doubt, FigureValue, Incidents, Lack, MainCause, Missing, Profile,
+    Check, Decision, Doubt, FigureValue, FlowAdvice, Incidents, Lack, MainCause, Missing, Profile,
 };
 use edgelag_scenario::text::escape;
 use itertools::Itertools;
@@ -286,6 +286,25 @@ pub(super) fn label(selection: &Selection) -> String {
     format!("{label}{}{city}", in_namespace(selection))
 }
 
+/// Such as ` for "editor"`. A figure of flows is that of the worst client, who needs a name unless
+/// it is the only one that the scenario asks about.
+pub(super) fn whose_flows(profiles: &[&Profile], selection: &Selection) -> String {
+    let values = profiles.iter().filter_map(|case| case.value(selection));
+    let clients: Vec<&str> = values
+        .filter_map(|it| it.flow.as_deref())
+        .unique()
+        .collect();
+
+    let mut flows = profiles.iter().flat_map(|case| &case.flows);
+    let is_other = |advice: &FlowAdvice| advice.is_subject && clients != [advice.client.as_str()];
+    match clients[..] {
+        _ if selection.flow.is_some() || !flows.any(is_other) => String::new(),
+        [] => String::new(),
+        [client] => format!(" for {}", quoted(client)),
+        _ => " for the worst client".to_owned(),
+    }
+}
+
 /// The line that says what to do about an undecided check, and a line with the reason.
 pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
     let selection = &check.goal.selection;
@@ -501,7 +520,7 @@ fn in_namespace(selection: &Selection) -> String {
 
 /// Where values were taken, such as ` in Singapore`; empty if they cover everything.
 fn whereabouts(profiles: &[&Profile], selection: &Selection) -> String {
-    let mut text = in_namespace(selection);
+    let mut text = in_namespace(selection) + &whose_flows(profiles, selection);
     if selection.cities == Cities::Together {
         return text;
     }

@@ -96,8 +96,11 @@ fn old_versions_are_to_be_kept_for_the_ttl_of_the_page() {
         r#"of "visitors" flows break, because "pages" needs a version of "assets" that is gone."#;
     assert!(said[0].ends_with(cause), "{said:?}");
     let kept = number_after(&said[1], r#"With old versions of "assets" kept for "#);
-    assert!(said[1].ends_with("(now 60 s), none would."), "{said:?}");
-    assert!(kept == 10.0 || kept == 590.0, "{said:?}");
+    assert!(
+        said[1].ends_with("(now 60 s) after they are replaced, none would break."),
+        "{said:?}"
+    );
+    assert!(said[1].contains("kept for 10 min"), "{said:?}");
 
     let said = lines(DEPLOYMENT, "--set client.visitors.steps.2.keep=1h");
     assert_eq!(said[0], r#"No "visitors" flow breaks."#);
@@ -170,7 +173,7 @@ fn a_read_of_an_own_write_is_to_wait_for_the_lag() {
     );
     assert_eq!(
         said[1],
-        "With a wait of 4.1 s (now 200 ms) before step 2, or retries for that long, none would."
+        "With a wait of 4.1 s (now 200 ms) before step 2, or retries for that long, none would break."
     );
 
     let said = lines(SIGNUP, "--set client.signup.steps.2.after=4.1s");
@@ -188,7 +191,7 @@ fn with_retries_the_wait_is_a_further_one() {
     let scenario = SIGNUP.replace(r#""200ms""#, &format!(r#""200ms", {retries}"#));
     assert_eq!(
         lines(&scenario, "")[1],
-        "With 1.9 s more of waiting or retrying at step 2, none would."
+        "With 1.9 s more of waiting or retrying at step 2, none of these would have broken."
     );
 }
 
@@ -200,7 +203,7 @@ fn the_writer_is_to_wait_between_its_writes() {
     let cause = r#"because "index" needs a version of "data" that has not arrived yet."#;
     assert!(said[0].ends_with(cause), "{said:?}");
     let remedy = r#"With a wait of 4.1 s (now 1 s) before "editor" writes "index""#;
-    let rest = "hardly any would. Or let step 2 retry for 3.1 s.";
+    let rest = "hardly any would break. Or let step 2 retry for 3.1 s.";
     assert_eq!(said[1], format!("{remedy}, {rest}"));
 
     let said = lines(INDEX, "--set client.editor.steps.2.after=4.1s");
@@ -223,7 +226,7 @@ fn a_wrong_order_of_the_writes_comes_first() {
         "{said:?}"
     );
     assert!(
-        said[1].contains(r#" s before "index", hardly any would."#),
+        said[1].contains(r#" s before "index", hardly any "#),
         "{said:?}"
     );
 }
@@ -235,7 +238,10 @@ fn a_longer_wait_comes_with_the_keep_that_it_needs() {
     let same = INDEX.replace(r#"requires = "at-least""#, r#"requires = "same""#);
     let answer = answer_to(&same, "--set client.editor.steps.2.after=0s", 0);
     let remedy = &verdict(&answer)[1];
-    assert!(remedy.ends_with("hardly any would."), "{remedy}");
+    assert!(
+        remedy.ends_with("hardly any of these would have broken."),
+        "{remedy}"
+    );
     assert_warns(&answer, "Rerun with the new times.");
 
     let wait = number_after(remedy, "With a wait of ");
@@ -258,8 +264,14 @@ fn no_promise_goes_beyond_the_run() {
     );
     assert_warns(&answer, "may need old versions for much longer");
 
-    let answer = answer_to(DEPLOYMENT, "--trials 2", 0);
-    assert_warns(&answer, "and the next may need more time");
+    // Two trials have 33 changes each, or one less, and this lag has no end.
+    let random = INDEX.replace(r#"lag = "4.01s""#, r#"lag.exponential.mean = "2s""#);
+    let answer = answer_to(&random, "--trials 2", 0);
+    assert_warns(
+        &answer,
+        "and the next may need more time. Rerun with --trials 4.",
+    );
+    assert!(verdict(&answer)[1].contains("of these would have broken"));
 
     // The flows that the wait saves have never taken the third step.
     let third = r#""200ms" }, { read = "db", at = "IAD" }"#;
@@ -269,8 +281,8 @@ fn no_promise_goes_beyond_the_run() {
     let fault =
         "[fault.down]\nwhat.store-down.namespaces = [\"db\"]\nat = \"50s\"\nfor = \"20s\"\n";
     let said = lines(&format!("{SIGNUP}{fault}"), "").join(" ");
-    assert!(said.contains("still would"), "{said}");
-    assert!(!said.contains("none would"), "{said}");
+    assert!(said.contains("would still break"), "{said}");
+    assert!(!said.contains(", none "), "{said}");
 }
 
 #[test]
@@ -333,4 +345,158 @@ fn steps_are_operations_but_no_further_users() {
         facts[1].text,
         r#""signup" (1 flow/s): write "db", then read "db" in Frankfurt after 200 ms (3 keys)"#
     );
+}
+
+/// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1 % of all flows meet more than
+/// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and breaks all flows meanwhile.
+const LOG: &str = r#"
+require = ["broken < 0.1%"]
+trials = 5
+warmup = "10s"
+horizon = "130s"
+[namespace.db]
+keys.count = 10_000
+replicas = ["IAD", "FRA"]
+[namespace.db.replication.primary-backup]
+primary = "IAD"
+read_from = "nearest"
+fan_out = "log"
+replay_lag = { p50 = "100ms", p99 = "2s" }
+[client.users]
+at = "IAD"
+arrivals.poisson = "10/s"
+steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
+"#;
+
+/// A goal of 0.1 % needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
+#[test]
+fn flows_in_one_episode_of_lag_are_not_independent() {
+    for seed in 1..=3 {
+        let said = verdict(&answer_to(LOG, &format!("--seed {seed}"), 1)).join(" ");
+        assert!(said.contains("too short to tell which time"), "{said}");
+        let (_, trials) = said.split_once("--trials ").unwrap();
+        let trials: u32 = trials.split('.').next().unwrap().parse().unwrap();
+        assert!((25..=150).contains(&trials), "{said}");
+    }
+
+    let folder = Folder::empty().file("s.toml", LOG);
+    let _ = folder.edgelag("run s.toml -o out -q --set after=30s").run();
+    assert!(folder.text("out/goals.csv").contains("too_few_samples"));
+}
+
+/// At a confidence of 95 %, three or more of ten promises fail with a probability of 1 %.
+#[test]
+#[ignore = "slow: ten runs of 150 trials"]
+fn a_time_that_is_promised_for_a_goal_meets_it() {
+    let is_too_short = |seed: &u32| {
+        let said = verdict(&answer_to(LOG, &format!("--seed {seed} --trials 150"), 1));
+        assert!(said[2].ends_with("would meet the goal."), "{said:?}");
+        number_after(&said[2], "With a wait of ") < 5.35
+    };
+    assert!((1..=10).filter(is_too_short).count() < 3);
+}
+
+/// A key set is cached for 60 min, and a token is used for up to 30 min. So the new key must be
+/// published 60 min before it signs, and the old one is needed until 90 min after that.
+const ROTATION: &str = r#"
+trials = 4
+horizon = "10d"
+[namespace.signer]
+keys.count = 1
+replicas = ["IAD"]
+replication.single = {}
+[namespace.jwks]
+keys.count = 1
+replicas = ["IAD"]
+replication.single = {}
+cache.edge.ttl = "1h"
+[client.rotate]
+at = "IAD"
+arrivals.every = "1d"
+steps = [{ write = "jwks" }, { write = "signer" }]
+[client.users]
+at = ["IAD", "FRA"]
+arrivals.poisson = "0.02/s"
+steps = [{ read = "signer" }, { read = "jwks", after.uniform = { min = "0s", max = "30min" } }]
+"#;
+
+#[test]
+fn the_limits_of_the_scenario_are_named_instead_of_samples_below_them() {
+    let answer = answer_to(ROTATION, "", 0);
+    let wait = r#"With a wait of 60 min before "rotate" writes "signer""#;
+    let keep = r#"old versions of "jwks" kept for 90 min after they are replaced"#;
+    assert_eq!(
+        verdict(&answer)[1],
+        format!("{wait} and {keep}, hardly any would break.")
+    );
+    assert!(answer.warnings.is_empty(), "{answer:#?}");
+
+    let facts: Vec<&str> = answer.simulated.iter().map(|it| it.text.as_str()).collect();
+    let facts = facts.join(" ");
+    assert!(
+        facts.contains("(1 flow/day)") && facts.contains("after 0 s to 30 min"),
+        "{facts}"
+    );
+
+    // A wait that the writer has already does not count twice.
+    let said = lines(ROTATION, "--set client.rotate.steps.2.after=10min");
+    assert!(said[1].contains("wait of 60 min (now 10 min)"), "{said:?}");
+    assert!(said[1].contains("kept for 90 min"), "{said:?}");
+}
+
+#[test]
+fn each_of_two_charts_shows_the_flows_that_its_time_saves() {
+    let folder = Folder::empty().file("s.toml", ROTATION);
+    folder.edgelag("run s.toml -o out -q").run().exits(0);
+
+    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let charts = &manifest["illustrations"]["charts"];
+    for (position, chosen) in [(0, 3_600.0), (1, 1_800.0)] {
+        let plot = &charts[position]["plot"]["needed_time"];
+        assert_eq!(plot["chosen"]["at"], chosen);
+        assert_eq!(plot["curve"].as_array().unwrap().last().unwrap()["y"], 0.0);
+    }
+    let title = charts[1]["title"].as_str().unwrap();
+    assert!(
+        title.ends_with("90 min: 30 min plus the longer wait"),
+        "{title}"
+    );
+}
+
+fn row_names(answer: &Answer) -> Vec<&str> {
+    let rows = answer.tables.iter().flat_map(|table| &table.rows);
+    rows.map(|row| row.name.as_str()).collect()
+}
+
+/// Workers KV takes one write of a key per second, so many of these changes fail.
+#[test]
+fn a_writer_that_only_fails_does_not_hide_the_readers() {
+    let scenario = r#"
+extends = "preset:workers-kv"
+trials = 2
+[client.editor]
+at = "IAD"
+arrivals.poisson = "3/s"
+steps = [{ write = "kv", key = "product" }, { write = "kv", key = "index" }]
+[client.users]
+at = "edges"
+arrivals.poisson = "0.5/s"
+steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_version = true, keep = "1h" }]
+"#;
+    let answer = answer_to(scenario, "", 0);
+
+    let said = verdict(&answer);
+    assert!(said[0].contains(r#""users" flow"#), "{said:?}");
+    assert!(!said.concat().contains(r#""editor" flows"#), "{said:?}");
+    let names = row_names(&answer);
+    assert!(names.contains(&r#"broken flows for "users""#), "{names:?}");
+    assert!(names.contains(&r#"broken flows for "editor""#), "{names:?}");
+}
+
+#[test]
+fn the_table_does_not_repeat_the_broken_flows_as_stale_reads() {
+    let answer = answer_to(SIGNUP, "", 0);
+    let names = row_names(&answer);
+    assert!(names.contains(&"broken flows"), "{names:?}");
+    assert!(!names.iter().any(|it| it.starts_with("stale")), "{names:?}");
 }

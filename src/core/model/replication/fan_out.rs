@@ -106,12 +106,23 @@ impl Propagator {
     /// The time until followers lag as much as in steady state: one interval between transfers, and
     /// twice the mean lag. Lags count as at most `max`.
     pub(super) fn typical_lag(&self, max: Span) -> Span {
-        let interval = match self.fan_out {
+        self.interval() + self.lags.typical(max)
+    }
+
+    /// See [`Policy::longest_lag`](super::Policy::longest_lag).
+    pub(super) fn longest_lag(&self) -> Span {
+        if self.relays() {
+            return Span::MAX;
+        }
+        self.interval() + self.lags.longest()
+    }
+
+    /// The time between two transfers.
+    const fn interval(&self) -> Span {
+        match self.fan_out {
             FanOut::Snapshot(every) | FanOut::Pull(every) => every,
             FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Span::ZERO,
-        };
-
-        interval + self.lags.typical(max)
+        }
     }
 
     /// Sends a write from `source`, the replica of its coordinator, to the followers.

@@ -150,6 +150,16 @@ impl ReplicaLags {
         self.distributions[position].first_of(stream.substream(u64::from(follower.0)))
     }
 
+    /// The longest time that any follower can lag; [`Span::MAX`] if there is none.
+    pub(super) fn longest(&self) -> Span {
+        let most = |position: Option<usize>| {
+            position.map_or(Span::ZERO, |it| self.distributions[it].ends().1)
+        };
+        let replicas = self.replicas.iter();
+        let lags = replicas.map(|lags| most(lags.receive) + most(lags.replay));
+        lags.max().unwrap_or_default()
+    }
+
     /// The time until followers lag as much as in steady state: twice the mean lag of the slowest
     /// one. Lags count as at most `max`.
     pub(super) fn typical(&self, max: Span) -> Span {

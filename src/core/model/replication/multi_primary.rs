@@ -74,6 +74,10 @@ impl MultiPrimary {
         self.propagator.poll_timer()
     }
 
+    pub(super) fn longest_lag(&self) -> Span {
+        self.propagator.longest_lag()
+    }
+
     pub(super) fn typical_lag(&self, max: Span) -> Span {
         self.propagator.typical_lag(max)
     }

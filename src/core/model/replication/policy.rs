@@ -404,6 +404,18 @@ impl Policy {
         }
     }
 
+    /// The longest time from a commit until all replicas have the write, without faults and network
+    /// delays; [`Span::MAX`] if none is known.
+    pub fn longest_lag(&self) -> Span {
+        match self {
+            Policy::PrimaryBackup(policy) => policy.longest_lag(),
+            Policy::MultiPrimary(policy) => policy.longest_lag(),
+            Policy::Consensus(policy) => policy.lags().longest(),
+            Policy::Single(_) => Span::ZERO,
+            _ => Span::MAX,
+        }
+    }
+
     /// When replicas poll for new writes; `None` if writes are sent to them unasked.
     pub fn poll_timer(&self) -> Option<PollTimer> {
         match self {

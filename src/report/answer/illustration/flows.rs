@@ -42,8 +42,16 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
     let chosen = time.chosen()?;
 
     let at = |seconds: f64| time.origin() + seconds;
-    let points = curve.points.iter();
+
+    // If several times are too short, each saves only its own flows.
+    let is_one_of_several = time.is_too_short && words.advice.too_short().count() > 1;
+    let points = if is_one_of_several {
+        &curve.own_points
+    } else {
+        &curve.points
+    };
     let mut samples: Vec<Sample> = points
+        .iter()
         .map(|point| Sample::of(at(point.at), &point.estimate))
         .collect();
 
@@ -63,21 +71,17 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
         None => "",
     };
 
-    // The curve leaves out that a longer wait makes the required version older.
-    let is_keep = |time: &TimeToChoose| time.setting == TimeSetting::Keep;
-    let condition = if !is_keep(time) && words.advice.too_short().any(is_keep) {
-        "old versions are kept that much longer, too"
-    } else {
-        "nothing else changes"
+    let condition = match time.setting {
+        _ if !is_one_of_several => ", if nothing else changes",
+        TimeSetting::Keep => " because a version is gone, with the present wait",
+        _ => " because a version has not arrived yet",
     };
+    let on_curve = without_longer_wait(time, chosen);
 
     Some(Chart {
         name: String::new(),
         title: title(words, time, chosen),
-        subtitle: format!(
-            "Share of {} that break, if {condition}.{hint}",
-            words.flows()
-        ),
+        subtitle: format!("Share of {} that break{condition}.{hint}", words.flows()),
         plot: Plot::NeededTime(NeededTime {
             name: axis_name(words, time),
             curve: samples,
@@ -87,8 +91,8 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
                 label: now,
             },
             chosen: TimeMark {
-                at: for_drawing(chosen),
-                label: exact_time(chosen),
+                at: for_drawing(on_curve),
+                label: exact_time(on_curve),
             },
         }),
     })
@@ -108,9 +112,19 @@ fn limit(source: &Source, client: &str) -> Option<Limit> {
     limits.min_by(|a, b| a.at.total_cmp(&b.at))
 }
 
+/// The curve of `keep` holds for the present wait.
+fn without_longer_wait(time: &TimeToChoose, chosen: f64) -> f64 {
+    if time.is_too_short {
+        (chosen - time.for_longer_wait).max(0.0)
+    } else {
+        chosen
+    }
+}
+
 fn title(words: FlowWording, time: &TimeToChoose, chosen: f64) -> String {
     let mut length = exact_time(chosen);
-    if time.is_at_least && words.advice.effect != Effect::MeetsGoals {
+    let is_open = matches!(words.advice.effect, Effect::GoalsOpen { .. });
+    if is_open || (time.is_at_least && words.advice.effect != Effect::MeetsGoals) {
         length.insert_str(0, "at least ");
     }
     let key = words.key(time.step);
@@ -122,6 +136,10 @@ fn title(words: FlowWording, time: &TimeToChoose, chosen: f64) -> String {
     };
 
     match time.setting {
+        TimeSetting::Keep if time.is_too_short && time.for_longer_wait > 0.0 => format!(
+            "Keep old versions of {key} for {length}: {} plus the longer wait",
+            exact_time(without_longer_wait(time, chosen))
+        ),
         TimeSetting::Keep => format!("Keep old versions of {key} for {length}"),
         TimeSetting::Wait => format!("Wait {length}{longer} before step {}", time.step + 1),
         TimeSetting::WaitOfWriter { .. } => {
@@ -133,7 +151,7 @@ fn title(words: FlowWording, time: &TimeToChoose, chosen: f64) -> String {
 
 fn axis_name(words: FlowWording, time: &TimeToChoose) -> String {
     match (time.setting, time.present) {
-        (TimeSetting::Keep, _) => "Time for which old versions are kept".to_owned(),
+        (TimeSetting::Keep, _) => "Time for which a replaced version is kept".to_owned(),
         (TimeSetting::WaitOfWriter { .. }, Some(_)) => {
             format!("Wait before writing {}", words.earlier_key(time.step))
         }
