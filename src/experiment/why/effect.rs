@@ -93,6 +93,12 @@ impl FigureChange {
         self.surely_rises() && self.rise() > MIN_EFFECT * self.before.value
     }
 
+    /// Whether flows or reads take twice as long. A wait with a long tail makes a high percentile
+    /// so uncertain that even a far greater rise could pass for chance.
+    fn doubles_time(&self) -> bool {
+        matches!(self.figure, Figure::FlowTime(_) | Figure::Read(_)) && self.factor() > 2.0
+    }
+
     /// A rise is only put down to chance if an interval says so. Few operations give a high
     /// percentile no upper bound, and that must not hide a cost.
     fn is_cost(&self) -> bool {
@@ -119,6 +125,9 @@ pub(super) struct BeforeAndAfter<'a> {
     /// See [`asked_figures`].
     pub(super) asked: &'a [Figure],
     pub(super) before: Figures<'a>,
+    /// Those without the remedy if reads required nothing. They give the time of flows if `before`
+    /// has too few unbroken ones.
+    pub(super) unbroken: Option<Figures<'a>>,
     pub(super) after: Figures<'a>,
 }
 
@@ -128,6 +137,7 @@ pub(super) struct Judgement {
     pub(super) share: Option<FigureChange>,
     pub(super) asked: Vec<FigureChange>,
     pub(super) costs: Vec<FigureChange>,
+    pub(super) uncompared: Option<Figure>,
 }
 
 impl Judgement {
@@ -137,6 +147,7 @@ impl Judgement {
         share: None,
         asked: Vec::new(),
         costs: Vec::new(),
+        uncompared: None,
     };
 }
 
@@ -157,7 +168,8 @@ impl BeforeAndAfter<'_> {
             .costs()
             .iter()
             .filter_map(|&figure| self.change(figure));
-        costs.extend(changes.filter(FigureChange::is_cost));
+        let is_for_flow = share.figure == Figure::Broken;
+        costs.extend(changes.filter(|one| one.is_cost() || is_for_flow && one.doubles_time()));
 
         let mut effect = if share.is_clearly_higher() {
             Effect::Harms
@@ -200,12 +212,14 @@ impl BeforeAndAfter<'_> {
             share: Some(share),
             asked,
             costs,
+            uncompared: flow_times(self.target).find(|&time| self.change(time).is_none()),
         }
     }
 
     /// `None` unless the figure has a value without and with the remedy.
     fn change(&self, figure: Figure) -> Option<FigureChange> {
-        let before = value_for(self.target, self.before, figure).ok()?;
+        let unbroken = self.unbroken.filter(|_| is_flow_time(figure));
+        let before = value_for(self.target, unbroken.unwrap_or(self.before), figure).ok()?;
         if figure == Figure::LostWrites {
             return self.change_of_losses(before);
         }
@@ -259,6 +273,16 @@ impl BeforeAndAfter<'_> {
             ..FigureChange::new(Figure::LostWrites, &before, &after)
         })
     }
+}
+
+const fn is_flow_time(figure: Figure) -> bool {
+    matches!(figure, Figure::FlowTime(_))
+}
+
+/// The costs that only unbroken flows give; none for stale reads.
+pub(super) fn flow_times(target: &Target) -> impl Iterator<Item = Figure> {
+    let costs = target.costs().iter().copied();
+    costs.filter(|&figure| is_flow_time(figure))
 }
 
 /// A figure over the whole run, as remedies are compared by it.

@@ -499,10 +499,19 @@ impl<'a> Draft<'a> {
     /// Moves the key of a read into the namespace of the key that refers to it, in all flows. The
     /// keys get the names of their former namespaces.
     fn in_one_namespace(&self) -> Option<Draft<'a>> {
+        // The key must not escape a fault that names its namespace.
+        let faults = |namespace| {
+            self.case
+                .faults_affecting(namespace)
+                .map(|(index, _)| index)
+        };
         let (host, guest) = dependent_reads(self.flow())
             .map(|read| (read.earlier.namespace, read.step.namespace))
             .find(|&(host, guest)| {
-                host != guest && self.can_merge(host) && self.can_merge(guest)
+                host != guest
+                    && self.can_merge(host)
+                    && self.can_merge(guest)
+                    && faults(host).eq(faults(guest))
             })?;
         let name = &self.case.namespaces[host].name;
 

@@ -8,8 +8,8 @@ use std::cmp::Ordering;
 
 use super::candidates::{Candidate, Symptom, candidates};
 use super::effect::{
-    BeforeAndAfter, Effect, FigureChange, Judgement, MissedGoal, asked_figures, is_constant,
-    missed_goals,
+    BeforeAndAfter, Effect, FigureChange, Judgement, MissedGoal, asked_figures, flow_times,
+    is_constant, missed_goals,
 };
 use super::explanation::TrialContext;
 use super::facts::ReadHistory;
@@ -144,6 +144,9 @@ pub struct TestedRemedy {
     /// The figures that clearly get worse, the gravest first. [`Figure::Broken`] stands for another
     /// flow here.
     pub costs: Vec<FigureChange>,
+    /// The first figure of the time of flows that could not be compared, because too few are
+    /// unbroken with or without the remedy.
+    pub uncompared: Option<Figure>,
     /// The goals on the target that are missed with it.
     pub missed_goals: Vec<MissedGoal>,
 }
@@ -197,7 +200,13 @@ impl TestedRemedy {
 
     /// The product of the factors by which figures get worse; 1 if none does.
     fn cost_factor(&self) -> f64 {
-        self.costs.iter().map(FigureChange::factor).product()
+        // The time of a flow includes its reads, and says how much they matter.
+        let is_for_flow = self.change(Figure::Broken).is_some();
+        let costs = self.costs.iter();
+        costs
+            .filter(|cost| !(is_for_flow && matches!(cost.figure, Figure::Read(_))))
+            .map(FigureChange::factor)
+            .product()
     }
 
     fn remaining_share(&self) -> f64 {
@@ -222,6 +231,23 @@ impl Ranking {
     pub fn best(&self) -> Option<&TestedRemedy> {
         self.tested.iter().find(|tested| tested.is_recommended())
     }
+
+    /// For flows, the first remedy that may owe its effect to chance, but leaves less than half as
+    /// many broken as [`Ranking::best`]. Flows break in groups, so a few trials can prove a small
+    /// effect before a great one.
+    pub fn contender(&self) -> Option<&TestedRemedy> {
+        let Target::BrokenFlows(_) = self.target else {
+            return None;
+        };
+
+        let left = self.best().map_or(1.0, TestedRemedy::remaining_part);
+        let limit = (left / 2.0).min(left - SAME_EFFECT_ON_FLOWS);
+        self.tested.iter().find(|tested| {
+            tested.effect == Effect::Promising
+                && !tested.remedy.is_hypothetical()
+                && tested.remaining_part() < limit
+        })
+    }
 }
 
 /// The remedies to test, and the trials that they may have.
@@ -232,6 +258,8 @@ pub struct RemedyPlan {
     baseline: Case,
     remedies: Vec<PlannedRemedy>,
     max_trials: u32,
+    /// The trials of each case if `max_trials` leave a [`Ranking::contender`].
+    deciding_trials: u32,
     not_allowed: usize,
     invalid: Vec<Remedy>,
     untested: Vec<Remedy>,
@@ -285,7 +313,11 @@ impl RemedyPlan {
         let candidates = flow_candidates(context, history, flow, pilot_trials);
 
         let target = Target::BrokenFlows(context.case.flows[flow].name.clone());
-        RemedyPlan::of(context, target, candidates, affordable, budget)
+        let plan = RemedyPlan::of(context, target, candidates, affordable, budget);
+        RemedyPlan {
+            deciding_trials: (2 * plan.max_trials).min(budget.max_trials),
+            ..plan
+        }
     }
 
     /// `affordable` counts the trials of all cases together.
@@ -315,6 +347,7 @@ impl RemedyPlan {
                 .unwrap_or_else(|| context.case.clone()),
             remedies: Vec::new(),
             max_trials: MIN_TRIALS,
+            deciding_trials: MIN_TRIALS,
             not_allowed: 0,
             invalid: Vec::new(),
             untested: Vec::new(),
@@ -358,9 +391,10 @@ impl RemedyPlan {
         });
     }
 
-    /// The most trials that [`RemedyPlan::rank`] simulates, of all cases together.
+    /// The most trials that [`RemedyPlan::rank`] reports as progress, of all cases together.
     pub fn total_trials(&self) -> u64 {
-        u64::from(self.max_trials) * (self.remedies.len() as u64 + 1)
+        let trials = self.max_trials.max(self.deciding_trials);
+        u64::from(trials) * (self.remedies.len() as u64 + 1)
     }
 
     /// Tests the remedies, on the threads of the current pool. Calls `on_progress` with increments
@@ -378,12 +412,32 @@ impl RemedyPlan {
             trials = (2 * trials).min(self.max_trials);
         }
 
-        let summaries = parallel::map(&arms, |arm| arm.summary(summarise));
+        let ranking = self.ranking(&arms, trials, on_progress)?;
+        if ranking.contender().is_none() || trials >= self.deciding_trials {
+            return Some(ranking);
+        }
+        add_trials(&mut arms, self.deciding_trials, on_progress)?;
+        self.ranking(&arms, self.deciding_trials, on_progress)
+    }
+
+    /// Compares arms that have this many trials each; `None` after an interruption.
+    fn ranking(&self, arms: &[Arm], trials: u32, on_progress: &OnProgress) -> Option<Ranking> {
+        let summaries = parallel::map(arms, |arm| arm.summary(summarise));
         let baseline = arms[0].figures(summaries[0].as_ref());
+
+        // If nearly all flows break, their time is that which they would take if they did not.
+        let lacks_time = flow_times(&self.target).any(|time| self.value(baseline, time).is_none());
+        let lenient = lacks_time.then(|| without_requirements(&self.baseline));
+        let mut unbroken = lenient.as_ref().map(Arm::new);
+        add_trials(unbroken.as_mut_slice(), trials, &|_| on_progress(0.0))?;
+        let summary = unbroken.as_ref().and_then(|arm| arm.summary(summarise));
+        let unbroken = unbroken.as_ref();
+        let unbroken = unbroken.and_then(|arm| arm.figures(summary.as_ref()));
+
         let mut tested = Vec::new();
         for (position, planned) in self.remedies.iter().enumerate() {
             let with_remedy = arms[position + 1].figures(summaries[position + 1].as_ref());
-            tested.push(self.judge(planned, baseline, with_remedy));
+            tested.push(self.judge(planned, baseline, unbroken, with_remedy));
         }
         sort_best_first(&mut tested, &self.target);
 
@@ -449,6 +503,7 @@ impl RemedyPlan {
         &self,
         planned: &PlannedRemedy,
         baseline: Option<Figures>,
+        unbroken: Option<Figures>,
         with_remedy: Option<Figures>,
     ) -> TestedRemedy {
         let asked = match self.cause {
@@ -460,6 +515,7 @@ impl RemedyPlan {
                 target: &self.target,
                 asked: &asked,
                 before,
+                unbroken,
                 after,
             }
             .judge(),
@@ -477,6 +533,7 @@ impl RemedyPlan {
             share: judgement.share,
             asked: judgement.asked,
             costs: judgement.costs,
+            uncompared: judgement.uncompared,
             missed_goals: missed_goals(with_remedy, &self.target),
         }
     }
@@ -506,6 +563,15 @@ impl<'a> Arm<'a> {
     fn figures<'s>(&'s self, summary: Option<&'s Summary>) -> Option<Figures<'s>> {
         Some(Figures::new(self.trials.case, summary?.cases().first()?))
     }
+}
+
+/// The case in which any version will do for each read.
+fn without_requirements(case: &Case) -> Case {
+    let mut case = case.clone();
+    for step in case.flows.iter_mut().flat_map(|flow| &mut flow.steps) {
+        step.requirement = None;
+    }
+    case
 }
 
 /// The trials that the budget allows, if a recorded trial of the case has this many events.

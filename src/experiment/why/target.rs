@@ -17,14 +17,16 @@ const COSTS_FOR_READS: [Figure; 10] = [
     Figure::Origin,
 ];
 
-/// The same for broken flows. The time of a flow includes the latency of its reads.
-const COSTS_FOR_FLOWS: [Figure; 10] = [
+/// The same for broken flows.
+const COSTS_FOR_FLOWS: [Figure; 12] = [
     Figure::LostWrites,
     Figure::FailedReads,
     Figure::FailedWrites,
     Figure::Busy,
     Figure::FLOW_P50,
     Figure::FLOW_P99,
+    Figure::READ_P50,
+    Figure::READ_P99,
     Figure::WRITE_P50,
     Figure::WRITE_P99,
     Figure::Cost,

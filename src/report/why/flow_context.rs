@@ -34,6 +34,14 @@ impl<'a> FlowContext<'a> {
         keep.unwrap_or(Span::ZERO)
     }
 
+    /// When a cache fetched too new a version, if that was before the last step began.
+    pub(super) fn fetched_earlier(&self) -> Option<Time> {
+        let last = &self.facts.last;
+        let age = self.facts.flow().keep_needed?;
+        let fetched = last.write?.committed + age;
+        (age > Span::ZERO && fetched < last.operation.begun).then_some(fetched)
+    }
+
     /// Whether the last step is held against another key than its own.
     pub(super) fn has_two_keys(&self) -> bool {
         self.facts.flow().change.is_some()

@@ -217,23 +217,21 @@ fn verdict(context: &FlowContext) -> Vec<String> {
 
 /// `age` is the time for which the required version had been replaced when the store was read.
 fn no_longer_kept(context: &FlowContext, age: Span) -> String {
-    let last = &context.facts.last;
     let kept = match context.keep() {
         Span::ZERO => "old versions are not kept".to_owned(),
         keep => format!("old versions are kept for only {}", format_duration(keep)),
     };
-    let Some(write) = last.write.filter(|_| age > Span::ZERO) else {
+    if context.facts.last.write.is_none() || age == Span::ZERO {
         return format!("That version was just being replaced, and {kept}.");
-    };
-
-    let looked = write.committed + age;
-    let age = format_duration(age);
-    if looked >= last.operation.begun {
-        return format!("That version had been replaced {age} before, and {kept}.");
     }
+
+    let age = format_duration(age);
+    let Some(fetched) = context.fetched_earlier() else {
+        return format!("That version had been replaced {age} before, and {kept}.");
+    };
     format!(
         "That version had been replaced {age} before a cache fetched the key at {}, and {kept}.",
-        format_time(looked)
+        format_time(fetched)
     )
 }
 

@@ -231,7 +231,7 @@ fn ranking_entry(why: &Why, ranking: &Ranking) -> Value {
 
 /// `share` is the name of the target's figure.
 fn remedy_entry(tested: &TestedRemedy, share: &str) -> Value {
-    json!({
+    let mut entry = json!({
         "remedy": label(&tested.remedy),
         "effect": tested.effect.name(),
         "hypothetical": tested.remedy.is_hypothetical(),
@@ -239,7 +239,11 @@ fn remedy_entry(tested: &TestedRemedy, share: &str) -> Value {
         share: tested.share.as_ref().map(change_entry),
         "asked": tested.asked.iter().map(change_entry).collect::<Vec<_>>(),
         "costs": tested.costs.iter().map(change_entry).collect::<Vec<_>>(),
-    })
+    });
+    if let Some(figure) = tested.uncompared {
+        entry["not_compared"] = json!(figure.name());
+    }
+    entry
 }
 
 fn change_entry(change: &FigureChange) -> Value {

@@ -1,6 +1,8 @@
 //! The ranking of remedies in words: a verdict, each remedy with its effect and its costs, what
 //! was left out, and advice for the application.
 
+use std::mem::discriminant;
+
 use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
@@ -21,6 +23,8 @@ use edgelag_scenario::text::escape;
 
 /// The width of the table, in columns.
 const WIDTH: usize = 80;
+/// The widest first column in a table for flows. Their side effects need the rest.
+const NAME_WIDTH: usize = 33;
 const INDENT: &str = "  ";
 /// Joins the parts of a remedy.
 const AND: &str = " + ";
@@ -157,7 +161,7 @@ fn of_namespace(case: &Case, ranking: &Ranking) -> String {
 fn goals_out_of_reach(case: &Case, ranking: &Ranking) -> Option<String> {
     let best = ranking.best();
     let still_missed = best.map_or(&ranking.missed_goals, |best| &best.missed_goals);
-    if ranking.missed_goals.is_empty() || still_missed.is_empty() {
+    if ranking.missed_goals.is_empty() || still_missed.is_empty() || ranking.contender().is_some() {
         return None;
     }
 
@@ -190,9 +194,12 @@ fn goals_out_of_reach(case: &Case, ranking: &Ranking) -> Option<String> {
         ),
         None => without_remedy(ranking).to_owned(),
     };
-    Some(format!(
-        "No {kind} setting meets {goals}. {other_values} other systems with `run --on`. {remedy}"
-    ))
+    let outlook =
+        format!("No {kind} setting meets {goals}. {other_values} other systems with `run --on`.");
+    Some(match ranking.target {
+        Target::StaleReads(_) => format!("{outlook} {remedy}"),
+        Target::BrokenFlows(_) => format!("{} {remedy} {outlook}", problem(case, ranking)),
+    })
 }
 
 fn can_be_shorter(remedy: &Remedy, namespace: &Namespace) -> bool {
@@ -214,7 +221,8 @@ fn format_miss(missed: &MissedGoal) -> String {
     )
 }
 
-fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
+/// A sentence with the share of stale reads or broken flows.
+fn problem(case: &Case, ranking: &Ranking) -> String {
     let (mut subject, problem) = match (&ranking.target, ranking.own_missed) {
         (Target::BrokenFlows(client), _) => (format!("the flows of {}", escape(client)), "break"),
         (_, Some(_)) => ("reads after a user's own write".to_owned(), "are stale"),
@@ -225,6 +233,25 @@ fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
         return format!("The share of {subject} that {problem} is unknown: the trials give none.");
     };
     let share = format_value(ranking.main_figure(), &share).replace(UNCERTAIN, "About ");
+    format!("{share} of {subject} {problem}.")
+}
+
+fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
+    let problem = problem(case, ranking);
+    if ranking.own_missed.or(ranking.share).is_none() {
+        return problem;
+    }
+
+    if let Some(contender) = ranking.contender() {
+        let proven = ranking.best().map_or_else(String::new, |best| {
+            format!(" Clearly helps, but less: {}.", label(&best.remedy))
+        });
+        return format!(
+            "{problem} Probably the best remedy: {}. The trials are too few to be sure: raise \
+             --trials.{proven}",
+            label(&contender.remedy)
+        );
+    }
 
     let remedy = match ranking.best() {
         Some(best) if ranking.own_missed.is_some() && !lowers(best, Figure::OwnMissed) => format!(
@@ -234,7 +261,7 @@ fn problem_and_best_remedy(case: &Case, ranking: &Ranking) -> String {
         Some(best) => format!("Best remedy: {}.", label(&best.remedy)),
         None => without_remedy(ranking).to_owned(),
     };
-    format!("{share} of {subject} {problem}. {remedy}")
+    format!("{problem} {remedy}")
 }
 
 fn lowers(tested: &TestedRemedy, figure: Figure) -> bool {
@@ -309,6 +336,8 @@ pub(super) fn table(ranking: &Ranking) -> String {
                 notes.push("none found".to_owned());
             }
 
+            let names = columns.wrap(names, columns.name);
+            let notes = columns.wrap(notes, columns.note());
             let mut effect = effect(tested, figure);
             for line in names.into_iter().zip_longest(notes) {
                 let (name, note) = line.or_default();
@@ -346,6 +375,8 @@ fn name_lines(remedy: &Remedy) -> Vec<String> {
 struct Columns {
     name: usize,
     effect: usize,
+    /// Whether a long cell continues on the next line.
+    wraps: bool,
 }
 
 impl Columns {
@@ -362,15 +393,45 @@ impl Columns {
             }
         }
 
+        let wraps = figure == Figure::Broken;
         Columns {
-            name,
+            name: if wraps { name.min(NAME_WIDTH) } else { name },
             effect: effect_width,
+            wraps,
         }
+    }
+
+    /// The width that is left for the third column.
+    fn note(&self) -> usize {
+        WIDTH.saturating_sub(self.row_start("", "").width())
+    }
+
+    /// The lines of cells in a column of this width. They break between words.
+    fn wrap(&self, cells: Vec<String>, width: usize) -> Vec<String> {
+        let mut lines = Vec::new();
+        for mut rest in cells {
+            let indent = " ".repeat(rest.len() - rest.trim_start().len()) + INDENT;
+            while self.wraps && rest.width() > width {
+                let spaces = rest.rmatch_indices(' ').map(|(at, _)| at);
+                let mut breaks = spaces.filter(|&at| at > indent.len());
+                let Some(at) = breaks.find(|&at| rest[..at].width() <= width) else {
+                    break;
+                };
+                lines.push(rest[..at].to_owned());
+                rest = format!("{indent}{}", &rest[at + 1..]);
+            }
+            lines.push(rest);
+        }
+        lines
+    }
+
+    fn row_start(&self, name: &str, effect: &str) -> String {
+        format!("{name:0$}  {effect:1$}  ", self.name, self.effect)
     }
 
     /// A note that does not fit gets a line of its own, aligned to the right.
     fn row(&self, name: &str, effect: &str, note: &str) -> String {
-        let start = format!("{name:0$}  {effect:1$}  ", self.name, self.effect);
+        let start = self.row_start(name, effect);
         if note.is_empty() {
             format!("{name}\n")
         } else if start.width() + note.width() <= WIDTH {
@@ -447,6 +508,9 @@ fn side_effects(tested: &TestedRemedy, main_figure: Figure) -> Vec<String> {
             ));
         }
     }
+    if let Some(figure) = tested.uncompared {
+        notes.push(format!("{} not compared", figure.label()));
+    }
     for caveat in tested.remedy.caveats() {
         notes.push(caveat_text(caveat).to_owned());
     }
@@ -473,9 +537,24 @@ pub(super) fn without_use(ranking: &Ranking) -> Vec<String> {
     let mut sentences = Vec::new();
     for (title, effect) in [("No clear effect", Effect::Unclear), (worse, Effect::Harms)] {
         let tested = ranking.tested.iter().filter(|one| one.effect == effect);
-        sentences.extend(listing(title, tested.map(|one| &one.remedy)));
+        let names = tested.map(|one| label_in(ranking, &one.remedy));
+        sentences.extend(listing(title, names));
     }
     sentences
+}
+
+/// The label, with "alone" if such a change is also a part of another remedy.
+fn label_in(ranking: &Ranking, remedy: &Remedy) -> String {
+    let Remedy::Steps(changes) = remedy else {
+        return label(remedy);
+    };
+    let is_alike = |part: &StepChange| changes.iter().map(discriminant).eq([discriminant(part)]);
+    let is_part = ranking.tested.iter().any(|other| match &other.remedy {
+        Remedy::Steps(parts) => parts.len() > 1 && parts.iter().any(is_alike),
+        _ => false,
+    });
+
+    label(remedy) + if is_part { " alone" } else { "" }
 }
 
 /// The remedies that were not tested, and why.
@@ -483,11 +562,11 @@ pub(super) fn left_out(ranking: &Ranking) -> Vec<String> {
     let mut sentences = Vec::new();
     sentences.extend(listing(
         "Not valid in this scenario",
-        ranking.invalid.iter(),
+        ranking.invalid.iter().map(label),
     ));
     sentences.extend(listing(
         "Not tested, to save time (see --all-remedies)",
-        ranking.untested.iter(),
+        ranking.untested.iter().map(label),
     ));
 
     if ranking.not_allowed > 0 {
@@ -499,8 +578,8 @@ pub(super) fn left_out(ranking: &Ranking) -> Vec<String> {
     sentences
 }
 
-fn listing<'a>(title: &str, remedies: impl Iterator<Item = &'a Remedy>) -> Option<String> {
-    let names = remedies.map(label).join("; ");
+fn listing(title: &str, mut labels: impl Iterator<Item = String>) -> Option<String> {
+    let names = labels.join("; ");
     if names.is_empty() {
         return None;
     }
@@ -513,8 +592,13 @@ pub(super) fn basis(ranking: &Ranking) -> Option<String> {
         return None;
     }
 
+    // Among remedies for flows, "alone" sets a change apart from its combinations.
+    let how = match ranking.target {
+        Target::StaleReads(_) => " alone,",
+        Target::BrokenFlows(_) => "",
+    };
     let mut text = format!(
-        "Each was simulated alone, in the same {} trials.",
+        "Each was simulated{how} in the same {} trials.",
         ranking.trials
     );
     if table(ranking).contains(UNCERTAIN) {

@@ -1,5 +1,5 @@
-//! The answer of `why` as text: the remedies and then the story of each read, or the story of each
-//! flow and then the remedies.
+//! The answer of `why` as text: the verdict; then the remedies and the story of each read, or the
+//! story of each flow and the remedies.
 
 use super::not_stale::{failed_read, trial_name};
 use super::{Why, remedies};
@@ -18,7 +18,8 @@ impl Why<'_> {
             [] => remedies + &self.stories_text() + &failed_read(trial),
             _ => self.stories_text() + &remedies + &self.other_broken_flows(trial),
         };
-        text + &self.what_was_simulated(title)
+        let verdict = self.verdict().map(|verdict| verdict + "\n\n");
+        verdict.unwrap_or_default() + &text + &self.what_was_simulated(title)
     }
 
     fn stories_text(&self) -> String {
@@ -60,8 +61,7 @@ impl Why<'_> {
     }
 
     fn remedies_text(&self, ranking: &Ranking) -> String {
-        let verdict = self.verdict_on(ranking);
-        let mut text = format!("{verdict}\n\n{}", remedies::table(ranking));
+        let mut text = remedies::table(ranking);
 
         let mut notes = remedies::without_use(ranking);
         notes.extend(remedies::basis(ranking));

@@ -297,6 +297,84 @@ fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
     remedies.assert_effect("version in the key", Effect::Unclear);
 }
 
+/// No job is unbroken without a remedy, so their time is that of jobs that accept any row: 200 ms.
+/// The primary adds a round trip of 80 ms, and the wait about 2 s.
+#[test]
+fn costs_are_found_although_every_flow_breaks() {
+    let remedies = Remedies::of(&job(""));
+    for (remedy, seconds) in [
+        ("read at the primary", 0.27..0.29),
+        ("wait # s before the read", 2.0..2.5),
+    ] {
+        let tested = remedies.get(remedy);
+        let mut costs = tested.costs.iter();
+        let time = costs.find(|cost| cost.figure == Figure::FLOW_P50).unwrap();
+        assert!((0.19..0.21).contains(&time.before.value), "{time:?}");
+        assert!(seconds.contains(&time.after.value), "{time:?}");
+        assert_eq!(tested.uncompared, None);
+    }
+    assert!(has_cost(
+        remedies.get("read at the primary"),
+        Figure::READ_P50
+    ));
+}
+
+/// One of these remedies has a name of 44 columns, and another a caveat of 34. A read with a token
+/// that waits takes as long as the lag, whose p99 of 2 s a few trials hardly know.
+#[test]
+fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
+    let folder = Folder::empty().file(
+        "s.toml",
+        "extends = 'preset:postgres-async'\n\
+         namespace.kv.replication.primary-backup.replay_lag = { p50 = '100ms', p99 = '2s' }\n\
+         [client.users]\nat = 'IAD'\narrivals.poisson = '20/s'\n\
+         steps = [{ write = 'kv' }, { read = 'kv', at = 'FRA', after = '50ms' }]\n",
+    );
+    let text = folder
+        .edgelag("why s.toml --trials 4")
+        .run()
+        .exits(0)
+        .stdout();
+
+    let (_, rest) = text.split_once("  session token that waits").unwrap();
+    let (costs, _) = rest.split_once("--set").unwrap();
+    assert!(costs.contains("flow p99"), "{text}");
+
+    let column_of = |words: &str| {
+        let mut starts = text.lines().filter_map(|line| line.split_once(words));
+        starts.next().map(|(start, _)| start.chars().count())
+    };
+    for note in ["flow p50", "write p99", "some operations wait"] {
+        assert_eq!(column_of(note), column_of("side effects"), "{text}");
+    }
+}
+
+/// Few flows break, for two causes. Retries remove one of them in every trial, but the shares vary
+/// too much for four trials to prove that a combination removes both.
+#[test]
+#[ignore = "slow: 12 s"]
+fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
+    let folder = Folder::empty().file(
+        "s.toml",
+        "extends = 'preset:workers-kv'\n[client.editor]\nat = 'IAD'\narrivals.poisson = '0.2/s'\n\
+         steps = [{ write = 'kv', key = 'product' }, { write = 'kv', key = 'index' }]\n\
+         [client.users]\nat = 'edges'\narrivals.poisson = '2/s'\n\
+         steps = [{ read = 'kv', key = 'index' }, { read = 'kv', key = 'product' }]\n",
+    );
+    for (command, verdict) in [
+        ("why s.toml --trials 4 -o few", "Probably the best remedy: "),
+        ("why s.toml", "Best remedy: "),
+    ] {
+        let text = folder.edgelag(command).run().exits(0).stdout();
+        let (_, named) = text.split_once(verdict).expect(&text);
+        let (remedy, _) = named.split_once(". ").unwrap();
+        assert!(
+            remedy.contains("keep old") && remedy.contains('+'),
+            "{text}"
+        );
+    }
+}
+
 /// The first read caches the old row for 30 s, and retries within that time only find it again. A
 /// job that waits for the lag finds an old entry only if another job used its row in the last 30 s:
 /// 30 of 20,000.
@@ -338,6 +416,22 @@ fn one_log_keeps_the_order_of_two_keys() {
     remedies.assert_effect("write index before archive", Effect::Unclear);
 }
 
+/// In the namespace of the pages, the assets would owe their gain to a fault that misses them.
+#[test]
+fn a_key_is_not_moved_away_from_its_fault() {
+    for (names, is_offered) in [("'assets'", false), ("'assets', 'pages'", true)] {
+        let fault = format!(
+            "[fault.down]\nwhat.store-down.namespaces = [{names}]\nat = '2min'\nfor = '5s'"
+        );
+        let remedies = Remedies::of(&(site("", "", PAGE_FIRST, AT_LEAST) + &fault));
+        let has_it = remedies
+            .patterns()
+            .iter()
+            .any(|name| name.contains("both keys"));
+        assert_eq!(has_it, is_offered);
+    }
+}
+
 /// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
 #[test]
 fn steps_that_fail_get_retries_and_nothing_about_versions() {
@@ -370,11 +464,12 @@ fn the_command_prints_settings_that_can_be_pasted() {
     ] {
         let folder = Folder::empty().file("s.toml", format!("trials = 4\n{mixed}{variants}"));
         let text = folder.edgelag("why s.toml").run().exits(0).stdout();
-        let (story, remedies) = text.split_once("of the flows of users break.").unwrap();
+        let (story, remedies) = text.split_once("Remedies, the best first").unwrap();
         assert!(
-            story.starts_with("1. ") && remedies.contains("  + keep old"),
+            story.contains("\n1. ") && remedies.contains("  + keep old"),
             "{text}"
         );
+        assert!(remedies.contains("before pages alone"), "{text}");
 
         let ran = folder.edgelag("why s.toml --format json").run().exits(0);
         let json: serde_json::Value = serde_json::from_str(&ran.stdout()).unwrap();

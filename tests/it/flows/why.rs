@@ -185,8 +185,41 @@ fn an_old_page_needs_assets_that_are_gone() {
             "In the store: pages",
             "Edge cache in Frankfurt: pages",
             "After 10 s, the store drops",
+            "What the user gets: pages",
+            "What the user gets: assets",
         ],
     );
+}
+
+/// Both writes commit in the same instant, so only the steps tell their order.
+#[test]
+fn writes_in_one_instant_keep_the_order_of_their_steps() {
+    for (first, second) in [("assets", "pages"), ("pages", "assets")] {
+        let steps =
+            format!("client.deploy.steps=[{{ write = '{first}' }}, {{ write = '{second}' }}]");
+        let Explained { text, chart, .. } = typical(DEPLOYMENT, &[&steps]);
+
+        let position = |key: &str| text.find(&format!("of {key} at ")).unwrap();
+        assert!(position(first) < position(second), "{text}");
+        assert_says(
+            &chart,
+            &[&format!("Right after that, it commits {second}.")],
+        );
+    }
+}
+
+/// The visit reads the assets 30 s after the page. At one read per key and second, nearly all get them from
+/// an entry that an earlier visit has fetched.
+#[test]
+fn the_cache_that_fetched_too_new_a_version_is_named_and_drawn() {
+    let settings = [
+        "namespace.assets.cache.edge.ttl=60s",
+        "client.visitors.arrivals.poisson=4/s",
+        "client.visitors.steps.2.after=30s",
+    ];
+    let Explained { text, chart, .. } = typical(DEPLOYMENT, &settings);
+    assert_says(&text, &["before a cache fetched the key at"]);
+    assert_says(&chart, &["Cache: assets", "A cache fetches assets."]);
 }
 
 /// Without a cache no read is stale. The page is read before its commit, and the assets 30 s later.
@@ -434,9 +467,11 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
 
     let text = why("-o flow").exits(0).stdout();
     assert!(
-        text.starts_with("1. A typical broken flow of visitors"),
+        text.contains("\n\n1. A typical broken flow of visitors"),
         "{text}"
     );
+    let answer = text.lines().next().unwrap();
+    assert_says(answer, &["of the flows of visitors break. Best remedy: "]);
     for name in ["flow/why-1.svg", "flow/report.html"] {
         assert_says(&folder.text(name), &["Broken because"]);
     }

@@ -39,6 +39,7 @@ pub(in crate::why) fn chart(context: &FlowContext, name: String, subtitle: Strin
             add_way_of_old_value(&mut sheet, context, step, stale);
         }
     }
+    add_cache_of_new_value(&mut sheet, context);
     add_user(&mut sheet, context);
 
     Chart {
@@ -149,10 +150,22 @@ fn add_way_of_old_value(
     Cache::add_all(&caches, &mut draft);
 }
 
+/// The lane of the cache from which the last step got too new a version, if any.
+fn add_cache_of_new_value(sheet: &mut Sheet, context: &FlowContext) {
+    let Some(fetched) = context.fetched_earlier() else {
+        return;
+    };
+    let key = context.key(context.facts.last.step);
+
+    sheet.begin_lane(format!("Cache: {key}"));
+    sheet.period(fetched..Time::NEVER, Tone::New, "new value");
+    let text = format!("A cache fetches {key}. The store has only the new value.");
+    sheet.step(fetched, Tone::Neutral, text);
+}
+
+/// A lane for each step, because steps often follow each other too closely to be told apart.
 fn add_user(sheet: &mut Sheet, context: &FlowContext) {
     let facts = context.facts;
-    sheet.begin_lane("What the user gets".to_owned());
-
     for step in 0..=facts.last.step {
         if facts.last.step - step < MAX_STEPS || facts.of_step(step).is_some() {
             add_step(sheet, context, step);
@@ -166,10 +179,12 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
     let repeated = &attempts[..attempts.len() - 1];
     let last = context.facts.flow().result_of(step);
 
-    for attempt in repeated.iter().take(MAX_ATTEMPTS - 1).chain([last]) {
-        // An answer can take no time.
-        let end = attempt.ended.max(attempt.begun + Span::from_nanos(1));
-        sheet.period(attempt.begun..end, tone_of(context, step, attempt), "");
+    let verb = if last.writes() { "writes" } else { "gets" };
+    sheet.begin_lane(format!("What the user {verb}: {}", context.key(step)));
+    let drawn = repeated.iter().take(MAX_ATTEMPTS - 1).chain([last]);
+    let next_begins = drawn.clone().skip(1).map(|next| next.begun);
+    for (attempt, next) in drawn.zip(next_begins.chain([Time::NEVER])) {
+        add_attempt(sheet, attempt, tone_of(context, step, attempt), next);
     }
 
     let mut text = first_attempt_in_words(context, step, &attempts[0]);
@@ -196,6 +211,21 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
     } else {
         sheet.step(last.begun, Tone::Neutral, text + ".");
     }
+}
+
+/// The user has the value that a read returns until the `next` attempt begins.
+fn add_attempt(sheet: &mut Sheet, attempt: &Record, tone: Tone, next: Time) {
+    let (label, end) = match tone {
+        Tone::Failed => ("fails", attempt.ended),
+        _ if attempt.writes() => ("write", attempt.ended),
+        Tone::Neutral => ("read", attempt.ended),
+        _ if attempt.version.is_absent() => ("\"not found\"", next),
+        Tone::Old => ("old value", next),
+        Tone::New => ("new value", next),
+    };
+    // An answer can take no time.
+    let end = end.max(attempt.begun + Span::from_nanos(1));
+    sheet.period(attempt.begun..end, tone, label);
 }
 
 /// Neutral if the version of the attempt does not matter.
