@@ -2,6 +2,7 @@
 
 use super::checks::{Check, Doubt, Status};
 use super::figures::{FigureValue, Figures, Missing};
+use super::untested::unreached_keep;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
 use edgelag_core::base::NamespaceIx;
@@ -76,7 +77,14 @@ impl Assessment {
         }
 
         if let Some(objective) = &case.objective {
-            let parts = figures.parts(&objective.selection);
+            let mut parts = figures.parts(&objective.selection);
+            for value in parts.iter_mut().flatten() {
+                // More flows may break in a longer run.
+                let figure = objective.selection.figure;
+                let client = value.flow.as_deref();
+                value.is_at_least |=
+                    client.is_some_and(|it| unreached_keep(figure, it, &figures).is_some());
+            }
             assessment.objective_parts = parts.iter().flatten().cloned().collect();
             assessment.objective = Some(worst_part(parts, objective));
         }

@@ -179,7 +179,13 @@ fn doubts_about_flows(profiles: &[Profile], chosen: &[usize]) -> Vec<Caveat> {
     let mut caveats = Vec::new();
     for advice in relevant.iter().take(1).flat_map(|profile| &profile.flows) {
         for &doubt in &advice.doubts {
-            if applies(&doubt) && is_shared(&advice.client, &doubt) {
+            // Clients that meet the same changes need the same remedy.
+            let is_same =
+                |it: &Caveat| matches!(it, Caveat::Flow { doubt: said, .. } if *said == doubt);
+            let is_said =
+                matches!(doubt, FlowDoubt::FewChanges { .. }) && caveats.iter().any(is_same);
+
+            if applies(&doubt) && is_shared(&advice.client, &doubt) && !is_said {
                 let client = advice.client.clone();
                 caveats.push(Caveat::Flow { client, doubt });
             }

@@ -1,7 +1,7 @@
 //! What the trials say about the flows of one client: where and why they break, which times would
 //! save them, and how far that can be trusted.
 
-use std::cmp::Reverse;
+use std::cmp::{Ordering, Reverse};
 
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::case::{Figure, Period, Selection};
@@ -68,6 +68,8 @@ pub enum Effect {
     },
     /// The goals for broken flows are met.
     MeetsGoals,
+    /// They are met already, and would be with this shorter `keep`.
+    StillMeetsGoals,
     /// The times are only estimates: each of several was measured while the others were too short,
     /// or a writer waits, so that its change meets other flows.
     FewBreak,
@@ -253,10 +255,16 @@ impl FlowAdvice {
             return;
         };
 
-        match time_for_goals(counts, &needed[position], &self.times[position], &goals) {
-            GoalTime::From(seconds) => {
+        let time = self.times[position];
+        match time_for_goals(counts, &needed[position], &time, &goals) {
+            // A writer that waits meets other flows than those of the curve.
+            GoalTime::From(seconds) if !time.setting.is_of_writer() => {
+                self.effect = match Some(seconds).partial_cmp(&time.present) {
+                    Some(Ordering::Greater) => Effect::MeetsGoals,
+                    Some(Ordering::Less) => Effect::StillMeetsGoals,
+                    _ => return,
+                };
                 self.times[position].for_goal = Some(seconds);
-                self.effect = Effect::MeetsGoals;
             }
             GoalTime::Unproven { trials }
                 if matches!(self.effect, Effect::NoneBreaks | Effect::FewBreak) =>
@@ -270,7 +278,7 @@ impl FlowAdvice {
                     self.effect = Effect::GoalsOpen { trials };
                 }
             }
-            GoalTime::Unproven { .. } | GoalTime::Any => {}
+            GoalTime::From(_) | GoalTime::Unproven { .. } | GoalTime::Any => {}
         }
     }
 

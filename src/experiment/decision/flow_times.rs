@@ -64,6 +64,8 @@ pub enum TimeSetting {
     ReversedWrites {
         /// The flow that writes.
         flow: FlowIx,
+        /// Its least wait between the writes now. Flows need that much less after the reversal.
+        gap: Span,
     },
 }
 
@@ -71,6 +73,14 @@ impl TimeSetting {
     /// Whether it belongs to the flow that changes the keys, and not to the one that breaks.
     pub fn is_of_writer(self) -> bool {
         !matches!(self, TimeSetting::Keep | TimeSetting::Wait)
+    }
+
+    /// The part of the needed times that the present order of the writes causes.
+    pub fn gap(self) -> Span {
+        match self {
+            TimeSetting::ReversedWrites { gap, .. } => gap,
+            _ => Span::ZERO,
+        }
     }
 
     /// The time on the horizontal axis of its curve.
@@ -114,15 +124,16 @@ pub(super) fn times_to_choose(
     times
 }
 
-/// The time that covers what flows have `needed`; `None` if they needed none. `staleness` is the
-/// longest in the namespace that was behind, which readers see beside the advice.
-fn enough(
-    needed: &NeededTimes,
-    limit: TimeLimit,
-    staleness: Option<&FigureValue>,
-) -> Option<Enough> {
+/// The time that saves all flows of the run, less a `gap`; `None` if they needed none.
+fn longest_needed(needed: &NeededTimes, gap: Span) -> Option<Span> {
     // A flow breaks unless the time is longer than the one that it needed.
-    let longest = Span::from_nanos(needed.longest_nanos()? + 1);
+    let nanos = needed.longest_nanos()? + 1;
+    Some(Span::from_nanos(nanos.saturating_sub(gap.as_nanos())))
+}
+
+/// The time to advise if flows have needed the `longest`. `staleness` is the greatest in the
+/// namespace that was behind, which readers see beside the advice.
+fn enough(longest: Span, limit: TimeLimit, staleness: Option<&FigureValue>) -> Enough {
     let mut enough = limit.cover(longest).unwrap_or(Enough {
         time: longest,
         is_limit: false,
@@ -136,7 +147,7 @@ fn enough(
     {
         enough.time = enough.time.max(measured.time);
     }
-    Some(enough)
+    enough
 }
 
 /// The longest staleness that the step can meet; `None` unless it is a read.
@@ -164,13 +175,18 @@ fn wait(counts: &FlowCounts, needed: &NeededTimes, figures: &Figures) -> TimeToC
     };
 
     let limit = TimeLimit::of_wait(case, counts.flow, needed.step);
-    let enough = enough(needed, limit, max_staleness(step, figures).as_ref());
-    let longest = enough.map(|it| it.time.as_secs_f64());
+    let staleness = max_staleness(step, figures);
+    let longest = longest_needed(needed, setting.gap());
+    let enough = longest.map(|longest| enough(longest, limit, staleness.as_ref()));
+    let rounded = |enough: Enough| match enough.time {
+        Span::ZERO => 0.0,
+        time => round_up_time(present.unwrap_or(0.0) + time.as_secs_f64()),
+    };
     TimeToChoose {
         step: needed.step,
         setting,
         present,
-        for_all: longest.map(|longest| round_up_time(present.unwrap_or(0.0) + longest)),
+        for_all: enough.map(rounded),
         is_limit: enough.is_some_and(|it| it.is_limit) && needed.unknown == 0,
         for_longer_wait: 0.0,
         for_goal: None,
@@ -194,13 +210,17 @@ fn setting_of_writer(counts: &FlowCounts, step: &FlowStep) -> Option<TimeSetting
     };
 
     let of_earlier = writer.step_that_writes(earlier.key)?;
-    Some(if of_earlier > writer.step_that_writes(step.key)? {
+    let of_later = writer.step_that_writes(step.key)?;
+    Some(if of_earlier > of_later {
         TimeSetting::WaitOfWriter {
             flow,
             step: of_earlier,
         }
     } else {
-        TimeSetting::ReversedWrites { flow }
+        let between = &writer.steps[of_earlier + 1..=of_later];
+        let waits = between.iter().filter_map(|step| step.after.as_ref());
+        let gap = waits.fold(Span::ZERO, |sum, wait| sum + wait.ends().0);
+        TimeSetting::ReversedWrites { flow, gap }
     })
 }
 
@@ -227,25 +247,30 @@ fn keep(
     // The oldest value of the earlier read requires the oldest version.
     let staleness = max_staleness(&counts.flow.steps[requirement.step], figures);
     let limit = TimeLimit::of_keep(case, counts.flow, needed.step);
-    let enough = enough(needed, limit, staleness.as_ref());
+    let enough = longest_needed(needed, Span::ZERO).map(|it| enough(it, limit, staleness.as_ref()));
     let mut is_limit = enough.is_some_and(|it| it.is_limit);
 
     // While anybody waits, the required version grows older. So a longer wait needs a longer
     // `keep`, even if no flow has needed any so far.
     let mut longest = enough.map(|it| it.time.as_secs_f64());
     let mut for_longer_wait = 0.0;
+    let mut has_longer_wait = false;
     for wait in before {
         let is_in_between = wait.setting != TimeSetting::Keep && wait.step > requirement.step;
         if let Some(for_all) = wait.for_all.filter(|_| is_in_between) {
-            let so_far = keep_at_present_wait(counts, wait, longest.unwrap_or(0.0));
+            let mut so_far = longest.unwrap_or(0.0);
+            if !is_limit {
+                so_far = keep_at_present_wait(counts, wait, so_far);
+            }
             longest = Some(so_far + for_all - wait.origin());
             for_longer_wait += for_all - wait.origin();
+            has_longer_wait = true;
             is_limit &= wait.is_limit;
         }
     }
 
     let has_broken = needed.broken.iter().any(|&flows| flows > 0);
-    let is_too_short = has_broken || (for_longer_wait > 0.0 && longest > Some(present));
+    let is_too_short = has_broken || (has_longer_wait && longest > Some(present));
     let mut for_all = longest.map(round_up_time);
     if !is_too_short {
         is_limit &= longest <= Some(present);
@@ -279,7 +304,7 @@ fn keep_at_present_wait(counts: &FlowCounts, wait: &TimeToChoose, needed: f64) -
     match wait.setting {
         TimeSetting::WaitOfWriter { flow, .. } => needed.max(longest_change(flow)),
         // In the wrong order, the time between the writes has shortened the need.
-        TimeSetting::ReversedWrites { flow } => needed + longest_change(flow),
+        TimeSetting::ReversedWrites { flow, .. } => needed + longest_change(flow),
         TimeSetting::Keep | TimeSetting::Wait => needed.max(wait.origin()),
     }
 }

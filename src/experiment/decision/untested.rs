@@ -57,7 +57,7 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
     let case = figures.case();
     let measured = case.horizon.since(case.warmup);
     if let Some(client) = &value.flow {
-        return unreached_keep(goal, client, figures);
+        return unreached_keep(goal.selection.figure, client, figures);
     }
 
     let namespace = namespace_of(value, figures)?;
@@ -83,8 +83,8 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
 
 /// The longest `keep` of a client's flows that old values would outlast in a longer run, for all
 /// that is known. No flow can break for it before they do.
-fn unreached_keep(goal: &Goal, client: &str, figures: &Figures) -> Option<Span> {
-    let metric = goal.selection.figure.main_measure().metric;
+pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) -> Option<Span> {
+    let metric = figure.main_measure().metric;
     if !matches!(metric, MetricName::Broken | MetricName::BrokenTooNew) {
         return None;
     }

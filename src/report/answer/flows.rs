@@ -112,6 +112,16 @@ impl FlowWording<'_> {
         let usual = self.selection(Figure::Broken);
         let whole_run = usual.clone().in_period(Period::WholeRun);
         let share = |selection: &Selection| profile.value(selection).map(FigureValue::value);
+
+        // The causes are those of the whole run, and may be others during an incident.
+        let of_whole_run = if share(&usual) > share(&whole_run) {
+            format!(
+                ". In the whole run, {} do",
+                wording.reading(profile, &whole_run)
+            )
+        } else {
+            String::new()
+        };
         let selection = if share(&usual) >= share(&whole_run) {
             usual
         } else {
@@ -125,7 +135,7 @@ impl FlowWording<'_> {
         };
         let is_worst = share(&of_all_flows) == share(&selection);
         format!(
-            "{}{} of {} break, {}.",
+            "{}{} of {} break{of_whole_run}, {}.",
             wording.when_taken(&[profile], &selection),
             wording.reading(profile, if is_worst { &of_all_flows } else { &selection }),
             self.flows(),
@@ -205,6 +215,7 @@ impl FlowWording<'_> {
             Effect::NoneBreaks => format!("none {would_break}"),
             Effect::GoalsOpen { trials } => return self.too_short_to_tell(&changes, trials),
             Effect::MeetsGoals => "they would meet the goal".to_owned(),
+            Effect::StillMeetsGoals => "they would still meet the goal".to_owned(),
             Effect::FewBreak => format!("hardly any {would_break}"),
             Effect::NoneUpTo(step) => format!("they would get past step {}", step + 1),
             Effect::FailuresRemain(share) => {
@@ -241,7 +252,7 @@ impl FlowWording<'_> {
     /// The start of a sentence if a writer has the wrong order; otherwise empty.
     fn wrong_order(self) -> String {
         let mut writers = self.advice.too_short().filter_map(|it| match it.setting {
-            TimeSetting::ReversedWrites { flow } => Some(&self.case.flows[flow].name),
+            TimeSetting::ReversedWrites { flow, .. } => Some(&self.case.flows[flow].name),
             _ => None,
         });
         writers.next().map_or_else(String::new, |name| {
@@ -257,9 +268,24 @@ impl FlowWording<'_> {
         let earlier_key = self.earlier_key(time.step);
         let step = time.step + 1;
 
+        let is_alike = |other: &&TimeToChoose| other.setting == time.setting;
+        let alike = self.advice.too_short().filter(is_alike);
+        let is_first = alike.clone().all(|other| other.step >= time.step);
+
         match (time.setting, time.present) {
+            (TimeSetting::Keep, _) if alike.count() > 1 => {
+                let since = if is_first {
+                    " after they are replaced"
+                } else {
+                    ""
+                };
+                format!("old versions of {key} for step {step} kept for {length}{now}{since}")
+            }
             (TimeSetting::Keep, _) => {
                 format!("old versions of {key} kept for {length}{now} after they are replaced")
+            }
+            (TimeSetting::Wait, Some(_)) if !is_first => {
+                format!("a wait of {length}{now} before step {step}")
             }
             (TimeSetting::Wait, Some(_)) => {
                 format!("a wait of {length}{now} before step {step}, or retries for that long")
@@ -271,6 +297,9 @@ impl FlowWording<'_> {
                 let writer = quoted(&self.case.flows[flow].name);
                 let further = if present.is_some() { "" } else { "further " };
                 format!("a {further}wait of {length}{now} before {writer} writes {earlier_key}")
+            }
+            (TimeSetting::ReversedWrites { .. }, _) if time.chosen() == Some(0.0) => {
+                format!("{key} written before {earlier_key}")
             }
             (TimeSetting::ReversedWrites { .. }, _) => {
                 format!("{key} written {length} before {earlier_key}")
@@ -288,7 +317,8 @@ impl FlowWording<'_> {
             return String::new();
         }
 
-        let length = exact_time(time.chosen().unwrap_or_default() - time.origin());
+        let gap = time.setting.gap().as_secs_f64();
+        let length = exact_time(time.chosen().unwrap_or_default() - time.origin() + gap);
         let has_retries = self.flow().steps[time.step].retries.is_some();
         let longer = if has_retries { " longer" } else { "" };
         format!(" Or let step {} retry for {length}{longer}.", time.step + 1)
@@ -298,7 +328,16 @@ impl FlowWording<'_> {
 /// Such as ` (now 10 min)`; `None` without a present value above 0.
 fn now(time: &TimeToChoose) -> Option<String> {
     let present = time.present.filter(|&seconds| seconds > 0.0)?;
-    Some(format!(" (now {})", exact_time(present)))
+
+    // Beside a time in minutes, 300 s are hard to compare.
+    let text = exact_time(present);
+    let is_in_minutes = time
+        .chosen()
+        .is_some_and(|it| exact_time(it).ends_with("min"));
+    if is_in_minutes && text.ends_with(" s") && present % 60.0 == 0.0 {
+        return Some(format!(" (now {} min)", present / 60.0));
+    }
+    Some(format!(" (now {text})"))
 }
 
 /// The text that follows `Warning: `.

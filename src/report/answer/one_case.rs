@@ -1,7 +1,7 @@
 //! The verdict on a single case, in words.
 
 use edgelag_core::case::{Case, Figure, Period, Selection};
-use edgelag_experiment::{CaseVerdict, Finding, Incidents, Profile, Status};
+use edgelag_experiment::{CaseVerdict, Finding, Incidents, MAX_NAMED, Profile, Status};
 
 use super::flows::FlowWording;
 use super::names::{place, quoted};
@@ -45,6 +45,7 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) ->
             lines.push(line);
         }
     }
+    lines.extend(further_broken_flows(profile, findings));
     let further = [
         latency(wording, profile),
         cities_and_writes(wording, profile),
@@ -57,6 +58,24 @@ pub(super) fn verdict(wording: &Wording, findings: &CaseVerdict, case: &Case) ->
         .iter()
         .map(|line| Statement::capitalised(line))
         .collect()
+}
+
+/// Names the clients whose flows break, and for which the verdict has no room.
+fn further_broken_flows(profile: &Profile, verdict: &CaseVerdict) -> Option<String> {
+    let mut names = Vec::new();
+    for (position, advice) in profile.flows.iter().enumerate() {
+        let mut findings = verdict.findings.iter();
+        let is_stated = findings.any(|about| about.finding == Finding::Flow(position));
+        if advice.is_subject && !advice.breaks.is_empty() && !is_stated {
+            names.push(quoted(&advice.client));
+        }
+    }
+
+    match names.len() {
+        0 => None,
+        1..=MAX_NAMED => Some(format!("flows of {} break, too.", list(&names))),
+        count => Some(format!("flows of {count} more clients break, too.")),
+    }
 }
 
 fn judgement(wording: &Wording, profile: &Profile, status: Status) -> Vec<String> {

@@ -123,6 +123,7 @@ impl<'a> Wording<'a> {
     pub(super) fn reading(&self, profile: &Profile, selection: &Selection) -> String {
         match profile.reading(selection) {
             Ok(value) => self.value(selection, value),
+            Err(Missing::NoAnswers) if selection.figure.is_of_flows() => "all broke".to_owned(),
             Err(missing) => missing_text(missing).to_owned(),
         }
     }

@@ -97,7 +97,7 @@ fn old_versions_are_to_be_kept_for_the_ttl_of_the_page() {
     assert!(said[0].ends_with(cause), "{said:?}");
     let kept = number_after(&said[1], r#"With old versions of "assets" kept for "#);
     assert!(
-        said[1].ends_with("(now 60 s) after they are replaced, none would break."),
+        said[1].ends_with("(now 1 min) after they are replaced, none would break."),
         "{said:?}"
     );
     assert!(said[1].contains("kept for 10 min"), "{said:?}");
@@ -499,4 +499,67 @@ fn the_table_does_not_repeat_the_broken_flows_as_stale_reads() {
     let names = row_names(&answer);
     assert!(names.contains(&"broken flows"), "{names:?}");
     assert!(!names.iter().any(|it| it.starts_with("stale")), "{names:?}");
+}
+
+/// The changes of a writer that waits meet other flows, so the curve promises nothing for it.
+#[test]
+fn the_wait_of_a_writer_is_not_cut_to_a_goal() {
+    let said = verdict(&answer_to(INDEX, "--require broken<5%", 1));
+    assert!(said[2].starts_with("With a wait of 4.1 s"), "{said:?}");
+}
+
+/// 2 % break at a `keep` of 304 s, and 0.3 % at 480 s.
+#[test]
+fn a_goal_that_is_met_needs_no_remedy() {
+    let said = lines(DEPLOYMENT, "--require broken<2% --set keep=8min");
+    assert!(said[2].ends_with("would still meet the goal."), "{said:?}");
+}
+
+/// Assets are not cached, so they are there as soon as they are written.
+#[test]
+fn the_right_order_needs_no_wait_for_the_present_gap() {
+    let reversed = DEPLOYMENT.replace(
+        r#"{ write = "assets" }, { write = "pages" }"#,
+        r#"{ write = "pages" }, { write = "assets", after = "5min" }"#,
+    );
+    let said = lines(&reversed, "--set keep=1h");
+    assert!(
+        said[1].contains(r#"with "assets" written before "pages""#),
+        "{said:?}"
+    );
+}
+
+#[test]
+fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
+    let fault =
+        "[fault.down]\nwhat.store-down.namespaces = [\"assets\"]\nat = \"2h\"\nfor = \"10min\"";
+    let said = lines(&format!("{DEPLOYMENT}{fault}"), "").join(" ");
+    assert!(said.contains("flows break. In the whole run, "), "{said}");
+}
+
+#[test]
+fn several_times_name_their_steps_and_several_clients_are_not_lost() {
+    let third = r#"keep = "1min" }, { read = "assets", keep = "1min", after = "20min" }"#;
+    let said = lines(&DEPLOYMENT.replace(r#"keep = "1min" }"#, third), "");
+    assert!(said[1].contains(r#""assets" for step 2 kept"#), "{said:?}");
+
+    let (_, client) = SIGNUP.split_once("[client.signup]").unwrap();
+    let more = ["b", "c", "d", "e"].map(|name| format!("[client.{name}]{client}"));
+    let said = lines(&format!("{SIGNUP}{}", more.concat()), "");
+    assert!(said.last().unwrap().ends_with("break, too."), "{said:?}");
+}
+
+/// Pages never expire, so flows would break after 50 h.
+#[test]
+fn a_run_that_ends_before_keep_ranks_nothing() {
+    let folder = Folder::empty().file("s.toml", DEPLOYMENT);
+    let options = "--set ttl=never --set keep=50h --horizon 3h --minimise broken";
+    let command = format!("run s.toml -o out {options} --vary client.deploy.arrivals.every=1h,2h");
+    let ran = folder.edgelag(&command).run();
+
+    let text = ran.stdout();
+    assert!(
+        text.contains("broken flows") && !text.contains(" tie"),
+        "{text}"
+    );
 }

@@ -1,5 +1,6 @@
 //! The charts of the times to choose for the flows of a single case.
 
+use edgelag_core::base::Span;
 use edgelag_core::case::{Figure, Period, Selection};
 use edgelag_experiment::{Effect, Incidents, TimeSetting, TimeToChoose};
 
@@ -40,6 +41,10 @@ fn chart(source: &Source, words: FlowWording, time: &TimeToChoose) -> Option<Cha
             && curve.time == time.setting.step_time()
     })?;
     let chosen = time.chosen()?;
+    // The curve would mostly show the wait that the right order removes.
+    if time.setting.gap() > Span::ZERO {
+        return None;
+    }
 
     let at = |seconds: f64| time.origin() + seconds;
 
