@@ -364,7 +364,7 @@ fan_out = "log"
 replay_lag = { p50 = "100ms", p99 = "2s" }
 [client.users]
 at = "IAD"
-arrivals.poisson = "10/s"
+arrivals.poisson = "3/s"
 steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 "#;
 
