@@ -91,6 +91,8 @@ impl FlowExplanation {
 
         let seen = [flow.result_of(requirement.step).version];
         let (of_earlier, of_last) = match &flow.change {
+            // Both steps saw the same change.
+            _ if flow.was_removed => (Candidates::Versions(&[]), Candidates::Versions(&[])),
             // Whichever commits first replaces the required version.
             Some(change) if flow.cause == Break::TooNew => (
                 Candidates::Versions(&change.of_earlier_key),

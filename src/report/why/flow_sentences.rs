@@ -185,6 +185,10 @@ fn verdict(context: &FlowContext) -> Vec<String> {
     let Some(earlier) = &context.facts.earlier else {
         return Vec::new();
     };
+    if context.facts.flow().was_removed {
+        return vec![removed(context, earlier.step)];
+    }
+
     let seen = version_name(&earlier.numbers, earlier.operation.version);
     let key = context.key(last.step);
     let other = context.key(earlier.step);
@@ -215,12 +219,28 @@ fn verdict(context: &FlowContext) -> Vec<String> {
     sentences
 }
 
-/// `age` is the time for which the required version had been replaced when the store was read.
-fn no_longer_kept(context: &FlowContext, age: Span) -> String {
-    let kept = match context.keep() {
+/// The last step has got "not found" for the value that belongs to an `earlier` one.
+fn removed(context: &FlowContext, earlier: usize) -> String {
+    let age = context.facts.flow().keep_needed.unwrap_or_default();
+    format!(
+        "But it needed the value that belongs to step {}. That value had been deleted or had \
+         expired {} before the store was asked, and {}.",
+        earlier + 1,
+        format_duration(age),
+        what_is_kept(context)
+    )
+}
+
+fn what_is_kept(context: &FlowContext) -> String {
+    match context.keep() {
         Span::ZERO => "old versions are not kept".to_owned(),
         keep => format!("old versions are kept for only {}", format_duration(keep)),
-    };
+    }
+}
+
+/// `age` is the time for which the required version had been replaced when the store was read.
+fn no_longer_kept(context: &FlowContext, age: Span) -> String {
+    let kept = what_is_kept(context);
     if context.facts.last.write.is_none() || age == Span::ZERO {
         return format!("That version was just being replaced, and {kept}.");
     }

@@ -98,7 +98,7 @@ impl World<'_> {
     }
 
     /// Whether the wanted value has expired or was deleted, without another change.
-    pub(crate) fn finds_removed(&self, read: &Operation, wanted: Wanted) -> bool {
+    pub(super) fn finds_removed(&self, read: &Operation, wanted: Wanted) -> bool {
         let answer = read.snapshot.version;
         let value = match wanted {
             Wanted::Version(version) => Some(version),

@@ -38,6 +38,7 @@ struct Culprit {
     /// The position of its item in the flow.
     nth: usize,
     keep_needed: Option<Span>,
+    was_removed: bool,
     /// The change that only one of two linked keys has shown.
     change: Option<(Link, ChangeNumber)>,
 }
@@ -96,6 +97,7 @@ impl World<'_> {
             cause,
             nth: *nth,
             keep_needed: None,
+            was_removed: false,
             change: None,
         };
         if cause == Break::Failed {
@@ -113,8 +115,9 @@ impl World<'_> {
             _ => return None,
         }
 
+        culprit.was_removed = self.finds_removed(operation, wanted);
         if let Wanted::Change(link, mut change) = wanted
-            && !self.finds_removed(operation, wanted)
+            && !culprit.was_removed
         {
             if found == Found::Newer {
                 let changes = &self.flows.changes;
@@ -147,6 +150,7 @@ impl World<'_> {
                 cause: culprit.cause,
                 attempts: logged.attempts.iter().map(records_of).collect(),
                 keep_needed: culprit.keep_needed,
+                was_removed: culprit.was_removed,
                 change: culprit.change.map(|(link, change)| ChangeVersions {
                     of_earlier_key: versions(link.reversed(), change),
                     of_last_key: versions(link, change),

@@ -134,6 +134,8 @@ pub struct BrokenFlow {
     pub attempts: Vec<Vec<Record>>,
     /// If it found too new a version: for how long the required one had been replaced.
     pub keep_needed: Option<Span>,
+    /// Whether the required value had been deleted or had expired, rather than been replaced.
+    pub was_removed: bool,
     /// If its last step is held against another key: the change that only one of the two steps saw.
     pub change: Option<ChangeVersions>,
 }

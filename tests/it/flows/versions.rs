@@ -2,6 +2,7 @@
 
 use edgelag_core::observe::Break;
 
+use crate::edgelag::Folder;
 use crate::lab;
 
 /// The share of the last client's flows that break for a cause. `more` has further tables.
@@ -92,4 +93,21 @@ fn a_read_in_between_does_not_relieve_a_flow_of_its_own_write() {
         let tables = lagging.to_owned() + &client("users", "every = '5s'", &steps);
         assert!(share(Break::OwnMissed, 1, &tables) >= 1.0);
     }
+}
+
+#[test]
+fn why_tells_that_a_value_was_removed() {
+    let steps = "{ write = 'a' }, { read = 'a', after = '3s', requires = 'same' }";
+    let folder = Folder::empty();
+    let scenario = format!(
+        "horizon = '1min'
+        namespace.a = {{ keys.count = 1, replicas = ['IAD'], replication.single = {{}} }}
+        {}expires.constant = '1s'",
+        client("users", "every = '5s'", steps)
+    );
+    std::fs::write(folder.at("expiry.toml"), scenario).unwrap();
+
+    let story = folder.edgelag("why expiry.toml").run().exits(0).stdout();
+    let story = story.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(story.contains("had expired 2 s before"), "{story}");
 }

@@ -31,7 +31,7 @@ pub(in crate::why) fn chart(context: &FlowContext, name: String, subtitle: Strin
 
     if context.cause() == Break::Failed {
         add_faults(&mut sheet, context);
-    } else {
+    } else if !facts.flow().was_removed {
         add_keys(&mut sheet, context);
     }
     for step in facts.steps() {
@@ -53,6 +53,7 @@ pub(in crate::why) fn chart(context: &FlowContext, name: String, subtitle: Strin
 /// Completes "Broken because".
 fn reason(context: &FlowContext) -> &'static str {
     match context.cause() {
+        _ if context.facts.flow().was_removed => "the value is gone",
         Break::TooNew => "the old value is no longer kept",
         Break::TooOld if context.has_two_keys() => "one key is new, one is old",
         Break::TooOld => "a read goes back to the old value",
@@ -233,6 +234,7 @@ fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
     match context.facts.of_step(step) {
         _ if attempt.failure.is_some() => Tone::Failed,
         _ if context.cause() == Break::Failed => Tone::Neutral,
+        _ if context.facts.flow().was_removed && step != context.facts.last.step => Tone::Neutral,
         Some(facts) if facts.is_new(attempt.version) => Tone::New,
         // A read can return a write that never commits.
         Some(facts) if facts.write.is_none() && !context.facts.is_behind(step) => Tone::New,
@@ -293,6 +295,10 @@ fn ending(context: &FlowContext) -> String {
     let Some(earlier) = &context.facts.earlier else {
         return String::new();
     };
+    if context.facts.flow().was_removed {
+        return ". The value that it needs was deleted, or has expired".to_owned();
+    }
+
     let needed = match context.cause() {
         Break::TooNew => "old",
         _ => "new",
