@@ -234,7 +234,7 @@ fn flows(cases: &[&Case]) -> Vec<String> {
 
 /// Descriptions of a flow, each with fewer details than the one before.
 fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
-    let name = quoted(&flow.name);
+    let name = quoted(&flow.name) + &origin_of_flow(case, flow);
     let steps = |describe: fn(&Case, &FlowStep) -> String| {
         flow.steps
             .iter()
@@ -257,6 +257,15 @@ fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
         format!("{name}{how_often}: {}", steps(bare_step)),
         format!("{name}: {}", steps(bare_step)),
     ]
+}
+
+/// Such as ` from Paris`, if the flow begins in one place and goes on elsewhere.
+fn origin_of_flow(case: &Case, flow: &Flow) -> String {
+    let moves = flow.steps.iter().any(|step| !step.at.is_empty());
+    match case.populations[flow.steps[0].population].at[..] {
+        [only] if moves => format!(" from {}", places(case, [only].into_iter()).concat()),
+        _ => String::new(),
+    }
 }
 
 fn bare_step(case: &Case, step: &FlowStep) -> String {
@@ -292,7 +301,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
     }
     if let Some(requirement) = step.requirement {
         let keep = requirement.keep.filter(|&keep| keep > Span::ZERO);
-        remarks.extend(keep.map(|keep| format!("kept for {}", time(keep))));
+        remarks.extend(keep.map(|keep| format!("old versions kept for {}", time(keep))));
         if requirement.by_version {
             remarks.push("by version".to_owned());
         }

@@ -343,7 +343,7 @@ fn steps_are_operations_but_no_further_users() {
     );
     assert_eq!(
         facts[1].text,
-        r#""signup" (1 flow/s): write "db", then read "db" in Frankfurt after 200 ms (3 keys)"#
+        r#""signup" from Washington (1 flow/s): write "db", then read "db" in Frankfurt after 200 ms (3 keys)"#
     );
 }
 
@@ -458,7 +458,7 @@ fn each_of_two_charts_shows_the_flows_that_its_time_saves() {
     }
     let title = charts[1]["title"].as_str().unwrap();
     assert!(
-        title.ends_with("90 min: 30 min plus the longer wait"),
+        title.ends_with("30 min plus the wait: 90 min in all"),
         "{title}"
     );
 }

@@ -142,7 +142,7 @@ fn title(words: FlowWording, time: &TimeToChoose, chosen: f64) -> String {
 
     match time.setting {
         TimeSetting::Keep if time.is_too_short && time.for_longer_wait > 0.0 => format!(
-            "Keep old versions of {key} for {length}: {} plus the longer wait",
+            "Keep old versions of {key} for {} plus the wait: {length} in all",
             exact_time(without_longer_wait(time, chosen))
         ),
         TimeSetting::Keep => format!("Keep old versions of {key} for {length}"),
