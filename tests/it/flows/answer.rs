@@ -343,7 +343,8 @@ fn steps_are_operations_but_no_further_users() {
     );
     assert_eq!(
         facts[1].text,
-        r#""signup" from Washington (1 flow/s): write "db", then read "db" in Frankfurt after 200 ms (3 keys)"#
+        "\"signup\" from Washington (1 flow/s): write \"db\", then read \"db\" in Frankfurt after \
+         200 ms (3 keys)"
     );
 }
 
