@@ -153,7 +153,7 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
             fed.name
         )));
     }
-    if let Some((_, flow)) = case.reported_flows().next().filter(|_| !no_traffic) {
+    if !no_traffic && let Some((_, flow)) = case.reported_flows().next() {
         return Err(CliError::user(format!(
             "clients `{}` have `steps`, which `serve` does not simulate\n  = help: remove all \
              simulated clients: --no-traffic",

@@ -154,10 +154,10 @@ fn enough(longest: Span, limit: TimeLimit, staleness: Option<&FigureValue>) -> E
 fn max_staleness(step: &FlowStep, figures: &Figures) -> Option<FigureValue> {
     let name = &figures.case().namespaces[step.namespace].name;
     let selection = Selection::of(Figure::MAX_STALENESS).in_namespace(name);
-    figures
-        .get(selection)
-        .ok()
-        .filter(|_| step.kind == OpKind::Read)
+    if step.kind != OpKind::Read {
+        return None;
+    }
+    figures.get(selection).ok()
 }
 
 fn wait(counts: &FlowCounts, needed: &NeededTimes, figures: &Figures) -> TimeToChoose {
@@ -257,7 +257,7 @@ fn keep(
     let mut has_longer_wait = false;
     for wait in before {
         let is_in_between = wait.setting != TimeSetting::Keep && wait.step > requirement.step;
-        if let Some(for_all) = wait.for_all.filter(|_| is_in_between) {
+        if is_in_between && let Some(for_all) = wait.for_all {
             let mut so_far = longest.unwrap_or(0.0);
             if !is_limit {
                 so_far = keep_at_present_wait(counts, wait, so_far);

@@ -218,8 +218,11 @@ impl BeforeAndAfter<'_> {
 
     /// `None` unless the figure has a value without and with the remedy.
     fn change(&self, figure: Figure) -> Option<FigureChange> {
-        let unbroken = self.unbroken.filter(|_| is_flow_time(figure));
-        let before = value_for(self.target, unbroken.unwrap_or(self.before), figure).ok()?;
+        let baseline = match self.unbroken {
+            Some(unbroken) if is_flow_time(figure) => unbroken,
+            _ => self.before,
+        };
+        let before = value_for(self.target, baseline, figure).ok()?;
         if figure == Figure::LostWrites {
             return self.change_of_losses(before);
         }

@@ -76,7 +76,11 @@ impl Pilot {
         let longest = steps
             .filter_map(|(step, &limit)| time_to_cover(&step.keep_needed, limit))
             .max();
-        longest.filter(|_| self.has(&[Break::TooNew]))
+        if self.has(&[Break::TooNew]) {
+            longest
+        } else {
+            None
+        }
     }
 }
 

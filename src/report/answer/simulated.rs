@@ -247,9 +247,10 @@ fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
     let clients = &case.populations[first.population];
     let streams = clients.streams.iter().filter(|stream| stream.is_regular());
     let operations: f64 = streams.map(|stream| stream.per_second).sum();
-    let how_often = rate_of_flows(operations / f64::from(first.keys))
-        .filter(|_| !clients.has_closed_loop())
-        .map_or_else(String::new, |rate| format!(" ({rate})"));
+    let how_often = match rate_of_flows(operations / f64::from(first.keys)) {
+        Some(rate) if !clients.has_closed_loop() => format!(" ({rate})"),
+        _ => String::new(),
+    };
 
     vec![
         format!("{name}{how_often}: {}", steps(step_with_details)),

@@ -448,9 +448,11 @@ fn table_of_phases(wording: &Wording, profile: &Profile, selections: &[Selection
 /// Of several clients with steps, it names the one that has the value.
 fn label_of_row(wording: &Wording, profile: &Profile, selection: &Selection) -> String {
     let client = profile.value(selection).and_then(|it| it.flow.as_deref());
-    match client.filter(|_| profile.flows.len() > 1) {
-        Some(client) => wording.label_with_period(&selection.clone().of_flow(client)),
-        None => wording.label_with_period(selection),
+    match client {
+        Some(client) if profile.flows.len() > 1 => {
+            wording.label_with_period(&selection.clone().of_flow(client))
+        }
+        _ => wording.label_with_period(selection),
     }
 }
 

@@ -129,12 +129,18 @@ impl ClientSpec {
             operations.get(index).is_some_and(can_use)
                 || (index == 0 && !operations.iter().any(can_use))
         };
-        spec.hedge.take_if(|_| !applies_to(&[OpKind::Read]));
-        spec.think.take_if(|_| !applies_to(&[OpKind::Update]));
-        spec.expires
-            .take_if(|_| !applies_to(&[OpKind::Write, OpKind::Update]));
-        spec.primary_after_write
-            .take_if(|_| !applies_to(&WRITE_KINDS));
+        if !applies_to(&[OpKind::Read]) {
+            spec.hedge = None;
+        }
+        if !applies_to(&[OpKind::Update]) {
+            spec.think = None;
+        }
+        if !applies_to(&[OpKind::Write, OpKind::Update]) {
+            spec.expires = None;
+        }
+        if !applies_to(&WRITE_KINDS) {
+            spec.primary_after_write = None;
+        }
         spec
     }
 

@@ -73,10 +73,10 @@ impl<'a> World<'a> {
         }
 
         let has_sessions = trial.case.populations[next.population].sessions.is_some();
-        let recorder = self.recorder.as_mut().filter(|_| has_sessions);
-        let user = recorder.and_then(|recorder| {
-            recorder.choose_user(trial.case, next.population, next.location, &arrival)
-        });
+        let mut user = None;
+        if has_sessions && let Some(recorder) = &mut self.recorder {
+            user = recorder.choose_user(trial.case, next.population, next.location, &arrival);
+        }
         let entered_at = user.map_or(next.location, |user| user.location);
 
         let id = self.flows.running.insert(RunningFlow {
