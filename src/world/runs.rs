@@ -210,12 +210,6 @@ fn measure_storage(trial: &Trial, observations: &mut Observations) {
             continue;
         }
 
-        let catalogue = &namespace.catalogue;
-        let stream = trial.stream(namespace);
-        tally.stored_bytes = (0..catalogue.count() as u32)
-            .map(KeyId)
-            .filter(|&key| catalogue.exists(key, stream))
-            .map(|key| u128::from(catalogue.size(key, stream).as_u64()))
-            .sum();
+        tally.stored_bytes = namespace.catalogue.initial_bytes(trial.stream(namespace));
     }
 }

@@ -4,6 +4,9 @@ use super::KeyId;
 
 const KEYS_PER_BLOCK: usize = u64::BITS as usize;
 
+/// A set has at most this many blocks for each member, so its memory follows the members.
+const BLOCKS_PER_MEMBER: usize = 16;
+
 /// A subset of the keys of a namespace: one bit per key and, for each 64 keys, the number of
 /// earlier members (a rank directory as in Jacobson, Space-efficient static trees and graphs, FOCS
 /// 1989). A million keys need a quarter of a megabyte, which fits into the faster processor caches.
@@ -12,6 +15,10 @@ const KEYS_PER_BLOCK: usize = u64::BITS as usize;
 #[derive(Clone, Debug, Default)]
 pub struct KeySet {
     blocks: Vec<RankBlock>,
+    /// The number of members in the blocks.
+    in_blocks: usize,
+    /// The members after the last block, in ascending order.
+    scattered: Vec<KeyId>,
 }
 
 /// [`KEYS_PER_BLOCK`] successive keys.
@@ -24,34 +31,34 @@ struct RankBlock {
 }
 
 impl KeySet {
-    /// The set of the keys below `key_count` for which `is_member` returns true.
-    pub fn new(key_count: usize, is_member: impl Fn(KeyId) -> bool) -> KeySet {
-        let mut blocks = Vec::with_capacity(key_count.div_ceil(KEYS_PER_BLOCK));
+    /// The set of these keys, which must ascend.
+    pub fn new(members: &[KeyId]) -> KeySet {
+        let end = members.last().map_or(0, |last| last.index() + 1);
+        let block_count = end
+            .div_ceil(KEYS_PER_BLOCK)
+            .min(members.len().saturating_mul(BLOCKS_PER_MEMBER));
+        let in_blocks = members.partition_point(|key| key.index() / KEYS_PER_BLOCK < block_count);
+
+        let mut blocks = vec![RankBlock::default(); block_count];
+        for &key in &members[..in_blocks] {
+            blocks[key.index() / KEYS_PER_BLOCK].members |= bit_of(key);
+        }
         let mut members_before = 0;
-
-        for first in (0..key_count).step_by(KEYS_PER_BLOCK) {
-            let end = (first + KEYS_PER_BLOCK).min(key_count);
-            let mut members = 0;
-            for key in first..end {
-                members |= u64::from(is_member(KeyId(key as u32))) << (key - first);
-            }
-
-            blocks.push(RankBlock {
-                members,
-                members_before,
-            });
-            members_before += members.count_ones();
+        for block in &mut blocks {
+            block.members_before = members_before;
+            members_before += block.members.count_ones();
         }
 
-        KeySet { blocks }
+        KeySet {
+            blocks,
+            in_blocks,
+            scattered: members[in_blocks..].to_vec(),
+        }
     }
 
     /// The number of keys in the set.
     pub fn count(&self) -> usize {
-        match self.blocks.last() {
-            Some(last) => (last.members_before + last.members.count_ones()) as usize,
-            None => 0,
-        }
+        self.in_blocks + self.scattered.len()
     }
 
     /// The rank of a key; `None` if the set does not contain it.
@@ -64,8 +71,8 @@ impl KeySet {
         }
     }
 
-    /// The rank of a key, or 0 if the set does not contain it. It needs no branch, which suits
-    /// prefetching.
+    /// The rank of a key, or 0 if the set does not contain it. Within the blocks it needs no
+    /// branch, which suits prefetching.
     #[inline]
     pub fn rank_or_zero(&self, key: KeyId) -> usize {
         self.rank_below(key) * usize::from(self.contains(key))
@@ -74,19 +81,24 @@ impl KeySet {
     /// The number of smaller keys in the set, whether or not it contains this key.
     #[inline]
     pub fn rank_below(&self, key: KeyId) -> usize {
-        let block = self.block_of(key);
+        let Some(block) = self.block_of(key) else {
+            return self.in_blocks + self.scattered.partition_point(|&member| member < key);
+        };
         let smaller_in_block = block.members & (bit_of(key) - 1);
         block.members_before as usize + smaller_in_block.count_ones() as usize
     }
 
     #[inline]
     fn contains(&self, key: KeyId) -> bool {
-        self.block_of(key).members & bit_of(key) != 0
+        match self.block_of(key) {
+            Some(block) => block.members & bit_of(key) != 0,
+            None => self.scattered.binary_search(&key).is_ok(),
+        }
     }
 
     #[inline]
-    fn block_of(&self, key: KeyId) -> RankBlock {
-        self.blocks[key.index() / KEYS_PER_BLOCK]
+    fn block_of(&self, key: KeyId) -> Option<&RankBlock> {
+        self.blocks.get(key.index() / KEYS_PER_BLOCK)
     }
 }
 
@@ -94,4 +106,24 @@ impl KeySet {
 #[inline]
 fn bit_of(key: KeyId) -> u64 {
     1 << (key.index() % KEYS_PER_BLOCK)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The cubes are dense at first, and then too scattered for blocks.
+    #[test]
+    fn the_rank_of_a_member_is_its_position() {
+        let cubes: Vec<KeyId> = (0..400).map(|root| KeyId(root * root * root)).collect();
+        let set = KeySet::new(&cubes);
+        assert!(set.in_blocks > 0 && !set.scattered.is_empty());
+        assert_eq!(set.count(), cubes.len());
+
+        for (position, &key) in cubes.iter().enumerate().skip(1) {
+            let next = KeyId(key.0 + 1);
+            assert_eq!(set.rank(key), Some(position));
+            assert_eq!((set.rank(next), set.rank_below(next)), (None, position + 1));
+        }
+    }
 }

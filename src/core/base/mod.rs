@@ -5,6 +5,8 @@ pub mod defaults;
 mod failure;
 pub mod geography;
 mod id;
+mod initial_versions;
+mod key_map;
 mod key_set;
 pub mod limits;
 pub mod math;
@@ -22,6 +24,8 @@ pub mod words;
 
 pub use failure::Failure;
 pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
+pub use initial_versions::InitialVersions;
+pub use key_map::{KeyMap, KeyRows};
 pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
 pub use problem::Problem;

@@ -11,10 +11,6 @@ use crate::base::NamespaceIx;
 /// a trial. So more groups than this would gain little.
 const MAX_KEY_GROUPS: usize = 8;
 
-/// Every group keeps about 12 bytes for each key of the case. Limiting the product of keys and
-/// groups to this number limits that state to about 50 MB.
-const MAX_KEYS_OF_ALL_GROUPS: usize = 4_000_000;
-
 impl Case {
     /// Whether reads and writes have to be simulated together, in order of time. Otherwise all
     /// writes can be simulated before all reads.
@@ -43,13 +39,7 @@ impl Case {
             return 1;
         }
 
-        let keys: usize = self
-            .namespaces
-            .iter()
-            .map(|namespace| namespace.catalogue.count())
-            .sum();
-        let fitting_in_memory = MAX_KEYS_OF_ALL_GROUPS / keys.max(1);
-        let mut groups = threads.min(MAX_KEY_GROUPS).min(fitting_in_memory);
+        let mut groups = threads.min(MAX_KEY_GROUPS);
 
         // The groups divide the servers of a location among them. Each group's share must be large
         // enough that none of its requests waits.

@@ -7,14 +7,13 @@
 use super::commits::CommitLog;
 use super::updates::KeptUpdates;
 use super::verdict::{Verdict, judge, newest_committed};
-use super::written_keys::WrittenKeys;
-use crate::base::{KeyId, Time};
+use crate::base::{KeyId, KeyMap, Time};
 
 /// Commit times of all writes so far, by key and coordinating replica.
 pub struct CausalLedger {
     replica_count: usize,
     /// For each written key, one entry for each replica.
-    histories: WrittenKeys<Box<[ReplicaWrites]>>,
+    histories: KeyMap<Box<[ReplicaWrites]>>,
 }
 
 /// The writes of one key that one replica coordinated.
@@ -26,11 +25,11 @@ struct ReplicaWrites {
 }
 
 impl CausalLedger {
-    /// Creates a ledger for these numbers of keys and replicas, without writes.
-    pub fn new(key_count: usize, replica_count: usize) -> CausalLedger {
+    /// Creates a ledger for this number of replicas, without writes.
+    pub fn new(replica_count: usize) -> CausalLedger {
         CausalLedger {
             replica_count,
-            histories: WrittenKeys::new(key_count),
+            histories: KeyMap::default(),
         }
     }
 
@@ -82,7 +81,7 @@ impl CausalLedger {
         mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
     ) -> KeptUpdates {
         let mut kept = KeptUpdates::default();
-        for (key, history) in self.histories.iter() {
+        for (key, history) in self.histories.ascending() {
             for (writes, included) in history.iter().zip(final_writes(key)) {
                 kept.included += writes.committed_updates_among_first(included as usize);
                 kept.committed += writes.committed_updates_among_first(writes.is_update.len());
@@ -139,7 +138,7 @@ mod tests {
     /// one. At 15 only the first write counts.
     #[test]
     fn committed_writes_that_are_not_included_are_missed() {
-        let mut ledger = CausalLedger::new(2, 2);
+        let mut ledger = CausalLedger::new(2);
         for (replica, is_update) in [(0, true), (0, false), (1, true)] {
             ledger.issue(KEY, replica, is_update);
         }
@@ -176,7 +175,7 @@ mod tests {
     /// at 10.
     #[test]
     fn commits_of_one_replica_may_come_out_of_order() {
-        let mut ledger = CausalLedger::new(1, 1);
+        let mut ledger = CausalLedger::new(1);
         ledger.issue(KEY, 0, false);
         ledger.issue(KEY, 0, false);
 
@@ -196,7 +195,7 @@ mod tests {
     /// count over the list of writes.
     #[test]
     fn causal_verdicts_match_a_count_over_all_writes() {
-        let mut ledger = CausalLedger::new(1, 3);
+        let mut ledger = CausalLedger::new(3);
         let mut writes = Vec::new();
         for index in 0..30 {
             let replica = index % 3;

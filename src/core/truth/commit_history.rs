@@ -20,20 +20,17 @@ pub struct CommitHistory {
 
 impl From<&Ledger> for CommitHistory {
     fn from(ledger: &Ledger) -> CommitHistory {
-        let written = KeySet::new(ledger.key_count(), |key| !ledger.commits(key).is_empty());
-
+        let mut written = Vec::new();
         let mut starts = vec![0];
         let mut commits = Vec::new();
-        for key in (0..ledger.key_count()).map(KeyId::from_position) {
-            let of_key = ledger.commits(key);
-            if !of_key.is_empty() {
-                commits.extend_from_slice(of_key);
-                starts.push(commits.len() as u32);
-            }
+        for (key, of_key) in ledger.commits() {
+            written.push(key);
+            commits.extend_from_slice(of_key);
+            starts.push(commits.len() as u32);
         }
 
         CommitHistory {
-            written: Arc::new(written),
+            written: Arc::new(KeySet::new(&written)),
             starts,
             commits,
         }

@@ -3,26 +3,18 @@
 use super::commits::{Commit, CommitLog};
 use super::verdict::{Verdict, judge, newest_committed};
 use super::write_order::{Place, WriteOrder};
-use super::written_keys::WrittenKeys;
-use crate::base::{KeyId, Span, Time, Version};
+use crate::base::{KeyId, KeyMap, Span, Time, Version};
 
 /// Commit times of all versions of all keys so far.
 ///
 /// A write is first *issued* its version, and *commits* later, or never.
+#[derive(Default)]
 pub struct Ledger {
-    histories: WrittenKeys<KeyHistory>,
+    histories: KeyMap<KeyHistory>,
     order: WriteOrder,
 }
 
 impl Ledger {
-    /// Creates a ledger for this number of keys, without writes.
-    pub fn new(key_count: usize) -> Ledger {
-        Ledger {
-            histories: WrittenKeys::new(key_count),
-            order: WriteOrder::default(),
-        }
-    }
-
     /// Issues the next version of a key to a new write. `absent` marks a delete.
     pub fn issue(&mut self, key: KeyId, absent: bool) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
@@ -184,17 +176,10 @@ impl Ledger {
         judge(commits, newest, returned, invoked, now)
     }
 
-    /// The commits of a key in the order of versions; empty if it was never written.
-    pub(super) fn commits(&self, key: KeyId) -> &[Commit] {
-        match self.histories.get(key) {
-            Some(history) => history.log.commits(),
-            None => &[],
-        }
-    }
-
-    /// The number of all keys, written or not.
-    pub(super) fn key_count(&self) -> usize {
-        self.histories.key_count()
+    /// The written keys in ascending order, each with its commits in the order of versions.
+    pub(super) fn commits(&self) -> impl Iterator<Item = (KeyId, &[Commit])> {
+        let histories = self.histories.ascending();
+        histories.map(|(key, history)| (key, history.log.commits()))
     }
 }
 
@@ -277,7 +262,7 @@ mod tests {
     /// misses one version at 6 and two at 7, the first at 6.
     #[test]
     fn a_timestamp_may_lie_between_existing_versions() {
-        let mut ledger = Ledger::new(1);
+        let mut ledger = Ledger::default();
         let first = ledger.issue_stamped(KEY, 10, false, at(0));
         let last = ledger.issue_stamped(KEY, 30, false, at(0));
         ledger.commit(KEY, first, at(5));
@@ -303,7 +288,7 @@ mod tests {
     /// commit at 7 and 9. In real time the order is 30, 20, 10, and then comes 40.
     #[test]
     fn a_discarded_write_is_newer_than_what_had_committed_before_it() {
-        let mut ledger = Ledger::new(1);
+        let mut ledger = Ledger::default();
         let mut write = |stamp, begun| {
             let version = ledger.issue_stamped(KEY, stamp, false, at(begun));
             ledger.commit(KEY, version, at(begun + 1));
@@ -323,7 +308,7 @@ mod tests {
 
     #[test]
     fn a_read_of_a_pending_version_is_ahead_and_fresh() {
-        let mut ledger = Ledger::new(1);
+        let mut ledger = Ledger::default();
         let pending = ledger.issue(KEY, false);
 
         let verdict = ledger.judge(KEY, pending, at(5), at(5));

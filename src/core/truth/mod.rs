@@ -16,7 +16,6 @@ mod sessions;
 mod updates;
 mod verdict;
 mod write_order;
-mod written_keys;
 
 pub use causal::CausalLedger;
 pub use cause::{AnswerSource, Cause, cause};

@@ -587,7 +587,9 @@ fn affordable_trials(case: &Case, events: u64, budget: Budget) -> u64 {
         .map(|namespace| namespace.catalogue.count())
         .sum();
 
-    let cost_of_trial = events / speedup + keys as u64 + EVENTS_OF_SETUP;
+    // Only keys that are touched cost time.
+    let touched_keys = events.min(keys as u64);
+    let cost_of_trial = events / speedup + touched_keys + EVENTS_OF_SETUP;
     (budget.events / cost_of_trial).max(budget.runs * u64::from(case.trials))
 }
 

@@ -17,7 +17,7 @@ impl NamespaceState<'_> {
         let unapplied = self.unapplied.newest(sources);
 
         let mut missed = Vec::new();
-        for key in self.keys() {
+        for key in self.received_keys_and(&unapplied) {
             if !self.may_store(replica, key) {
                 continue;
             }

@@ -4,32 +4,36 @@
 use crate::context::Context;
 use crate::namespace::NamespaceState;
 use crate::namespace::membership::MissedWrite;
-use crate::namespace::terms::{OldTerm, Term};
-use edgelag_core::base::{LocationIx, ReplicaIx, Version};
+use crate::namespace::terms::{OldTerm, SurvivingVersions, Term};
+use edgelag_core::base::{LocationIx, ReplicaIx};
 use edgelag_core::truth::Loss;
 
 impl NamespaceState<'_> {
     /// Begins a term in which `leader` continues from the data that it has now. All later versions
     /// are lost, for the reason `loss`.
     pub(super) fn begin_term(&mut self, context: &mut Context, leader: ReplicaIx, loss: Loss) {
-        let surviving: Vec<Version> = self
-            .keys()
-            .map(|key| self.replicas.latest_version(leader, key))
-            .collect();
+        let keys = self.replicas.received_keys();
+        let surviving = SurvivingVersions {
+            written: keys
+                .iter()
+                .map(|&key| (key, self.replicas.latest_version(leader, key)))
+                .collect(),
+            initial: self.initial_versions(),
+        };
 
         // The leader has not heard that its predecessor went on without its disk. So it still has
         // writes that seemed lost.
         let term = self.term_of(leader);
         if term != self.terms.current() {
             self.terms.revive(term, &surviving, loss);
-            for key in self.keys() {
-                self.lost_writes.note_stored(key, surviving[key]);
+            for &key in &keys {
+                self.lost_writes.note_stored(key, surviving.of(key));
             }
         }
 
-        for key in self.keys() {
+        for key in keys {
             let newest = self.newest_surviving(key);
-            self.lose_versions(key, surviving[key], newest, loss);
+            self.lose_versions(key, surviving.of(key), newest, loss);
         }
 
         let ended = OldTerm {
@@ -124,10 +128,10 @@ impl NamespaceState<'_> {
 
         for &replica in &replicas {
             self.unapplied
-                .drop_if(replica, |write| write.version > old.surviving[write.key]);
+                .drop_if(replica, |write| write.version > old.surviving.of(write.key));
         }
         for replica in replicas {
-            for key in self.keys() {
+            for key in self.replicas.received_keys() {
                 let version = self.surviving_version(replica, key);
                 self.roll_back(context, replica, MissedWrite { key, version }, loss);
             }

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 
 use crate::context::Context;
 use crate::namespace::membership::MissedWrite;
-use crate::namespace::{NamespaceState, Truth, initial_versions};
+use crate::namespace::{NamespaceState, Truth};
 use crate::trace::StepKind;
 use crate::trial::Part;
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
@@ -148,7 +148,8 @@ impl NamespaceState<'_> {
         let unapplied = self.unapplied.newest(&[replica]);
         self.unapplied.drop_if(replica, |_| true);
 
-        for (key, version) in self.keys().zip(initial_versions(self.spec, self.stream)) {
+        for key in self.received_keys_and(&unapplied) {
+            let version = self.initial_versions().of(key);
             let mut destroyed = self.surviving_version(replica, key);
             // Without a leader, a write can have committed before any replica has applied it.
             if self.leader().is_none()
@@ -267,7 +268,7 @@ mod tests {
     fn lose(ranges: &[(u32, u32)]) -> LostWrites {
         let mut lost = LostWrites::default();
         for &range in ranges {
-            lost.add(&Ledger::new(1), KEY, range, Loss::Disk);
+            lost.add(&Ledger::default(), KEY, range, Loss::Disk);
         }
         lost
     }

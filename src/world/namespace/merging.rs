@@ -180,7 +180,7 @@ mod tests {
             assert_eq!(world.run(&|_| true), Ok(()));
             let state = &mut world.namespaces[0];
             let mut included = 0;
-            for key in state.keys() {
+            for key in state.replicas.received_keys() {
                 let held = |replica| state.replicas.latest_version(replica, key);
                 let first = held(ReplicaIx(0));
                 assert!(

@@ -21,6 +21,8 @@ pub(crate) mod version_waiters;
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use rustc_hash::FxHashMap;
+
 use crate::event::{ExchangeId, WaitingPurgeId};
 use crate::faults::wrong_clocks;
 use crate::id_slab::IdSlab;
@@ -40,7 +42,8 @@ use crate::requests::{WaitingPurge, WriteThrough};
 use crate::trial::{Part, Trial};
 use crate::write_log::{NamespaceLog, WriteLog};
 use edgelag_core::base::{
-    Bytes, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version,
+    Bytes, InitialVersions, KeyId, LocationIx, NamespaceIx, Probability, ReplicaIx, RngStream,
+    Span, Time, Version,
 };
 use edgelag_core::case::{CacheGroup, Case, Namespace, Population};
 use edgelag_core::model::cache::Snapshot;
@@ -148,11 +151,10 @@ impl<'a> NamespaceState<'a> {
     pub(crate) fn new(trial: &Trial<'a>, index: NamespaceIx, part: Part) -> NamespaceState<'a> {
         let spec = &trial.case.namespaces[index];
         let replicas = initial_replicas(trial, index);
-        let keys = spec.catalogue.count();
         let truth = if spec.conflicts.merges() {
-            Truth::Merged(CausalLedger::new(keys, spec.placement.at.len()))
+            Truth::Merged(CausalLedger::new(spec.placement.at.len()))
         } else {
-            Truth::Live(Ledger::new(keys))
+            Truth::Live(Ledger::default())
         };
 
         let mut state = NamespaceState::without_locations(trial, index, replicas, truth);
@@ -213,7 +215,7 @@ impl<'a> NamespaceState<'a> {
             confirms_ahead: false,
             is_always_fresh: false,
             repairs: spec.capabilities.coupled == Some(Coupling::Repairs),
-            always_has_values: always_has_values(case, index, stream),
+            always_has_values: always_has_values(case, index),
             truth,
             received: spec.change_stream.as_ref().map(ReceivedChanges::new),
             cache_slots: vec![NOT_SIMULATED; case.locations.len()],
@@ -243,9 +245,18 @@ impl<'a> NamespaceState<'a> {
         }
     }
 
-    /// All keys, in the order of their ids. The iterator does not borrow the state.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = KeyId> + use<> {
-        all_keys(self.spec)
+    /// Which keys exist when the trial begins.
+    pub(crate) fn initial_versions(&self) -> InitialVersions {
+        self.spec.catalogue.initial_versions(self.stream)
+    }
+
+    /// The keys that any replica has received, and those of `unapplied` writes, in ascending order.
+    pub(crate) fn received_keys_and(&self, unapplied: &FxHashMap<KeyId, Version>) -> Vec<KeyId> {
+        let mut keys = self.replicas.received_keys();
+        keys.extend(unapplied.keys());
+        keys.sort();
+        keys.dedup();
+        keys
     }
 
     /// The size of a key's value.
@@ -367,12 +378,12 @@ impl<'a> NamespaceState<'a> {
 
     /// Returns the log and the measurements of the writes.
     pub(crate) fn into_log(mut self) -> (NamespaceLog, NamespaceTally) {
-        let initial: Vec<Version> = initial_versions(self.spec, self.stream).collect();
+        let initial = self.initial_versions();
         let applied = std::mem::take(&mut self.log.applied);
         let commit_history = CommitHistory::from(&*self.ledger());
         let versions = VersionHistory::new(
             self.spec.placement.count(),
-            &initial,
+            initial,
             commit_history.written(),
             &applied,
             self.replicas.into_expirations(),
@@ -389,23 +400,11 @@ impl<'a> NamespaceState<'a> {
     }
 }
 
-fn all_keys(spec: &Namespace) -> impl Iterator<Item = KeyId> + Clone + use<> {
-    (0..spec.catalogue.count() as u32).map(KeyId)
-}
-
-/// The version of each key that all replicas have when the trial begins.
-pub(crate) fn initial_versions(
-    spec: &Namespace,
-    rng_stream: RngStream,
-) -> impl Iterator<Item = Version> + Clone + '_ {
-    all_keys(spec).map(move |key| Version::new(0, !spec.catalogue.exists(key, rng_stream)))
-}
-
 /// The replicas with their initial versions, with the namespace's rule for which of two versions
 /// they keep, and with a log if the policy or a session token refers to it.
 fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
     let spec = &trial.case.namespaces[index];
-    let initial = initial_versions(spec, trial.stream(spec));
+    let initial = spec.catalogue.initial_versions(trial.stream(spec));
     let mut replicas = Replicas::new(spec.placement.count(), initial);
 
     let mut populations = trial.case.clients(index);
@@ -436,9 +435,9 @@ fn has_fresh_replicas(spec: &Namespace) -> bool {
 }
 
 /// Whether all keys have values at the start, and nothing can remove one.
-fn always_has_values(case: &Case, index: NamespaceIx, stream: RngStream) -> bool {
+fn always_has_values(case: &Case, index: NamespaceIx) -> bool {
     let spec = &case.namespaces[index];
-    if spec.change_stream.is_some() || initial_versions(spec, stream).any(Version::is_absent) {
+    if spec.change_stream.is_some() || spec.catalogue.existing() != Probability::ONE {
         return false;
     }
 
@@ -479,8 +478,8 @@ fn bounded_edges(case: &Case) -> Vec<bool> {
 
 /// The sizes of the first [`KEPT_SIZES`] keys.
 fn first_sizes(spec: &Namespace, stream: RngStream) -> Vec<Bytes> {
-    all_keys(spec)
-        .take(KEPT_SIZES)
+    (0..spec.catalogue.count().min(KEPT_SIZES))
+        .map(KeyId::from_position)
         .map(|key| spec.catalogue.size(key, stream))
         .collect()
 }

@@ -5,8 +5,10 @@
 //! one term; a partition can keep it in an old one. This file only keeps the record;
 //! `availability/succession.rs` acts on it.
 
+use rustc_hash::FxHashMap;
+
 use crate::namespace::NamespaceState;
-use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Version};
+use edgelag_core::base::{InitialVersions, KeyId, LocationIx, ReplicaIx, Version};
 use edgelag_core::model::replication::Replicas;
 use edgelag_core::truth::Loss;
 
@@ -30,10 +32,24 @@ pub(crate) struct Terms {
 pub(crate) struct OldTerm {
     pub(crate) term: Term,
     pub(crate) leader: ReplicaIx,
-    /// For each key, the last version of this term that the current history includes.
-    pub(crate) surviving: Vec<Version>,
+    pub(crate) surviving: SurvivingVersions,
     /// Why later versions are lost.
     pub(crate) loss: Loss,
+}
+
+/// For each key, the last version of an old term that the current history includes.
+#[derive(Clone, Debug)]
+pub(crate) struct SurvivingVersions {
+    /// For the keys that had been written when the term ended.
+    pub(crate) written: FxHashMap<KeyId, Version>,
+    pub(crate) initial: InitialVersions,
+}
+
+impl SurvivingVersions {
+    pub(crate) fn of(&self, key: KeyId) -> Version {
+        let written = self.written.get(&key).copied();
+        written.unwrap_or_else(|| self.initial.of(key))
+    }
 }
 
 impl Terms {
@@ -70,9 +86,9 @@ impl Terms {
     }
 
     /// Lets the history continue from these versions of an old term after all.
-    pub(crate) fn revive(&mut self, term: Term, surviving: &[Version], loss: Loss) {
+    pub(crate) fn revive(&mut self, term: Term, surviving: &SurvivingVersions, loss: Loss) {
         if let Some(old) = self.old.iter_mut().find(|old| old.term == term) {
-            old.surviving = surviving.to_vec();
+            old.surviving.clone_from(surviving);
             old.loss = loss;
         }
     }
@@ -80,8 +96,8 @@ impl Terms {
     /// Ends the current term, and begins one of which none of the `locations` knows yet.
     pub(crate) fn begin(&mut self, ended: OldTerm, locations: usize, replicas: &mut Replicas) {
         for old in &mut self.old {
-            for (key, version) in (0..).map(KeyId).zip(&mut old.surviving) {
-                *version = replicas.older(key, *version, ended.surviving[key]);
+            for (&key, version) in &mut old.surviving.written {
+                *version = replicas.older(key, *version, ended.surviving.of(key));
             }
         }
 
@@ -122,7 +138,7 @@ impl NamespaceState<'_> {
     pub(crate) fn surviving_version(&mut self, replica: ReplicaIx, key: KeyId) -> Version {
         let held = self.replicas.latest_version(replica, key);
         match self.terms.old_at(self.placement.at[replica]) {
-            Some(old) => self.replicas.older(key, held, old.surviving[key]),
+            Some(old) => self.replicas.older(key, held, old.surviving.of(key)),
             None => held,
         }
     }

@@ -163,7 +163,7 @@ fn only_independent_keys_are_divided() {
     };
     assert_eq!(
         [groups(""), groups("namespace.kv.keys.count = 2_000_000")],
-        [4, 2]
+        [4, 4]
     );
     for joins in [
         "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",

@@ -146,19 +146,10 @@ impl EntryTable {
         }
     }
 
-    /// Removes the entries of matching keys as [`EntryTable::remove`] does, and adds these keys to
-    /// `removed`.
-    pub(super) fn remove_matching(
-        &mut self,
-        matches: impl Fn(KeyId) -> bool,
-        removed: &mut Vec<KeyId>,
-    ) {
-        for slot in self.lines.iter_mut().flat_map(|line| &mut line.slots) {
-            if slot.has_entry() && matches(slot.key) {
-                removed.push(slot.key);
-                *slot = EntrySlot::reserved(slot.key);
-            }
-        }
+    /// The keys that have entries, in arbitrary order.
+    pub(super) fn keys(&self) -> impl Iterator<Item = KeyId> {
+        let slots = self.lines.iter().flat_map(|line| &line.slots);
+        slots.filter(|slot| slot.has_entry()).map(|slot| slot.key)
     }
 
     /// Removes an entry and frees its slot for other keys. Later entries of the probe sequence move

@@ -325,10 +325,10 @@ impl<F: Copy + PartialEq> Cache<F> {
         let lookups_per_scan = self.entries.line_count() / LINES_PER_LOOKUP;
         let scan_is_faster = keys.len() != 1 && keys.len() >= lookups_per_scan;
 
-        if scan_is_faster && !rules.soft {
+        if scan_is_faster {
             let tags = rules.by.tag_count(key_count) as u32;
             let has_same_tag = |key: KeyId| key.0 % tags == written.0 % tags;
-            self.purge_by_scan(rules, has_same_tag, purged);
+            self.purge_by_scan(rules, has_same_tag, now, purged);
         } else {
             for key in keys {
                 self.purge_key(rules, key, now, purged);
@@ -344,22 +344,31 @@ impl<F: Copy + PartialEq> Cache<F> {
         if self.entries.get(key).is_none() {
             return;
         }
+        self.invalidate(rules, key, now);
+        purged.push(key);
+    }
+
+    fn invalidate(&mut self, rules: &PurgeSpec, key: KeyId, now: Time) {
         if rules.soft {
             self.cap_expiry(key, now);
         } else {
             self.entries.remove(key);
         }
-        purged.push(key);
     }
 
-    /// A hard purge of all matching keys, in one pass over the entries.
+    /// A purge of all matching keys, in one pass over the entries.
     fn purge_by_scan(
         &mut self,
         rules: &PurgeSpec,
         matches: impl Fn(KeyId) -> bool,
+        now: Time,
         purged: &mut Vec<KeyId>,
     ) {
-        self.entries.remove_matching(&matches, purged);
+        let before = purged.len();
+        purged.extend(self.entries.keys().filter(|&key| matches(key)));
+        for &key in &purged[before..] {
+            self.invalidate(rules, key, now);
+        }
 
         if rules.lease {
             for key in self.fetches.keys().filter(|&key| matches(key)) {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::expirations::Expirations;
-use crate::base::{KeyId, KeySet, ReplicaIx, Time, Version};
+use crate::base::{InitialVersions, KeyId, KeySet, ReplicaIx, Time, Version};
 
 /// A record that a replica has received a version. Afterwards the replica stores that version, or
 /// another version that covers it.
@@ -41,8 +41,7 @@ fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
 /// The recorded history of all replicas.
 #[derive(Debug)]
 pub struct VersionHistory {
-    /// Keys that do not exist initially, if there are any.
-    initially_absent: Option<KeySet>,
+    initial: InitialVersions,
     /// The keys that were written. Only these keys have entries in `replicas`, where the index of a
     /// key is its rank in this set.
     written: Arc<KeySet>,
@@ -55,7 +54,7 @@ impl VersionHistory {
     /// applied to the `written` keys, in order of time.
     pub fn new(
         count: u16,
-        initial: &[Version],
+        initial: InitialVersions,
         written: Arc<KeySet>,
         applied: &[Applied],
         expirations: Expirations,
@@ -64,14 +63,8 @@ impl VersionHistory {
             .map(|replica| ReplicaHistory::new(ReplicaIx(replica), &written, applied))
             .collect();
 
-        let initially_absent = if initial.iter().any(|version| version.is_absent()) {
-            Some(KeySet::new(initial.len(), |key| initial[key].is_absent()))
-        } else {
-            None
-        };
-
         VersionHistory {
-            initially_absent,
+            initial,
             written,
             replicas,
             expirations,
@@ -96,11 +89,7 @@ impl VersionHistory {
             return version;
         }
 
-        let is_absent = self
-            .initially_absent
-            .as_ref()
-            .is_some_and(|absent| absent.rank(key).is_some());
-        Version::new(0, is_absent)
+        self.initial.of(key)
     }
 
     /// See [`Replicas::prefetch`](super::Replicas::prefetch).

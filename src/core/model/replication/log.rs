@@ -6,7 +6,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::base::{KeyId, ReplicaIx, Time, Version};
+use crate::base::{InitialVersions, KeyId, ReplicaIx, Time, Version};
 
 /// A place in the log, like an LSN, a GTID or a bookmark: the number of entries up to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -66,7 +66,7 @@ struct Progress {
 pub struct Log {
     leader: ReplicaIx,
     /// The version of each key before the first entry.
-    initial: Vec<Version>,
+    initial: InitialVersions,
     entries: Vec<Entry>,
     /// For each written key, the positions of its entries that were not dropped.
     by_key: FxHashMap<KeyId, Vec<Position>>,
@@ -127,7 +127,7 @@ impl Log {
 
         match positions[..written].last() {
             Some(&last) => self.entry(last).version,
-            None => self.initial[key],
+            None => self.initial.of(key),
         }
     }
 
@@ -149,7 +149,7 @@ impl Log {
 /// replaces it.
 impl Log {
     /// An empty log, which all `count` replicas follow.
-    pub(super) fn new(leader: ReplicaIx, count: usize, initial: Vec<Version>) -> Log {
+    pub(super) fn new(leader: ReplicaIx, count: usize, initial: InitialVersions) -> Log {
         let progress = Progress {
             position: Position::START,
             silent_since: Time::NEVER,

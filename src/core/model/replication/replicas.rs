@@ -24,10 +24,11 @@ use super::history::VersionHistory;
 use super::log::Log;
 use super::merged_states::{MergingWrite, StateTable};
 use super::recent_changes::RecentChanges;
-use crate::base::{KeyId, ReplicaIx, Time, Version};
+use crate::base::{InitialVersions, KeyId, KeyRows, ReplicaIx, Time, Version};
 
 /// The version of each key at each replica, now or at any time of a recorded history.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "a namespace has only one")]
 pub enum Replicas {
     /// The current state; writes change it.
     Live(CurrentVersions),
@@ -38,17 +39,12 @@ pub enum Replicas {
 impl Replicas {
     /// Creates `count` live replicas that all start with the `initial` version of each key, and
     /// keep the newest version that they receive.
-    pub fn new(count: u16, initial: impl Iterator<Item = Version>) -> Replicas {
-        let replica_count = usize::from(count);
-        let (key_count, _) = initial.size_hint();
-        let mut held = Vec::with_capacity(key_count * replica_count);
-        for version in initial {
-            held.extend(std::iter::repeat_n(version, replica_count));
-        }
-
+    pub fn new(count: u16, initial: InitialVersions) -> Replicas {
         Replicas::Live(CurrentVersions {
-            replica_count,
-            held,
+            replica_count: usize::from(count),
+            initial,
+            received: KeyRows::default(),
+            held: Vec::new(),
             rule: JoinRule::Newest,
             log: None,
             expirations: Expirations::default(),
@@ -78,15 +74,14 @@ impl Replicas {
         self
     }
 
-    /// Makes replicas keep a log of the changes of `leader`, from their present versions on.
+    /// Makes replicas keep a log of the changes of `leader`. They must not have changed yet.
     ///
     /// # Panics
     /// The replicas are a recorded history.
     #[must_use]
     pub fn with_log(mut self, leader: ReplicaIx) -> Replicas {
         let live = self.live_mut();
-        let initial = live.held.iter().copied().step_by(live.replica_count);
-        let log = Log::new(leader, live.replica_count, initial.collect());
+        let log = Log::new(leader, live.replica_count, live.initial);
         live.log = Some(Box::new(log));
         self
     }
@@ -96,7 +91,7 @@ impl Replicas {
         match self {
             Replicas::Live(live) => match live.recent.version_at(replica, key, now) {
                 Some(earlier_version) => earlier_version,
-                None => live.held[live.slot(replica, key)],
+                None => live.held(replica, key),
             },
             Replicas::Past(past) => past.version_at(replica, key, now),
         }
@@ -116,6 +111,18 @@ impl Replicas {
     pub fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         let stored = self.version_at(replica, key, now);
         self.expirations().apply_expiry(key, stored, now)
+    }
+
+    /// The keys that any replica has received, in ascending order. All other keys have their
+    /// initial version everywhere.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
+    pub fn received_keys(&self) -> Vec<KeyId> {
+        match self {
+            Replicas::Live(live) => live.received.ascending().map(|(key, _)| key).collect(),
+            Replicas::Past(_) => panic!("a recorded history does not list its keys"),
+        }
     }
 
     /// The log; `None` unless the replicas were created [`with_log`](Replicas::with_log).
@@ -153,13 +160,13 @@ impl Replicas {
         }
     }
 
-    /// Loads the memory that a read of a key at a replica will need. The code has no branches that
-    /// depend on loaded data, so the processor can overlap the loads for many keys.
+    /// Loads the memory that a read of a key at a replica will need. In a recorded history, no
+    /// branch depends on loaded data, so the processor can overlap the loads for many keys.
     ///
     /// The result has no meaning. The caller must use it, or the compiler removes the load.
     pub fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
         match self {
-            Replicas::Live(live) => u64::from(live.held[live.slot(replica, key)].number()),
+            Replicas::Live(live) => u64::from(live.held(replica, key).number()),
             Replicas::Past(past) => past.prefetch(replica, key),
         }
     }
@@ -178,7 +185,6 @@ impl Replicas {
     ) -> Version {
         let live = self.live_mut();
         let slot = live.slot(replica, key);
-
         let before = live.held[slot];
         let after = live.rule.join(key, before, version);
         if after != before {
@@ -202,11 +208,12 @@ impl Replicas {
     /// The replicas are a recorded history.
     pub fn overwrite(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
         let live = self.live_mut();
-        let slot = live.slot(replica, key);
-        let before = std::mem::replace(&mut live.held[slot], version);
+        let before = live.held(replica, key);
         if before == version {
             return before;
         }
+        let slot = live.slot(replica, key);
+        live.held[slot] = version;
 
         self.change_log(|log, live| {
             log.set_back(replica, key, live.holdings_of(replica));
@@ -409,7 +416,11 @@ impl Replicas {
 #[derive(Clone, Debug)]
 pub struct CurrentVersions {
     replica_count: usize,
-    /// One version for each key and replica, at [`CurrentVersions::slot`].
+    initial: InitialVersions,
+    /// The keys that any replica has received, with their rows in `held`.
+    received: KeyRows,
+    /// One version for each of these keys and each replica. The versions of one key are adjacent,
+    /// because an operation usually touches several of them.
     held: Vec<Version>,
     rule: JoinRule,
     /// Present only if anything refers to positions.
@@ -419,17 +430,29 @@ pub struct CurrentVersions {
 }
 
 impl CurrentVersions {
-    /// The position of a version in `held`. The versions of one key are adjacent in memory, because
-    /// an operation usually touches several of them.
     #[inline]
-    fn slot(&self, replica: ReplicaIx, key: KeyId) -> usize {
-        key.index() * self.replica_count + replica.index()
+    fn held(&self, replica: ReplicaIx, key: KeyId) -> Version {
+        match self.received.get(key) {
+            Some(row) => self.held[row * self.replica_count + replica.index()],
+            None => self.initial.of(key),
+        }
+    }
+
+    /// The position of a version in `held`. Adds a row if the key has none.
+    #[inline]
+    fn slot(&mut self, replica: ReplicaIx, key: KeyId) -> usize {
+        let row = self.received.get(key).unwrap_or_else(|| {
+            let length = self.held.len() + self.replica_count;
+            self.held.resize(length, self.initial.of(key));
+            self.received.add(key)
+        });
+        row * self.replica_count + replica.index()
     }
 
     /// Tells whether a replica has a version of a key, or one that replaces it.
     fn holdings_of(&self, replica: ReplicaIx) -> impl Fn(KeyId, Version) -> bool {
         move |key, version| {
-            let held = self.held[self.slot(replica, key)];
+            let held = self.held(replica, key);
             match &self.rule {
                 JoinRule::Newest => held >= version,
                 JoinRule::LastAccepted(order) => order.last_of(key, held, version) == held,

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::popularity::{Popularity, PopularitySpec};
-use crate::base::{Bytes, KeyId, Probability, Problem, RngStream, Time, defaults};
+use crate::base::{Bytes, InitialVersions, KeyId, Probability, Problem, RngStream, Time, defaults};
 use crate::dist::Dist;
 
 const MAX_KEYS: u64 = 100_000_000;
@@ -17,10 +17,9 @@ pub(super) const MAX_VALUE_SIZE: Bytes = Bytes::new(1 << 50);
 /// Number of keys whose sizes are drawn to find the largest value.
 const SAMPLED_SIZES: u32 = 1_000;
 
-/// Each key has two random streams. The stream for its size is labelled with the 32 bits of the
-/// key. The stream that decides whether the key exists has this bit set in addition, so that the
-/// two streams are independent.
-const EXISTENCE_STREAM: u64 = 1 << 32;
+/// Up to this number of keys, their total size is a sum over all of them. Beyond it, the sum would
+/// take longer than many trials, and would be close to its expectation.
+const MAX_SUMMED_KEYS: u32 = 1_000_000;
 
 /// Keys of a namespace.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -193,10 +192,31 @@ impl Keys {
         self.existing
     }
 
-    /// Whether a key exists at the start of a trial, drawn from the random stream of the namespace.
-    pub fn exists(&self, key: KeyId, namespace_stream: RngStream) -> bool {
-        let stream = namespace_stream.substream(u64::from(key.0) | EXISTENCE_STREAM);
-        self.existing.occurs(stream.bits())
+    /// Which keys exist at the start of a trial, drawn from the random stream of the namespace.
+    pub fn initial_versions(&self, namespace_stream: RngStream) -> InitialVersions {
+        InitialVersions {
+            existing: self.existing,
+            rng_stream: namespace_stream,
+        }
+    }
+
+    /// The size of all values at the start of a trial, in bytes. With more than a million keys,
+    /// those without a size from a trace count with their expectation.
+    pub fn initial_bytes(&self, namespace_stream: RngStream) -> u128 {
+        let summed = if self.count <= MAX_SUMMED_KEYS {
+            self.count
+        } else {
+            self.count.min(self.traced_sizes.len() as u32)
+        };
+
+        let initial = self.initial_versions(namespace_stream);
+        let sum: u128 = (0..summed)
+            .map(KeyId)
+            .filter(|&key| !initial.of(key).is_absent())
+            .map(|key| u128::from(self.size(key, namespace_stream).as_u64()))
+            .sum();
+        let others = f64::from(self.count - summed) * self.existing.as_f64();
+        sum + (others * self.mean_size).round() as u128
     }
 }
 
@@ -367,12 +387,24 @@ mod tests {
     #[test]
     fn a_share_of_the_keys_exists_at_first() {
         let keys = parse("count = 10_000\nexisting = '30%'");
-        let rng_stream = RngStream::of_trial(3, 0);
+        let initial = keys.initial_versions(RngStream::of_trial(3, 0));
         let existing = (0..10_000)
-            .filter(|&key| keys.exists(KeyId(key), rng_stream))
+            .filter(|&key| !initial.of(KeyId(key)).is_absent())
             .count();
 
         // 3,000 ± 4 · √(10,000 · 0.3 · 0.7)
         assert!((2_817..=3_183).contains(&existing), "{existing}");
+    }
+
+    /// Half of the keys have 2 kB on average. The sum over a million keys has a standard deviation
+    /// of 1,000 · √3 kB, which is 0.17 %; the tolerance is four of them.
+    #[test]
+    fn the_expected_size_of_many_keys_continues_the_sum() {
+        for count in [1_000_000, 1_000_001, 100_000_000] {
+            let size = "size.exponential.mean = '2kB'";
+            let keys = parse(&format!("count = {count}\nexisting = 0.5\n{size}"));
+            let per_key = keys.initial_bytes(RngStream::of_trial(3, 0)) as f64 / f64::from(count);
+            assert!((per_key - 1_000.0).abs() < 7.0, "{per_key} for {count}");
+        }
     }
 }
