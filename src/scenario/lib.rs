@@ -7,6 +7,7 @@ mod load;
 mod offered_load;
 mod presets;
 mod resolve;
+mod sampling;
 mod schema;
 mod spec;
 mod start;

@@ -71,6 +71,13 @@ fn begin_with_partners(case: &mut Case) -> bool {
     has_moved
 }
 
+/// The lead after which all namespaces are in their long-run state; at most [`MAX_LEAD_FACTOR`]
+/// horizons.
+pub(crate) fn longest_stationary_lead(case: &Case) -> Span {
+    let leads = namespace_indices(case).map(|index| lead_time(case, index, StartSpec::Stationary));
+    leads.max().unwrap_or_default()
+}
+
 /// How long before time zero the clients of a namespace start.
 fn lead_time(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
     if start != StartSpec::Stationary || !can_start_early(case, index) {

@@ -1,9 +1,10 @@
 //! State that all subsystems use: the trial, the clock with its pending events, the active faults,
 //! the trace, and the number of events.
 
-use crate::event::Event;
+use crate::event::{CacheId, Event};
 use crate::faults::Faults;
 use crate::message::{Endpoints, Subject};
+use crate::priority;
 use crate::trace::{Payload, Step, StepKind, Tracer};
 use crate::trial::{Part, Trial};
 use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
@@ -70,6 +71,21 @@ impl<'a> Context<'a> {
     #[inline]
     pub(crate) fn after(&mut self, delay: Span, priority: Priority, event: Event) {
         self.pending.schedule_after(delay, priority, event);
+    }
+
+    /// Announces that the entry of a key in a cache changes now, or its fetch ends. In a sample,
+    /// that decides which reads of a hot key arrive.
+    #[inline]
+    pub(crate) fn entry_changes(&mut self, cache: CacheId, key: KeyId) {
+        if self.trial.thins_reads(cache.namespace, key)
+            && cache.tier == self.trial.case.namespaces[cache.namespace].first_tier()
+        {
+            self.at(
+                self.now(),
+                priority::OBSERVER,
+                Event::EntryChanged(cache, key),
+            );
+        }
     }
 
     /// Adds the answer to an operation to the fingerprint.

@@ -111,6 +111,15 @@ pub(crate) enum Requester {
     Change(ChangeId),
 }
 
+/// A read that a source of hot reads has drawn.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct HotReadId {
+    /// The index of the source.
+    pub(crate) source: u32,
+    /// The number of the draw.
+    pub(crate) draw: u32,
+}
+
 /// The index of a job in service at a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct JobId(pub(crate) u32);
@@ -246,6 +255,12 @@ pub(crate) enum Event {
     PurgeAtCaches(Purge),
     /// A flow takes its next step, or repeats one.
     StepDue(FlowId),
+    /// A client begins a read of a hot key of a sample.
+    HotRead(HotReadId),
+    /// The entry of a key in a cache of the first tier has changed in this instant.
+    EntryChanged(CacheId, KeyId),
+    /// A client begins the last write of a key in a gap of a sample, by its index.
+    LastWrite(u32),
     /// An event of observers, without effect on anything else.
     Observer(ObserverEvent),
     /// The timeout of a client expires.
@@ -293,6 +308,9 @@ impl Event {
             | Event::ChangeDue(_)
             | Event::ReplayDue(..)
             | Event::StepDue(_)
+            | Event::HotRead(_)
+            | Event::EntryChanged(..)
+            | Event::LastWrite(_)
             | Event::Observer(_) => false,
         }
     }

@@ -40,6 +40,7 @@ mod write_log;
 use crate::change_streams::Changes;
 use crate::client::Clients;
 use crate::client::arrivals::ArrivalQueue;
+use crate::client::hot_reads::HotReads;
 use crate::client::selection::Selection;
 use crate::context::Context;
 use crate::direct::DirectState;
@@ -136,6 +137,9 @@ impl<'a> World<'a> {
 
         world.context.schedule_faults();
         world.clients.closed_loops.start(&mut world.context);
+        world.clients.hot_reads = HotReads::of(trial, selection);
+        world.start_hot_reads();
+        world.schedule_last_writes(selection);
         world
     }
 
@@ -256,6 +260,7 @@ impl<'a> World<'a> {
             self.update_log(namespace);
         }
         self.update_steady();
+        self.review_all_hot_reads();
     }
 
     fn handle_event(&mut self, event: Event) {
@@ -308,6 +313,9 @@ impl<'a> World<'a> {
             }
             Event::PurgeAtCaches(purge) => self.apply_purge(purge),
             Event::StepDue(flow) => self.begin_due_step(flow),
+            Event::HotRead(read) => self.begin_hot_read(read),
+            Event::EntryChanged(cache, key) => self.review_hot_reads(cache, key),
+            Event::LastWrite(write) => self.begin_last_write(write),
             Event::Observer(event) => self.observe(event),
             Event::ClientTimeout(timer) => self.time_out(timer),
             Event::HedgeTimer(timer) => self.hedge(timer),

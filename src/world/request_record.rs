@@ -131,6 +131,8 @@ pub(crate) struct RequestRecord {
     pub(crate) change: Option<PartOfChange>,
     /// The times to live that it sets; [`Rpc::sets_ttls`] says where they apply.
     pub(crate) ttls: RowTtls,
+    /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
+    pub(crate) thinning: u64,
     /// `None` during the first attempt.
     pub(crate) earlier_attempts: Option<EarlierAttempts>,
     /// `None` unless the client waits for an attempt that has a timeout or may be hedged.
@@ -150,6 +152,7 @@ impl RequestRecord {
             step: None,
             change: None,
             ttls: RowTtls::default(),
+            thinning: 1,
             earlier_attempts: None,
             timer: None,
             current: Rpc::new(rng_stream, None),

@@ -143,6 +143,8 @@ mod replay_files;
 mod replay_layers;
 mod replay_seconds;
 mod replay_ttl;
+/// Weighted samples of large traffic.
+mod sampling;
 /// `serve`: Workers and wrangler on the simulated store.
 mod serve;
 /// Shares lie between 0 and 1.

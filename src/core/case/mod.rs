@@ -3,7 +3,7 @@
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
 //! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
-//! `flow.rs`, `peaks.rs`, `renewal.rs`, `uncertainty.rs`.
+//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `uncertainty.rs`.
 
 mod change_stream;
 mod figure;
@@ -19,6 +19,7 @@ mod peaks;
 mod population;
 mod renewal;
 mod routing;
+mod sample;
 mod sessions;
 mod shortcuts;
 mod sites;
@@ -48,6 +49,9 @@ pub use metrics::{
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
+pub use sample::{
+    Band, Chooser, ItemStrata, Ranking, Sample, SampledNamespace, SampledPeriod, SamplingObstacle,
+};
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use shortcuts::{Obstacle, Shortcuts};
 pub use sites::{LimitedCaches, ReplacedTable, Site};
@@ -84,6 +88,8 @@ pub struct Case {
     /// Peaks of traffic, in order of time. They do not overlap, and start before the horizon. The
     /// populations already have streams for the operations that they add.
     pub peaks: Vec<Peak>,
+    /// The part of the traffic that its trials simulate; all of it if `None`.
+    pub sample: Option<Arc<Sample>>,
     /// Maximum number of requests that may wait for servers at once.
     pub max_waiting: u64,
     /// Servers and links of each location; empty without `[site]` tables.

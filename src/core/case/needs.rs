@@ -139,6 +139,8 @@ impl Needs {
             faults: _,
             // The population of each step has their needs.
             flows: _,
+            // It decides which operations arrive; see below.
+            sample,
             // They only add streams to the populations.
             peaks: _,
             // Each message draws its delay, and its loss, from a stream of its own.
@@ -170,6 +172,10 @@ impl Needs {
 
         if !capacities.is_empty() {
             needs.add(&[KeysTogetherInCaches]);
+        }
+        // The state of the caches decides which reads of hot keys arrive.
+        if sample.is_some() {
+            needs.add(&[TimeOrderPerKey]);
         }
         // A write that is lost later changes why a read was stale.
         if case.loses_writes() {

@@ -183,16 +183,11 @@ impl Stream {
     /// `per_second` says so.
     #[must_use]
     pub fn scaled_by(&self, factor: f64) -> Stream {
-        let mut scaled = self.clone();
-        scaled.per_second *= factor;
-        if let ArrivalProcess::Steady(rate)
-        | ArrivalProcess::Replayed(rate)
-        | ArrivalProcess::Daily { rate, .. }
-        | ArrivalProcess::Pulses { rate, .. } = &mut scaled.process
-        {
-            *rate *= factor;
+        Stream {
+            process: self.process.scaled_by(factor),
+            per_second: self.per_second * factor,
+            ..self.clone()
         }
-        scaled
     }
 
     /// Whether these are the usual arrivals, and not those that a flash crowd or a peak adds.

@@ -49,7 +49,7 @@ pub use routing::RoutingTally;
 pub use sessions::{GuaranteeTally, SessionTally};
 pub use site::{SitePhase, SiteSlice, SiteTally};
 pub use spread::{SpreadSample, SpreadWrite};
-pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
+pub use timeline::{LocationSlice, NamespaceSlice, SLICES, TimedSlice, Timeline, slice_width};
 pub use unanswered::{UnansweredTally, UnansweredTime};
 pub use visibility::{StaleTimes, Thresholds};
 

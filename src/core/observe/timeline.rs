@@ -8,10 +8,10 @@ use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
 
 /// Number of slices per trial.
-pub(super) const SLICES: usize = 60;
+pub const SLICES: usize = 60;
 
 /// The length of the slices of a trial, rounded up so that they reach the horizon.
-pub(super) fn slice_width(horizon: Time) -> Span {
+pub fn slice_width(horizon: Time) -> Span {
     Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1))
 }
 

@@ -392,7 +392,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
     let limit = limit as f64;
     let operations: f64 = cases
         .iter()
-        .map(|case| case.operations() * f64::from(case.trials))
+        .map(|case| case.simulated_operations() * f64::from(case.trials))
         .sum();
     if operations <= limit {
         return Ok(());

@@ -22,6 +22,7 @@ mod networks;
 mod outages;
 mod peaks;
 mod prices;
+mod sample;
 mod sites;
 pub(crate) mod traces;
 mod traffic;
@@ -108,6 +109,7 @@ pub(crate) fn resolve(
     check_flows(&case, file, &mut errors);
     Diagnostics::check(errors)?;
 
+    sample::set_sample(&mut case, file, document)?;
     set_goals(&mut case, file, document)?;
     Ok(case)
 }
@@ -258,6 +260,7 @@ impl<'f> CaseDraft<'f> {
             flows,
             faults,
             peaks: self.peaks,
+            sample: None,
             max_waiting: file.limits.waiting,
             sites: self.sites.by_location,
             capacities: self.sites.capacities,

@@ -36,6 +36,10 @@ pub(crate) struct ScenarioFile {
     pub(crate) warmup: Span,
     /// End of each trial, such as `"10min"`. No operation starts at this time or later.
     pub(crate) horizon: Spanned<Span>,
+    /// About how many operations each trial simulates, as a weighted sample of its traffic; at
+    /// least 1,000. By default, a trial of more than 10 million operations is sampled with a
+    /// million. `"off"` simulates all operations.
+    pub(crate) sample: Option<Spanned<u64>>,
     /// The group `edges`, and your own locations.
     #[serde(default)]
     pub(crate) locations: LocationsSpec,
@@ -131,7 +135,7 @@ pub(crate) enum StartSpec {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct LimitsSpec {
-    /// Maximum number of expected operations of a run; 20,000,000,000 by default.
+    /// Maximum number of simulated operations of a run; 20,000,000,000 by default.
     pub(crate) operations: u64,
     /// Maximum number of cases: points of a sweep, or variants; 1,000 by default.
     pub(crate) cases: u64,

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
+use std::ops::Range;
 
 use crate::client::replay::{Replay, TraceFields};
 use crate::client::selection::Selection;
@@ -224,7 +225,7 @@ pub(crate) fn arrival_streams(
         }
 
         for (index, stream) in clients.streams.iter().enumerate() {
-            let is_drawn = !matches!(stream.process, ArrivalProcess::Replayed(_));
+            let is_drawn = !stream.process.is_replayed();
             if is_drawn && inside(stream.location) && selection.wants_any_of(&stream.mix) {
                 all.push(ArrivalStream::new(trial, population, index));
             }
@@ -241,10 +242,13 @@ pub(crate) struct ArrivalStream {
     pub(crate) location: LocationIx,
     /// Index in the population's list of streams.
     stream: u32,
-    /// The arrival times of the current period: before or after time zero.
+    /// The arrival times of the current period: before or after time zero, or between two gaps of a
+    /// sample.
     current: ArrivalTimes,
-    /// The arrival times after zero, while the current period is before zero.
-    after_zero: Option<Box<ArrivalTimes>>,
+    /// Those of the later periods, the last one first.
+    later: Vec<ArrivalTimes>,
+    /// If only operations on the keys of a sample are drawn: their mix.
+    sampled_mix: Option<Mix>,
     /// The operations that were drawn last.
     block: Vec<Arrival>,
     /// Index of the next operation in the block.
@@ -263,27 +267,45 @@ impl ArrivalStream {
         let clients = &case.populations[population];
         let stream = &clients.streams[index];
 
-        let regular = trial.streams.clients(population.index(), stream.location);
-        let rng_stream = match (&stream.crowd, &stream.peak) {
-            (Some(crowd), _) => regular.named("flash").named(&crowd.name),
-            (None, Some(peak)) => regular.named("peak").named(peak),
-            (None, None) => regular,
-        };
-
-        let mut current = ArrivalTimes::new(stream, rng_stream, Time::ZERO, case.horizon);
-        let mut after_zero = None;
+        let rng_stream = stream_of_arrivals(trial, population, stream);
         let begins = case.namespaces[clients.namespace].begins;
-        if begins < Time::ZERO {
-            after_zero = Some(Box::new(current));
-            current = ArrivalTimes::new(stream, rng_stream.named("before"), begins, Time::ZERO);
+
+        let mut periods = Vec::new();
+        let mut sampled_mix = None;
+        if let Some(sample) = &trial.sample {
+            let part = SampledPart::of(trial, population, stream);
+            sampled_mix = part.mix;
+            for (number, traffic) in (0..).zip(&sample.traffic) {
+                let rng_stream = rng_stream.named("sample").substream(number);
+                periods.push(ArrivalTimes::new(
+                    &part.process,
+                    rng_stream,
+                    traffic.times_from(begins),
+                ));
+            }
+        } else {
+            if begins < Time::ZERO {
+                periods.push(ArrivalTimes::new(
+                    &stream.process,
+                    rng_stream.named("before"),
+                    begins..Time::ZERO,
+                ));
+            }
+            periods.push(ArrivalTimes::new(
+                &stream.process,
+                rng_stream,
+                Time::ZERO..case.horizon,
+            ));
         }
+        periods.reverse();
 
         ArrivalStream {
             population,
             location: stream.location,
             stream: index as u32,
-            current,
-            after_zero,
+            current: periods.pop().expect("each trial has traffic"),
+            later: periods,
+            sampled_mix,
             block: Vec::new(),
             next: 0,
             steps: 0,
@@ -330,7 +352,15 @@ impl ArrivalStream {
             if !self.draw_times(count, batch) {
                 break;
             }
-            self.draw_operations(trial, selection, batch);
+            if let Some(mix) = self.sampled_mix {
+                self.draw_sampled_operations(trial, &mix, batch);
+            } else {
+                self.draw_operations(trial, selection, batch);
+                if trial.sample.is_some() {
+                    self.block
+                        .retain(|arrival| trial.key_weight(namespace, arrival.key) > 0);
+                }
+            }
             if selection.depends_on_key() {
                 self.block
                     .retain(|arrival| selection.includes(namespace, arrival.kind, arrival.key));
@@ -362,13 +392,33 @@ impl ArrivalStream {
     /// arrival process. Returns false at its end.
     fn draw_times(&mut self, steps: usize, batch: &mut Batch) -> bool {
         while self.current.is_over() {
-            let Some(next_period) = self.after_zero.take() else {
+            let Some(next_period) = self.later.pop() else {
                 return false;
             };
-            self.current = *next_period;
+            self.current = next_period;
         }
         self.current.draw(steps, batch);
         true
+    }
+
+    /// Draws operations on the keys of the sample for the times of a batch, and adds them to the
+    /// block.
+    fn draw_sampled_operations(&mut self, trial: &Trial, mix: &Mix, batch: &Batch) {
+        let namespace = &trial.case.namespaces[trial.case.populations[self.population].namespace];
+        let keys = &trial.sampled_keys[self.population];
+
+        for (&at, &rng_stream) in batch.times.iter().zip(&batch.rng_streams) {
+            let mut rng = Purpose::What.of(rng_stream).rng();
+            let kind = mix.sample(&mut rng);
+            let key = keys.of(kind).draw(self.location, &mut rng);
+            self.block.push(Arrival {
+                at,
+                rng_stream,
+                key: key.expect("the mix has only kinds with keys"),
+                sub_cache: draw_sub_cache(namespace, &mut rng),
+                kind,
+            });
+        }
     }
 
     /// Draws what happens at the times of a batch, and adds the wanted kinds to the block.
@@ -417,6 +467,53 @@ impl ArrivalStream {
     }
 }
 
+/// The random stream of the operations of one stream of a population.
+pub(super) fn stream_of_arrivals(
+    trial: &Trial,
+    population: PopulationIx,
+    stream: &Stream,
+) -> RngStream {
+    let regular = trial.streams.clients(population.index(), stream.location);
+    match (&stream.crowd, &stream.peak) {
+        (Some(crowd), _) => regular.named("flash").named(&crowd.name),
+        (None, Some(peak)) => regular.named("peak").named(peak),
+        (None, None) => regular,
+    }
+}
+
+/// The arrivals of a stream that a sample draws, without the reads of hot keys.
+struct SampledPart {
+    process: ArrivalProcess,
+    /// `None` if operations are drawn as usual, and dropped unless their key is in the sample.
+    mix: Option<Mix>,
+}
+
+impl SampledPart {
+    fn of(trial: &Trial, population: PopulationIx, stream: &Stream) -> SampledPart {
+        let scaled_by = |share, mix| SampledPart {
+            process: stream.process.scaled_by(share),
+            mix,
+        };
+        if !stream.process.is_poisson() {
+            return scaled_by(1.0, None);
+        }
+        if stream.key().is_some() {
+            let is_thinned = trial
+                .case
+                .may_thin_reads_of(&trial.case.populations[population]);
+            return scaled_by(f64::from(!is_thinned), None);
+        }
+
+        let keys = &trial.sampled_keys[population];
+        let sampled_share = |kind| keys.of(kind).share_at(stream.location);
+        let kinds = OpKind::ALL.into_iter();
+        let share = kinds
+            .map(|kind| stream.mix.share(kind) * sampled_share(kind))
+            .sum();
+        scaled_by(share, stream.mix.reweighted(sampled_share))
+    }
+}
+
 /// The arrival times of one period. The period before time zero has its own random numbers, so its
 /// length does not change what happens after zero.
 struct ArrivalTimes {
@@ -429,12 +526,12 @@ struct ArrivalTimes {
 }
 
 impl ArrivalTimes {
-    fn new(stream: &Stream, rng_stream: RngStream, from: Time, until: Time) -> ArrivalTimes {
+    fn new(process: &ArrivalProcess, rng_stream: RngStream, times: Range<Time>) -> ArrivalTimes {
         let times_stream = rng_stream.substream(ARRIVALS);
         ArrivalTimes {
             rng_stream,
-            generator: ArrivalGenerator::new(&stream.process, times_stream, from, until),
-            until,
+            generator: ArrivalGenerator::new(process, times_stream, times.start, times.end),
+            until: times.end,
             sequence: 0,
         }
     }

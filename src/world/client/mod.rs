@@ -5,6 +5,8 @@ pub(crate) mod arrivals;
 mod closed_loop;
 mod failover;
 mod flows;
+pub(crate) mod hot_reads;
+mod last_writes;
 mod operation;
 pub(crate) mod replay;
 pub(crate) mod replayed_reads;
@@ -12,8 +14,9 @@ mod retries;
 pub(crate) mod selection;
 mod timeouts_and_hedges;
 
-use crate::client::arrivals::ArrivalQueue;
+use crate::client::arrivals::{ArrivalQueue, NextArrival};
 use crate::client::closed_loop::ClosedLoops;
+use crate::client::hot_reads::HotReads;
 use crate::client::retries::RetryBudgets;
 use crate::client::timeouts_and_hedges::ClientTimers;
 use crate::event::OpId;
@@ -26,6 +29,9 @@ use edgelag_core::case::Case;
 pub(crate) struct Clients {
     /// The next operations of all clients that are not in a closed loop.
     pub(crate) arrivals: ArrivalQueue,
+    pub(crate) hot_reads: HotReads,
+    /// The writes in the gaps of a sample.
+    last_writes: Vec<NextArrival>,
     /// Operations that wait for an event or a fetch.
     pub(crate) ops: IdSlab<OpId, Operation>,
     pub(crate) requests: RequestRecords,
@@ -41,6 +47,8 @@ impl Clients {
     pub(crate) fn new(case: &Case, arrivals: ArrivalQueue) -> Clients {
         Clients {
             arrivals,
+            hot_reads: HotReads::default(),
+            last_writes: Vec::new(),
             ops: IdSlab::default(),
             requests: RequestRecords::default(),
             closed_loops: ClosedLoops::default(),

@@ -86,6 +86,15 @@ impl World<'_> {
         self.begin_request(next, request_id);
     }
 
+    /// As [`World::enter`], for a read that stands for `thinning` reads, and belongs to no flow.
+    pub(super) fn enter_thinned(&mut self, mut next: NextArrival, thinning: u64) {
+        let id = self.create_request(&mut next);
+        self.clients.requests[id].thinning = thinning;
+        if !self.compute(next, Some(id)) {
+            self.begin_request(next, Some(id));
+        }
+    }
+
     /// Creates the record of a request, with its user if the history records it.
     pub(super) fn create_request(&mut self, next: &mut NextArrival) -> RequestId {
         self.assign_user(next)

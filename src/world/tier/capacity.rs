@@ -308,6 +308,14 @@ impl World<'_> {
             at,
             sub: sub_cache,
         });
+        let id = CacheId {
+            namespace,
+            tier,
+            location: at,
+            sub_cache,
+        };
+        self.context.entry_changes(id, key);
+
         let spec = state.spec;
         if let Some(group) = place.group(spec) {
             self.serving_changed(namespace, key, |reader| group.serves(spec, reader));

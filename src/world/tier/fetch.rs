@@ -448,8 +448,10 @@ impl World<'_> {
         }
     }
 
-    /// Notifies observers that the locations served by a cache may return another version of a key.
+    /// Announces that the locations served by a cache may return another version of a key.
     pub(super) fn notify_serving_changed(&mut self, cache: CacheId, key: KeyId) {
+        self.context.entry_changes(cache, key);
+
         let spec = self.namespaces[cache.namespace].spec;
         let group = CacheGroup::serving(spec, cache.tier, cache.location);
         self.serving_changed(cache.namespace, key, |reader| group.serves(spec, reader));

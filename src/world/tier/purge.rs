@@ -1,7 +1,7 @@
 //! Purges: when a write commits, messages invalidate its key, or all keys of its tag, in caches.
 
 use crate::context::Context;
-use crate::event::{Event, Purge, WaitingPurgeId};
+use crate::event::{CacheId, Event, Purge, WaitingPurgeId};
 use crate::faults::connections::patience;
 use crate::faults::{Dropped, Transmission};
 use crate::namespace::NamespaceState;
@@ -281,6 +281,16 @@ impl World<'_> {
         for (sub_cache, cache) in (0..=u16::MAX).zip(state.caches_mut(caches)) {
             let before = purged.len();
             cache.purge(rules, key, spec.catalogue.count(), now, &mut purged);
+
+            let id = CacheId {
+                namespace,
+                tier,
+                location: at,
+                sub_cache,
+            };
+            for &key in &purged[before..] {
+                self.context.entry_changes(id, key);
+            }
 
             // A soft purge keeps the entries, so they still take room.
             if !rules.soft

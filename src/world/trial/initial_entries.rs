@@ -10,7 +10,7 @@
 //! entry is drawn as a uniform time between zero and the mean length of a cycle. If this time is
 //! less than the lifetime of an entry, it is the remaining lifetime; otherwise there is no initial
 //! entry (D. R. Cox, Renewal theory, 1962, section 5). Keys that are only read together share that
-//! draw.
+//! draw. The same holds before each stretch of a sample.
 
 use std::ops::Range;
 
@@ -45,12 +45,16 @@ impl Trial<'_> {
         now: Time,
     ) -> Time {
         let expires = rules.expiry(snapshot, now, rules.ttl.mean).unwrap_or(now);
-        if now >= Time::ZERO {
+        let Some(since) = self.filling_since(id.namespace, now) else {
             return expires;
-        }
+        };
 
         let ttl = rules.mean_ttl_of(snapshot.version);
-        earlier_expiry(expires, self.initial_expiry(id, rules, key, ttl), now)
+        earlier_expiry(
+            expires,
+            self.initial_expiry(id, rules, key, ttl, since),
+            now,
+        )
     }
 
     /// Makes an entry that a cache has just stored expire with the initial entry, if that is
@@ -65,15 +69,15 @@ impl Trial<'_> {
         now: Time,
         cache: &mut Cache<FetchId>,
     ) {
-        if now >= Time::ZERO {
+        let Some(since) = self.filling_since(id.namespace, now) else {
             return;
-        }
+        };
         let Some(entry) = cache.entry(key) else {
             return;
         };
 
         let ttl = rules.mean_ttl_of(entry.snapshot.version);
-        if let Some(initial) = self.initial_expiry(id, rules, key, ttl)
+        if let Some(initial) = self.initial_expiry(id, rules, key, ttl, since)
             && (now..entry.expires).contains(&initial)
             && now < initial.earlier_by(rules.refresh_ahead)
         {
@@ -91,20 +95,28 @@ impl Trial<'_> {
         now: Time,
     ) -> Time {
         let expires = now + ttl;
-        if now >= Time::ZERO {
+        let Some(since) = self.filling_since(id.namespace, now) else {
             return expires;
-        }
+        };
 
         let rules = self.case.namespaces[id.namespace].first_rules();
         let sub_caches = rules.map_or(1, |rules| rules.sub_caches);
         let rate = self.lists_per_second(id.namespace, id.location, keys) / f64::from(sub_caches);
         let rng_stream = self.list_stream(id, KeyId(keys.start));
-        let initial = self.draw_initial_expiry(id.namespace, ttl, rate, rng_stream);
+        let initial = draw_initial_expiry(since, ttl, rate, rng_stream);
         earlier_expiry(expires, initial, now)
     }
 
-    /// When the initial entry of a key in a cache expires; `None` if there is none.
-    fn initial_expiry(&self, id: CacheId, rules: &TierSpec, key: KeyId, ttl: Span) -> Option<Time> {
+    /// When the initial entry of a key in a cache expires; `None` if there is none. The cache
+    /// has been filling `since` that time.
+    fn initial_expiry(
+        &self,
+        id: CacheId,
+        rules: &TierSpec,
+        key: KeyId,
+        ttl: Span,
+        since: Time,
+    ) -> Option<Time> {
         // Such entries do not expire in step, because they do not expire at all.
         if rules.keeps_entries_forever() {
             return None;
@@ -122,26 +134,8 @@ impl Trial<'_> {
             .cache_stream(id, Purpose::InitialExpiry)
             .substream(u64::from(key.0));
 
-        let renewed = self.draw_initial_expiry(id.namespace, lifetime, rate, rng_stream)?;
+        let renewed = draw_initial_expiry(since, lifetime, rate, rng_stream)?;
         Some(renewed + rules.refresh_ahead + delay)
-    }
-
-    /// Draws the end of an initial entry whose key is requested `rate` times per second; `None` if
-    /// there is no initial entry.
-    fn draw_initial_expiry(
-        &self,
-        namespace: NamespaceIx,
-        lifetime: Span,
-        rate: f64,
-        rng_stream: RngStream,
-    ) -> Option<Time> {
-        let lifetime = lifetime.as_secs_f64();
-        let cycle = lifetime + 1.0 / rate;
-        let uniform = (rng_stream.bits() >> 11) as f64 / (1u64 << 53) as f64;
-        let remaining = uniform * cycle;
-
-        let begins = self.case.namespaces[namespace].begins;
-        (remaining < lifetime).then(|| begins + Span::from_nanos_f64(remaining * 1e9))
     }
 
     /// The random stream of a cache for a purpose. All locations that an upper cache serves get the
@@ -167,6 +161,22 @@ impl Trial<'_> {
             .substream(u64::from(id.sub_cache))
             .substream(u64::from(key.0))
     }
+}
+
+/// Draws the end of an initial entry whose key is requested `rate` times per second; `None` if
+/// there is no initial entry.
+fn draw_initial_expiry(
+    since: Time,
+    lifetime: Span,
+    rate: f64,
+    rng_stream: RngStream,
+) -> Option<Time> {
+    let lifetime = lifetime.as_secs_f64();
+    let cycle = lifetime + 1.0 / rate;
+    let uniform = (rng_stream.bits() >> 11) as f64 / (1u64 << 53) as f64;
+    let remaining = uniform * cycle;
+
+    (remaining < lifetime).then(|| since + Span::from_nanos_f64(remaining * 1e9))
 }
 
 /// The earlier of an entry's own expiry and that of the initial entry, unless that has passed.

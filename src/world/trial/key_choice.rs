@@ -74,11 +74,20 @@ impl<'a> KeyChoice<'a> {
             return home.sample(location, now, rng);
         }
 
-        let rank = self.popularity.sample(now, rng);
-        match &self.order {
-            Some(order) => KeyId(order.at(rank.0)),
-            None => rank,
-        }
+        self.key_at(self.popularity.sample(now, rng).0)
+    }
+
+    /// The key with this rank in the order of popularity, from 0.
+    #[inline]
+    pub(super) fn key_at(&self, rank: u32) -> KeyId {
+        KeyId(self.order.as_ref().map_or(rank, |order| order.at(rank)))
+    }
+
+    /// The inverse of [`KeyChoice::key_at`].
+    pub(super) fn rank_of(&self, key: KeyId) -> u32 {
+        self.order
+            .as_ref()
+            .map_or(key.0, |order| order.position(key.0))
     }
 
     /// Draws the keys of several operations at a location, as [`KeyChoice::sample`] does. Each has
@@ -105,18 +114,22 @@ impl<'a> KeyChoice<'a> {
         }
     }
 
+    /// The share of a key among the operations of all locations together, at time zero.
+    pub(crate) fn mean_share(&self, key: KeyId) -> f64 {
+        match self.home {
+            Some(home) => home.mean_share(key),
+            None => self.share(key, Time::ZERO).everywhere,
+        }
+    }
+
     /// The share of a key among the operations at `now`.
     pub(crate) fn share(&self, key: KeyId, now: Time) -> KeyShare {
         if let Some(home) = self.home {
             return home.share(key, now);
         }
 
-        let rank = match &self.order {
-            Some(order) => KeyId(order.position(key.0)),
-            None => key,
-        };
         KeyShare {
-            everywhere: self.popularity.share(rank, now),
+            everywhere: self.popularity.share(KeyId(self.rank_of(key)), now),
             at_home: None,
         }
     }

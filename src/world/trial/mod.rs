@@ -5,15 +5,21 @@ pub(crate) mod initial_entries;
 pub(crate) mod key_choice;
 mod read_together;
 pub(crate) mod request_rates;
+pub(crate) mod sample;
+pub(crate) mod sampled_keys;
 pub(crate) mod streams;
 
 use std::sync::Arc;
 
+use rustc_hash::FxHashSet;
+
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::request_rates::ReadRates;
+use crate::trial::sample::DrawnSample;
+use crate::trial::sampled_keys::SampledKeys;
 use crate::trial::streams::{Purpose, Streams};
-use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span};
-use edgelag_core::case::{Case, Namespace};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span};
+use edgelag_core::case::{Case, Namespace, Stream};
 use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::network::{Leg, Network};
 use edgelag_core::model::replication::{Message, Participant};
@@ -47,6 +53,12 @@ pub(crate) struct Trial<'a> {
     pub(crate) network: &'a Network,
     /// How each population chooses keys.
     pub(crate) keys: Vec<ClientKeys<'a>>,
+    /// The part of the traffic that is simulated; all of it if `None`.
+    pub(crate) sample: Option<DrawnSample<'a>>,
+    /// How each population chooses among the keys of the sample; empty without one.
+    pub(crate) sampled_keys: Vec<SampledKeys>,
+    /// The keys whose reads some population thins.
+    hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
     /// By namespace.
     read_rates: Vec<ReadRates>,
     /// The occurrences of all faults, sorted by fault, then by time.
@@ -63,11 +75,25 @@ impl<'a> Trial<'a> {
         let case = case.in_trial(number);
         let rng_stream = RngStream::of_trial(case.seed, number);
         let faults = draw_faults(case, rng_stream);
-        let keys = case
+        let keys: Vec<ClientKeys> = case
             .populations
             .iter()
             .map(|clients| ClientKeys::new(case, clients, rng_stream))
             .collect();
+
+        let sample = DrawnSample::draw(case, &keys, rng_stream);
+        let mut sampled_keys = Vec::new();
+        let mut hot_keys = FxHashSet::default();
+        if let Some(sample) = &sample {
+            for (clients, keys) in case.populations.iter().zip(&keys) {
+                let sampled = SampledKeys::new(case, clients, keys, sample);
+                let of_crowds = clients.streams.iter().filter_map(Stream::key);
+                for key in sampled.hot.iter().map(|hot| hot.key).chain(of_crowds) {
+                    hot_keys.insert((clients.namespace, key));
+                }
+                sampled_keys.push(sampled);
+            }
+        }
 
         Trial {
             case,
@@ -76,11 +102,20 @@ impl<'a> Trial<'a> {
             streams: Streams::new(case, rng_stream),
             network: &case.network,
             keys,
+            sample,
+            sampled_keys,
+            hot_keys,
             read_rates: ReadRates::of_case(case),
             phase_times: case.phase_times(&faults).map(Arc::new),
             faults,
             on_progress,
         }
+    }
+
+    /// Whether any reads of a key may be thinned.
+    #[inline]
+    pub(crate) fn thins_reads(&self, namespace: NamespaceIx, key: KeyId) -> bool {
+        !self.hot_keys.is_empty() && self.hot_keys.contains(&(namespace, key))
     }
 
     /// Whether the caller has cancelled the trial. Long loops within one event or draw check this

@@ -20,6 +20,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "offered_load",
             "check",
             "start",
+            "sampling",
             "resolve",
             "presets",
             "lessons",

@@ -3,6 +3,7 @@
 //! A scenario sets an [`ArrivalsSpec`]. It is resolved to an [`ArrivalProcess`] for each location,
 //! from which an [`ArrivalGenerator`] draws the times of one trial.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use rand::RngExt;
@@ -174,6 +175,59 @@ impl ArrivalProcess {
             | ArrivalProcess::Every(_)
             | ArrivalProcess::Closed { .. } => self.per_second(time),
         }
+    }
+
+    /// The process with `factor` times its rate. Periodic arrivals and closed loops have no rate,
+    /// and stay as they are.
+    #[must_use]
+    pub fn scaled_by(&self, factor: f64) -> ArrivalProcess {
+        let mut scaled = self.clone();
+        match &mut scaled {
+            ArrivalProcess::Steady(rate)
+            | ArrivalProcess::Replayed(rate)
+            | ArrivalProcess::Daily { rate, .. }
+            | ArrivalProcess::Pulses { rate, .. } => *rate *= factor,
+            ArrivalProcess::Peak { at_full_height, .. } => {
+                **at_full_height = at_full_height.scaled_by(factor);
+            }
+            ArrivalProcess::Every(_) | ArrivalProcess::Closed { .. } => {}
+        }
+        scaled
+    }
+
+    /// Draws the first arrival within `times`; `None` if there is none.
+    pub fn first_arrival(&self, times: Range<Time>, rng_stream: RngStream) -> Option<Time> {
+        if times.is_empty() {
+            return None;
+        }
+
+        let mut generator = ArrivalGenerator::new(self, rng_stream, times.start, times.end);
+        while generator.next < times.end {
+            if generator.next_is_arrival {
+                return Some(generator.next);
+            }
+            generator.step();
+        }
+        None
+    }
+
+    /// Whether arrivals are Poisson, at a rate that may vary. Any random part of them is then a
+    /// Poisson process, too.
+    pub fn is_poisson(&self) -> bool {
+        match self {
+            ArrivalProcess::Steady(_)
+            | ArrivalProcess::Daily { .. }
+            | ArrivalProcess::Pulses { .. }
+            | ArrivalProcess::Peak { .. } => true,
+            ArrivalProcess::Every(_)
+            | ArrivalProcess::Closed { .. }
+            | ArrivalProcess::Replayed(_) => false,
+        }
+    }
+
+    /// Whether the operations come from a trace or from a stream of changes.
+    pub fn is_replayed(&self) -> bool {
+        matches!(self, ArrivalProcess::Replayed(_))
     }
 
     /// Whether the rate follows the time of day.

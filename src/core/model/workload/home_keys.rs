@@ -143,6 +143,30 @@ impl HomeKeys {
         }
     }
 
+    /// The share of a key among the operations of all locations together.
+    pub fn mean_share(&self, key: KeyId) -> f64 {
+        let block = self.block_of(key);
+        let in_block = block
+            .popularity
+            .share(KeyId(key.0 - block.first_key), Time::ZERO);
+        in_block * f64::from(block.popularity.count()) / f64::from(self.count)
+    }
+
+    /// As [`Popularity::steps`], over the keys of all locations.
+    pub fn steps(&self) -> Vec<u32> {
+        let mut steps = Vec::new();
+        for block in &self.blocks {
+            steps.extend(
+                block
+                    .popularity
+                    .steps()
+                    .iter()
+                    .map(|key| block.first_key + key),
+            );
+        }
+        steps
+    }
+
     /// Each location that has keys, with their number, in the order of the keys.
     pub fn counts(&self) -> impl Iterator<Item = (LocationIx, u32)> {
         let blocks = self.blocks.iter();

@@ -153,6 +153,12 @@ impl Mix {
         Mix::from_weights(weights).unwrap_or_default()
     }
 
+    /// The mix that remains if the operations of each kind are multiplied by a factor of at least
+    /// 0; `None` if none remain.
+    pub fn reweighted(&self, factor: impl Fn(OpKind) -> f64) -> Option<Mix> {
+        Mix::from_weights(OpKind::ALL.map(|kind| self.share(kind) * factor(kind))).ok()
+    }
+
     /// Checks and normalises weights in the order of [`OpKind::ALL`].
     fn from_weights(weights: [f64; KINDS]) -> Result<Mix, Problem> {
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {

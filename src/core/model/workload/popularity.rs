@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::zipf::Zipf;
-use crate::base::math::exp_m1;
+use crate::base::math::{exp_m1, pow};
 use crate::base::{KeyId, Probability, Problem, Rng, Span, Time};
 
 /// Distribution of operations over the keys.
@@ -191,6 +191,30 @@ impl Popularity {
     fn newest_minus(&self, number: u32, now: Time, every: Span) -> u32 {
         let newest = now.period(every);
         (newest - i64::from(number)).rem_euclid(i64::from(self.count)) as u32
+    }
+
+    /// The first keys of runs within which popularity differs by at most a quarter, in ascending
+    /// order from key 0.
+    pub fn steps(&self) -> Vec<u32> {
+        const RATIO: f64 = 1.25;
+        /// Keys with a smaller share get no operation in any trial.
+        const NEGLIGIBLE: f64 = 1e-18;
+
+        let mut steps = vec![0];
+        if let KeyDistribution::HotSpot { hot_keys, .. } = self.distribution {
+            steps.push(hot_keys);
+        }
+        if let PopularitySpec::Zipf(exponent) = self.spec {
+            let growth = pow(RATIO, 1.0 / exponent);
+            let mut key = 0;
+            while key < self.count && self.share(KeyId(key), Time::ZERO) > NEGLIGIBLE {
+                // Key k has the rank k + 1, so this is the first key beyond the grown rank.
+                key = (f64::from(key + 1) * growth) as u32;
+                steps.push(key);
+            }
+        }
+        steps.retain(|&key| key < self.count);
+        steps
     }
 
     /// The expected number of distinct keys that this many operations access, if all begin within

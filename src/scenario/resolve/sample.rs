@@ -1,0 +1,46 @@
+//! Resolves `sample`: whether the trials of a case simulate all its traffic.
+
+use std::sync::Arc;
+
+use edgelag_core::case::Case;
+
+use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, plan};
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, Document, Node};
+
+/// With fewer operations, the margins and the hottest keys alone would exceed the sample.
+const MIN_OPERATIONS: u64 = 1_000;
+
+/// Gives a case its sample, if it is large or the scenario asks for one.
+///
+/// # Errors
+/// The scenario asks for a sample that is too small, or that would not be true.
+pub(super) fn set_sample(
+    case: &mut Case,
+    file: &ScenarioFile,
+    document: &Document,
+) -> Result<(), Diagnostic> {
+    let Some(wanted) = &file.sample else {
+        let is_off = document.get("sample").is_some_and(Node::is_off);
+        if !is_off && case.operations() > SAMPLED_ABOVE && case.sampling_obstacle().is_none() {
+            case.sample = plan(case, file.start, DEFAULT_OPERATIONS).map(Arc::new);
+        }
+        return Ok(());
+    };
+
+    let operations = *wanted.get_ref();
+    if operations < MIN_OPERATIONS {
+        return Err(Diagnostic::new_with_help(
+            format!("`sample` is {operations}; it must be at least {MIN_OPERATIONS}"),
+            wanted.span(),
+            "it is the number of operations that a trial simulates; \"off\" simulates all",
+        ));
+    }
+    if let Some(obstacle) = case.sampling_obstacle() {
+        let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
+        return Err(Diagnostic::unlabelled(message, wanted.span()));
+    }
+
+    case.sample = plan(case, file.start, operations as f64).map(Arc::new);
+    Ok(())
+}

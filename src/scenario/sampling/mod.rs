@@ -1,0 +1,64 @@
+//! Plans the [`Sample`] of a large case: how much time, and which keys, its trials can afford.
+//!
+//! Every plan gives the right expectation; a good one gives narrow intervals. Long stretches are
+//! better than many keys, because margins are wasted and the few hottest keys cause most of the
+//! variance. So time gets as much as the coarsest sample of keys can afford with half of the
+//! operations, and further keys use up the rest.
+
+mod demand;
+mod periods;
+mod strata;
+
+use edgelag_core::base::Span;
+use edgelag_core::case::{Case, Sample};
+
+use crate::spec::file::StartSpec;
+use demand::Demands;
+use periods::Calendar;
+use strata::Allocation;
+
+/// By default, trials with more operations are sampled. So many take some seconds.
+pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
+/// The default work of a sampled trial. Five such trials give shares within about one point.
+pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
+
+/// The sample with which a trial does the work of about `operations`, or the smallest true one if
+/// that is larger. `None` if it would save less than half of the work.
+///
+/// The case must have no obstacle to sampling.
+pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sample> {
+    if case.operations() <= operations {
+        return None;
+    }
+
+    let demands = Demands::of(case);
+    let calendar = Calendar::of(case, start);
+
+    let mut stretch = calendar.longest_stretch();
+    let (schedule, allocation) = loop {
+        let schedule = calendar.with_stretches_of(stretch);
+        let allocation = Allocation::new(case, &demands, &schedule, operations);
+        if allocation.least_work() <= operations / 2.0 || stretch == calendar.shortest_stretch() {
+            break (schedule, allocation);
+        }
+        stretch = shorter(stretch).max(calendar.shortest_stretch());
+    };
+
+    let density = allocation.density_for(operations);
+    let work = allocation.work_at(density);
+    if work > case.operations() / 2.0 {
+        return None;
+    }
+
+    Some(Sample {
+        items: allocation.strata_at(density),
+        namespaces: allocation.into_namespaces(),
+        periods: schedule.periods,
+        margin: calendar.margin,
+        operations: work,
+    })
+}
+
+fn shorter(stretch: Span) -> Span {
+    Span::from_nanos(stretch.as_nanos() / 3 * 2)
+}

@@ -1,0 +1,191 @@
+//! Cuts the horizon into periods. Only calm ones are represented by a stretch.
+
+use std::ops::Range;
+
+use edgelag_core::base::{Span, Time};
+use edgelag_core::case::{Case, SampledPeriod, Timing};
+use edgelag_core::dist::Dist;
+use edgelag_core::observe::{SLICES, slice_width};
+
+use crate::spec::file::StartSpec;
+use crate::start::longest_stationary_lead;
+
+/// Even without caches and lags, operations are in flight for a moment.
+const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
+/// A margin covers random waits up to this quantile.
+const COVERED_WAITS: f64 = 0.999;
+/// After an incident, at least this many margins are simulated in full. Caches that were refilled
+/// together need some lifetimes to fall out of step.
+const MARGINS_TO_RECOVER: u64 = 3;
+/// If the rate follows the day, no period is longer than two hours.
+const LONGEST_DAILY_PERIOD: Span = Span::from_nanos(2 * 3_600_000_000_000);
+
+/// Which parts of the horizon of a case are calm.
+pub(super) struct Calendar {
+    /// See [`Sample::margin`](edgelag_core::case::Sample::margin).
+    pub(super) margin: Span,
+    /// When the first clients begin.
+    begins: Time,
+    parts: Vec<Part>,
+}
+
+/// A period whose weight is not decided yet.
+struct Part {
+    slices: Range<usize>,
+    times: Range<Time>,
+    is_calm: bool,
+}
+
+/// The periods of a sample, with the time that they take.
+pub(super) struct Schedule {
+    pub(super) periods: Vec<SampledPeriod>,
+    /// For how long traffic runs, with margins.
+    pub(super) simulated_seconds: f64,
+    /// The length of each time without traffic, in seconds.
+    pub(super) gaps: Vec<f64>,
+}
+
+impl Calendar {
+    pub(super) fn of(case: &Case, start: StartSpec) -> Calendar {
+        let margin = margin(case);
+        let eventful = eventful_times(case, start, margin);
+        let width = slice_width(case.horizon);
+        let start_of = |slice: usize| {
+            let start = Time::ZERO + Span::from_nanos(width.as_nanos() * slice as u64);
+            start.min(case.horizon)
+        };
+
+        let mut streams = case.populations.iter().flat_map(|it| &it.streams);
+        let follows_day = streams.any(|stream| stream.process.follows_day());
+
+        let mut parts: Vec<Part> = Vec::new();
+        for slice in 0..SLICES {
+            let times = start_of(slice)..start_of(slice + 1);
+            let overlaps = |other: &Range<Time>| other.start < times.end && times.start < other.end;
+            let is_calm = !eventful.iter().any(overlaps);
+
+            if let Some(last) = parts.last_mut()
+                && last.is_calm == is_calm
+                && !(follows_day && times.end.since(last.times.start) > LONGEST_DAILY_PERIOD)
+            {
+                last.slices.end = slice + 1;
+                last.times.end = times.end;
+            } else {
+                parts.push(Part {
+                    slices: slice..slice + 1,
+                    times,
+                    is_calm,
+                });
+            }
+        }
+
+        Calendar {
+            margin,
+            begins: case.begins(),
+            parts,
+        }
+    }
+
+    /// With a shorter stretch, margins would take more than half of the work.
+    pub(super) fn shortest_stretch(&self) -> Span {
+        self.margin + self.margin
+    }
+
+    /// With a stretch of this length, all time is measured.
+    pub(super) fn longest_stretch(&self) -> Span {
+        let lengths = self.parts.iter().map(Part::length);
+        lengths.fold(self.shortest_stretch(), Span::max)
+    }
+
+    /// The periods, if each calm one is measured for at least `stretch`.
+    pub(super) fn with_stretches_of(&self, stretch: Span) -> Schedule {
+        let mut periods = Vec::new();
+        let mut simulated = Span::ZERO;
+        let mut gaps = Vec::new();
+        for part in &self.parts {
+            let mut period = SampledPeriod {
+                slices: part.slices.clone(),
+                times: part.times.clone(),
+                weight: (part.length().as_nanos() / stretch.as_nanos()).max(1),
+            };
+
+            let with_margins = period.stretch_length() + self.margin + self.margin;
+            if part.is_calm && with_margins < part.length() {
+                simulated += with_margins;
+                gaps.push((part.length() - with_margins).as_secs_f64());
+            } else {
+                period.weight = 1;
+                simulated += part.length();
+            }
+            periods.push(period);
+        }
+
+        if periods[0].weight == 1 {
+            simulated += Time::ZERO.since(self.begins);
+        }
+        Schedule {
+            periods,
+            simulated_seconds: simulated.as_secs_f64(),
+            gaps,
+        }
+    }
+}
+
+impl Part {
+    fn length(&self) -> Span {
+        self.times.end.since(self.times.start)
+    }
+}
+
+/// The time after which caches, replicas, streams of changes and flows no longer show that their
+/// traffic has paused.
+fn margin(case: &Case) -> Span {
+    let longest = |wait: &Option<Dist<Span>>| match wait {
+        Some(wait) => wait.quantile(COVERED_WAITS),
+        None => Span::ZERO,
+    };
+
+    let mut longest_flow = Span::ZERO;
+    for flow in &case.flows {
+        let mut waits = Span::ZERO;
+        for step in &flow.steps {
+            waits += longest(&step.after);
+        }
+        longest_flow = longest_flow.max(waits);
+    }
+
+    let mut margin = longest_stationary_lead(case).max(MIN_MARGIN) + longest_flow;
+    let namespaces = case.namespaces.iter();
+    for changes in namespaces.filter_map(|namespace| namespace.change_stream.as_ref()) {
+        margin += longest(&changes.lag) + changes.batch;
+    }
+    margin
+}
+
+/// The times that no stretch can stand for: the warm-up, a cold start, and incidents until things
+/// have recovered.
+fn eventful_times(case: &Case, start: StartSpec, margin: Span) -> Vec<Range<Time>> {
+    let always = Time::ZERO..case.horizon;
+    if !case.may_sample_time() {
+        return vec![always];
+    }
+
+    let recovery = Span::from_nanos(margin.as_nanos().saturating_mul(MARGINS_TO_RECOVER));
+    let mut eventful = Vec::new();
+    eventful.push(Time::ZERO..case.warmup);
+    if start == StartSpec::Cold {
+        eventful.push(Time::ZERO..Time::ZERO + recovery);
+    }
+
+    for incident in case.incidents() {
+        let Timing::Fixed(periods) = incident.timing else {
+            return vec![always];
+        };
+        for period in periods {
+            // What has piled up can take as long to clear as it took to arise.
+            let length = period.end.since(period.start);
+            eventful.push(period.start..period.end + recovery.max(length));
+        }
+    }
+    eventful
+}

@@ -1,0 +1,305 @@
+//! How densely the items of each rank are sampled.
+//!
+//! The variance of a total is least for a given work if an item is drawn with a chance in
+//! proportion to its standard deviation, divided by the root of its work (optimum allocation:
+//! W. G. Cochran, Sampling techniques, 3rd ed., 1977, section 5.5). Both are estimated roughly. A
+//! wrong estimate costs time or precision, and causes no bias.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use edgelag_core::base::{LocationIx, NamespaceIx, Span};
+use edgelag_core::case::{Band, Case, Chooser, ItemStrata, Ranking, SampledNamespace};
+
+use super::demand::{Demands, Rates};
+use super::periods::Schedule;
+
+/// Even equally popular items differ, for example in size. So at least this many are drawn.
+const MIN_STRATA: u32 = 64;
+/// The thinned reads of a hot key take this share of the operations of a trial.
+const SHARE_OF_A_HOT_KEY: f64 = 1.0 / 200.0;
+/// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
+/// simulated anyway.
+const READS_OF_AN_ENTRY: f64 = 2.0;
+/// A time in which this many reads are expected passes without one in 2 of 10⁹ cases.
+const READS_TO_STAY_CACHED: f64 = 20.0;
+/// The work of a fetch, as a multiple of that of a hit.
+const WORK_OF_A_FETCH: f64 = 2.0;
+/// The variance of "a read is stale" that all reads of a key share, because they depend on the same
+/// writes. It is at most a quarter.
+const SHARED_VARIANCE: f64 = 0.1;
+
+/// The bands of all items with their work, for one schedule.
+pub(super) struct Allocation {
+    namespaces: Vec<SampledNamespace>,
+    groups: Vec<RatedGroup>,
+}
+
+struct RatedGroup {
+    item_count: u32,
+    rankings: Vec<RatedRanking>,
+}
+
+struct RatedRanking {
+    shuffled_by: Option<Chooser>,
+    bands: Vec<RatedBand>,
+}
+
+struct RatedBand {
+    ranks: Range<u32>,
+    /// The limit of the width of its strata.
+    widest: u32,
+    /// The work that one of its items causes in a trial, in operations.
+    work: f64,
+    /// The chance of an item to be drawn is this number times the *density* of the sample.
+    merit: f64,
+}
+
+/// What the work for a key depends on, besides its rates.
+struct Store {
+    /// The number of caches of the first tier.
+    caches: f64,
+    /// The time for which they keep an entry, in seconds; 0 without caches.
+    lifetime: f64,
+    is_purged: bool,
+    work_of_a_write: f64,
+}
+
+impl Allocation {
+    /// Rates all bands for trials of about this many `operations`.
+    pub(super) fn new(
+        case: &Case,
+        demands: &Demands,
+        schedule: &Schedule,
+        operations: f64,
+    ) -> Allocation {
+        let stores = Store::of_case(case, schedule);
+
+        let item_count: f64 = demands
+            .groups
+            .iter()
+            .map(|it| f64::from(it.item_count))
+            .sum();
+        let share_of_a_key = SHARE_OF_A_HOT_KEY.max(0.5 / item_count);
+        let affordable_reads = share_of_a_key * operations / schedule.simulated_seconds;
+
+        let mut namespaces = Vec::new();
+        let mut widest = vec![u32::MAX; demands.groups.len()];
+        for (position, store) in stores.iter().enumerate() {
+            let index = NamespaceIx::from_position(position);
+            let items = demands.group_of[index];
+            let item_count = demands.groups[items].item_count;
+            widest[items] = widest[items].min(widest_stratum(case, index, item_count));
+
+            let least = least_reads_per_second(case, index);
+            namespaces.push(SampledNamespace {
+                items,
+                keys_per_item: case.namespaces[index].catalogue.count() as u32 / item_count,
+                thinned_reads: affordable_reads.max(store.least_thinned_reads(least)),
+                least_reads_of_a_cache: least,
+            });
+        }
+
+        let mut groups = Vec::new();
+        for (group, widest) in demands.groups.iter().zip(widest) {
+            let mut rankings = Vec::new();
+            for shuffled_by in group.orders() {
+                let mut bands = Vec::new();
+                for ends in group.steps_of_popularity(shuffled_by).windows(2) {
+                    let middle = u32::midpoint(ends[0], ends[1] - 1);
+                    let mut item = ItemCost::DRAWING;
+                    for (index, rates) in group.rates_at(shuffled_by, middle) {
+                        item.add(&stores[index], &namespaces[index], rates, schedule);
+                    }
+                    bands.push(RatedBand {
+                        ranks: ends[0]..ends[1],
+                        widest: widest.min(ends[1] - ends[0]),
+                        work: item.work,
+                        merit: (item.variance / item.work).sqrt(),
+                    });
+                }
+                rankings.push(RatedRanking { shuffled_by, bands });
+            }
+            groups.push(RatedGroup {
+                item_count: group.item_count,
+                rankings,
+            });
+        }
+        Allocation { namespaces, groups }
+    }
+
+    /// The work of a trial with the coarsest sample, in operations.
+    pub(super) fn least_work(&self) -> f64 {
+        self.work_at(0.0)
+    }
+
+    /// The work of a trial with a sample of this density, in operations.
+    pub(super) fn work_at(&self, density: f64) -> f64 {
+        let mut work = 0.0;
+        for ranking in self.groups.iter().flat_map(|group| &group.rankings) {
+            for band in &ranking.bands {
+                work += f64::from(band.at(density).strata_count()) * band.work;
+            }
+        }
+        work
+    }
+
+    /// The greatest density whose work is at most `operations`; about 0 if there is none.
+    pub(super) fn density_for(&self, operations: f64) -> f64 {
+        // Bisection of the logarithm, to a precision of 0.01 %.
+        const STEPS: u32 = 20;
+        let (mut low, mut high) = (1e-18, 1e12);
+        for _ in 0..STEPS {
+            let middle = f64::sqrt(low * high);
+            if self.work_at(middle) <= operations {
+                low = middle;
+            } else {
+                high = middle;
+            }
+        }
+        low
+    }
+
+    /// The strata of each group of namespaces.
+    pub(super) fn strata_at(&self, density: f64) -> Vec<ItemStrata> {
+        let ranking_of = |rated: &RatedRanking| Ranking {
+            shuffled_by: rated.shuffled_by,
+            bands: rated.bands.iter().map(|band| band.at(density)).collect(),
+        };
+
+        let mut strata = Vec::new();
+        for group in &self.groups {
+            strata.push(ItemStrata {
+                count: group.item_count,
+                rankings: group.rankings.iter().map(ranking_of).collect(),
+            });
+        }
+        strata
+    }
+
+    pub(super) fn into_namespaces(self) -> Vec<SampledNamespace> {
+        self.namespaces
+    }
+}
+
+impl RatedBand {
+    fn at(&self, density: f64) -> Band {
+        // `as` saturates, so a chance of 0 gives the widest strata.
+        let width = (1.0 / (density * self.merit)).round() as u32;
+        Band {
+            ranks: self.ranks.clone(),
+            width: width.clamp(1, self.widest),
+        }
+    }
+}
+
+/// What one item adds to a trial.
+struct ItemCost {
+    /// In operations.
+    work: f64,
+    /// The variance of its counts per second.
+    variance: f64,
+}
+
+impl ItemCost {
+    /// The cost of an item that is never used.
+    const DRAWING: ItemCost = ItemCost {
+        work: 1.0,
+        variance: 0.0,
+    };
+
+    /// Adds its operations in one namespace.
+    fn add(&mut self, store: &Store, sampled: &SampledNamespace, rates: Rates, time: &Schedule) {
+        let total = rates.total();
+        if total == 0.0 {
+            return;
+        }
+
+        let fetches = store.fetches_per_second(rates);
+        let thinned = rates.thinnable_reads.min(sampled.thinned_reads + fetches);
+        let reads = thinned + rates.other_reads;
+        let work_of_reads = if store.caches > 0.0 {
+            reads + WORK_OF_A_FETCH * fetches
+        } else {
+            WORK_OF_A_FETCH * reads
+        };
+
+        let last_writes: f64 = time
+            .gaps
+            .iter()
+            .map(|gap| (gap * rates.writes).min(1.0))
+            .sum();
+        let writes = rates.writes * time.simulated_seconds + last_writes;
+        self.work += work_of_reads * time.simulated_seconds + writes * store.work_of_a_write;
+
+        let independent = 1.0 / (reads + rates.writes);
+        self.variance += total * total * (independent + SHARED_VARIANCE * store.lifetime);
+    }
+}
+
+impl Store {
+    fn of_case(case: &Case, schedule: &Schedule) -> Vec<Store> {
+        let mut locations: Vec<BTreeSet<LocationIx>> = vec![BTreeSet::new(); case.namespaces.len()];
+        for clients in &case.populations {
+            locations[clients.namespace].extend(&clients.at);
+        }
+
+        let mut stores = Vec::new();
+        for (namespace, locations) in case.namespaces.iter().zip(locations) {
+            let locations = locations.len() as f64;
+            let mut store = Store {
+                caches: 0.0,
+                lifetime: 0.0,
+                is_purged: namespace.tiers().any(|tier| tier.purge.is_some()),
+                work_of_a_write: 1.0 + f64::from(namespace.placement.count()),
+            };
+            if store.is_purged {
+                store.work_of_a_write += locations;
+            }
+            if let Some(rules) = namespace.first_rules() {
+                let until_poll = rules.refresh_every.unwrap_or(Span::MAX);
+                let lifetime = rules.mean_ttl().min(until_poll).as_secs_f64();
+                store.caches = locations * f64::from(rules.sub_caches);
+                store.lifetime = lifetime.min(schedule.simulated_seconds);
+            }
+            stores.push(store);
+        }
+        stores
+    }
+
+    /// The fetches of a key by all caches. Each has one in a cycle, which consists of the life of
+    /// an entry and the wait for the next read.
+    fn fetches_per_second(&self, rates: Rates) -> f64 {
+        if self.caches == 0.0 || rates.reads() == 0.0 {
+            return 0.0;
+        }
+
+        let mut lifetime = self.lifetime;
+        if self.is_purged {
+            lifetime = lifetime.min(1.0 / rates.writes);
+        }
+        1.0 / (lifetime / self.caches + 1.0 / rates.reads())
+    }
+
+    /// The rate below which thinning the reads of a key would not pay, or not be true.
+    fn least_thinned_reads(&self, least_of_a_cache: f64) -> f64 {
+        if self.caches == 0.0 {
+            return 0.0;
+        }
+        self.caches * (READS_OF_AN_ENTRY / self.lifetime).max(least_of_a_cache)
+    }
+}
+
+/// The greatest number of items for which one may stand in a namespace.
+fn widest_stratum(_case: &Case, _namespace: NamespaceIx, item_count: u32) -> u32 {
+    (item_count / MIN_STRATA).max(1)
+}
+
+/// See [`SampledNamespace::least_reads_of_a_cache`].
+fn least_reads_per_second(case: &Case, namespace: NamespaceIx) -> f64 {
+    let rules = case.namespaces[namespace].first_rules();
+    match rules.and_then(|rules| rules.sliding_ttl) {
+        Some(sliding_ttl) => READS_TO_STAY_CACHED / sliding_ttl.as_secs_f64(),
+        None => 0.0,
+    }
+}

@@ -1,0 +1,259 @@
+//! The items and the stretches of time that one trial draws from the plan of its case, and their
+//! weights.
+
+use std::ops::Range;
+
+use rand::RngExt;
+use rustc_hash::FxHashMap;
+
+use crate::trial::Trial;
+use crate::trial::key_choice::{ClientKeys, KeyChoice};
+use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Span, Time};
+use edgelag_core::case::{Band, Case, Item, ItemStrata, Ranking, Sample};
+
+/// The sample of one trial.
+pub(crate) struct DrawnSample<'a> {
+    pub(crate) plan: &'a Sample,
+    /// In the order of [`Sample::items`].
+    items: Vec<DrawnItems>,
+    /// One for each period.
+    stretches: Vec<Stretch>,
+    /// When operations arrive, in order of time.
+    pub(crate) traffic: Vec<Traffic>,
+}
+
+/// The drawn items of namespaces that share them.
+#[derive(Default)]
+struct DrawnItems {
+    in_order: Vec<Item>,
+    /// For each, the number of items in its stratum.
+    weights: FxHashMap<Item, u32>,
+}
+
+/// The measured part of a period.
+struct Stretch {
+    times: Range<Time>,
+    weight: u64,
+}
+
+/// A time without a gap in the arrivals: one or more stretches with their margins.
+pub(crate) struct Traffic {
+    /// It can begin before the clients of a namespace do; see [`Traffic::times_from`].
+    times: Range<Time>,
+    /// The start of its first stretch. Until then, caches fill.
+    measured_from: Time,
+}
+
+impl Traffic {
+    /// Its time for clients that begin at `begins`.
+    pub(crate) fn times_from(&self, begins: Time) -> Range<Time> {
+        self.times.start.max(begins)..self.times.end
+    }
+}
+
+impl<'a> DrawnSample<'a> {
+    /// Draws the sample of a trial; `None` if the case is simulated in full. `keys` has the choices
+    /// of all populations, and `trial` is the root of all random streams of the trial.
+    pub(super) fn draw(
+        case: &'a Case,
+        keys: &[ClientKeys],
+        trial: RngStream,
+    ) -> Option<DrawnSample<'a>> {
+        let plan = case.sample.as_deref()?;
+        let rng_stream = trial.named("sample");
+
+        let mut items = Vec::new();
+        for (group, strata) in (0..).zip(&plan.items) {
+            items.push(DrawnItems::draw(strata, keys, rng_stream.substream(group)));
+        }
+
+        let stretches = draw_stretches(plan, rng_stream.named("time"));
+        Some(DrawnSample {
+            plan,
+            items,
+            traffic: with_margins(&stretches, plan.margin, case.horizon),
+            stretches,
+        })
+    }
+
+    /// The drawn keys of a namespace.
+    pub(crate) fn keys(&self, namespace: NamespaceIx) -> impl Iterator<Item = KeyId> {
+        let sampled = self.plan.namespaces[namespace];
+        self.items[sampled.items]
+            .in_order
+            .iter()
+            .flat_map(move |item| {
+                let first = item.0 * sampled.keys_per_item;
+                (first..first + sampled.keys_per_item).map(KeyId)
+            })
+    }
+
+    fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+        let sampled = &self.plan.namespaces[namespace];
+        let item = Item(key.0 / sampled.keys_per_item);
+        let weight = self.items[sampled.items].weights.get(&item);
+        weight.map_or(0, |&weight| u64::from(weight))
+    }
+
+    fn time_weight(&self, at: Time) -> u64 {
+        let begun = self.stretches.partition_point(|it| it.times.start <= at);
+        let stretch = &self.stretches[begun.saturating_sub(1)];
+
+        // If all of the first or last period is measured, so is what precedes or follows it, as far
+        // as a full trial would.
+        let is_outside = begun == 0 || (begun == self.stretches.len() && at >= stretch.times.end);
+        if stretch.times.contains(&at) || (is_outside && stretch.weight == 1) {
+            stretch.weight
+        } else {
+            0
+        }
+    }
+
+    /// The last traffic that has begun at `at`, or else the first.
+    fn traffic_at(&self, at: Time) -> &Traffic {
+        let begun = self.traffic.partition_point(|it| it.times.start <= at);
+        &self.traffic[begun.saturating_sub(1)]
+    }
+}
+
+impl Trial<'_> {
+    /// For how many events of the full traffic an event of this key at this time counts: 1 without
+    /// a sample, and 0 outside of the measured stretches.
+    #[inline]
+    pub(crate) fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
+        match self.time_weight(at) {
+            0 => 0,
+            of_time => of_time * self.key_weight(namespace, key),
+        }
+    }
+
+    /// For how many keys a key stands; 0 if it is not in the sample.
+    #[inline]
+    pub(crate) fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+        match &self.sample {
+            Some(sample) => sample.key_weight(namespace, key),
+            None => 1,
+        }
+    }
+
+    /// For how many instants an instant stands; 0 if it is not measured.
+    #[inline]
+    pub(crate) fn time_weight(&self, at: Time) -> u64 {
+        match &self.sample {
+            Some(sample) => sample.time_weight(at),
+            None => 1,
+        }
+    }
+
+    /// When the arrivals that go on at `at` pause or end. In a gap, that lies in the past.
+    pub(crate) fn traffic_until(&self, at: Time) -> Time {
+        match &self.sample {
+            Some(sample) => sample.traffic_at(at).times.end,
+            None => self.case.horizon,
+        }
+    }
+
+    /// If the caches of a namespace are still filling at `now`, before time zero or before a
+    /// stretch: when that began.
+    #[inline]
+    pub(super) fn filling_since(&self, namespace: NamespaceIx, now: Time) -> Option<Time> {
+        let Some(sample) = &self.sample else {
+            return (now < Time::ZERO).then(|| self.case.namespaces[namespace].begins);
+        };
+
+        let traffic = sample.traffic_at(now);
+        let times = traffic.times_from(self.case.namespaces[namespace].begins);
+        (now < traffic.measured_from).then_some(times.start)
+    }
+}
+
+impl DrawnItems {
+    fn draw(strata: &ItemStrata, keys: &[ClientKeys], rng_stream: RngStream) -> DrawnItems {
+        let orders: Vec<Order> = strata
+            .rankings
+            .iter()
+            .map(|ranking| Order::new(ranking, keys))
+            .collect();
+
+        let mut rng = rng_stream.rng();
+        let mut drawn = DrawnItems::default();
+        for (position, order) in orders.iter().enumerate() {
+            for stratum in order.ranking.bands.iter().flat_map(Band::strata) {
+                let weight = stratum.end - stratum.start;
+                let item = order.item_at(rng.random_range(stratum));
+
+                // Each item must have exactly one chance to be drawn.
+                let owner = (0..orders.len()).min_by_key(|&other| orders[other].width_at(item));
+                if owner == Some(position) {
+                    drawn.in_order.push(item);
+                    drawn.weights.insert(item, weight);
+                }
+            }
+        }
+        drawn
+    }
+}
+
+/// A ranking with the shuffle that it has in this trial. Shuffled items have one key each.
+struct Order<'a> {
+    ranking: &'a Ranking,
+    shuffled_by: Option<&'a KeyChoice<'a>>,
+}
+
+impl<'a> Order<'a> {
+    fn new(ranking: &'a Ranking, keys: &'a [ClientKeys<'a>]) -> Order<'a> {
+        let chooser = ranking.shuffled_by;
+        Order {
+            ranking,
+            shuffled_by: chooser.map(|chooser| keys[chooser.population].of(chooser.kind)),
+        }
+    }
+
+    fn item_at(&self, rank: u32) -> Item {
+        Item(
+            self.shuffled_by
+                .map_or(rank, |choice| choice.key_at(rank).0),
+        )
+    }
+
+    fn width_at(&self, item: Item) -> u32 {
+        let rank = match self.shuffled_by {
+            Some(choice) => choice.rank_of(KeyId(item.0)),
+            None => item.0,
+        };
+        self.ranking.width_at(rank)
+    }
+}
+
+fn draw_stretches(plan: &Sample, rng_stream: RngStream) -> Vec<Stretch> {
+    let mut rng = rng_stream.rng();
+    let mut stretches = Vec::new();
+    for period in &plan.periods {
+        let length = period.stretch_length();
+        let earlier = rng.random_range(0..period.weight);
+        let start = period.times.start + Span::from_nanos(earlier * length.as_nanos());
+        stretches.push(Stretch {
+            times: start..start + length,
+            weight: period.weight,
+        });
+    }
+    stretches
+}
+
+/// The traffic that the stretches need. It has no gap that is shorter than the margin, because old
+/// entries would survive it.
+fn with_margins(stretches: &[Stretch], margin: Span, horizon: Time) -> Vec<Traffic> {
+    let mut traffic: Vec<Traffic> = Vec::new();
+    for stretch in stretches {
+        let start = stretch.times.start.earlier_by(margin);
+        let end = (stretch.times.end + margin).min(horizon);
+        match traffic.last_mut() {
+            Some(last) if start <= last.times.end + margin => last.times.end = end,
+            _ => traffic.push(Traffic {
+                times: start..end,
+                measured_from: stretch.times.start,
+            }),
+        }
+    }
+    traffic
+}

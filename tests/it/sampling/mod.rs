@@ -1,0 +1,1 @@
+//! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
