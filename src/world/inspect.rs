@@ -2,14 +2,16 @@
 
 use crate::World;
 use crate::direct::by_location;
+use crate::execution::Execution;
 use crate::namespace::Truth;
-use crate::runs::run_recorded;
+use crate::runs::{run_prepared, run_recorded};
 use crate::trace::Tracer;
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{KeyId, NamespaceIx, Version};
+use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Version};
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
+use edgelag_core::truth::Ledger;
 
 pub use crate::runs::TracedTrial;
 
@@ -22,6 +24,38 @@ pub fn run_by_location(case: &Case, trial: u32, by_key: bool) -> Result<Observat
     let trial = Trial::new(case, trial, &|_| true);
     let max_reads_by_key = if by_key { f64::INFINITY } else { -1.0 };
     by_location::run(&trial, max_reads_by_key, 1, &|_| true)
+}
+
+/// Runs one trial as [`run_trial`](crate::run_trial) does on one thread, with this freeing.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn run_with_freeing(
+    case: &Case,
+    trial: u32,
+    execution: Execution,
+    freeing: Freeing,
+) -> Result<Observations, TrialError> {
+    let mut trial = Trial::new(case, trial, &|_| true);
+    trial.freeing = freeing;
+    run_prepared(trial, execution, 1, &|_| true)
+}
+
+/// The number of commits that the first trial frees; `None` if it needs one of them later.
+///
+/// # Errors
+/// If the trial exceeds a limit.
+pub fn freed_commits(case: &Case, freeing: Freeing) -> Result<Option<u64>, TrialError> {
+    let mut trial = Trial::new(case, 0, &|_| true);
+    trial.freeing = freeing;
+    let mut world = World::new(&trial, Part::Everything);
+    world.run(&|_| true)?;
+
+    let ledgers = world
+        .namespaces
+        .iter()
+        .filter_map(|state| state.live_ledger());
+    Ok((!world.has_given_up()).then(|| ledgers.map(Ledger::freed).sum()))
 }
 
 /// The versions of a key at the end of a trial.

@@ -168,14 +168,14 @@ impl<'a> World<'a> {
         (0..self.namespaces.len()).map(NamespaceIx::from_position)
     }
 
-    /// Runs until no events and no arrivals remain, or until the direct execution gives up.
+    /// Runs until no events and no arrivals remain, or until the world gives up.
     fn run(&mut self, on_progress: &OnProgress) -> Result<(), TrialError> {
         let mut reported = 0.0;
         loop {
             let batch = self.run_batch();
 
             // The queues of an execution that has given up mean nothing.
-            let has_given_up = self.must_repeat();
+            let has_given_up = self.has_given_up();
             if !has_given_up {
                 self.stations.check_limit()?;
             }
@@ -190,6 +190,12 @@ impl<'a> World<'a> {
             }
             reported = progress;
         }
+    }
+
+    /// Whether the results may be wrong, so that the trial has to be repeated in a safer way.
+    fn has_given_up(&self) -> bool {
+        let mut namespaces = self.namespaces.iter();
+        self.must_repeat() || namespaces.any(NamespaceState::has_freed_too_early)
     }
 
     /// Handles up to [`EVENTS_BETWEEN_CHECKS`] events and arrivals.

@@ -9,7 +9,7 @@ use crate::trace::{KeyTrace, Tracer};
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::{World, direct, polls};
-use edgelag_core::base::{KeyId, NamespaceIx, Time};
+use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::observe::{FaultPeriod, Observations};
@@ -26,28 +26,49 @@ pub fn run_trial(
     threads: usize,
     on_progress: &OnProgress,
 ) -> Result<Observations, TrialError> {
-    let trial = Trial::new(case, trial, on_progress);
+    let mut trial = Trial::new(case, trial, on_progress);
+    trial.freeing = Freeing::WhenLarge;
+    run_prepared(trial, execution, threads, on_progress)
+}
 
+/// As [`run_trial`], with the freeing that the trial has.
+pub(crate) fn run_prepared(
+    mut trial: Trial,
+    execution: Execution,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
     let traffic_share = isolated::share_of_traffic(trial.case);
     let on_traffic = |part: f64| on_progress(part * traffic_share);
-    let mut observations = match execution {
+    // An attempt that gives up has reported all progress.
+    let on_repetition = |_| on_traffic(0.0);
+
+    let mut result = match execution {
         Execution::General => run_general(&trial, &on_traffic)?,
         Execution::Direct => match direct::run(&trial, threads, &on_traffic)? {
-            Some(observations) => observations,
-            // The direct execution has given up, but has reported all progress.
-            None => run_general(&trial, &|_| on_traffic(0.0))?,
+            Some(observations) => Some(observations),
+            None => run_general(&trial, &on_repetition)?,
         },
     };
+    if result.is_none() {
+        trial.freeing = Freeing::Never;
+        result = run_general(&trial, &on_repetition)?;
+    }
+    let mut observations = result.expect("without freeing, the general execution never gives up");
 
     let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
     complete(&trial, &mut observations, &on_isolated_writes)?;
     Ok(observations)
 }
 
-fn run_general(trial: &Trial, on_progress: &OnProgress) -> Result<Observations, TrialError> {
+/// Returns `None` if a freed version was needed after all.
+fn run_general(
+    trial: &Trial,
+    on_progress: &OnProgress,
+) -> Result<Option<Observations>, TrialError> {
     let mut world = World::new(trial, Part::Everything);
     world.run(on_progress)?;
-    Ok(world.finish())
+    Ok((!world.has_given_up()).then(|| world.finish()))
 }
 
 /// Completes the measurements of the traffic with those that need no simulation of it.

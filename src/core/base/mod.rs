@@ -3,6 +3,7 @@
 pub mod array;
 pub mod defaults;
 mod failure;
+mod freeing;
 pub mod geography;
 mod id;
 mod initial_versions;
@@ -23,6 +24,7 @@ mod time;
 pub mod words;
 
 pub use failure::Failure;
+pub use freeing::Freeing;
 pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Version};
 pub use initial_versions::InitialVersions;
 pub use key_map::{KeyMap, KeyRows};

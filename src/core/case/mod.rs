@@ -127,9 +127,10 @@ impl Case {
 
     /// The greatest number of reads that a group of locations may have to be simulated key by key.
     ///
-    /// Going key by key requires all reads of the group in memory. A group with more reads is
-    /// simulated in order of time. The limit matters only if writes are simulated before reads.
-    pub const MAX_READS_BY_KEY: f64 = (1 << 23) as f64;
+    /// Going key by key requires all reads of the group in memory, at most 100 MB. A group with
+    /// more reads is simulated in order of time. The limit matters only if writes are simulated
+    /// before reads.
+    pub const MAX_READS_BY_KEY: f64 = (1 << 21) as f64;
 
     /// Copies the start times of the clients from `reference`, which must have the same namespaces.
     ///

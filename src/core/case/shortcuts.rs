@@ -11,12 +11,28 @@ use crate::base::NamespaceIx;
 /// a trial. So more groups than this would gain little.
 const MAX_KEY_GROUPS: usize = 8;
 
+/// If writes are simulated before reads, their log takes about 80 bytes for each write and replica.
+/// This limit keeps it below 200 MB.
+const MAX_LOGGED_COPIES: f64 = 2e6;
+
 impl Case {
     /// Whether reads and writes have to be simulated together, in order of time. Otherwise all
-    /// writes can be simulated before all reads.
+    /// writes can be simulated before all reads, and their log fits into memory.
     pub fn needs_time_order(&self) -> bool {
         let needs = Needs::of_case(self);
-        needs.has(Need::TimeOrder) || needs.has(Need::TimeOrderPerKey)
+        needs.has(Need::TimeOrder)
+            || needs.has(Need::TimeOrderPerKey)
+            || self.written_copies() > MAX_LOGGED_COPIES
+    }
+
+    /// The expected number of writes in a trial, each times the replicas of its namespace.
+    fn written_copies(&self) -> f64 {
+        let mut per_second = 0.0;
+        for clients in &self.populations {
+            let replicas = self.namespaces[clients.namespace].placement.count();
+            per_second += clients.writes_per_second() * f64::from(replicas);
+        }
+        per_second * self.simulated_span().as_secs_f64()
     }
 
     /// Whether a request for one key can remove other keys from a cache. If so, reads cannot be

@@ -50,6 +50,17 @@ impl CommitLog {
         &self.commits
     }
 
+    /// The number of versions before the first one that is pending.
+    pub(super) fn complete(&self) -> usize {
+        self.complete
+    }
+
+    /// Removes the first versions, none of which may be pending. Indices begin after them.
+    pub(super) fn remove_first(&mut self, count: usize) {
+        self.commits.drain(..count);
+        self.complete -= count;
+    }
+
     /// Adds a pending version after all others.
     pub(super) fn push_pending(&mut self) {
         self.commits.push(Commit::PENDING);

@@ -8,10 +8,16 @@ use crate::base::{KeyId, KeyMap, Span, Time, Version};
 /// Commit times of all versions of all keys so far.
 ///
 /// A write is first *issued* its version, and *commits* later, or never.
+///
+/// Old commits can be [freed](Ledger::free_before). Answers about the remaining versions stay the
+/// same; all others are wrong, which [`Ledger::has_freed_too_early`] reveals.
 #[derive(Default)]
 pub struct Ledger {
     histories: KeyMap<KeyHistory>,
     order: WriteOrder,
+    /// The number of freed commits.
+    freed: u64,
+    has_freed_too_early: bool,
 }
 
 impl Ledger {
@@ -20,7 +26,7 @@ impl Ledger {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         history.log.push_pending();
 
-        Version::new(history.log.commits().len() as u32, absent)
+        Version::new(history.freed + history.log.commits().len() as u32, absent)
     }
 
     /// Issues a version whose number is the timestamp `stamp`, to a write that its client has
@@ -30,6 +36,7 @@ impl Ledger {
     /// A key must get all its versions from [`Ledger::issue`], or none.
     pub fn issue_stamped(&mut self, key: KeyId, stamp: u32, absent: bool, begun: Time) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        self.has_freed_too_early |= history.may_have_freed(stamp);
 
         let mut version = Version::new(stamp, absent);
         while history.has(self.order.place(key, version)) {
@@ -50,6 +57,7 @@ impl Ledger {
     pub fn issue_at(&mut self, key: KeyId, place: Place) {
         self.order.insert(key, place);
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        self.has_freed_too_early |= history.may_have_freed(place.anchor);
         history.insert(place);
     }
 
@@ -152,7 +160,7 @@ impl Ledger {
             .position(|commit| commit.at == at)?;
         let index = rank + skipped;
         let place = history.places.get(index);
-        Some(place.map_or(index as u32 + 1, |place| place.number))
+        Some(place.map_or(history.freed + index as u32 + 1, |place| place.number))
     }
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
@@ -176,6 +184,61 @@ impl Ledger {
         judge(commits, newest, returned, invoked, now)
     }
 
+    /// Frees the commits of the versions before `oldest`, as far as none is pending, and calls
+    /// `on_freed` with their numbers. Returns the first commit time of the remaining versions;
+    /// `None` if nothing was freed.
+    pub fn free_before(
+        &mut self,
+        key: KeyId,
+        oldest: Version,
+        mut on_freed: impl FnMut(u32),
+    ) -> Option<Time> {
+        let history = self.histories.get_mut(key)?;
+        let rank = history.rank(&self.order, key, oldest);
+        let count = rank.min(history.log.complete()).saturating_sub(1);
+        if count == 0 {
+            return None;
+        }
+
+        if history.places.is_empty() {
+            (history.freed + 1..).take(count).for_each(on_freed);
+        } else {
+            for place in history.places.drain(..count) {
+                on_freed(place.number);
+            }
+        }
+        history.log.remove_first(count);
+        history.newest -= count;
+        history.freed += count as u32;
+        self.freed += count as u64;
+
+        Some(history.first_commit_after(0))
+    }
+
+    /// Checks that [`Ledger::judge`] needs no freed commit for a read of `version` that began at
+    /// `invoked`.
+    #[inline]
+    pub fn check_kept(&mut self, key: KeyId, version: Version, invoked: Time) {
+        if self.freed > 0
+            && let Some(history) = self.histories.get(key)
+            && history.freed > 0
+        {
+            let is_newest_kept = history.last_commit <= invoked;
+            self.has_freed_too_early |= history.rank(&self.order, key, version) == 0
+                || (!is_newest_kept && invoked < history.first_commit_after(0));
+        }
+    }
+
+    /// The number of commits that have been freed.
+    pub fn freed(&self) -> u64 {
+        self.freed
+    }
+
+    /// Whether a write or a [checked](Ledger::check_kept) read has needed a freed commit.
+    pub fn has_freed_too_early(&self) -> bool {
+        self.has_freed_too_early
+    }
+
     /// The written keys in ascending order, each with its commits in the order of versions.
     pub(super) fn commits(&self) -> impl Iterator<Item = (KeyId, &[Commit])> {
         let histories = self.histories.ascending();
@@ -183,7 +246,7 @@ impl Ledger {
     }
 }
 
-/// The writes of one key.
+/// The writes of one key. Ranks count only the versions that have not been freed.
 #[derive(Debug, Default)]
 struct KeyHistory {
     /// The places of the versions in ascending order, if their numbers are timestamps. If the
@@ -194,6 +257,8 @@ struct KeyHistory {
     newest: usize,
     /// When that version committed. A copy, so that judging a fresh read does not load the log.
     last_commit: Time,
+    /// The number of freed versions, which came before all others.
+    freed: u32,
 }
 
 impl KeyHistory {
@@ -201,7 +266,7 @@ impl KeyHistory {
     #[inline]
     fn rank(&self, order: &WriteOrder, key: KeyId, version: Version) -> usize {
         if self.places.is_empty() {
-            version.number() as usize
+            version.number().saturating_sub(self.freed) as usize
         } else {
             self.rank_of(order.place(key, version))
         }
@@ -210,7 +275,7 @@ impl KeyHistory {
     /// The number of versions up to and including a place.
     fn rank_of(&self, place: Place) -> usize {
         if self.places.is_empty() {
-            place.number as usize
+            place.number.saturating_sub(self.freed) as usize
         } else {
             self.places.partition_point(|&other| other <= place)
         }
@@ -220,6 +285,15 @@ impl KeyHistory {
     fn first_commit_after(&self, rank: usize) -> Time {
         let next = self.log.commits().get(rank);
         next.map_or(Time::NEVER, |next| next.suffix_min)
+    }
+
+    /// Whether a freed version may have this time stamp, or a later one.
+    fn may_have_freed(&self, stamp: u32) -> bool {
+        self.freed > 0
+            && self
+                .places
+                .first()
+                .is_some_and(|first| stamp <= first.anchor)
     }
 
     fn has(&self, place: Place) -> bool {
@@ -304,6 +378,44 @@ mod tests {
         assert_eq!(ledger.first_missed(KEY, versions[1], at(9)), Some(10));
         assert_eq!(ledger.first_missed(KEY, versions[2], at(11)), Some(40));
         assert_eq!(ledger.issue_stamped(KEY, 20, false, at(12)).number(), 21);
+    }
+
+    /// Six versions commit out of order, with and without time stamps. After freeing, each read has
+    /// the verdict of a ledger that keeps everything, or else the ledger notices. It never
+    /// complains about version 4 and later ones from 30 on, when the first of them committed.
+    #[test]
+    fn freeing_changes_no_verdict_unnoticed() {
+        let ledger = |is_stamped: bool| {
+            let mut ledger = Ledger::default();
+            for number in 1..=6 {
+                if is_stamped {
+                    ledger.issue_stamped(KEY, number, false, at(0));
+                } else {
+                    ledger.issue(KEY, false);
+                }
+            }
+            for (number, time) in [(2, 10), (1, 20), (5, 30), (3, 40), (4, 50), (6, 60)] {
+                ledger.commit(KEY, Version::new(number, false), at(time));
+            }
+            ledger
+        };
+
+        for is_stamped in [false, true] {
+            for (number, time) in (0..=6).flat_map(|n| (0..14).map(move |t| (n, at(5 * t)))) {
+                let mut freeing = ledger(is_stamped);
+                let mut freed = Vec::new();
+                freeing.free_before(KEY, Version::new(4, false), |number| freed.push(number));
+                assert_eq!(freed, [1, 2, 3]);
+
+                let version = Version::new(number, false);
+                freeing.check_kept(KEY, version, time);
+                assert_eq!(freeing.has_freed_too_early(), number < 4 || time < at(30));
+                if !freeing.has_freed_too_early() {
+                    let expected = ledger(is_stamped).judge(KEY, version, time, time);
+                    assert_eq!(freeing.judge(KEY, version, time, time), expected);
+                }
+            }
+        }
     }
 
     #[test]

@@ -11,6 +11,9 @@ use crate::base::{KeyId, LocationIx, Version};
 pub struct Updates {
     /// For each key, its writes in the order of their versions.
     writes_by_key: FxHashMap<KeyId, Vec<IssuedWrite>>,
+    /// The number of committed updates that have been freed.
+    freed: u64,
+    has_freed_too_early: bool,
 }
 
 /// The effect of a commit on updates.
@@ -54,12 +57,19 @@ impl Updates {
         let writes = self.writes_by_key.entry(key).or_default();
         let index = writes.partition_point(|write| write.version < version);
 
+        let oldest_needed = base.map_or(version, |base| base.min(version));
+        self.has_freed_too_early |= writes
+            .first()
+            .is_some_and(|first| first.follows_freed && oldest_needed < first.version);
+
         let write = IssuedWrite {
             version,
             location,
             base,
             is_outranked: writes[index..].iter().any(IssuedWrite::has_committed),
             state: WriteState::Pending,
+            follows_freed: false,
+            freed_ancestors: 0,
         };
         writes.insert(index, write);
     }
@@ -109,23 +119,77 @@ impl Updates {
         conflict
     }
 
+    /// Frees the writes before `oldest` that no pending write can overwrite.
+    pub fn free_before(&mut self, key: KeyId, oldest: Version) {
+        let Some(writes) = self.writes_by_key.get_mut(&key) else {
+            return;
+        };
+        let pending = writes.iter().filter(|write| !write.has_committed());
+        let needed = pending.flat_map(|write| [write.version, write.base.unwrap_or(write.version)]);
+        let oldest = needed.fold(oldest, Version::min);
+
+        // The first write that remains has committed, so that the newest value does.
+        let up_to_oldest = &writes[..writes.partition_point(|write| write.version <= oldest)];
+        let Some(count @ 1..) = up_to_oldest.iter().rposition(IssuedWrite::has_committed) else {
+            return;
+        };
+
+        // Of a chain that leads into the freed writes, only the number of its updates remains.
+        let mut chains = Vec::new();
+        for index in count..writes.len() {
+            if let Some(base) = base_of(writes, index).filter(|&base| base < count) {
+                if !chain(writes, base).all(IssuedWrite::has_committed) {
+                    return;
+                }
+                chains.push((index, included_updates(writes, base)));
+            }
+        }
+        for (index, included) in chains {
+            writes[index].freed_ancestors = included;
+        }
+
+        let freed = writes.drain(..count);
+        self.freed += freed.map(|write| write.as_updates()).sum::<u64>();
+        writes[0].follows_freed = true;
+    }
+
+    /// Whether a write has needed a freed one, so that conflicts may be wrong.
+    pub fn has_freed_too_early(&self) -> bool {
+        self.has_freed_too_early
+    }
+
     /// Counts the committed updates that the newest values include.
     pub fn count_kept_updates(&self) -> KeptUpdates {
-        let mut kept = KeptUpdates::default();
+        let mut kept = KeptUpdates {
+            included: 0,
+            committed: self.freed,
+        };
         for writes in self.writes_by_key.values() {
-            let committed = writes.iter().filter(|write| write.is_committed_update());
-            kept.committed += committed.count() as u64;
+            kept.committed += writes.iter().map(IssuedWrite::as_updates).sum::<u64>();
 
-            // The newest value includes the chain of versions on which it builds.
-            let mut ancestor = writes.iter().rposition(IssuedWrite::has_committed);
-            while let Some(index) = ancestor {
-                let write = &writes[index];
-                kept.included += u64::from(write.is_committed_update());
-                ancestor = write.base.and_then(|base| index_of_version(writes, base));
+            if let Some(newest) = writes.iter().rposition(IssuedWrite::has_committed) {
+                kept.included += included_updates(writes, newest);
             }
         }
         kept
     }
+}
+
+/// The write at `index`, its base, the base of that, and so on.
+fn chain(writes: &[IssuedWrite], index: usize) -> impl Iterator<Item = &IssuedWrite> {
+    std::iter::successors(Some(index), |&index| base_of(writes, index)).map(|index| &writes[index])
+}
+
+/// The number of committed updates that the value of the write at `index` includes.
+fn included_updates(writes: &[IssuedWrite], index: usize) -> u64 {
+    chain(writes, index)
+        .map(|write| write.as_updates() + write.freed_ancestors)
+        .sum()
+}
+
+/// The index of the write that the one at `index` has read.
+fn base_of(writes: &[IssuedWrite], index: usize) -> Option<usize> {
+    index_of_version(writes, writes[index].base?)
 }
 
 /// A plain write or an update.
@@ -140,6 +204,10 @@ struct IssuedWrite {
     /// order versions.
     is_outranked: bool,
     state: WriteState,
+    /// Whether the writes before it have been freed.
+    follows_freed: bool,
+    /// If its base has been freed: the committed updates that the base includes.
+    freed_ancestors: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -158,8 +226,9 @@ impl IssuedWrite {
         self.state != WriteState::Pending
     }
 
-    fn is_committed_update(&self) -> bool {
-        self.has_committed() && self.base.is_some()
+    /// How many committed updates it stands for.
+    fn as_updates(&self) -> u64 {
+        u64::from(self.has_committed() && self.base.is_some())
     }
 
     /// Records that an update has overwritten this write without having read it. Only measured

@@ -108,7 +108,7 @@ fn run_world(
     world.enable_shortcuts();
     world.run(on_progress)?;
 
-    if world.must_repeat() {
+    if world.has_given_up() {
         return Ok(None);
     }
     Ok(Some(world.finish()))

@@ -6,7 +6,7 @@ use crate::event::{CacheId, FetchId};
 use crate::namespace::{NamespaceState, Truth};
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{KeyId, LocationIx, Time};
+use edgelag_core::base::{Freeing, KeyId, LocationIx, Time};
 use edgelag_core::case::{CacheGroup, Namespace};
 use edgelag_core::model::cache::{Cache, Snapshot, Tier, TierSpec};
 
@@ -42,20 +42,30 @@ impl<'a> NamespaceState<'a> {
         for tier in Tier::ALL {
             clear_all(&mut self.caches[tier as usize]);
             for &location in locations {
-                self.set_ttl_streams(trial, tier, location);
+                self.prepare_caches(trial, tier, location);
             }
         }
     }
 
-    /// Gives the caches of a tier that serve a location their random streams, if their entries have
-    /// random times to live.
-    fn set_ttl_streams(&mut self, trial: &Trial, tier: Tier, location: LocationIx) {
+    /// Tells the caches of a tier that serve a location whether to free expired entries, and gives
+    /// them their random streams if entries have random times to live.
+    fn prepare_caches(&mut self, trial: &Trial, tier: Tier, location: LocationIx) {
         let Some(rules) = self.spec.tier(tier) else {
             return;
         };
-        if !rules.ttl.is_random() {
-            return;
-        }
+        let is_limited = match (tier, &self.spec.upper) {
+            (Tier::Local, _) => rules.entries.is_some(),
+            (Tier::Upper, Some(upper)) => {
+                let at = upper.location_for(location);
+                trial.case.limited_upper(at).is_some()
+            }
+            _ => trial.case.limited_edge(location).is_some(),
+        };
+        let freeing = if is_limited {
+            Freeing::Never
+        } else {
+            trial.freeing
+        };
 
         for sub_cache in 0..rules.sub_caches {
             let id = CacheId {
@@ -65,7 +75,10 @@ impl<'a> NamespaceState<'a> {
                 sub_cache,
             };
             if let Some((cache, _)) = self.cache_mut(id) {
-                cache.rng_stream = trial.cache_stream(id, Purpose::Ttl);
+                cache.freeing = freeing;
+                if rules.ttl.is_random() {
+                    cache.rng_stream = trial.cache_stream(id, Purpose::Ttl);
+                }
             }
         }
     }

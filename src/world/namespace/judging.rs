@@ -67,7 +67,10 @@ impl NamespaceState<'_> {
         at: Time,
     ) -> Verdict {
         let verdict = match &mut self.truth {
-            Truth::Live(ledger) => ledger.judge(key, version, invoked, at),
+            Truth::Live(ledger) => {
+                ledger.check_kept(key, version, invoked);
+                ledger.judge(key, version, invoked, at)
+            }
             Truth::Merged(ledger) => {
                 ledger.judge(key, self.replicas.included(version), invoked, at)
             }

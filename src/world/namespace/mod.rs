@@ -13,6 +13,7 @@ pub(crate) mod lost_writes;
 pub(crate) mod membership;
 pub(crate) mod merging;
 pub(crate) mod received_changes;
+mod retention;
 mod routing;
 pub(crate) mod terms;
 pub(crate) mod unapplied_writes;
@@ -35,6 +36,7 @@ use crate::namespace::log_waiters::LogWaiters;
 use crate::namespace::lost_writes::LostWrites;
 use crate::namespace::membership::Membership;
 use crate::namespace::received_changes::ReceivedChanges;
+use crate::namespace::retention::Retention;
 use crate::namespace::terms::Terms;
 use crate::namespace::unapplied_writes::UnappliedWrites;
 use crate::namespace::version_waiters::VersionWaiters;
@@ -86,6 +88,8 @@ pub(crate) struct NamespaceState<'a> {
     /// Whether all keys have values at all times.
     pub(crate) always_has_values: bool,
     pub(crate) truth: Truth,
+    /// `None` if no versions are freed.
+    retention: Option<Retention>,
     /// The changes that have arrived, if the writes come from another namespace.
     pub(crate) received: Option<ReceivedChanges>,
     /// For each location, its index among the simulated locations, by which local and edge
@@ -159,6 +163,7 @@ impl<'a> NamespaceState<'a> {
 
         let mut state = NamespaceState::without_locations(trial, index, replicas, truth);
         if part == Part::Everything {
+            state.retention = Retention::new(trial, spec, &state.replicas);
             let everywhere: Vec<LocationIx> = (0..trial.case.locations.len())
                 .map(LocationIx::from_position)
                 .collect();
@@ -217,6 +222,7 @@ impl<'a> NamespaceState<'a> {
             repairs: spec.capabilities.coupled == Some(Coupling::Repairs),
             always_has_values: always_has_values(case, index),
             truth,
+            retention: None,
             received: spec.change_stream.as_ref().map(ReceivedChanges::new),
             cache_slots: vec![NOT_SIMULATED; case.locations.len()],
             caches: caches_without_locations(spec),

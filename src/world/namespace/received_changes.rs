@@ -41,6 +41,14 @@ impl ReceivedChanges {
         }
     }
 
+    /// Frees the records of a key from before a time, except the current one.
+    pub(crate) fn free_before(&mut self, key: KeyId, time: Time) {
+        if let Some(versions) = self.stored.get_mut(&key) {
+            let earlier = versions.partition_point(|stored| stored.since < time);
+            versions.drain(..earlier.saturating_sub(1));
+        }
+    }
+
     /// Why the current version at `read_at` was none that a read has missed; `None` if it was one.
     /// The first of these committed in the source at `first_missed`.
     pub(crate) fn why_lacked(

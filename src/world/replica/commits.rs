@@ -33,6 +33,7 @@ impl World<'_> {
         if is_measured {
             state.count_commit(running, conflict.as_ref());
         }
+        state.free_old_versions(subject.key, now);
         state.send_purges(&mut self.context, write);
 
         let history = self

@@ -313,13 +313,11 @@ impl World<'_> {
         }
 
         // Later requests may extend a sliding TTL, but the fetching cache does not learn of them.
-        let ends = state.cache(answering).and_then(|(cache, _)| {
-            let entry = cache.entry(fetch.key)?;
-            Some(entry.expires.min(cache.idle_at(fetch.key)))
-        });
-        self.tiers
-            .caps
-            .insert(id, ends.unwrap_or(self.context.now()));
+        let now = self.context.now();
+        let ends = state
+            .cache(answering)
+            .and_then(|(cache, rules)| cache.end_of_entry(fetch.key, now, rules));
+        self.tiers.caps.insert(id, ends.unwrap_or(now));
     }
 
     /// A cache answers the fetch of the cache in front of it.

@@ -160,11 +160,12 @@ impl World<'_> {
         }
 
         let id = ListId::of(trial.case, request);
-        let expires = trial.list_expiry(id.cache, &id.keys, ttl, self.context.now());
-        self.tiers
-            .lists
-            .kept
-            .insert(id, KeptList { versions, expires });
+        let now = self.context.now();
+        let expires = trial.list_expiry(id.cache, &id.keys, ttl, now);
+
+        let kept = &mut self.tiers.lists.kept;
+        trial.freeing.make_room(kept, |_, list| now < list.expires);
+        kept.insert(id, KeptList { versions, expires });
     }
 }
 

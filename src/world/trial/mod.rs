@@ -18,7 +18,7 @@ use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
 use crate::trial::sampled_keys::SampledKeys;
 use crate::trial::streams::{Purpose, Streams};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span};
+use edgelag_core::base::{Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace, Stream};
 use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::network::{Leg, Network};
@@ -65,6 +65,7 @@ pub(crate) struct Trial<'a> {
     pub(crate) faults: Vec<Occurrence>,
     /// When faults and peaks are active; `None` if the case has none.
     pub(crate) phase_times: Option<Arc<PhaseTimes>>,
+    pub(crate) freeing: Freeing,
     on_progress: &'a OnProgress<'a>,
 }
 
@@ -108,6 +109,7 @@ impl<'a> Trial<'a> {
             read_rates: ReadRates::of_case(case),
             phase_times: case.phase_times(&faults).map(Arc::new),
             faults,
+            freeing: Freeing::Never,
             on_progress,
         }
     }

@@ -1,1 +1,3 @@
 //! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
+
+mod memory;

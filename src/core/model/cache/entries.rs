@@ -126,11 +126,8 @@ impl EntryTable {
 
     #[inline]
     pub(super) fn insert(&mut self, key: KeyId, entry: TierEntry) {
-        // The load factor is at most 5/8, so the search for a missing key reads about one
-        // additional line.
-        let is_full = self.used_slots * 8 >= self.slot_count() * 5;
-        if is_full && !self.keeps_last_only() {
-            self.grow();
+        if self.is_full() {
+            self.make_room(|_, _| true);
         }
 
         let index = self.probe(key);
@@ -269,16 +266,33 @@ impl EntryTable {
         (self.slot(index).key == key).then_some(index)
     }
 
-    /// Doubles the number of lines.
-    fn grow(&mut self) {
-        let line_count = (self.lines.len() * 2).max(MIN_LINES);
-        let old_lines = std::mem::replace(&mut self.lines, vec![SlotLine::EMPTY; line_count]);
+    /// Whether the next insertion needs more room. The load factor is at most 5/8, so the search
+    /// for a missing key reads about one additional line.
+    #[inline]
+    pub(super) fn is_full(&self) -> bool {
+        self.used_slots * 8 >= self.slot_count() * 5 && !self.keeps_last_only()
+    }
 
-        for slot in old_lines.into_iter().flat_map(|line| line.slots) {
-            if !slot.is_empty() {
-                let index = self.probe(slot.key);
-                *self.slot_mut(index) = slot;
-            }
+    /// Frees reserved slots, and the entries that `is_needed` rejects by key and expiry. Doubles
+    /// the number of lines if more than half of the room remains in use.
+    pub(super) fn make_room(&mut self, is_needed: impl Fn(KeyId, Time) -> bool) {
+        if self.keeps_last_only() {
+            return;
+        }
+        let is_kept = |slot: &EntrySlot| slot.has_entry() && is_needed(slot.key, slot.expires);
+        let old_lines = std::mem::take(&mut self.lines);
+        let kept = old_lines.iter().flat_map(|line| line.slots).filter(is_kept);
+
+        self.used_slots = kept.clone().count();
+        let mut line_count = old_lines.len().max(MIN_LINES);
+        if self.used_slots * 16 > line_count * SLOTS_PER_LINE * 5 {
+            line_count *= 2;
+        }
+
+        self.lines = vec![SlotLine::EMPTY; line_count];
+        for slot in kept {
+            let index = self.probe(slot.key);
+            *self.slot_mut(index) = slot;
         }
     }
 }

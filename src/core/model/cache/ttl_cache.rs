@@ -6,11 +6,14 @@ use rustc_hash::FxHashMap;
 use super::entries::EntryTable;
 use super::snapshot::{Lookup, Snapshot, TierEntry};
 use super::spec::{PurgeSpec, TierSpec};
-use crate::base::{KeyId, RngStream, Span, Time};
+use crate::base::{Freeing, KeyId, RngStream, Span, Time};
 
 /// A scan of the entry table reads about this many of its lines in the time that one lookup by key
 /// takes. This decides which of the two a purge uses.
 const LINES_PER_LOOKUP: usize = 16;
+
+/// Smaller tables keep their expired entries, whose slots the same keys often use again; 16 kB.
+const MIN_LINES_TO_FREE: usize = 256;
 
 /// The cache of one namespace at one location. `F` identifies a fetch in progress.
 ///
@@ -32,6 +35,9 @@ pub struct Cache<F> {
     polls_due: FxHashMap<KeyId, Time>,
     /// The source of random times to live.
     pub rng_stream: RngStream,
+    /// When entries that can no longer be served are freed. A cache of limited capacity must keep
+    /// them, because they take room until they are evicted or purged.
+    pub freeing: Freeing,
 }
 
 impl<F> Default for Cache<F> {
@@ -43,6 +49,7 @@ impl<F> Default for Cache<F> {
             idle_at: FxHashMap::default(),
             polls_due: FxHashMap::default(),
             rng_stream: RngStream::of_trial(0, 0),
+            freeing: Freeing::Never,
         }
     }
 }
@@ -87,6 +94,11 @@ impl<F: Copy + PartialEq> Cache<F> {
             return;
         };
 
+        // An end in the past still applies to an entry, and to what a refresh will store.
+        self.freeing.make_room(&mut self.idle_at, |&key, &ends| {
+            now < ends || self.entries.get(key).is_some() || self.fetches.get(key).is_some()
+        });
+
         let ended = self.idle_at.insert(key, now + sliding_ttl);
         if ended.is_some_and(|ended| ended <= now) {
             self.entries.remove(key);
@@ -112,10 +124,17 @@ impl<F: Copy + PartialEq> Cache<F> {
         is_due
     }
 
-    /// The entry of a key, fresh or expired.
+    /// The entry of a key, fresh or expired. One that can no longer be served may have been freed.
     #[inline]
     pub fn entry(&self, key: KeyId) -> Option<TierEntry> {
         self.entries.get(key)
+    }
+
+    /// When the entry of a key ends or has ended; `None` if it cannot be served for any reason.
+    pub fn end_of_entry(&self, key: KeyId, now: Time, rules: &TierSpec) -> Option<Time> {
+        let expires = self.entries.get(key)?.expires;
+        let idle_at = self.idle_at(key);
+        (now < idle_at && now < expires + rules.max_stale_time()).then(|| expires.min(idle_at))
     }
 
     /// The value that stale-if-error allows at `now`, after a failed fetch.
@@ -195,10 +214,23 @@ impl<F: Copy + PartialEq> Cache<F> {
         if let Some(expires) = expires
             && now < expires + rules.max_stale_time()
         {
+            let is_large = self.entries.is_full() && self.entries.line_count() >= MIN_LINES_TO_FREE;
+            if self.freeing.is_due(is_large) {
+                self.free_expired(now, rules);
+            }
             self.entries.insert(key, TierEntry { snapshot, expires });
         } else {
             self.entries.remove(key);
         }
+    }
+
+    /// Frees the entries that can no longer be served for any reason.
+    #[cold]
+    fn free_expired(&mut self, now: Time, rules: &TierSpec) {
+        self.entries.make_room(|key, expires| {
+            now < expires + rules.max_stale_time()
+                && self.idle_at.get(&key).is_none_or(|&ends| now < ends)
+        });
     }
 
     /// Sets the expiry of an entry, if it exists.
@@ -557,6 +589,28 @@ mod tests {
             assert_eq!(cache.look_up(KEY, at(0), &rules), Lookup::Miss);
             assert_eq!(cache.stale_if_error(KEY, at(4), &rules), served, "{text}");
             assert_eq!(cache.stale_if_error(KEY, at(5), &rules), None);
+        }
+    }
+
+    /// A new key every second. Each can be served for 100 s, so the tables stay at their size for
+    /// freeing, and the entry of 99 s ago is still there.
+    #[test]
+    fn entries_are_freed_when_they_can_no_longer_be_served() {
+        for text in [
+            "ttl = '40s'\nstale_if_error = '60s'",
+            "ttl = '1s'\nstale_if_error = '1000h'\nsliding_ttl = '100s'",
+        ] {
+            let rules = rules(text);
+            let mut cache = empty_cache();
+            cache.freeing = Freeing::WhenLarge;
+
+            for secs in 0..20_000 {
+                cache.write_through(KeyId(secs as u32), value(secs), at(secs), &rules);
+                let oldest = KeyId(secs.saturating_sub(99) as u32);
+                assert!(cache.stale_if_error(oldest, at(secs), &rules).is_some());
+            }
+            assert_eq!(cache.entries.line_count(), MIN_LINES_TO_FREE, "{text}");
+            assert!(cache.idle_at.capacity() < 2_000, "{text}");
         }
     }
 

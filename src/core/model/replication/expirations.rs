@@ -19,6 +19,13 @@ impl Expirations {
         self.expires_at.insert((key, version), expires);
     }
 
+    /// Forgets the expiry of a version.
+    pub(super) fn remove(&mut self, key: KeyId, version: Version) {
+        if !self.expires_at.is_empty() {
+            self.expires_at.remove(&(key, version));
+        }
+    }
+
     /// When the value of a version expires; [`Time::NEVER`] if it does not.
     #[inline]
     pub fn expires_at(&self, key: KeyId, version: Version) -> Time {

@@ -383,6 +383,15 @@ impl Replicas {
         self.live_mut().expirations.insert(key, version, expires);
     }
 
+    /// Forgets the expiry of the version with this number, which no read will return any more.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
+    pub fn free_expiry(&mut self, key: KeyId, number: u32) {
+        let version = Version::new(number, false);
+        self.live_mut().expirations.remove(key, version);
+    }
+
     /// The recent changes of live replicas. `None` for a recorded history, which can look up any
     /// time without them.
     #[inline]

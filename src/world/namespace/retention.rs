@@ -1,0 +1,142 @@
+//! Frees what is recorded about versions that no read will return any more.
+//!
+//! Once all replicas have a version, older ones live on only in caches and in messages. They are
+//! freed when the longest lifetime in the caches has passed, and a margin for messages. No margin
+//! suffices for all delays. So the ledger notices if a freed version is needed after all, and the
+//! trial is then repeated without freeing.
+
+use crate::namespace::{NamespaceState, Truth};
+use crate::trial::Trial;
+use edgelag_core::base::{Freeing, KeyId, KeyMap, Span, Time, Version};
+use edgelag_core::case::Namespace;
+use edgelag_core::model::replication::Replicas;
+use edgelag_core::truth::Updates;
+
+/// The margin for reads and writes that are on their way.
+const MESSAGE_MARGIN: Span = Span::from_nanos(10_000_000_000);
+
+/// Freeing begins after this many commits, which take about a megabyte.
+const COMMITS_BEFORE_FREEING: u64 = 1 << 15;
+
+/// The longest random time to live is estimated from a thousand draws, but a trial has millions.
+const MARGIN_OF_RANDOM_TTL: f64 = 3.0;
+
+/// Decides when the old versions of each key are freed.
+pub(super) struct Retention {
+    freeing: Freeing,
+    /// How long a version is kept after it has left all replicas.
+    duration: Span,
+    commits: u64,
+    checkpoints: KeyMap<Checkpoint>,
+}
+
+/// What the replicas held of a key at some time.
+#[derive(Clone, Copy, Debug)]
+struct Checkpoint {
+    oldest: Version,
+    /// From then on, nothing older is needed.
+    due: Time,
+}
+
+impl Retention {
+    /// `None` if all versions of the namespace have to be kept.
+    pub(super) fn new(trial: &Trial, spec: &Namespace, replicas: &Replicas) -> Option<Retention> {
+        let case = trial.case;
+
+        // Faults and logs can bring back versions of any age, flows ask when one was replaced, and
+        // the rows of traces may set any time to live.
+        let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
+        let needs_all = spec.has_faults
+            || replicas.log().is_some()
+            || steps.any(|step| step.requirement.is_some())
+            || case.trace_clients().next().is_some();
+        if needs_all {
+            return None;
+        }
+
+        let margin = match trial.freeing {
+            Freeing::Never => return None,
+            Freeing::WhenLarge => MESSAGE_MARGIN,
+            Freeing::Always => Span::ZERO,
+        };
+        let duration = time_in_caches(spec) + margin;
+        (duration < case.simulated_span()).then(|| Retention {
+            freeing: trial.freeing,
+            duration,
+            commits: 0,
+            checkpoints: KeyMap::default(),
+        })
+    }
+
+    /// Handles a commit of a key. Returns the oldest version to keep, if it is time to free.
+    fn note_commit(
+        &mut self,
+        key: KeyId,
+        now: Time,
+        oldest_at_replicas: impl Fn() -> Version,
+    ) -> Option<Version> {
+        self.commits += 1;
+        if !self.freeing.is_due(self.commits > COMMITS_BEFORE_FREEING) {
+            return None;
+        }
+
+        let next = || Checkpoint {
+            oldest: oldest_at_replicas(),
+            due: now + self.duration,
+        };
+        let checkpoint = self.checkpoints.get_or_insert_with(key, next);
+        (checkpoint.due < now).then(|| std::mem::replace(checkpoint, next()).oldest)
+    }
+}
+
+/// How long caches can serve a value after it has left the replicas.
+fn time_in_caches(spec: &Namespace) -> Span {
+    let mut total = spec.list_ttl;
+    for rules in spec.tiers() {
+        let mut nanos = rules.max_time_to_renewal().as_nanos() as f64;
+        if rules.ttl.is_random() {
+            nanos *= MARGIN_OF_RANDOM_TTL;
+        }
+        total += Span::from_nanos_f64(nanos) + rules.stale_if_error;
+    }
+    total
+}
+
+impl NamespaceState<'_> {
+    /// Frees the old versions of a key that has just had a commit, if that is due.
+    pub(crate) fn free_old_versions(&mut self, key: KeyId, now: Time) {
+        let (Some(retention), Truth::Live(ledger)) = (&mut self.retention, &mut self.truth) else {
+            return;
+        };
+        let oldest_at_replicas = || {
+            let replicas = self.placement.replicas();
+            let holders =
+                replicas.filter(|&at| self.spec.policy.may_store(at, key, &self.placement));
+            let held = holders.map(|replica| self.replicas.latest_version(replica, key));
+            held.min().expect("some replica stores each key")
+        };
+        let Some(oldest) = retention.note_commit(key, now, oldest_at_replicas) else {
+            return;
+        };
+
+        let on_freed = |number| self.replicas.free_expiry(key, number);
+        let Some(kept_since) = ledger.free_before(key, oldest, on_freed) else {
+            return;
+        };
+        if let Some(updates) = &mut self.updates {
+            updates.free_before(key, oldest);
+        }
+        if let Some(received) = &mut self.received {
+            received.free_before(key, kept_since);
+        }
+    }
+
+    /// Whether a freed version was needed after all, so that the measurements may be wrong.
+    pub(crate) fn has_freed_too_early(&self) -> bool {
+        matches!(&self.truth, Truth::Live(ledger) if ledger.has_freed_too_early())
+            || self
+                .updates
+                .as_ref()
+                .is_some_and(Updates::has_freed_too_early)
+    }
+}

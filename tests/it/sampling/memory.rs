@@ -1,0 +1,191 @@
+//! Memory follows the keys that are touched, and does not grow with the horizon. `limits.memory`
+//! stops a run by the count of its allocated bytes, so it serves as the measure.
+
+use edgelag_core::base::Freeing;
+use edgelag_core::case::Case;
+use edgelag_core::observe::Observations;
+use edgelag_world::inspect::{freed_commits, run_with_freeing};
+use edgelag_world::{Execution, run_trial};
+
+use crate::edgelag::Folder;
+use crate::generator::{Feature, Scenarios};
+use crate::lab::{load, load_with};
+
+const MANY_KEYS: &str = r#"
+trials = 1
+horizon = "10s"
+start = "cold"
+locations.edges = { top = 10 }
+network.rtt.geo = { profile = "backbone" }
+[namespace.kv]
+keys = { count = 100_000_000, popularity.zipf = 0.99 }
+replicas = ["IAD", "FRA", "SIN"]
+replication.quorum = { r = 1, w = 2 }
+cache.edge = { ttl = "5s" }
+[client.users]
+at = "edges"
+namespace = "kv"
+arrivals.poisson = "1/s"
+mix = { read = 0.7, write = 0.3 }
+"#;
+
+const LOST_DISK: &str =
+    r#"fault.crash={ at = "3s", for = "2s", what.site-down = { at = "IAD", disk = "lost" } }"#;
+
+fn assert_runs_within(limit: &str, settings: &[&str]) {
+    for execution in ["direct", "general"] {
+        let folder = Folder::empty().file("keys.toml", MANY_KEYS);
+        let arguments = format!("run keys.toml -o out --threads 1 --execution {execution}");
+        let mut command = folder.edgelag(&arguments);
+        for setting in settings {
+            command = command.set(setting);
+        }
+        command
+            .set(&format!("limits.memory={limit}"))
+            .run()
+            .exits(0);
+    }
+}
+
+/// A single bit for each key would take 12.5 MB.
+#[test]
+fn a_hundred_operations_on_a_hundred_million_keys_need_little_memory() {
+    let failover = "namespace.kv.replication={ consensus.leader = 'IAD' }";
+    for settings in [
+        &[][..],
+        &["namespace.kv.keys.existing=0.5"],
+        &["namespace.kv.price.storage.each_gb=0.5"],
+        &["namespace.kv.cache.edge.purge={ by.tags = 2, soft = true }"],
+        &["namespace.kv.conflicts=siblings"],
+        &[LOST_DISK],
+        &[LOST_DISK, failover],
+    ] {
+        assert_runs_within("12MB", settings);
+    }
+}
+
+/// Nearly each of 400,000 reads stores another key, which would take 12.8 MB without any empty
+/// slot. But only 4,000 entries are alive at a time (Little's law).
+#[test]
+fn expired_entries_are_freed() {
+    let traffic = [
+        "horizon=100s",
+        "namespace.kv.keys.popularity=uniform",
+        "namespace.kv.cache.edge.ttl=1s",
+        "client.users.arrivals.poisson=400/s",
+        "client.users.mix={ read = 0.999, update = 0.001 }",
+    ];
+    assert_runs_within("12MB", &traffic);
+}
+
+/// Ten keys get 500 writes per second for 300 s.
+const MANY_WRITES: &str = r#"
+horizon = "300s"
+start = "cold"
+network.rtt.constant = "80ms"
+[namespace.kv]
+keys = { count = 10 }
+replicas = ["IAD", "FRA", "SIN"]
+replication.primary-backup = { primary = "IAD", lag.exponential.mean = "100ms" }
+cache.edge = { ttl = "1s" }
+visibility.writes = 0
+[client.users]
+at = ["FRA", "GRU"]
+namespace = "kv"
+arrivals.poisson = "300/s"
+mix = { read = 1, write = 1, update = 4 }
+"#;
+
+fn bytes_of(mut observations: Observations) -> Vec<u8> {
+    observations.events = 0;
+    observations.to_bytes()
+}
+
+fn without_freeing(case: &Case) -> Vec<u8> {
+    let kept = run_with_freeing(case, 0, Execution::General, Freeing::Never);
+    bytes_of(kept.expect("it exceeds no limit"))
+}
+
+/// A version stays for its TTL and a margin of 10 s, and at most twice as long: 11,000 of the
+/// 150,000 commits, whose standard deviation is 400.
+#[test]
+#[ignore = "slow: 5 s"]
+fn old_commits_are_freed() {
+    for setting in [
+        "client.users.expires=500ms",
+        "namespace.kv.conflicts={ clock.skew.normal = '50ms' }",
+    ] {
+        let scenario = load_with(MANY_WRITES, &[setting.to_owned()]);
+        let case = &scenario.cases[0];
+
+        let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
+        assert!(freed > Some(137_000), "{freed:?} with {setting}");
+
+        let usual = run_trial(case, 0, Execution::Direct, 1, &|_| true);
+        assert!(bytes_of(usual.expect("it exceeds no limit")) == without_freeing(case));
+    }
+}
+
+/// Answers take up to 30 s, so they are older than everything that is kept.
+#[test]
+#[ignore = "slow: 3 s"]
+fn a_trial_that_has_freed_too_early_is_repeated() {
+    let slow_clients = "access.uniform = { min = '0s', max = '30s' }";
+    let scenario = load(&format!(
+        "{}{slow_clients}",
+        MANY_WRITES.replace("300s", "150s")
+    ));
+    let case = &scenario.cases[0];
+    assert_eq!(freed_commits(case, Freeing::WhenLarge), Ok(None));
+
+    let usual = run_trial(case, 0, Execution::Direct, 1, &|_| true);
+    assert!(bytes_of(usual.expect("it exceeds no limit")) == without_freeing(case));
+}
+
+/// The reference is a trial that frees nothing. Without a margin for messages, some trials free too
+/// early and others do not; the law needs both.
+fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_each: usize) {
+    let (mut in_time, mut too_early) = (0, 0);
+    scenarios.check(cases, |sample| {
+        // Some of these send hints again every few nanoseconds, until a timeout of seconds.
+        let case = sample.case();
+        if case.horizon.as_nanos() < 1_000 {
+            return;
+        }
+
+        let expected = without_freeing(case);
+        for execution in [Execution::General, Execution::Direct] {
+            let freed = run_with_freeing(case, 0, execution, Freeing::Always);
+            let freed = bytes_of(freed.expect("it has the same queues"));
+            assert!(freed == expected, "{execution:?} differs");
+        }
+
+        match freed_commits(case, Freeing::Always).expect("it has the same queues") {
+            Some(freed) => in_time += usize::from(freed > 0),
+            None => too_early += 1,
+        }
+    });
+
+    println!("{in_time} free in time, {too_early} too early");
+    assert!(in_time >= least_of_each && too_early >= least_of_each);
+}
+
+#[test]
+#[ignore = "slow: 10 s"]
+fn freeing_changes_no_measurement() {
+    assert_freeing_changes_nothing(&Scenarios::all_settings(), 400, 5);
+}
+
+/// Faults and traces keep all commits, so these scenarios have none.
+#[test]
+#[ignore = "slow: 10 s"]
+fn freeing_changes_no_verdict_and_no_conflict() {
+    let scenarios = Scenarios::all_settings()
+        .never(Feature::Faults)
+        .never(Feature::Outages)
+        .never(Feature::Traces)
+        .sometimes(Feature::Updates, 60)
+        .sometimes(Feature::Clocks, 30)
+        .sometimes(Feature::ChangeStreams, 60);
+    assert_freeing_changes_nothing(&scenarios, 400, 20);
+}
