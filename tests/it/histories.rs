@@ -2,6 +2,7 @@
 
 pub(crate) mod checker;
 mod command;
+mod guarantees;
 mod verify;
 
 use std::collections::BTreeMap;

@@ -14,9 +14,14 @@
 //! - *writes follow reads*, if it is a write and the client had read a version of k with a higher
 //!   rank. Also if it is a read, the client had read a write of another client, and that client had
 //!   earlier read k with a higher rank.
+//!
+//! The search takes a time of n log n, plus that for the rules with another client. For these, a
+//! stale read is compared either with the operations that had seen a newer version, or with the
+//! writers that its client has seen since the first of them, whichever are fewer. The latter are no
+//! more than the reads of one client while one value is stale.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeSet, BinaryHeap};
 
 use rustc_hash::FxHashMap;
 
@@ -68,7 +73,7 @@ pub fn find_violations(history: &[SessionOp]) -> Vec<ViolatedGuarantees> {
 }
 
 /// Like [`find_violations`], but stops comparing reads with the operations of other clients after
-/// about `max_comparisons`. Their number can be quadratic.
+/// about `max_comparisons`. Only a contrived history needs many for each read.
 pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> Violations {
     let mut result = Violations {
         violated: vec![ViolatedGuarantees::default(); history.len()],
@@ -181,9 +186,10 @@ struct KeyRecord {
     highest_read: u32,
     /// The highest rank that the session being checked has written so far.
     highest_written: u32,
-    /// The dependencies on this key from all sessions. [`KeyRecord::prepare_for_search`] sorts them
-    /// by `ended`.
+    /// The dependencies on this key, sorted by session, then by `ended`.
     dependencies: Vec<Dependency>,
+    /// The same dependencies sorted by `ended`, after [`KeyRecord::prepare_for_search`].
+    by_end: Vec<DependencyByEnd>,
 }
 
 /// An operation on which the later writes of its session depend.
@@ -197,23 +203,43 @@ struct Dependency {
     session: u32,
     /// The position of the session's first operation that began after `ended`.
     first_dependent: u32,
-    rank: u32,
+    /// The highest rank that the session had read by then.
+    highest_read: u32,
+    /// The highest rank that the session had written by then.
+    highest_written: u32,
+}
+
+impl Dependency {
+    /// Judges a read whose client has seen a write that depends on this.
+    fn check(&self, read: &CompactOp, violated: &mut ViolatedGuarantees) {
+        if read.rank < self.highest_read {
+            violated.add(Guarantee::WritesFollowReads);
+        }
+        if read.rank < self.highest_written {
+            violated.add(Guarantee::MonotonicWrites);
+        }
+    }
+}
+
+/// An entry of [`KeyRecord::by_end`].
+#[derive(Clone, Copy, Debug)]
+struct DependencyByEnd {
+    ended: Time,
+    /// The position in [`KeyRecord::dependencies`].
+    index: u32,
     /// The highest rank among the key's dependencies up to this one. It ascends, which allows a
     /// binary search.
     highest_so_far: u32,
-    /// The guarantee that another client violates if it sees a dependent write and then reads a
-    /// lower rank.
-    guarantee: Guarantee,
 }
 
 impl KeyRecord {
     /// Records a completed operation of the session being checked. It precedes the operations from
     /// the position `first_dependent` on.
     fn record(&mut self, completed: &CompactOp, session: u32, first_dependent: u32) {
-        let (highest, guarantee) = if completed.is_write {
-            (&mut self.highest_written, Guarantee::MonotonicWrites)
+        let highest = if completed.is_write {
+            &mut self.highest_written
         } else {
-            (&mut self.highest_read, Guarantee::WritesFollowReads)
+            &mut self.highest_read
         };
         if completed.rank <= *highest {
             return;
@@ -224,9 +250,8 @@ impl KeyRecord {
             ended: completed.ended,
             session,
             first_dependent,
-            rank: completed.rank,
-            highest_so_far: 0,
-            guarantee,
+            highest_read: self.highest_read,
+            highest_written: self.highest_written,
         });
     }
 
@@ -250,13 +275,20 @@ impl KeyRecord {
     }
 
     fn prepare_for_search(&mut self) {
-        self.dependencies
-            .sort_unstable_by_key(|dependency| dependency.ended);
+        self.by_end = (0..)
+            .zip(&self.dependencies)
+            .map(|(index, dependency)| DependencyByEnd {
+                ended: dependency.ended,
+                index,
+                highest_so_far: dependency.highest_read.max(dependency.highest_written),
+            })
+            .collect();
+        self.by_end.sort_unstable_by_key(|entry| entry.ended);
 
         let mut highest = 0;
-        for dependency in &mut self.dependencies {
-            highest = dependency.rank.max(highest);
-            dependency.highest_so_far = highest;
+        for entry in &mut self.by_end {
+            highest = entry.highest_so_far.max(highest);
+            entry.highest_so_far = highest;
         }
     }
 
@@ -270,27 +302,47 @@ impl KeyRecord {
         violated: &mut ViolatedGuarantees,
     ) -> usize {
         let first_higher = self
-            .dependencies
-            .partition_point(|dependency| dependency.highest_so_far <= read.rank);
+            .by_end
+            .partition_point(|entry| entry.highest_so_far <= read.rank);
+        let missed = &self.by_end[first_higher..];
+        let Some(first_missed) = missed.first() else {
+            return 0;
+        };
+
+        // Each of these lists leads to all violations, so the search ends with the shorter one.
+        let completed = missed.iter().take_while(|entry| entry.ended <= read.begun);
+        let writes = seen.begun_since(first_missed.ended);
 
         let mut comparisons = 0;
-        for dependency in &self.dependencies[first_higher..] {
-            if dependency.ended > read.begun {
-                break;
-            }
+        for (entry, write) in completed.zip(writes) {
             comparisons += 1;
 
-            if dependency.rank > read.rank && seen.has_write_after(dependency) {
-                violated.add(dependency.guarantee);
+            let dependency = &self.dependencies[entry.index as usize];
+            if seen.has_write_after(dependency) {
+                dependency.check(read, violated);
+            }
+            if let Some(dependency) = self.last_dependency_of(write, read.begun) {
+                dependency.check(read, violated);
+            }
 
-                let violates_both = violated.contains(Guarantee::MonotonicWrites)
-                    && violated.contains(Guarantee::WritesFollowReads);
-                if violates_both {
-                    break;
-                }
+            let violates_both = violated.contains(Guarantee::MonotonicWrites)
+                && violated.contains(Guarantee::WritesFollowReads);
+            if violates_both {
+                break;
             }
         }
         comparisons
+    }
+
+    /// The last dependency of a write on this key that had completed at `now`.
+    fn last_dependency_of(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
+        let count = self.dependencies.partition_point(|dependency| {
+            let precedes = dependency.first_dependent <= write.position && dependency.ended <= now;
+            dependency.session < write.session || (dependency.session == write.session && precedes)
+        });
+
+        let last = self.dependencies[..count].last()?;
+        (last.session == write.session).then_some(last)
     }
 }
 
@@ -352,7 +404,7 @@ fn check_across_sessions(
             }
             in_flight.push(position, read.ended);
 
-            if !read.is_behind || seen.is_empty() {
+            if !read.is_behind {
                 continue;
             }
             let violated = &mut result.violated[read.index as usize];
@@ -366,8 +418,9 @@ fn check_across_sessions(
 }
 
 /// Where a write stands in the sessions.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct WritePosition {
+    begun: Time,
     session: u32,
     position: u32,
 }
@@ -379,7 +432,11 @@ fn writes_by_key_and_rank(sessions: &[Vec<CompactOp>]) -> FxHashMap<(u32, u32), 
             if operation.is_write {
                 writes.insert(
                     (operation.key, operation.rank),
-                    WritePosition { session, position },
+                    WritePosition {
+                        begun: operation.begun,
+                        session,
+                        position,
+                    },
                 );
             }
         }
@@ -415,43 +472,49 @@ impl InFlight {
     }
 }
 
-/// The writes of other sessions that one client has seen.
+/// The last write of each other session that one client has seen.
 struct SeenWrites {
-    /// For each session, the number of its operations up to and including the last seen write.
-    prefix_lengths: Vec<u32>,
-    /// The sessions with a seen write, so that clearing need not visit every session.
-    sessions: Vec<u32>,
+    by_session: Vec<Option<WritePosition>>,
+    /// The same writes in order of their start.
+    by_start: BTreeSet<WritePosition>,
 }
 
 impl SeenWrites {
     fn new(session_count: usize) -> SeenWrites {
         SeenWrites {
-            prefix_lengths: vec![0; session_count],
-            sessions: Vec::new(),
+            by_session: vec![None; session_count],
+            by_start: BTreeSet::new(),
         }
-    }
-
-    fn is_empty(&self) -> bool {
-        self.sessions.is_empty()
     }
 
     fn add(&mut self, write: WritePosition) {
-        let length = &mut self.prefix_lengths[write.session as usize];
-        if *length == 0 {
-            self.sessions.push(write.session);
+        let last = &mut self.by_session[write.session as usize];
+        if last.is_some_and(|last| last.position >= write.position) {
+            return;
         }
-        *length = (write.position + 1).max(*length);
+
+        if let Some(earlier) = last.replace(write) {
+            self.by_start.remove(&earlier);
+        }
+        self.by_start.insert(write);
+    }
+
+    /// The writes that began at or after a time, the latest first.
+    fn begun_since(&self, time: Time) -> impl Iterator<Item = WritePosition> {
+        let latest_first = self.by_start.iter().rev().copied();
+        latest_first.take_while(move |write| write.begun >= time)
     }
 
     /// Whether the client has seen a write that came after the dependency in its session.
     #[inline]
     fn has_write_after(&self, dependency: &Dependency) -> bool {
-        dependency.first_dependent < self.prefix_lengths[dependency.session as usize]
+        let last = self.by_session[dependency.session as usize];
+        last.is_some_and(|write| dependency.first_dependent <= write.position)
     }
 
     fn clear(&mut self) {
-        for session in self.sessions.drain(..) {
-            self.prefix_lengths[session as usize] = 0;
+        for write in std::mem::take(&mut self.by_start) {
+            self.by_session[write.session as usize] = None;
         }
     }
 }

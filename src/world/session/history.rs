@@ -1,5 +1,7 @@
 //! The history of a trial: a record of each operation, and of each flow that broke.
 
+use std::collections::BTreeMap;
+
 use edgelag_core::base::{Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Break;
@@ -13,7 +15,7 @@ use edgelag_core::truth::{
 pub struct History {
     /// One for each attempt; see [`Record`] for updates.
     pub records: Vec<Record>,
-    /// Namespaces whose replicas merge, so that their versions have no single order.
+    /// Namespaces whose replicas merge, so that their versions have no single order; ascending.
     pub unordered: Vec<NamespaceIx>,
     /// The order of writes in each namespace. Where it is missing, it is that of the versions.
     pub orders: Vec<WriteOrder>,
@@ -196,31 +198,42 @@ impl History {
     /// without effect violate none. Operations in unordered namespaces are not judged.
     pub fn violations(&self) -> Vec<ViolatedGuarantees> {
         let mut all = vec![ViolatedGuarantees::default(); self.records.len()];
-        let Some(last) = self.records.iter().map(|record| record.namespace).max() else {
-            return all;
-        };
-
-        for namespace in (0..=last.0).map(NamespaceIx) {
-            if !self.unordered.contains(&namespace) {
-                self.judge_by_order(namespace, &mut all);
+        for (namespace, indices) in self.by_namespace() {
+            if self.is_ordered(namespace) {
+                self.judge_by_order(namespace, indices, &mut all);
             }
         }
         all
     }
 
-    /// Judges the operations of a namespace whose versions have one order. `violations` has the
-    /// order of the records.
-    fn judge_by_order(&self, namespace: NamespaceIx, violations: &mut [ViolatedGuarantees]) {
-        let mut indices = Vec::new();
-        let mut operations = Vec::new();
+    /// Whether the versions of a namespace have one order.
+    pub(super) fn is_ordered(&self, namespace: NamespaceIx) -> bool {
+        self.unordered.binary_search(&namespace).is_err()
+    }
+
+    /// The indices of the records of each namespace that has any.
+    pub(super) fn by_namespace(&self) -> BTreeMap<NamespaceIx, Vec<usize>> {
+        let mut indices: BTreeMap<NamespaceIx, Vec<usize>> = BTreeMap::new();
         for (index, record) in self.records.iter().enumerate() {
-            if record.namespace == namespace
-                && let Some(operation) = record.session_op()
-            {
-                indices.push(index);
-                operations.push(operation);
-            }
+            indices.entry(record.namespace).or_default().push(index);
         }
+        indices
+    }
+
+    /// Judges the operations of a namespace whose versions have one order. `indices` are those of
+    /// its records, and `violations` has the order of all records.
+    fn judge_by_order(
+        &self,
+        namespace: NamespaceIx,
+        mut indices: Vec<usize>,
+        violations: &mut [ViolatedGuarantees],
+    ) {
+        let mut operations = Vec::with_capacity(indices.len());
+        indices.retain(|&index| {
+            let operation = self.records[index].session_op();
+            operations.extend(operation);
+            operation.is_some()
+        });
 
         for (&index, violated) in indices.iter().zip(find_violations(&operations)) {
             violations[index] = violated;

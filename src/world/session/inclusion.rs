@@ -12,7 +12,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use crate::session::history::{History, Record, Status};
-use edgelag_core::base::{KeyId, NamespaceIx, Time, Version};
+use edgelag_core::base::{KeyId, Time, Version};
 use edgelag_core::model::replication::Replicas;
 use edgelag_core::truth::{ClientId, Guarantee, ViolatedGuarantees};
 
@@ -20,19 +20,20 @@ use edgelag_core::truth::{ClientId, Guarantee, ViolatedGuarantees};
 pub(super) const BY_INCLUSION: [Guarantee; 2] =
     [Guarantee::ReadYourWrites, Guarantee::MonotonicReads];
 
-/// Judges each answered read of a namespace, and stores the guarantees that it violated in
-/// `violations`, which has the order of the history.
+/// Judges each answered read among the records of a namespace, which have these indices. Stores the
+/// guarantees that it violated in `violations`, which has the order of the history.
 pub(super) fn judge_by_inclusion(
     history: &History,
-    namespace: NamespaceIx,
+    of_namespace: &[usize],
     replicas: &mut Replicas,
     violations: &mut [ViolatedGuarantees],
 ) {
     let records = &history.records;
 
     let mut by_client_and_key: BTreeMap<(ClientId, KeyId), Vec<usize>> = BTreeMap::new();
-    for (index, record) in records.iter().enumerate() {
-        if record.namespace == namespace && record.status() == Status::Done {
+    for &index in of_namespace {
+        let record = &records[index];
+        if record.status() == Status::Done {
             let indices = by_client_and_key.entry((record.client, record.key));
             indices.or_default().push(index);
         }

@@ -20,9 +20,11 @@ pub(crate) fn count_session_violations(
     }
 
     let mut violations = history.violations();
-    for &namespace in &history.unordered {
-        let replicas = &mut namespaces[namespace].replicas;
-        judge_by_inclusion(history, namespace, replicas, &mut violations);
+    for (namespace, indices) in history.by_namespace() {
+        if !history.is_ordered(namespace) {
+            let replicas = &mut namespaces[namespace].replicas;
+            judge_by_inclusion(history, &indices, replicas, &mut violations);
+        }
     }
     let preconditions = Preconditions::of(history);
 
@@ -63,9 +65,9 @@ fn is_counted(case: &Case, record: &Record) -> bool {
 }
 
 fn judged_guarantees(history: &History, record: &Record) -> &'static [Guarantee] {
-    if history.unordered.contains(&record.namespace) {
-        &BY_INCLUSION
-    } else {
+    if history.is_ordered(record.namespace) {
         &Guarantee::ALL
+    } else {
+        &BY_INCLUSION
     }
 }
