@@ -1,12 +1,19 @@
 //! Counts of integers in buckets of bounded relative width.
 
-use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize, Serializer};
 
 /// The narrowest buckets are 2^9 = 512 wide. This width is called a unit.
 const UNIT_BITS: u32 = 9;
 
 /// Upper limit of a plausible count per bucket; no trial has more events.
 const MAX_COUNT: u64 = 1 << 40;
+
+/// A histogram lists its buckets until it has had this many additions. Then it gets an array of all
+/// buckets, which is faster, but takes up to 100 kB for times of seconds.
+const MAX_LISTED_ADDITIONS: u32 = 256;
 
 /// Relative width of the buckets.
 ///
@@ -69,11 +76,47 @@ impl Resolution {
 }
 
 /// The number of values per bucket.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+///
+/// Many histograms hold few values, or were read from a file and only get asked. They list their
+/// non-empty buckets, and the others have an array. Nothing outside shows which it is.
+#[derive(Clone, Deserialize)]
+#[serde(from = "Listing")]
 pub(super) struct Buckets {
     resolution: Resolution,
-    /// Covers the buckets in use, up to the end of an octave.
+    /// How often values were added to `listed`.
+    additions: u32,
+    /// Empty, or covers the buckets in use up to the end of an octave.
     counts: Vec<u64>,
+    /// While `counts` is empty: the indices of the non-empty buckets, ascending, with their counts.
+    listed: Vec<(usize, u64)>,
+}
+
+/// The form in which [`Buckets`] are stored and printed.
+#[derive(Debug, Serialize, Deserialize)]
+struct Listing {
+    resolution: Resolution,
+    listed: Vec<(usize, u64)>,
+}
+
+impl From<Listing> for Buckets {
+    fn from(Listing { resolution, listed }: Listing) -> Buckets {
+        Buckets {
+            listed,
+            ..Buckets::new(resolution)
+        }
+    }
+}
+
+impl Serialize for Buckets {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.listing().serialize(serializer)
+    }
+}
+
+impl fmt::Debug for Buckets {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.listing().fmt(formatter)
+    }
 }
 
 /// The range of one bucket, and the number of values in it.
@@ -90,23 +133,56 @@ impl Buckets {
     pub(super) fn new(resolution: Resolution) -> Buckets {
         Buckets {
             resolution,
+            additions: 0,
             counts: Vec::new(),
+            listed: Vec::new(),
         }
     }
 
     #[inline]
     pub(super) fn add(&mut self, value: u64, times: u64) {
-        let bucket = self.resolution.bucket(value);
-        if bucket >= self.counts.len() {
-            self.grow(bucket);
+        self.add_to_bucket(self.resolution.bucket(value), times);
+    }
+
+    #[inline]
+    fn add_to_bucket(&mut self, bucket: usize, times: u64) {
+        match self.counts.get_mut(bucket) {
+            Some(count) => *count += times,
+            None => self.add_beyond_array(bucket, times),
         }
-        self.counts[bucket] += times;
     }
 
     #[cold]
-    fn grow(&mut self, bucket: usize) {
-        let len = self.resolution.buckets_to_end_of_octave(bucket);
+    fn add_beyond_array(&mut self, bucket: usize, times: u64) {
+        if times == 0 {
+            return;
+        }
+        if self.additions == MAX_LISTED_ADDITIONS {
+            self.grow_array(bucket);
+            self.counts[bucket] += times;
+            return;
+        }
+
+        self.additions += 1;
+        match self
+            .listed
+            .binary_search_by_key(&bucket, |&(index, _)| index)
+        {
+            Ok(position) => self.listed[position].1 += times,
+            Err(position) => self.listed.insert(position, (bucket, times)),
+        }
+    }
+
+    /// Makes the array cover a bucket, and moves the listed buckets into it.
+    fn grow_array(&mut self, bucket: usize) {
+        let listed = std::mem::take(&mut self.listed);
+        let highest = listed.last().map_or(bucket, |&(last, _)| last.max(bucket));
+
+        let len = self.resolution.buckets_to_end_of_octave(highest);
         self.counts.resize(len, 0);
+        for (index, count) in listed {
+            self.counts[index] = count;
+        }
     }
 
     /// Checks data that was read from a file. The buckets must have this resolution, must end with
@@ -114,37 +190,61 @@ impl Buckets {
     pub(super) fn is_valid_for(&self, resolution: Resolution, highest: u64) -> bool {
         let max_len = resolution.buckets_to_end_of_octave(resolution.bucket(highest));
 
+        let is_plausible = |(index, count)| index < max_len && (1..=MAX_COUNT).contains(&count);
+
         self.resolution == resolution
-            && self.counts.len() <= max_len
-            && self.counts.iter().all(|&count| count <= MAX_COUNT)
+            && self.listed.is_sorted_by(|a, b| a.0 < b.0)
+            && self.counts().all(is_plausible)
     }
 
     pub(super) fn merge(&mut self, other: &Buckets) {
         assert_eq!(self.resolution, other.resolution, "buckets differ");
 
-        if other.counts.len() > self.counts.len() {
-            self.counts.resize(other.counts.len(), 0);
-        }
-        for (count, other_count) in self.counts.iter_mut().zip(&other.counts) {
-            *count += other_count;
-        }
+        other
+            .counts()
+            .for_each(|(index, count)| self.add_to_bucket(index, count));
     }
 
     pub(super) fn resolution(&self) -> Resolution {
         self.resolution
     }
 
-    pub(super) fn counts(&self) -> &[u64] {
-        &self.counts
+    /// The indices of the non-empty buckets in ascending order, with their counts.
+    pub(super) fn counts(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
+        let in_array = self.counts.iter().copied().enumerate();
+        in_array
+            .filter(|&(_, count)| count > 0)
+            .chain(self.listed.iter().copied())
+    }
+
+    fn listing(&self) -> Listing {
+        Listing {
+            resolution: self.resolution,
+            listed: self.counts().collect(),
+        }
     }
 
     pub(super) fn count(&self) -> u64 {
-        self.counts.iter().sum()
+        self.count_in(0..usize::MAX)
+    }
+
+    /// The number of values in the buckets with these indices.
+    pub(super) fn count_in(&self, buckets: Range<usize>) -> u64 {
+        if !self.counts.is_empty() {
+            let within = |index: usize| index.min(self.counts.len());
+            return self.counts[within(buckets.start)..within(buckets.end)]
+                .iter()
+                .sum();
+        }
+
+        let position = |bucket| self.listed.partition_point(|&(index, _)| index < bucket);
+        let listed = &self.listed[position(buckets.start)..position(buckets.end)];
+        listed.iter().map(|&(_, count)| count).sum()
     }
 
     /// The number of values in the bucket that contains `threshold` and in all lower buckets.
     pub(super) fn count_up_to(&self, threshold: u64) -> u64 {
-        self.counts[..self.buckets_up_to(threshold)].iter().sum()
+        self.count_in(0..self.resolution.bucket(threshold) + 1)
     }
 
     /// [`Buckets::count_up_to`] for each of the ascending `thresholds`, in one pass.
@@ -155,17 +255,12 @@ impl Buckets {
         let mut total = 0;
         let mut start = 0;
         for &threshold in thresholds {
-            let end = self.buckets_up_to(threshold);
-            total += self.counts[start..end].iter().sum::<u64>();
+            let end = self.resolution.bucket(threshold) + 1;
+            total += self.count_in(start..end);
             totals.push(total);
             start = end;
         }
         totals
-    }
-
-    /// The number of stored buckets, up to and including the bucket that contains `threshold`.
-    fn buckets_up_to(&self, threshold: u64) -> usize {
-        (self.resolution.bucket(threshold) + 1).min(self.counts.len())
     }
 
     /// The bucket that contains the value of this rank, counted from 1; `None` if there are fewer
@@ -175,8 +270,15 @@ impl Buckets {
         const LONG_STRIDE: usize = 32;
 
         let rank = rank.max(1);
-        let mut bucket = 0;
         let mut values_before = 0;
+        for &(index, count) in &self.listed {
+            values_before += count;
+            if values_before >= rank {
+                return Some(self.bucket(index, count));
+            }
+        }
+
+        let mut bucket = 0;
         for stride in [LONG_STRIDE, 1] {
             for counts in self.counts[bucket..].chunks_exact(stride) {
                 let values: u64 = counts.iter().sum();
@@ -191,29 +293,26 @@ impl Buckets {
         if bucket >= self.counts.len() {
             return None;
         }
-        Some(self.bucket(bucket))
+        Some(self.bucket(bucket, self.counts[bucket]))
     }
 
     /// The non-empty buckets in ascending order.
     pub(super) fn non_empty(&self) -> impl Iterator<Item = BucketCount> + '_ {
-        self.counts
-            .iter()
-            .enumerate()
-            .filter(|&(_, &count)| count > 0)
-            .map(|(index, _)| self.bucket(index))
+        self.counts()
+            .map(|(index, count)| self.bucket(index, count))
     }
 
-    fn bucket(&self, index: usize) -> BucketCount {
+    fn bucket(&self, index: usize, count: u64) -> BucketCount {
         BucketCount {
             first: self.resolution.begin(index),
             last: self.resolution.end(index) - 1,
-            count: self.counts[index],
+            count,
         }
     }
 
     /// The memory of the counts in bytes.
     #[cfg(test)]
     pub(super) fn memory(&self) -> usize {
-        size_of_val(&self.counts[..])
+        size_of_val(&self.counts[..]) + size_of_val(&self.listed[..])
     }
 }

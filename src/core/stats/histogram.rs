@@ -1,5 +1,7 @@
 //! A histogram of integers, with quantiles of bounded relative error.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
 use super::buckets::{BucketCount, Buckets, Resolution};
@@ -155,9 +157,14 @@ impl Histogram {
         self.buckets.resolution()
     }
 
-    /// The number of values in each bucket, by [`Resolution::bucket`]. Later buckets are empty.
-    pub(super) fn counts(&self) -> &[u64] {
+    /// The non-empty buckets in ascending order, as pairs of [`Resolution::bucket`] and count.
+    pub(super) fn counts(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
         self.buckets.counts()
+    }
+
+    /// The number of values in the buckets with these indices.
+    pub(super) fn count_in(&self, buckets: Range<usize>) -> u64 {
+        self.buckets.count_in(buckets)
     }
 }
 
@@ -200,9 +207,35 @@ mod tests {
         assert_eq!(histogram.count_up_to_each(&values), expected);
     }
 
+    /// A histogram that was read lists its buckets; the original has an array from 257 values on.
+    #[test]
+    fn a_list_of_buckets_gives_the_answers_of_an_array() {
+        for count in [0, 1, 256, 257, 3_000] {
+            let values = (0..count).map(|value| value * 7_919 % 1_000 * 90_001);
+            let original = histogram_of(Resolution::Fine, values.clone());
+            let bytes = postcard::to_stdvec(&original).unwrap();
+            let mut read: Histogram = postcard::from_bytes(&bytes).unwrap();
+            assert!(read.is_valid_for(Resolution::Fine));
+            assert!(read.buckets.memory() <= 16 * count as usize);
+
+            for share in [0.0, 0.3, 0.999, 1.0] {
+                assert_eq!(read.quantile(share), original.quantile(share));
+            }
+            let thresholds = [0, 90_001, 40_000_000, 1 << 40];
+            assert_eq!(
+                read.count_up_to_each(&thresholds),
+                original.count_up_to_each(&thresholds)
+            );
+
+            read.merge(&original);
+            let twice = histogram_of(Resolution::Fine, values.clone().chain(values));
+            assert!(read.buckets().eq(twice.buckets()));
+        }
+    }
+
     #[test]
     fn the_full_time_range_needs_less_than_1_mib() {
-        let histogram = histogram_of(Resolution::Fine, [1, u64::MAX]);
+        let histogram = histogram_of(Resolution::Fine, (0..1000).chain([u64::MAX]));
 
         assert!(histogram.buckets.memory() < 1 << 20);
         assert_eq!(histogram.quantile(1.0), Some(HIGHEST));

@@ -95,17 +95,15 @@ impl WeightedTrial<'_> {
 
     /// The share of the distribution that its values up to each of the ascending `positions` have.
     pub(super) fn shares_up_to(&self, positions: &[QuantilePosition]) -> Vec<f64> {
-        let counts = self.histogram.counts();
-
         let mut shares = Vec::with_capacity(positions.len());
         let mut in_earlier_buckets = 0;
         let mut start = 0;
         for position in positions {
-            let end = position.bucket.index.clamp(start, counts.len());
-            in_earlier_buckets += counts[start..end].iter().sum::<u64>();
+            let end = position.bucket.index.max(start);
+            in_earlier_buckets += self.histogram.count_in(start..end);
             start = end;
 
-            let in_bucket = counts.get(end).copied().unwrap_or(0);
+            let in_bucket = self.histogram.count_in(end..end + 1);
             let count = in_earlier_buckets as f64 + position.fraction * in_bucket as f64;
             shares.push(count * self.weight_of_a_value());
         }
@@ -142,13 +140,14 @@ fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
     let max = histograms.filter_map(Histogram::max).max()?;
     let resolution = trials.first()?.histogram.resolution();
 
-    let mut shares = Vec::new();
+    let mut shares = vec![0.0; resolution.bucket(max) + 1];
     for trial in trials {
-        let counts = trial.histogram.counts();
         let weight = trial.weight_of_a_value();
-        shares.resize(shares.len().max(counts.len()), 0.0);
-        for (share, &count) in shares.iter_mut().zip(counts) {
-            *share += weight * count as f64;
+        for (index, count) in trial.histogram.counts() {
+            // Only a forged histogram has values above its maximum.
+            if let Some(share) = shares.get_mut(index) {
+                *share += weight * count as f64;
+            }
         }
     }
 
@@ -158,6 +157,7 @@ fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
         if share == 0.0 {
             continue;
         }
+
         // The first bucket counts as the minimum, because its values are usually exactly 0.
         let last = if index == 0 {
             min
