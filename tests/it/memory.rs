@@ -215,8 +215,8 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
     );
 }
 
-/// A run keeps the trials of one case for each thread, and the results of all. So 100 cases of 20
-/// trials need far less than one case of 2,000.
+/// A run keeps the trials of one case for each thread, and the results of all. So 100 cases of 200
+/// trials need far less than one case of 20,000.
 #[test]
 fn the_trials_of_many_cases_are_not_kept_together() {
     let sweep = "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", \
@@ -231,7 +231,7 @@ fn the_trials_of_many_cases_are_not_kept_together() {
         bytes(memory)
     };
 
-    let one_case = estimate("small.toml --trials 2000");
-    let many_cases = estimate("sweep.toml --trials 20");
+    let one_case = estimate("small.toml --trials 20000");
+    let many_cases = estimate("sweep.toml --trials 200");
     assert!(one_case > 10.0 * many_cases, "{one_case} and {many_cases}");
 }

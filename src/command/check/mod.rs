@@ -1,5 +1,7 @@
 //! `edgelag check`: validates a scenario, and says what running it would take.
 
+mod cpu_time;
+mod extrapolation;
 mod pilot;
 
 use std::cmp::Ordering;
@@ -59,7 +61,7 @@ fn size_of_run(cases: &[Case]) -> String {
 
 fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> String {
     let threads = execution::threads(args);
-    let Forecast { seconds, bytes } = estimate(&execution::plan(args, scenario), threads);
+    let Forecast { seconds, bytes } = estimate(scenario, &execution::plan(args, scenario), threads);
     let time = Duration::from_secs_f64(seconds.clamp(SHORTEST_RUN, LONGEST_RUN));
     format!(
         "to run it: about {} and {} of memory on {}",

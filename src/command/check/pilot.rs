@@ -1,46 +1,47 @@
 //! Estimates the time and memory of a run from short trials.
 
-#![expect(
-    clippy::disallowed_methods,
-    reason = "the estimate is shown to the user only"
-)]
-
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Uncertainty};
+use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
 use edgelag_core::model::workload::ArrivalProcess;
-use edgelag_experiment::Plan;
+use edgelag_core::observe::Observations;
+use edgelag_experiment::{CaseId, CaseTrials, Plan, Results, decode, encode};
 use edgelag_memory::{allocated, max_allocated};
+use edgelag_report::Bundle;
+use edgelag_scenario::Scenario;
 use edgelag_world::{Execution, TrialError, run_trial};
+
+use super::cpu_time::cpu_seconds;
+use super::extrapolation::{self, GROWTH, ShortTrial};
 
 /// The most cases of a run that are tried.
 const MAX_CASES: usize = 6;
-/// The time for all short trials together.
-const TIME_BUDGET: Duration = Duration::from_millis(1_500);
-/// Each short trial of a case is this many times as long as the one before.
-const GROWTH: f64 = 3.0;
-/// The fewest short trials of a case, unless one has the full length. Three give two increases.
-const MIN_SHORT_TRIALS: usize = 3;
-/// The operations of the first short trial.
-const FIRST_OPERATIONS: f64 = 4_000.0;
+/// The CPU seconds for the short trials of all cases together, unless fixed costs hide their growth.
+const TIME_BUDGET: f64 = 1.5;
+/// A short trial is stopped after this many times the budget, or the time of the trial before.
+const TIME_LIMIT: f64 = 5.0;
+/// The most operations of the first short trial.
+const FIRST_OPERATIONS: f64 = 6_000.0;
+/// About the time of an operation. It only helps to choose the lengths of trials.
+const USUAL_SECONDS_PER_OPERATION: f64 = 5e-7;
 /// A trial that was stopped without any progress counts as having done this share.
 const MIN_SHARE: f64 = 1e-9;
+/// The results of a case are computed from at most this many copies of a trial.
+const MAX_COPIES: u32 = 20;
 
 /// The memory that the allocator holds, relative to what is in use.
-const ALLOCATOR_OVERHEAD: f64 = 1.3;
-/// The results and files of a case, relative to the measurements of one trial; measured with sweeps
-/// of 40 and 200 cases.
-const RESULTS_PER_CASE: f64 = 0.2;
+const ALLOCATOR_OVERHEAD: f64 = 1.2;
 /// The memory of the program itself.
 const PROGRAM_BYTES: f64 = 12e6;
+/// What replicas and the record of commits keep of a write.
+const BYTES_PER_WRITE: f64 = 100.0;
 
 /// What a run needs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Forecast {
-    /// Time in seconds, without the report.
+    /// Time in seconds, if nothing else uses the processors.
     pub(super) seconds: f64,
     /// Peak memory in bytes. Each thread holds the trials of one case; the results of all are kept.
     pub(super) bytes: f64,
@@ -48,103 +49,240 @@ pub(super) struct Forecast {
 
 /// Estimates the needs of a plan on this number of threads. Tries some of its cases with short
 /// horizons, and extrapolates their time and memory.
-pub(super) fn estimate(plan: &Plan, threads: usize) -> Forecast {
-    let needs = try_some_cases(plan);
-    let tried = needs.len() as f64;
-    let mean_seconds = needs.iter().map(|trial| trial.seconds).sum::<f64>() / tried;
-    let mean_kept_bytes = needs.iter().map(|trial| trial.kept_bytes).sum::<f64>() / tried;
-    let peak_bytes = needs
-        .iter()
-        .map(|trial| trial.peak_bytes)
-        .fold(0.0, f64::max);
+pub(super) fn estimate(scenario: &Scenario, plan: &Plan, threads: usize) -> Forecast {
+    let seconds_of_loading = cpu_seconds();
+    let bytes_of_cases = allocated() as f64;
 
-    let threads = threads as f64;
+    let step = plan.cases.len().div_ceil(MAX_CASES).max(1);
+    let tried = plan.cases.iter().step_by(step);
+    let budget = TIME_BUDGET / tried.len() as f64;
+    let needs: Vec<CaseNeeds> = tried
+        .map(|case| CaseNeeds::of(case, scenario, plan, budget))
+        .collect();
+
     let cases = plan.cases.len() as f64;
-    let trials: f64 = plan.cases.iter().map(|case| f64::from(case.trials)).sum();
+    let mean =
+        |value: fn(&CaseNeeds) -> f64| needs.iter().map(value).sum::<f64>() / needs.len() as f64;
+    let busy_threads = busy_threads(plan, threads) as f64;
+    let cases_at_once = cases.min(threads as f64);
+    let seconds = cases * mean(|case| case.seconds_of_trials) / busy_threads
+        + cases * mean(|case| case.results.seconds) / cases_at_once;
 
-    let running_bytes = threads.min(trials) * peak_bytes;
-    let held_trials = trials / cases * cases.min(threads);
-    let kept_bytes = mean_kept_bytes * (held_trials + RESULTS_PER_CASE * cases);
-    let bytes_in_use = allocated() as f64 + running_bytes + kept_bytes;
+    // Trials are saved in a file, and results are computed when all have ended.
+    let trials: f64 = plan.cases.iter().map(|case| f64::from(case.trials)).sum();
+    let peak_bytes = needs.iter().map(|case| case.peak_bytes).fold(0.0, f64::max);
+    let while_running = trials.min(threads as f64) * peak_bytes;
+    let afterwards =
+        cases_at_once * mean(|case| case.bytes_of_trials) + cases * mean(|case| case.results.bytes);
 
     Forecast {
-        seconds: mean_seconds * trials / threads,
-        bytes: PROGRAM_BYTES + ALLOCATOR_OVERHEAD * bytes_in_use,
+        seconds: seconds_of_loading + seconds,
+        bytes: PROGRAM_BYTES
+            + ALLOCATOR_OVERHEAD * (bytes_of_cases + while_running.max(afterwards)),
     }
 }
 
-/// The needs of one trial each of cases that are spread evenly over the plan.
-fn try_some_cases(plan: &Plan) -> Vec<TrialNeeds> {
-    let step = plan.cases.len().div_ceil(MAX_CASES).max(1);
-    let cases: Vec<&Case> = plan.cases.iter().step_by(step).collect();
-    cases
-        .iter()
-        .map(|case| TrialNeeds::of(case, plan.execution, TIME_BUDGET / cases.len() as u32))
-        .collect()
+/// How many of the threads the trials can keep busy.
+fn busy_threads(plan: &Plan, threads: usize) -> usize {
+    let mut busy = 0;
+    for case in plan.cases {
+        let per_trial = match plan.execution {
+            Execution::General => 1,
+            Execution::Direct if case.needs_time_order() => case.key_groups(threads),
+            Execution::Direct => case.location_groups().len().max(1),
+        };
+
+        busy += per_trial * case.trials as usize;
+        if busy >= threads {
+            return threads;
+        }
+    }
+    busy
 }
 
-/// What one trial needs.
-#[derive(Clone, Copy, Debug)]
-struct TrialNeeds {
-    seconds: f64,
-    /// The memory while it runs.
+/// What one case needs.
+#[derive(Clone, Copy, Debug, Default)]
+struct CaseNeeds {
+    /// The time to run and save all its trials, and to read them again.
+    seconds_of_trials: f64,
+    /// The memory while one trial runs.
     peak_bytes: f64,
-    /// The memory of its measurements, which outlive it.
-    kept_bytes: f64,
+    /// The memory of the measurements of all its trials.
+    bytes_of_trials: f64,
+    /// Its estimates and their tables.
+    results: Cost,
 }
 
-impl TrialNeeds {
-    /// Runs ever longer versions of the first trial within `budget`, and extrapolates them to its
-    /// full length.
-    fn of(case: &Case, execution: Execution, budget: Duration) -> TrialNeeds {
-        let started = Instant::now();
-        let time_limit = budget.mul_f64(GROWTH);
-        let mut share = (FIRST_OPERATIONS / case.operations().max(1.0)).min(1.0);
-        let mut short_trials = Vec::new();
+/// The time of some work, and the memory of what it has made.
+#[derive(Clone, Copy, Debug, Default)]
+struct Cost {
+    seconds: f64,
+    bytes: f64,
+}
 
+impl Cost {
+    fn of<T>(work: impl FnOnce() -> T) -> (T, Cost) {
+        let (started, bytes_before) = (cpu_seconds(), allocated());
+        let made = work();
+        let cost = Cost {
+            seconds: cpu_seconds() - started,
+            bytes: allocated().saturating_sub(bytes_before) as f64,
+        };
+        (made, cost)
+    }
+}
+
+impl CaseNeeds {
+    /// Runs ever longer versions of the first trial for about `budget` seconds, and extrapolates
+    /// them to its full length.
+    fn of(case: &Case, scenario: &Scenario, plan: &Plan, budget: f64) -> CaseNeeds {
+        let started = cpu_seconds();
+        let operations = case.simulated_operations();
+        let trials = f64::from(case.trials);
+
+        let mut divisor = divisor_for(FIRST_OPERATIONS, operations);
+        let mut short_trials: Vec<ShortTrial> = Vec::new();
         loop {
-            let Attempt { needs, progress } =
-                Attempt::run(&shortened(case, share), execution, time_limit);
-            if progress < 1.0 {
-                return needs.scaled_from(share * progress);
-            }
-            short_trials.push(needs);
+            let short = shortened(case, divisor);
+            let before = short_trials.last().map_or(0.0, |trial| trial.seconds);
+            let attempt =
+                Attempt::run(&short, plan.execution, TIME_LIMIT * TIME_BUDGET.max(before));
 
-            let end_of_next = started.elapsed() + Duration::from_secs_f64(GROWTH * needs.seconds);
-            let is_enough = short_trials.len() >= MIN_SHORT_TRIALS && end_of_next > budget;
-            if share >= 1.0 || is_enough {
-                return TrialNeeds {
-                    seconds: extrapolate(&short_trials, share, |trial| trial.seconds),
-                    peak_bytes: extrapolate(&short_trials, share, |trial| trial.peak_bytes),
-                    // Histograms hardly grow after the first operations.
-                    kept_bytes: needs.kept_bytes,
+            let Some(observations) = attempt.observations else {
+                let share = (attempt.progress / divisor).max(MIN_SHARE);
+                return CaseNeeds {
+                    seconds_of_trials: trials * attempt.seconds / share,
+                    peak_bytes: attempt.peak_bytes / share,
+                    ..CaseNeeds::default()
                 };
+            };
+            short_trials.push(ShortTrial {
+                share: 1.0 / divisor,
+                seconds: attempt.seconds,
+                peak_bytes: attempt.peak_bytes,
+            });
+
+            let is_late = cpu_seconds() - started + GROWTH * attempt.seconds > budget;
+            if divisor <= 1.0 || (is_late && extrapolation::shows_growth(&short_trials)) {
+                let mut needs = CaseNeeds::of_results(&short, &observations, scenario, plan);
+                needs.seconds_of_trials +=
+                    trials * extrapolation::seconds(&short_trials, operations);
+                needs.peak_bytes = peak_bytes(case, plan.execution, &short_trials);
+                return needs;
             }
-            share = (GROWTH * share).min(1.0);
+
+            // The first trial has little but fixed costs. Skip lengths that would not add to them.
+            divisor /= GROWTH;
+            if short_trials.len() == 1 {
+                let noticeable = attempt.seconds / USUAL_SECONDS_PER_OPERATION / GROWTH;
+                divisor = divisor.min(divisor_for(noticeable, operations));
+            }
         }
     }
 
-    /// The needs of the whole trial, if these are those of a share of it and grow in proportion.
-    fn scaled_from(self, share: f64) -> TrialNeeds {
-        let share = share.max(MIN_SHARE);
-        TrialNeeds {
-            seconds: self.seconds / share,
-            peak_bytes: self.peak_bytes / share,
-            kept_bytes: self.kept_bytes,
+    /// What a case needs besides its simulation, if all its trials have such measurements.
+    fn of_results(case: &Case, trial: &Observations, scenario: &Scenario, plan: &Plan) -> Self {
+        let trials = f64::from(case.trials);
+        let (saved, saving) = Cost::of(|| encode(CaseId::of(scenario.content, 0), 0, trial));
+        let (read, reading) = Cost::of(|| decode(&saved));
+        let trial = read.as_ref().map_or(trial, |(_, _, trial)| trial);
+
+        // Intervals cost the same for any number of trials, but need two. The rest grows with it.
+        let cost_with = |count| cost_of_results(case, trial, count, scenario, plan);
+        let mut results = cost_with(case.trials.min(2));
+        if case.trials > MAX_COPIES {
+            let more = cost_with(MAX_COPIES);
+            let factor = (trials - 2.0) / f64::from(MAX_COPIES - 2);
+            results.seconds += factor * (more.seconds - results.seconds).max(0.0);
+            results.bytes += factor * (more.bytes - results.bytes).max(0.0);
+        }
+
+        CaseNeeds {
+            // A run reads each trial twice: first for the kinds of failures in all cases.
+            seconds_of_trials: trials * (saving.seconds + 2.0 * reading.seconds),
+            peak_bytes: 0.0,
+            bytes_of_trials: trials * reading.bytes,
+            results,
         }
     }
+}
+
+/// Computes the results and tables of a case from `count` copies of a trial.
+fn cost_of_results(
+    case: &Case,
+    trial: &Observations,
+    count: u32,
+    scenario: &Scenario,
+    plan: &Plan,
+) -> Cost {
+    let mut outcome = CaseTrials::new(case, plan);
+    for number in 0..count {
+        outcome.add(number, trial.clone());
+    }
+
+    let (_, cost) = Cost::of(|| {
+        let results = Results::of(std::slice::from_ref(&outcome));
+        let mut tables = Bundle::new(scenario, &results).report().tables();
+        for (_, content) in &mut tables {
+            content.shrink_to_fit();
+        }
+        (results, tables)
+    });
+    cost
+}
+
+/// The peak memory of a whole trial.
+fn peak_bytes(case: &Case, execution: Execution, short_trials: &[ShortTrial]) -> f64 {
+    let tried_share = short_trials.last().map_or(1.0, |trial| trial.share);
+    let settles_at = share_until_memory_settles(case);
+    if settles_at <= tried_share {
+        return extrapolation::peak_bytes(short_trials, 1.0);
+    }
+
+    // Short trials have seen caches fill, but not that they stop. Afterwards only writes add.
+    let logs_writes = execution == Execution::Direct && !case.needs_time_order();
+    let rate = case.populations.iter().map(Population::writes_per_second);
+    let mut writes = rate.sum::<f64>() * case.simulated_span().as_secs_f64() * (1.0 - settles_at);
+    if !logs_writes {
+        let keys = case.namespaces.iter().map(|it| it.catalogue.count() as f64);
+        writes = writes.min(keys.sum());
+    }
+    extrapolation::peak_bytes(short_trials, settles_at) + BYTES_PER_WRITE * writes
+}
+
+/// The share of a trial after which its caches free as many entries as they add; at most 1.
+fn share_until_memory_settles(case: &Case) -> f64 {
+    /// Expired entries are not freed at once.
+    const LIFETIMES: f64 = 2.0;
+
+    // Sessions record all operations, and the stretches of a sample are short anyway.
+    if case.session_clients().next().is_some() || case.sample.is_some() {
+        return 1.0;
+    }
+
+    let mut lifetime = Span::ZERO;
+    for tier in case.namespaces.iter().flat_map(Namespace::tiers) {
+        if tier.keeps_entries_forever() {
+            return 1.0;
+        }
+        lifetime = lifetime.max(tier.max_serving_time());
+    }
+    (LIFETIMES * lifetime.as_secs_f64() / case.simulated_span().as_secs_f64()).min(1.0)
 }
 
 /// A trial that ran with a limit of time: even few operations can cause endless events.
 struct Attempt {
-    needs: TrialNeeds,
+    seconds: f64,
+    peak_bytes: f64,
+    /// `None` if it was stopped, or if its queues exceeded their limit.
+    observations: Option<Observations>,
     /// The share of the trial that was simulated; below 1 if the limit stopped it.
     progress: f64,
 }
 
 impl Attempt {
-    fn run(case: &Case, execution: Execution, time_limit: Duration) -> Attempt {
-        let started = Instant::now();
+    fn run(case: &Case, execution: Execution, max_seconds: f64) -> Attempt {
+        let started = cpu_seconds();
         let bytes_before = allocated();
         let earlier_record = max_allocated();
 
@@ -153,14 +291,12 @@ impl Attempt {
         let on_progress = |fraction: f64| {
             sampled_peak.fetch_max(allocated(), Ordering::Relaxed);
             *simulated.lock().unwrap_or_else(PoisonError::into_inner) += fraction;
-            started.elapsed() < time_limit
+            cpu_seconds() - started < max_seconds
         };
-        let observations = run_trial(case, 0, execution, 1, &on_progress);
+        let result = run_trial(case, 0, execution, 1, &on_progress);
 
-        // The observations are still alive here, so they count.
-        let seconds = started.elapsed().as_secs_f64();
-        let kept_bytes = allocated().saturating_sub(bytes_before);
-        let progress = match observations {
+        let seconds = cpu_seconds() - started;
+        let progress = match result {
             Err(TrialError::Cancelled) => simulated.into_inner().unwrap_or_default(),
             _ => 1.0,
         };
@@ -174,59 +310,52 @@ impl Attempt {
             sampled_peak.into_inner()
         };
 
-        let needs = TrialNeeds {
+        Attempt {
             seconds,
             peak_bytes: peak.saturating_sub(bytes_before) as f64,
-            kept_bytes: kept_bytes as f64,
-        };
-        Attempt { needs, progress }
+            observations: result.ok(),
+            progress,
+        }
     }
 }
 
-/// A value for the whole trial, given short ones of which the last has `share` of its length.
-///
-/// Each short trial is [`GROWTH`] times as long as the one before. The increases from one to the
-/// next keep their ratio, which is at most that of a linear increase.
-fn extrapolate(short_trials: &[TrialNeeds], share: f64, value: fn(&TrialNeeds) -> f64) -> f64 {
-    let [.., first, second, last] = short_trials else {
-        return short_trials.last().map_or(0.0, value);
-    };
-
-    let earlier_increase = value(second) - value(first);
-    let mut increase = (value(last) - value(second)).max(0.0);
-    let ratio = if earlier_increase > 0.0 {
-        (increase / earlier_increase).clamp(0.0, GROWTH)
-    } else {
-        GROWTH
-    };
-
-    let mut total = value(last);
-    let mut reached = share;
-    while reached < 1.0 {
-        increase *= ratio;
-        // The last step would pass the end of the trial, so only a part of it counts.
-        let step_length = reached * (GROWTH - 1.0);
-        let counted = ((1.0 - reached) / step_length).min(1.0);
-        total += counted * increase;
-        reached *= GROWTH;
+/// The least power of [`GROWTH`] that divides `operations` down to `at_most`.
+fn divisor_for(at_most: f64, operations: f64) -> f64 {
+    let mut divisor = 1.0;
+    while operations / divisor > at_most.max(1.0) {
+        divisor *= GROWTH;
     }
-    total
+    divisor
 }
 
-/// The case with this share of its time, before and after zero.
-fn shortened(case: &Case, share: f64) -> Case {
-    let shorten = |span: Span| Span::from_nanos_f64(share * span.as_nanos() as f64);
+/// The case with the time in which traffic runs divided by `divisor`, a whole number.
+fn shortened(case: &Case, divisor: f64) -> Case {
+    let shorten = |span: Span| Span::from_nanos_f64((span.as_nanos() as f64 / divisor).ceil());
 
     let mut short = case.clone();
     short.uncertainty = Uncertainty::default();
-    short.warmup = Time::ZERO + shorten(case.warmup.since(Time::ZERO));
-    short.horizon = Time::ZERO + shorten(case.horizon.since(Time::ZERO));
+    if divisor <= 1.0 {
+        return short;
+    }
+
     for namespace in &mut short.namespaces {
         namespace.begins = Time::ZERO.earlier_by(shorten(Time::ZERO.since(namespace.begins)));
     }
-    if share < 1.0 {
-        spread_peaks(&mut short, case.horizon);
+    if let Some(sample) = short.sample.as_mut().map(Arc::make_mut) {
+        sample.margin = shorten(sample.margin);
+        for period in &mut sample.periods {
+            let nanos = period.times.end.since(period.times.start).as_nanos();
+            period.weight = period
+                .weight
+                .saturating_mul(divisor as u64)
+                .min(nanos.max(1));
+        }
+        return short;
     }
+
+    short.warmup = Time::ZERO + shorten(case.warmup.since(Time::ZERO));
+    short.horizon = short.warmup + shorten(case.horizon.since(case.warmup));
+    spread_peaks(&mut short, case.horizon);
     short
 }
 
@@ -255,6 +384,7 @@ mod tests {
     #[test]
     fn a_short_trial_has_its_share_of_a_late_peak() {
         let text = "horizon = '1h'\n\
+                    sample = 'off'\n\
                     namespace.kv = { keys.count = 9, replicas = ['IAD'], replication.single = {} }\n\
                     client.users = { at = 'IAD', namespace = 'kv', arrivals.poisson = '50/s' }\n\
                     peak.sale = { at = '59min', for = '1min', factor = 1e6 }\n\
@@ -262,7 +392,7 @@ mod tests {
         let no_files = |_: &str| Err(String::new());
         let scenario = edgelag_scenario::load("s.toml", text.as_bytes(), &[], &no_files).unwrap();
 
-        let short = shortened(&scenario.cases[0], 0.001);
+        let short = shortened(&scenario.cases[0], 1_000.0);
         let streams = short.populations.iter().flat_map(|users| &users.streams);
         let rate: f64 = streams
             .map(|stream| stream.process.per_second(short.horizon))
