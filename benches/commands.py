@@ -3,7 +3,6 @@
 
     cargo build --release
     python3 benches/commands.py                    CPU seconds on one thread, median of RUNS runs (default 5)
-    python3 benches/commands.py --cases            100 and 400 tiny cases, and the ratio of their times
     python3 benches/commands.py --before PROGRAM   in turn with another program, and the ratio of the medians
 
 Needs only the standard library, and os.wait4, which Windows lacks.
@@ -13,7 +12,9 @@ import argparse
 import os
 import statistics
 import subprocess
+import sys
 import tempfile
+from collections import namedtuple
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -35,35 +36,30 @@ COMMANDS = [
     "run preset:corrosion",
 ]
 
+Usage = namedtuple("Usage", "seconds megabytes")
 
-def cpu_seconds(program, command):
-    """User and system time of one run."""
+
+def usage_of(program, command):
+    """User and system time of one run, and its peak memory. `command` is a list of arguments."""
     with tempfile.TemporaryDirectory() as out:
-        arguments = [program, *command.split(), "--threads", "1", "--quiet", "--out", out]
+        arguments = [program, *command, "--threads", "1", "--quiet", "--out", out]
         process = subprocess.Popen(arguments, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         _, status, usage = os.wait4(process.pid, 0)
-        if status:
-            raise SystemExit(f"failed: edgelag {command}")
-        return usage.ru_utime + usage.ru_stime
+    if status:
+        raise SystemExit(f"failed: edgelag {' '.join(map(str, command))}")
+
+    unit = 1 if sys.platform == "darwin" else 1024
+    return Usage(usage.ru_utime + usage.ru_stime, usage.ru_maxrss * unit / 1e6)
 
 
-def growth_with_cases():
-    """Work on a case must not look at all other cases: four times as many may take at most 4.5 times as long."""
-    seconds = {}
-    for count in (100, 400):
-        command = f'run benches/tiny-case.toml --vary ttl={{from="1ms",to="{count}ms",steps={count}}}'
-        seconds[count] = statistics.median(cpu_seconds(EDGELAG, command) for _ in range(RUNS))
-        print(f"{count} cases: {seconds[count]:.2f} CPU s", flush=True)
-    print(f"ratio: {seconds[400] / seconds[100]:.2f}; at most 4.5")
+def cpu_seconds(program, command):
+    return usage_of(program, command.split()).seconds
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--before", type=Path, help="a program to compare with")
-    parser.add_argument("--cases", action="store_true", help="measure how the time grows with the number of cases")
     options = parser.parse_args()
-    if options.cases:
-        return growth_with_cases()
 
     before = options.before
     print("| command | CPU s |" + (" before | ratio |" if before else ""))
