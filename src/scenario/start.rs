@@ -204,11 +204,10 @@ fn longest_lifetime(namespace: &Namespace, limit: impl Fn(Tier) -> Span) -> Span
 /// policies remember older reads, too. It also requires a single namespace with plain traffic,
 /// because the turnover time is only accurate for that case.
 fn forgets_within_turnover(case: &Case, index: NamespaceIx) -> bool {
-    let has_sessions = case.session_clients().next().is_some();
     let mut limited_edges = location_indices(case).filter_map(|at| case.limited_edge(at));
 
     case.namespaces.len() == 1
-        && !has_sessions
+        && case.session_clients().next().is_none()
         && is_governed_by_eviction(case, index)
         && case.clients(index).all(has_plain_traffic)
         && limited_edges.all(|edge| is_plain_lru(edge.capacity))

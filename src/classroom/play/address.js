@@ -3,14 +3,14 @@
 // `#quickstart` is a scenario of the page, and `#my-scenario~DATA` another one, compressed. `&present=3` may follow.
 
 // The command's limit. A short link could otherwise unpack to gigabytes.
-const SCENARIO_BYTES = 1 << 20;
+const SCENARIO_BYTES = 4 << 20;
 
 async function through(bytes, stream) {
   let size = 0;
   const limit = new TransformStream({
     transform(chunk, controller) {
       size += chunk.length;
-      if (size > SCENARIO_BYTES) throw new RangeError("the scenario exceeds 1 MiB");
+      if (size > SCENARIO_BYTES) throw new RangeError("the scenario exceeds 4 MiB");
       controller.enqueue(chunk);
     },
   });

@@ -1,8 +1,8 @@
 //! Limits of input sizes and scenario contents. Input beyond a limit is rejected before processing,
 //! with a message that names the limit.
 
-/// Maximum size of a scenario, in bytes.
-pub const SCENARIO_BYTES: usize = 1 << 20;
+/// Maximum size of a scenario, in bytes; enough for [`NAMESPACES`] namespaces with their clients.
+pub const SCENARIO_BYTES: usize = 4 << 20;
 
 /// Maximum size of a file that is read as a whole, in bytes; enough for the round-trip times
 /// between thousands of locations.
@@ -49,8 +49,22 @@ pub const PEAK_STREAMS: usize = 100_000;
 /// Maximum number of locations in each combination of `{ choose = …, from = … }`.
 pub const COMBINED_LOCATIONS: usize = 64;
 
-/// Maximum number of client populations. Each step of a flow counts as one.
-pub const POPULATIONS: usize = 2_000;
+/// Maximum number of namespaces.
+pub const NAMESPACES: usize = 10_000;
+
+/// Maximum number of namespaces with a `source`. A commit is announced along their chains by
+/// recursion.
+pub const RECEIVERS: usize = 200;
+
+/// Maximum number of `[client.NAME]` tables. Read-backs and streams of changes can each add as many
+/// populations again, and all must be numbered by a `u16`, together with those of [`STEPS`].
+pub const POPULATIONS: usize = 20_000;
+
+/// Maximum number of the `steps` of all clients together.
+pub const STEPS: usize = 2_000;
+
+/// Maximum number of locations of clients, summed over all clients. Each has arrivals of its own.
+pub const CLIENT_LOCATIONS: usize = 4_000_000;
 
 /// Maximum number of entries in any other list or table of a scenario.
 pub const ENTRIES: usize = 5_000;
@@ -83,7 +97,7 @@ impl ListLimit {
 /// All lists and tables with a limit of their own.
 pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("require", 1_000, "goals"),
-    ListLimit::new("namespace", 200, "namespaces"),
+    ListLimit::new("namespace", NAMESPACES, "namespaces"),
     ListLimit::new("client", POPULATIONS, "client populations"),
     ListLimit::new("fault", 1_000, "faults"),
     ListLimit::new("peak", 100, "peaks"),

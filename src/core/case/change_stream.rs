@@ -35,13 +35,8 @@ impl Case {
         &self,
         source: NamespaceIx,
     ) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {
-        let namespaces = self.namespaces.iter().enumerate();
-        namespaces.filter_map(move |(index, receiver)| match &receiver.change_stream {
-            Some(stream) if stream.source == source => {
-                Some((NamespaceIx::from_position(index), stream))
-            }
-            _ => None,
-        })
+        let receivers = self.namespaces[source].receivers.iter();
+        receivers.filter_map(|&to| Some((to, self.namespaces[to].change_stream.as_ref()?)))
     }
 }
 

@@ -164,9 +164,8 @@ impl Case {
 
     /// The populations that use a namespace.
     pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
-        self.populations
-            .iter()
-            .filter(move |population| population.namespace == namespace)
+        let indices = self.namespaces[namespace].populations.iter();
+        indices.map(|&index| &self.populations[index])
     }
 
     /// Clients in closed loops: when they start the next operation depends on the last answer.

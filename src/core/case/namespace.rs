@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ChangeStream;
-use crate::base::{Bytes, LocationIx, Probability, Rate, Span, Time};
+use crate::base::{Bytes, LocationIx, NamespaceIx, PopulationIx, Probability, Rate, Span, Time};
 use crate::model::cache::{PurgeSpec, Tier, TierSpec};
 use crate::model::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::model::price::{CostItem, Price};
@@ -40,6 +40,10 @@ pub struct Namespace {
     pub list_ttl: Span,
     /// The stream that brings its writes, if clients write to another namespace.
     pub change_stream: Option<ChangeStream>,
+    /// The namespaces whose `change_stream` has this one as its source, ascending.
+    pub receivers: Vec<NamespaceIx>,
+    /// The populations that use it, ascending.
+    pub populations: Vec<PopulationIx>,
     /// How the visibility of its writes is observed.
     pub visibility: VisibilityPlan,
     /// How conflicting writes of a key are resolved.

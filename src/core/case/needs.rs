@@ -170,6 +170,13 @@ impl Needs {
             needs |= Needs::of_population(population);
         }
 
+        // The write of an update begins when its read has returned, and can then delay the writes
+        // of other keys. So the read of one key affects other keys.
+        let keeps_order = |namespace: &Namespace| namespace.capabilities.keeps_message_order;
+        if has_updates(case) && namespaces.iter().any(keeps_order) {
+            needs.add(&[TimeOrder]);
+        }
+
         if !capacities.is_empty() {
             needs.add(&[KeysTogetherInCaches]);
         }
@@ -247,6 +254,9 @@ impl Needs {
             // They are fixed before the first operation.
             begins: _,
             catalogue: _,
+            // They only find the namespaces and populations that name this one.
+            receivers: _,
+            populations: _,
             // It follows from the rules of the tiers.
             serves_expired: _,
             // Observers change nothing.
@@ -258,7 +268,7 @@ impl Needs {
         } = namespace;
 
         let mut needs = Needs::of_policy(policy);
-        needs |= Needs::of_capabilities(case, capabilities, *has_faults);
+        needs |= Needs::of_capabilities(capabilities, *has_faults);
         needs |= Needs::of_conflicts(conflicts);
         if let Some(local) = local {
             needs |= Needs::of_tier(case, local);
@@ -302,7 +312,7 @@ impl Needs {
         needs
     }
 
-    fn of_capabilities(case: &Case, capabilities: &Capabilities, has_faults: bool) -> Needs {
+    fn of_capabilities(capabilities: &Capabilities, has_faults: bool) -> Needs {
         let Capabilities {
             reads,
             reads_are_fresh,
@@ -353,11 +363,6 @@ impl Needs {
 
         if keeps_message_order {
             needs.add(&[KeysTogether]);
-            // The write of an update begins when its read has returned, and can then delay the
-            // writes of other keys. So the read of one key affects other keys.
-            if has_updates(case) {
-                needs.add(&[TimeOrder]);
-            }
         }
         // A replica that returns receives the missed writes of all keys together.
         if has_faults && resends_missed {

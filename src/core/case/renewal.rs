@@ -72,9 +72,9 @@ impl Case {
     /// The locations at which clients fill the caches of a namespace.
     fn cache_locations(&self, namespace: &Namespace, writes_fill: bool) -> BTreeSet<LocationIx> {
         let mut locations = BTreeSet::new();
-        for clients in &self.populations {
-            let is_own = self.namespaces[clients.namespace].name == namespace.name;
-            if is_own && (writes_fill || may_get(clients)) {
+        for &index in &namespace.populations {
+            let clients = &self.populations[index];
+            if writes_fill || may_get(clients) {
                 locations.extend(&clients.at);
                 locations.extend(clients.streams.iter().map(|stream| stream.location));
             }

@@ -3,6 +3,8 @@
 use super::unseen_time::unseen_seconds;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
+use std::ops::Range;
+
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{
     Better, Case, Cities, Figure, Flow, Independent, Measure, MetricName, OpLabel, Period, Phase,
@@ -215,6 +217,10 @@ pub struct Figures<'a> {
     case: &'a Case,
     summary: &'a CaseSummary,
     has_incidents: bool,
+    /// The one namespace that they cover, if not all.
+    only: Option<NamespaceIx>,
+    /// The [`incident_phases`] of the case, if they are known already.
+    incident_phases: Option<&'a [Phase]>,
 }
 
 impl<'a> Figures<'a> {
@@ -224,6 +230,26 @@ impl<'a> Figures<'a> {
             case,
             summary,
             has_incidents: !case.fixed_incidents().is_empty(),
+            only: None,
+            incident_phases: None,
+        }
+    }
+
+    /// The figures of one namespace alone, given the [`incident_phases`] of the case. They take no
+    /// longer if the case has many namespaces.
+    pub(super) fn of_namespace(self, index: NamespaceIx, phases: &'a [Phase]) -> Figures<'a> {
+        Figures {
+            only: Some(index),
+            incident_phases: Some(phases),
+            ..self
+        }
+    }
+
+    /// The positions of the namespaces that they cover.
+    pub(super) fn namespaces(&self) -> Range<usize> {
+        match self.only {
+            Some(index) => index.index()..index.index() + 1,
+            None => 0..self.case.namespaces.len(),
         }
     }
 
@@ -348,14 +374,10 @@ impl<'a> Figures<'a> {
     fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
         let mut phases = Vec::new();
         if self.is_taken_during_incidents(selection) {
-            for name in self.case.fixed_incidents() {
-                // Of very many incidents, only all together have rows.
-                let Ok(phase) = self.case.phase(Stage::During, &name) else {
-                    phases.push(Phase::of_all(Stage::During));
-                    break;
-                };
-                phases.push(phase);
-            }
+            phases = match self.incident_phases {
+                Some(known) => known.to_vec(),
+                None => incident_phases(self.case),
+            };
         }
 
         // An incident that ends in the warm-up has no rows.
@@ -391,7 +413,8 @@ impl<'a> Figures<'a> {
         }
 
         let mut parts = Vec::new();
-        for (position, namespace) in self.case.namespaces.iter().enumerate() {
+        for position in self.namespaces() {
+            let namespace = &self.case.namespaces[position];
             if selection
                 .namespace
                 .as_ref()
@@ -646,6 +669,20 @@ impl Figures<'_> {
             _ => Missing::NotSimulated,
         }
     }
+}
+
+/// The phase during each incident at fixed times.
+pub(super) fn incident_phases(case: &Case) -> Vec<Phase> {
+    let mut phases = Vec::new();
+    for name in case.fixed_incidents() {
+        // Of very many incidents, only all together have rows.
+        let Ok(phase) = case.phase(Stage::During, &name) else {
+            phases.push(Phase::of_all(Stage::During));
+            break;
+        };
+        phases.push(phase);
+    }
+    phases
 }
 
 fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> Scope {

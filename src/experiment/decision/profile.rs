@@ -2,16 +2,17 @@
 
 use edgelag_core::base::{Failure, NamespaceIx, Span};
 use edgelag_core::case::{
-    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
+    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Phase, Selection, Stat, Timing,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Cause;
 use edgelag_scenario::{SystemValue, horizon_to_fill_caches};
 
 use super::assessment::Assessment;
-use super::figures::{FigureValue, Figures, Missing};
+use super::figures::{FigureValue, Figures, Missing, incident_phases};
 use super::flow_advice::FlowAdvice;
 use crate::curves::Curves;
+use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row, metric_of};
 
 /// A cause that explains less than this share is only the main one.
@@ -110,6 +111,34 @@ pub(crate) struct CaseResults<'a> {
     /// One for each namespace.
     pub(crate) curves: &'a [Curves],
     pub(crate) flows: &'a [FlowAdvice],
+}
+
+/// What the profiles of a case and of all its namespaces share. Finding it reads the whole case.
+struct WholeCase<'a> {
+    figures: Figures<'a>,
+    incident_phases: Vec<Phase>,
+    incidents: Incidents,
+    has_sessions: bool,
+    has_closed_loop: bool,
+    offered_load: f64,
+    horizon_to_fill: Option<Span>,
+}
+
+impl<'a> WholeCase<'a> {
+    fn of(results: CaseResults<'a>) -> WholeCase<'a> {
+        let case = results.case;
+        let streams = case.populations.iter().flat_map(|users| &users.streams);
+
+        WholeCase {
+            figures: Figures::new(case, results.summary),
+            incident_phases: incident_phases(case),
+            incidents: Incidents::of(results),
+            has_sessions: case.session_clients().next().is_some(),
+            has_closed_loop: case.closed_loop_clients().next().is_some(),
+            offered_load: streams.map(|stream| stream.per_second).sum(),
+            horizon_to_fill: horizon_to_fill_caches(case),
+        }
+    }
 }
 
 impl Incidents {
@@ -218,7 +247,7 @@ impl Profile {
         selections.push(Profile::STALE_IN_LISTS.into());
         Profile {
             flows: results.flows.to_vec(),
-            ..Profile::new(results, None, selections)
+            ..Profile::new(results, &WholeCase::of(results), None, selections)
         }
     }
 
@@ -233,11 +262,12 @@ impl Profile {
         }
         let mut profile = Profile::of_case(results, &selections);
 
-        for namespace in &results.case.namespaces {
+        let whole = WholeCase::of(results);
+        for index in (0..results.case.namespaces.len()).map(NamespaceIx::from_position) {
             let mut selections = phase_selections();
             selections.extend(Figure::LISTED.map(Selection::of));
             selections.push(Profile::READ_WAIT.into());
-            let part = Profile::new(results, Some(&namespace.name), selections);
+            let part = Profile::new(results, &whole, Some(index), selections);
             if part.reading(Figure::READ_P50).err() != Some(Missing::NotSimulated) {
                 profile.namespaces.push(part);
             }
@@ -248,9 +278,19 @@ impl Profile {
         profile
     }
 
-    fn new(results: CaseResults, namespace: Option<&str>, selections: Vec<Selection>) -> Profile {
+    fn new(
+        results: CaseResults,
+        whole: &WholeCase,
+        only: Option<NamespaceIx>,
+        selections: Vec<Selection>,
+    ) -> Profile {
         let CaseResults { case, summary, .. } = results;
-        let figures = Figures::new(case, summary);
+        let namespace = only.map(|index| case.namespaces[index].name.as_str());
+        let figures = match only {
+            Some(index) => whole.figures.of_namespace(index, &whole.incident_phases),
+            None => whole.figures,
+        };
+
         // The first reading of a selection counts.
         let mut readings = match namespace {
             Some(_) => Vec::new(),
@@ -266,15 +306,13 @@ impl Profile {
 
         let lost = highest_share(summary, MetricName::LostWrites, namespace);
         let outranked = highest_share(summary, MetricName::OutrankedWrites, namespace);
-        let streams = case.populations.iter().flat_map(|users| &users.streams);
-        let mut covered = (0..case.namespaces.len())
-            .map(NamespaceIx::from_position)
-            .filter(|&index| namespace.is_none_or(|name| name == case.namespaces[index].name));
+        let mut covered = figures.namespaces().map(NamespaceIx::from_position);
+
         let mut profile = Profile {
             position: results.position,
             namespace: namespace.map(str::to_owned),
             assessment: results.assessment.clone(),
-            incidents: Incidents::of(results),
+            incidents: whole.incidents,
             namespaces: Vec::new(),
             flows: Vec::new(),
             stale_cause: None,
@@ -289,18 +327,22 @@ impl Profile {
                 .any(|index| case.namespaces[index].has_caches()),
             diverts_reads: covered.any(|index| case.diverts_reads(index)),
             has_untested_sessions: false,
-            has_closed_loop: case.closed_loop_clients().next().is_some(),
-            offered_load: streams.map(|stream| stream.per_second).sum(),
-            horizon_to_fill: horizon_to_fill_caches(case),
+            has_closed_loop: whole.has_closed_loop,
+            offered_load: whole.offered_load,
+            horizon_to_fill: whole.horizon_to_fill,
             readings,
         };
 
-        profile.has_untested_sessions = case.session_clients().next().is_some()
+        profile.has_untested_sessions = whole.has_sessions
             && matches!(
                 profile.reading(Figure::OwnMissed),
                 Err(Missing::Untested(_))
             );
-        profile.stale_cause = profile.find_stale_cause(results.curves);
+        let curves = results
+            .curves
+            .get(figures.namespaces())
+            .unwrap_or(results.curves);
+        profile.stale_cause = profile.find_stale_cause(curves);
         profile.read_failure = profile.find_failure(summary, Figure::FailedReads);
         profile.write_failure = profile.find_failure(summary, Figure::FailedWrites);
         profile
@@ -371,12 +413,12 @@ impl Profile {
         let namespace = self.value(figure)?.namespace.as_deref();
         let counts = |row: &&Row| {
             let is_read = matches!(row.measure().op, OpLabel::Op(OpKind::Read | OpKind::List));
-            is_share_in(row, namespace) && is_read == (figure == Figure::FailedReads)
+            is_read == (figure == Figure::FailedReads)
         };
 
         let mut weights = Vec::new();
         for failure in Failure::ALL {
-            let rows = summary.of_metric(metric_of(failure)).filter(counts);
+            let rows = shares(summary, metric_of(failure), namespace).filter(counts);
             let failed = rows.map(|row| row.estimate.value * row.estimate.n as f64);
             weights.push((failure, failed.sum()));
         }
@@ -401,11 +443,18 @@ fn phase_selections() -> Vec<Selection> {
     selections
 }
 
-/// Whether a row is a share over the whole run and all locations, in the namespace if one is given.
-fn is_share_in(row: &Row, namespace: Option<&str>) -> bool {
-    row.is_overall()
-        && row.measure().stat == Stat::Rate
-        && (namespace.is_none() || row.namespace() == namespace)
+/// The shares of a metric over the whole run and all locations, in the namespace if one is given.
+fn shares<'a>(
+    summary: &'a CaseSummary,
+    metric: MetricName,
+    namespace: Option<&str>,
+) -> impl Iterator<Item = &'a Row> + use<'a> {
+    let rows = match namespace {
+        Some(name) => summary.in_scope(&Scope::of_namespace(name), metric),
+        None => summary.of_metric(metric).collect(),
+    };
+    rows.into_iter()
+        .filter(|row| row.is_overall() && row.measure().stat == Stat::Rate)
 }
 
 fn highest_share(
@@ -413,8 +462,7 @@ fn highest_share(
     metric: MetricName,
     namespace: Option<&str>,
 ) -> Option<f64> {
-    let rows = summary.of_metric(metric);
-    rows.filter(|row| is_share_in(row, namespace))
+    shares(summary, metric, namespace)
         .map(|row| row.estimate.value)
         .max_by(f64::total_cmp)
 }

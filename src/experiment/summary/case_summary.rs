@@ -129,6 +129,21 @@ impl CaseSummary {
         Some(&self.rows[position])
     }
 
+    /// The estimates of a metric in one scope, in the order of the rows. This reads no other scope.
+    pub(crate) fn in_scope(&self, scope: &Scope, metric: MetricName) -> Vec<&Row> {
+        let in_scope = self.position_by_key.get(scope).into_iter().flatten();
+        let mut positions: Vec<usize> = in_scope
+            .filter(|(measure, _)| measure.metric == metric)
+            .map(|(_, &position)| position)
+            .collect();
+
+        positions.sort_unstable();
+        positions
+            .iter()
+            .map(|&position| &self.rows[position])
+            .collect()
+    }
+
     /// The estimates of a measure in a phase: one for each namespace, site or flow.
     pub fn in_phase(&self, phase: &Phase, measure: Measure) -> impl Iterator<Item = &Row> {
         self.of_metric_with_phases(measure.metric)

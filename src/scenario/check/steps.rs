@@ -10,7 +10,7 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::steps::{Requires, StepSpec};
 use crate::text::{Diagnostic, SourceRange, check_name};
-use edgelag_core::base::limits::POPULATIONS;
+use edgelag_core::base::limits::STEPS;
 use edgelag_core::base::{Span, Spanned};
 use edgelag_core::case::{Case, Flow, FlowStep};
 use edgelag_core::model::conflicts::Retries;
@@ -28,12 +28,12 @@ const MAX_OPERATIONS: u64 = 10_000;
 /// Checks the number of all steps. Each takes as much memory as a client without steps.
 pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
     let lists = file.client.values().filter_map(|spec| spec.steps.as_ref());
-    let mut count = file.client.len();
+    let mut count = 0;
     for list in lists {
         // A list that is too long by itself gets an error of its own.
-        count += list.get_ref().len().clamp(1, MAX_STEPS) - 1;
-        if count > POPULATIONS {
-            let message = format!("clients and their steps exceed the limit of {POPULATIONS}");
+        count += list.get_ref().len().min(MAX_STEPS);
+        if count > STEPS {
+            let message = format!("the steps of all clients exceed the limit of {STEPS}");
             let help = "join clients that have the same steps; `at` can list several locations";
             return Err(Diagnostic::new_with_help(message, list.span(), help));
         }

@@ -9,6 +9,7 @@ use crate::spec::faults::{FaultKindSpec, PausedChangesSpec};
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
+use edgelag_core::base::limits::{POPULATIONS, RECEIVERS};
 use edgelag_core::base::{NamespaceIx, Probability};
 use edgelag_core::case::{Case, ChangeStream, Namespace, Population};
 
@@ -61,8 +62,8 @@ pub(super) fn resolve_change_stream(
 /// for all three. Returns `None` if the chain leads into a cycle.
 pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Option<NamespaceIx> {
     let mut current = namespace;
-    // Without a cycle, the chain visits each namespace at most once.
-    for _ in 0..file.namespace.len() {
+    // Without a cycle, the chain visits each namespace with a source at most once.
+    for _ in 0..=RECEIVERS {
         let source = file.namespace_at(current).source.value();
         match source.and_then(|source| file.namespace_named(source.namespace.get_ref())) {
             Some(next) => current = next,
@@ -70,6 +71,43 @@ pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Op
         }
     }
     None
+}
+
+/// Checks that at most [`RECEIVERS`] namespaces have a `source`.
+pub(super) fn check_receiver_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
+    let mut sources = file.namespace.values().filter_map(|it| it.source.as_ref());
+    let Some(source) = sources.nth(RECEIVERS) else {
+        return Ok(());
+    };
+
+    let message = format!("namespaces with `source` exceed the limit of {RECEIVERS}");
+    Err(Diagnostic::unlabelled(message, source.span()))
+}
+
+/// Checks that [`rebuild_change_populations`] adds at most [`POPULATIONS`] to those of the clients.
+pub(super) fn check_change_count(
+    file: &ScenarioFile,
+    clients: &[Population],
+) -> Result<(), Diagnostic> {
+    let mut count = 0;
+    for (receiver, spec) in file.namespace_indices().zip(file.namespace.values()) {
+        let (Some(written), Some(source)) = (&spec.source, original_source(file, receiver)) else {
+            continue;
+        };
+
+        count += clients
+            .iter()
+            .filter(|clients| clients.namespace == source && clients.writes_per_second() > 0.0)
+            .count();
+        if count > POPULATIONS {
+            let message = format!(
+                "pairs of writing clients and a namespace that receives their changes exceed the \
+                 limit of {POPULATIONS}"
+            );
+            return Err(Diagnostic::unlabelled(message, written.span()));
+        }
+    }
+    Ok(())
 }
 
 /// Rebuilds the populations that represent streams of changes. They follow the first

@@ -1,6 +1,7 @@
 //! Resolves a `[client.NAME]` table into a population: its traffic, sessions and keys.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::check::clients::check_client_timeouts;
@@ -14,6 +15,7 @@ use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientKeysSpec, ClientSpec, SessionsSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
+use edgelag_core::base::limits::CLIENT_LOCATIONS;
 use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
 use edgelag_core::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
 use edgelag_core::model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
@@ -37,6 +39,7 @@ pub(super) fn resolve_clients<'f>(
         flows: Vec::new(),
     };
 
+    let mut location_count = 0;
     for (name, table) in &file.client {
         let earlier_errors = errors.len();
         check_steps(table, *file.horizon.get_ref(), errors);
@@ -47,6 +50,13 @@ pub(super) fn resolve_clients<'f>(
         };
 
         let population = resolve_population(name, table, &spec, file, locations, traces, errors);
+        location_count += population.as_ref().map_or(0, |clients| clients.at.len());
+        if location_count > CLIENT_LOCATIONS {
+            let message =
+                format!("the locations of all clients exceed the limit of {CLIENT_LOCATIONS}");
+            errors.push(Diagnostic::unlabelled(message, name.span()));
+            break;
+        }
         clients.populations.extend(population);
         clients.specs.push(spec);
     }
@@ -166,9 +176,14 @@ pub(super) fn set_client_keys(
     populations: &mut [Population],
     errors: &mut Vec<Diagnostic>,
 ) {
+    let by_name: BTreeMap<&str, &Namespace> = namespaces
+        .iter()
+        .map(|namespace| (namespace.name.as_str(), namespace))
+        .collect();
+
     for (spec, clients) in file.client.values().zip(populations) {
         let name = file.namespace_name(clients.namespace);
-        let Some(namespace) = namespaces.iter().find(|namespace| namespace.name == name) else {
+        let Some(namespace) = by_name.get(name) else {
             continue;
         };
         let namespace_popularity = namespace.catalogue.popularity();

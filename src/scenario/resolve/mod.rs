@@ -38,7 +38,9 @@ use crate::check::names::check_required_tables;
 use crate::check::size_limits::check_location_pairs;
 use crate::check::steps::{check_flows, check_step_count};
 use crate::resolve::capacity::check_capacity;
-use crate::resolve::change_streams::{check_change_streams, rebuild_change_populations};
+use crate::resolve::change_streams::{
+    check_change_count, check_change_streams, check_receiver_count, rebuild_change_populations,
+};
 use crate::resolve::checked_traces::TraceCache;
 use crate::resolve::clients::{resolve_clients, set_client_keys, set_keys_of_steps};
 use crate::resolve::faults::FaultDrafts;
@@ -55,8 +57,9 @@ use crate::spec::file::ScenarioFile;
 use crate::start::set_start;
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
 use edgelag_core::base::NamespaceIx;
+use edgelag_core::base::PopulationIx;
 use edgelag_core::base::limits::TRIALS;
-use edgelag_core::case::{Case, Uncertainty};
+use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::workload::{Peak, TraceKeys};
@@ -92,6 +95,7 @@ pub(crate) fn resolve(
     common: &mut CommonInputs,
 ) -> Result<Case, Diagnostics> {
     check_step_count(file)?;
+    check_receiver_count(file)?;
     let draft = CaseDraft::resolve(file, document, common)?;
     let client_specs = draft.clients.specs.clone();
     let site_locations = draft.sites.locations_by_table.clone();
@@ -163,6 +167,7 @@ impl<'f> CaseDraft<'f> {
         let mut clients = resolve_clients(file, &mut locations, &mut traces, &mut errors);
         let trace_keys = traces.finish(&mut clients.populations, &mut errors);
         let peaks = resolve_peaks(file, &mut clients.populations, &mut errors);
+        check_change_count(file, &clients.populations)?;
         rebuild_change_populations(file, clients.specs.len(), &mut clients.populations);
 
         locations.select_regions_from_used();
@@ -202,6 +207,7 @@ impl<'f> CaseDraft<'f> {
 
         let mut namespaces = Vec::new();
         let mut outages = Vec::new();
+        let by_namespace = group_by_namespace(&self.clients.populations, file.namespace.len());
         for (position, namespace_locations) in self.namespace_locations.into_iter().enumerate() {
             let index = NamespaceIx::from_position(position);
             let replicas = &namespace_locations.replicas;
@@ -220,6 +226,7 @@ impl<'f> CaseDraft<'f> {
                 locations: self.locations.used(),
                 network: &self.network,
                 populations: &self.clients.populations,
+                own_populations: &by_namespace[index],
                 client_specs: &self.clients.specs,
                 trace_keys: &self.trace_keys[index],
                 sites: &self.sites,
@@ -243,6 +250,7 @@ impl<'f> CaseDraft<'f> {
         // The populations of changes copy the written keys of the clients. These keys were unknown
         // in the first stage, so the populations are built again.
         rebuild_change_populations(file, specs.len(), &mut populations);
+        link_namespaces(&mut namespaces, &populations);
 
         let mut faults = self.faults.into_faults(self.locations.count());
         faults.extend(outages);
@@ -269,6 +277,29 @@ impl<'f> CaseDraft<'f> {
             objective: None,
             uncertainty: Uncertainty::default(),
         })
+    }
+}
+
+/// The indices of the populations of each of `count` namespaces.
+fn group_by_namespace(populations: &[Population], count: usize) -> Vec<Vec<PopulationIx>> {
+    let mut groups = vec![Vec::new(); count];
+    for (position, population) in populations.iter().enumerate() {
+        groups[population.namespace].push(PopulationIx::from_position(position));
+    }
+    groups
+}
+
+/// Tells each namespace who refers to it, so that nothing has to search the whole case for that.
+fn link_namespaces(namespaces: &mut [Namespace], populations: &[Population]) {
+    let groups = group_by_namespace(populations, namespaces.len());
+    for (position, group) in groups.into_iter().enumerate() {
+        namespaces[position].populations = group;
+
+        if let Some(stream) = &namespaces[position].change_stream {
+            let source = stream.source;
+            let receivers = &mut namespaces[source].receivers;
+            receivers.push(NamespaceIx::from_position(position));
+        }
     }
 }
 

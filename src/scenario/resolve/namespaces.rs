@@ -17,7 +17,7 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
-use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Time};
 use edgelag_core::case::{Namespace, Population, UpperTier};
 use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::conflicts::UpdatesSpec;
@@ -101,6 +101,8 @@ pub(super) struct NamespaceContext<'a> {
     /// The populations of all namespaces. First come those of clients and their steps. The
     /// populations that represent streams of changes follow.
     pub(super) populations: &'a [Population],
+    /// Those of them that use this namespace.
+    pub(super) own_populations: &'a [PopulationIx],
     /// The tables of the populations of clients and steps.
     pub(super) client_specs: &'a [Cow<'a, ClientSpec>],
     /// The keys that the traces of this namespace name.
@@ -174,6 +176,9 @@ impl<'a> NamespaceContext<'a> {
             serves_expired: spec.cache.serves_expired,
             list_ttl: spec.cache.lists.unwrap_or(list_ttl),
             change_stream,
+            // `link_namespaces` sets these once all namespaces and populations exist.
+            receivers: Vec::new(),
+            populations: Vec::new(),
             visibility,
             conflicts: spec.conflict_rule(),
             catch_up: spec.catch_up.value().copied().unwrap_or_default(),
@@ -204,20 +209,22 @@ impl<'a> NamespaceContext<'a> {
 
     /// The `[client.NAME]` tables that use this namespace.
     fn clients(&self) -> Vec<ResolvedClients<'a>> {
-        let specs = self.client_specs.iter();
-        specs
-            .zip(self.populations)
-            .filter(|(_, population)| population.namespace == self.index)
-            .map(|(spec, population)| ResolvedClients { spec, population })
+        self.own_populations
+            .iter()
+            .filter_map(|&index| {
+                Some(ResolvedClients {
+                    spec: self.client_specs.get(index.index())?,
+                    population: &self.populations[index],
+                })
+            })
             .collect()
     }
 
     /// The populations of this namespace: its clients, and the populations that represent the
     /// changes that it receives.
     fn namespace_populations(&self) -> impl Iterator<Item = &'a Population> {
-        self.populations
-            .iter()
-            .filter(|population| population.namespace == self.index)
+        let indices = self.own_populations.iter();
+        indices.map(|&index| &self.populations[index])
     }
 
     fn all_locations(&self) -> impl Iterator<Item = LocationIx> {

@@ -103,7 +103,9 @@ impl ScenarioFile {
     }
 
     pub(crate) fn namespace_named(&self, name: &str) -> Option<NamespaceIx> {
-        let position = self.namespace_names().position(|known| known == name)?;
+        // Keys are compared without their places.
+        let key = Spanned::new(0..0, name.to_owned());
+        let position = self.namespace.get_index_of(&key)?;
         Some(NamespaceIx::from_position(position))
     }
 

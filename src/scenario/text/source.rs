@@ -149,7 +149,7 @@ pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, LoadErr
 
 fn too_long_error(length: usize) -> Diagnostic {
     let message =
-        format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (1 MiB)");
+        format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (4 MiB)");
     Diagnostic::unlabelled(message, TEXT_START)
 }
 

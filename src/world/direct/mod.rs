@@ -29,7 +29,7 @@ use crate::direct::operations::ComputedRead;
 use crate::direct::read_outcome::ReadSteps;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{LocationIx, NamespaceIx, Time, parallel};
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time, parallel};
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
 
@@ -38,6 +38,8 @@ use edgelag_core::observe::Observations;
 pub(crate) struct DirectState {
     /// Computed reads of clients, in the order of their start.
     unjudged_reads: VecDeque<ComputedRead>,
+    /// The longest duration of such a read so far, for which all namespaces keep their changes.
+    longest_read: Option<Span>,
     /// Computed reads whose next answer from a replica may matter.
     unfinished_reads: Slab<UnfinishedRead>,
     /// The steps of the read that was computed last.

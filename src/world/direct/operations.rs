@@ -266,8 +266,12 @@ impl World<'_> {
         };
 
         // A read is judged after all that began before it, also those of other namespaces.
-        for state in &mut self.namespaces {
-            state.keep_changes(read.ended.since(read.invoked));
+        let duration = read.ended.since(read.invoked);
+        if Some(duration) > self.direct.longest_read {
+            self.direct.longest_read = Some(duration);
+            for state in &mut self.namespaces {
+                state.keep_changes(duration);
+            }
         }
 
         if read.ended > read.invoked {

@@ -53,10 +53,10 @@ impl Recorder {
         }
 
         Some(Recorder::new(case, |population| {
-            let mut with_sessions = case.session_clients();
+            let mut neighbours = case.clients(population.namespace);
             if population.sessions.is_some() {
                 RecordingScope::Everything
-            } else if with_sessions.any(|other| other.namespace == population.namespace) {
+            } else if neighbours.any(|other| other.sessions.is_some()) {
                 RecordingScope::Updates
             } else {
                 RecordingScope::Nothing

@@ -155,11 +155,10 @@ impl Trial<'_> {
         let key_count = spec.catalogue.count() as u32;
 
         let mut rate = 0.0;
-        for (clients, client_keys) in self.case.populations.iter().zip(&self.keys) {
+        for &index in &spec.populations {
+            let (clients, client_keys) = (&self.case.populations[index], &self.keys[index]);
             // Clients whose lists have other keys have lists of their own.
-            if clients.namespace != namespace
-                || listed_keys(clients, KeyId(keys.start), key_count) != *keys
-            {
+            if listed_keys(clients, KeyId(keys.start), key_count) != *keys {
                 continue;
             }
 

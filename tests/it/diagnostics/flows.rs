@@ -114,7 +114,7 @@ fn all_steps_together_are_limited() {
 
     crate::lab::load(&with_flows(99));
     let message = only_error(&with_flows(100));
-    assert!(message.starts_with("error: clients and their steps exceed the limit of 2000"));
+    assert!(message.starts_with("error: the steps of all clients exceed the limit of 2000"));
 }
 
 #[test]

@@ -419,7 +419,7 @@ fn hostile_sizes_are_refused_quickly() {
         folder.edgelag("check s.toml").cpu_limit(20).run().exits(2)
     };
     refused(format!("title = \"{}\"\n", "x".repeat(50_000_000))).stderr_eq(str![[r#"
-error: cannot read the scenario s.toml: it is larger than the limit of 1 MiB
+error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
 
 "#]]);
 

@@ -233,7 +233,8 @@ pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> Vec<String> {
     };
 
     let mut warnings = Vec::new();
-    for Namespace { name, .. } in &first_case.namespaces {
+    let namespaces = first_case.namespaces.iter();
+    for Namespace { name, .. } in namespaces.filter(|namespace| namespace.upper.is_some()) {
         if let Some(upper_ttl) = limiting_upper_ttl(cases, name) {
             warnings.push(format!(
                 "the upper tier's TTL of {upper_ttl} limits the effect of shorter edge TTLs on \
