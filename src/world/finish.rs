@@ -2,7 +2,6 @@
 
 use crate::World;
 use crate::faults::Faults;
-use crate::namespace::NamespaceState;
 use crate::session::history::History;
 use crate::session::violations::count_session_violations;
 use edgelag_core::observe::Observations;
@@ -39,13 +38,13 @@ impl World<'_> {
     pub(crate) fn finish_with(mut self, history: &History) -> Observations {
         self.assert_nothing_in_progress();
 
-        let case = self.context.trial.case;
-        count_session_violations(case, &mut self.namespaces, history);
+        let trial = self.context.trial;
+        count_session_violations(trial, &mut self.namespaces, history);
         for state in &mut self.namespaces {
-            state.count_lost_writes(case.warmup, case.horizon);
+            state.count_lost_writes(trial);
             state.tally.lost_writes += state.tally.outranked.hits;
         }
-        self.tiers.count_bounded_caches(&mut self.namespaces);
+        self.tiers.count_bounded_caches(trial, &mut self.namespaces);
 
         let mut observations = Observations {
             fingerprint: self.context.fingerprint,
@@ -58,13 +57,13 @@ impl World<'_> {
             namespaces: self
                 .namespaces
                 .into_iter()
-                .map(NamespaceState::into_tally)
+                .map(|state| state.into_tally(trial))
                 .collect(),
             flows: self.flows.tallies,
             sites: self.stations.into_tallies(),
         };
         if let Some(observers) = self.observers {
-            observers.report(self.context.trial, &mut observations);
+            observers.report(trial, &mut observations);
         }
         observations
     }

@@ -1,12 +1,12 @@
 //! Trials that expose internal state, for tests.
 
 use crate::World;
-use crate::direct::by_location;
+use crate::direct::{self, by_location};
 use crate::execution::Execution;
 use crate::namespace::Truth;
-use crate::runs::{run_prepared, run_recorded};
+use crate::runs::{run_general, run_prepared, run_recorded};
 use crate::trace::Tracer;
-use crate::trial::{Part, Trial};
+use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Version};
 use edgelag_core::case::Case;
@@ -56,6 +56,36 @@ pub fn freed_commits(case: &Case, freeing: Freeing) -> Result<Option<u64>, Trial
         .iter()
         .filter_map(|state| state.live_ledger());
     Ok((!world.has_given_up()).then(|| ledgers.map(Ledger::freed).sum()))
+}
+
+/// Runs the traffic of one trial without a sample, but gives all keys this weight. Leaves out what
+/// needs no simulation of the traffic: stored bytes, polls of followers and isolated writes.
+///
+/// # Errors
+/// If `on_progress` returns `false`, or if the trial exceeds a limit.
+pub fn run_with_weight(
+    case: &Case,
+    trial: u32,
+    execution: Execution,
+    weight: u64,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    let mut trial = Trial::new(case, trial, on_progress);
+    trial.weight_without_sample = weight;
+    trial.freeing = Freeing::Never;
+
+    // Like a sampled trial, it runs in order of time.
+    let computed = match execution {
+        Execution::Direct => direct::run_world(World::new(&trial, Part::Everything), on_progress)?,
+        Execution::General => None,
+    };
+    let mut observations = match computed {
+        Some(observations) => observations,
+        None => run_general(&trial, on_progress)?.expect("nothing is freed"),
+    };
+
+    observations.conclude();
+    Ok(observations)
 }
 
 /// The versions of a key at the end of a trial.

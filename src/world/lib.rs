@@ -35,6 +35,7 @@ mod tier;
 mod trace;
 mod trial;
 mod trial_error;
+mod weights;
 mod write_log;
 
 use crate::change_streams::Changes;

@@ -51,6 +51,15 @@ impl RequestRecords {
         Some(&self[operation.request_id?])
     }
 
+    /// The time from which the latency of an operation counts, over all its attempts.
+    #[inline]
+    pub(crate) fn latency_start(&self, operation: &Operation) -> Time {
+        let earlier = self
+            .of(operation)
+            .and_then(|record| record.earlier_attempts);
+        earlier.map_or(operation.invoked, |earlier| earlier.since)
+    }
+
     /// The record with an id that does not hold it, such as that of a timer. It may be gone, or
     /// belong to a later request.
     pub(crate) fn get(&self, id: RequestId) -> Option<&RequestRecord> {

@@ -217,6 +217,8 @@ pub(crate) struct JudgedRead {
     pub(crate) since: Time,
     /// Whether the read began after the warm-up.
     pub(crate) measured: bool,
+    /// How many reads it stands for.
+    pub(crate) weight: u64,
     pub(crate) snapshot: Snapshot,
     /// How the answer was obtained.
     pub(crate) source: AnswerSource,

@@ -62,7 +62,7 @@ pub(crate) fn run_prepared(
 }
 
 /// Returns `None` if a freed version was needed after all.
-fn run_general(
+pub(crate) fn run_general(
     trial: &Trial,
     on_progress: &OnProgress,
 ) -> Result<Option<Observations>, TrialError> {
@@ -78,12 +78,28 @@ fn complete(
     on_progress: &OnProgress,
 ) -> Result<(), TrialError> {
     observations.conclude();
+    even_out_periods(trial, observations);
     measure_storage(trial, observations);
     polls::count_polls_of_followers(trial, observations);
     if !isolated::draw(trial, observations, on_progress) {
         return Err(TrialError::Cancelled);
     }
     Ok(())
+}
+
+/// Spreads what a sample has counted in the stretch of each period over the whole period.
+fn even_out_periods(trial: &Trial, observations: &mut Observations) {
+    let Some(sample) = &trial.sample else {
+        return;
+    };
+
+    // The same slices must not get the remainders in all trials.
+    let draw = trial.rng_stream.named("remainders").bits();
+    for period in &sample.plan.periods {
+        if period.weight > 1 {
+            observations.even_out(&period.slices, draw);
+        }
+    }
 }
 
 /// Runs one trial of a case by general execution, and records all operations of clients. The

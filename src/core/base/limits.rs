@@ -25,6 +25,13 @@ pub const EXTENDS_DEPTH: usize = 16;
 /// Maximum number of trials per case.
 pub const TRIALS: u32 = 100_000;
 
+/// Maximum number of operations for which a trial stands, whether it simulates them or not.
+pub const COUNTED_IN_TRIAL: f64 = 1e15;
+
+/// Maximum number of operations for which all trials of a case stand. Their counts have 64 bits,
+/// which leaves room for retries.
+pub const COUNTED_IN_CASE: f64 = 1e18;
+
 /// Maximum number of locations per case. The simulation stores a delay for each pair.
 pub const LOCATIONS: usize = 2_000;
 

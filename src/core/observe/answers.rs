@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Fraction, Merge, merge_fields};
+use super::{Fraction, Merge, merge_fields, weighted};
 
 /// Answered reads of clients, over all locations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -48,17 +48,21 @@ pub struct SiblingTally {
     /// Reads that returned more than one version.
     pub several: u64,
     /// Versions returned by all reads, including deletions.
-    pub returned: u64,
+    pub returned: u128,
     /// The maximum number of versions returned by one read.
     pub most: u32,
 }
 
 impl SiblingTally {
     /// Counts a read that returned this many versions.
-    pub(super) fn count(&mut self, returned: u32) {
-        self.reads += 1;
-        self.several += u64::from(returned > 1);
-        self.returned += u64::from(returned);
+    pub(super) fn count(&mut self, returned: u32, weight: u64) {
+        if weight == 0 {
+            return;
+        }
+
+        self.reads += weight;
+        self.several += u64::from(returned > 1) * weight;
+        self.returned += weighted(u64::from(returned), weight);
         self.most = self.most.max(returned);
     }
 }

@@ -4,10 +4,11 @@ use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
 
+use super::even::Divisible;
 use super::{Merge, merge_fields};
 use crate::base::math::pow;
 use crate::base::{Span, array};
-use crate::stats::Resolution;
+use crate::stats::{Portion, Resolution};
 
 /// How many of some observations have a property, such as stale reads among all reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -24,8 +25,23 @@ impl Fraction {
     /// Counts one observation.
     #[inline]
     pub fn count(&mut self, hit: bool) {
-        self.hits += u64::from(hit);
-        self.of += 1;
+        self.count_times(hit, 1);
+    }
+
+    /// Counts an observation several times.
+    #[inline]
+    pub fn count_times(&mut self, hit: bool, times: u64) {
+        self.hits += u64::from(hit) * times;
+        self.of += times;
+    }
+}
+
+impl Divisible for Fraction {
+    fn portion(&self, portion: Portion) -> Fraction {
+        Fraction {
+            hits: portion.of(self.hits),
+            of: portion.of(self.of),
+        }
     }
 }
 
@@ -68,10 +84,10 @@ impl AgeBins {
         AGE_BOUNDS.bin_of(age.as_nanos())
     }
 
-    /// Counts one observation of this age.
+    /// Counts an observation of this age.
     #[inline]
-    pub fn count(&mut self, age: Span, hit: bool) {
-        self.bins[AgeBins::bin(age)].count(hit);
+    pub fn count(&mut self, age: Span, hit: bool, weight: u64) {
+        self.bins[AgeBins::bin(age)].count_times(hit, weight);
     }
 
     /// The bins, each with the geometric mean of its bounds in seconds.
@@ -267,7 +283,7 @@ mod tests {
     fn a_pair_of_bins_has_the_counts_of_both() {
         let mut bins = AgeBins::default();
         for micros in [500, 1_100, 1_400, 2_000] {
-            bins.count(Span::from_nanos(micros * 1_000), micros > 1_200);
+            bins.count(Span::from_nanos(micros * 1_000), micros > 1_200, 1);
         }
 
         let (ages, pairs): (Vec<f64>, Vec<Fraction>) = bins.pairs().unzip();

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::merge_fields;
+use super::{merge_fields, weighted};
 
 /// What a tier of caches did with a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -35,10 +35,10 @@ merge_fields!(TierTally {
 impl TierTally {
     /// Counts a measured request.
     #[inline]
-    pub fn count(&mut self, outcome: TierOutcome) {
-        self.requests += 1;
-        self.hits += u64::from(outcome == TierOutcome::Hit);
-        self.coalesced += u64::from(outcome == TierOutcome::Coalesced);
+    pub fn count(&mut self, outcome: TierOutcome, weight: u64) {
+        self.requests += weight;
+        self.hits += u64::from(outcome == TierOutcome::Hit) * weight;
+        self.coalesced += u64::from(outcome == TierOutcome::Coalesced) * weight;
     }
 }
 
@@ -67,10 +67,10 @@ merge_fields!(BoundedCacheTally {
 
 impl BoundedCacheTally {
     /// Counts a measured request for this many bytes.
-    pub fn count(&mut self, bytes: u64, is_hit: bool) {
-        self.asked_bytes += u128::from(bytes);
+    pub fn count(&mut self, bytes: u64, is_hit: bool, weight: u64) {
+        self.asked_bytes += weighted(bytes, weight);
         if is_hit {
-            self.hit_bytes += u128::from(bytes);
+            self.hit_bytes += weighted(bytes, weight);
         }
     }
 }

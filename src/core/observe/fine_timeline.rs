@@ -1,11 +1,15 @@
 //! A fine timeline for measuring the recovery from faults.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
+use super::even::{Divisible, even_out};
 use super::timeline::SLICES;
 use super::{CompletedRead, merge_fields};
 use crate::base::{Span, Time, nanos};
 use crate::model::workload::OpKind;
+use crate::stats::Portion;
 
 /// Divides each slice of the [`Timeline`](super::Timeline) into ten fine slices.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -61,6 +65,12 @@ impl FineTimeline {
         Time::ZERO + Span::from_nanos(slice_start + nanos_in_slice)
     }
 
+    /// Evens out the fine slices within these slices of the timeline.
+    pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        let fine = slices.start * Self::PER_SLICE..slices.end * Self::PER_SLICE;
+        even_out(&mut self.fine_slices[fine], draw);
+    }
+
     /// Whether `other` has the same slices, so that both timelines can be combined.
     pub(super) fn is_compatible_with(&self, other: &FineTimeline) -> bool {
         self.slice_width == other.slice_width
@@ -97,11 +107,23 @@ impl FineSlice {
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         // An update is answered only after its put.
         if read.kind == OpKind::Read {
-            self.answered += 1;
+            self.answered += read.weight;
         }
 
-        self.reads += 1;
-        self.stale += u64::from(read.verdict.is_stale());
+        self.reads += read.weight;
+        self.stale += u64::from(read.verdict.is_stale()) * read.weight;
+    }
+}
+
+impl Divisible for FineSlice {
+    fn portion(&self, portion: Portion) -> FineSlice {
+        FineSlice {
+            answered: portion.of(self.answered),
+            failed: portion.of(self.failed),
+            reads: portion.of(self.reads),
+            stale: portion.of(self.stale),
+            origin: portion.of(self.origin),
+        }
     }
 }
 

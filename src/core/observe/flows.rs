@@ -115,32 +115,42 @@ impl FlowTally {
     }
 
     /// Counts a flow that began at `location` and succeeded after this time and so many retries.
-    pub fn count_intact(&mut self, location: LocationIx, time: Span, retries: usize) {
-        self.locations[location].intact += 1;
-        self.time.record(time.as_nanos());
+    pub fn count_intact(&mut self, location: LocationIx, time: Span, retries: usize, weight: u64) {
+        if weight == 0 {
+            return;
+        }
+
+        self.locations[location].intact += weight;
+        self.time.record_times(time.as_nanos(), weight);
 
         if self.retries.len() <= retries {
             self.retries.resize(retries + 1, 0);
         }
-        self.retries[retries] += 1;
+        self.retries[retries] += weight;
     }
 
     /// Counts a flow that began at `location` and broke at the step with this position.
-    pub fn count_broken(&mut self, location: LocationIx, step: usize, cause: Break) {
-        self.locations[location].broken[cause as usize] += 1;
-        self.steps[step].broken[cause as usize] += 1;
+    pub fn count_broken(&mut self, location: LocationIx, step: usize, cause: Break, weight: u64) {
+        self.locations[location].broken[cause as usize] += weight;
+        self.steps[step].broken[cause as usize] += weight;
     }
 
     /// Counts a flow in the phases in which it began. `broken` is `None` if it is intact.
-    pub fn count_in_phases(&mut self, times: &PhaseTimes, began: Time, broken: Option<Break>) {
+    pub fn count_in_phases(
+        &mut self,
+        times: &PhaseTimes,
+        began: Time,
+        broken: Option<Break>,
+        weight: u64,
+    ) {
         self.phases.resize(times.groups().len(), ByStage::default());
 
         let began = began.min(times.last_instant());
         for (stages, active) in self.phases.iter_mut().zip(times.groups()) {
             let outcomes = &mut stages[active.stage_at(began) as usize];
             match broken {
-                Some(cause) => outcomes.broken[cause as usize] += 1,
-                None => outcomes.intact += 1,
+                Some(cause) => outcomes.broken[cause as usize] += weight,
+                None => outcomes.intact += weight,
             }
         }
     }

@@ -7,7 +7,8 @@ use crate::truth::{Cause, Verdict};
 
 /// Counts reads at one location that one entry of its edge cache answers immediately.
 ///
-/// The reads must come in order of time. Their counts are complete after [`HitTally::finish`].
+/// The reads must come in order of time, and each has the weight 1. Their counts are complete after
+/// [`HitTally::finish`].
 pub struct HitTally<'a> {
     tally: &'a mut NamespaceTally,
     location: LocationIx,
@@ -69,19 +70,19 @@ impl<'a> HitTally<'a> {
 
     #[inline]
     fn count_measured(&mut self, invoked: Time, verdict: Verdict, cause: Option<Cause>) {
-        self.verdicts.count(verdict, invoked);
+        self.verdicts.count(verdict, invoked, 1);
         if let Some(incidents) = &mut self.tally.incidents {
             incidents.count_hit(self.location, invoked, verdict.is_stale());
         }
 
         if let Some(age) = verdict.time_since_last_commit(invoked) {
             let at_location = self.tally.location(self.location);
-            at_location.by_age.count(age, cause.is_none());
+            at_location.by_age.count(age, cause.is_none(), 1);
         }
 
         if let Some(cause) = cause {
             let at_location = self.tally.location(self.location);
-            at_location.count_stale_read(verdict, cause, invoked);
+            at_location.count_stale_read(verdict, cause, invoked, 1);
 
             let overdue = verdict.overdue(invoked);
             self.tally.overdue.record(overdue.as_nanos());

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::timeline::SLICES;
 use super::{
     AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, RoutingTally,
-    SessionTally, StaleTimes, TierTally, merge_fields,
+    SessionTally, StaleTimes, TierTally, merge_fields, weighted,
 };
 use crate::base::{Failure, LocationIx, Span, Time, array};
 use crate::model::workload::OpKind;
@@ -124,12 +124,12 @@ impl LocationTally {
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         let op = self.op_mut(read.kind);
         if let Some(latency) = read.latency {
-            op.count_answer(latency);
+            op.count_answer(latency, read.weight);
         }
-        op.judged.count(read.verdict, read.invoked);
+        op.judged.count(read.verdict, read.invoked, read.weight);
 
         if let Some(outcome) = read.first_outcome() {
-            self.first.count(outcome);
+            self.first.count(outcome, read.weight);
         }
 
         // Ages and causes describe only what clients see, so they leave out the gets of updates.
@@ -137,23 +137,30 @@ impl LocationTally {
             return;
         }
         if let Some(age) = read.verdict.time_since_last_commit(read.invoked) {
-            self.by_age.count(age, !read.verdict.is_stale());
+            self.by_age
+                .count(age, !read.verdict.is_stale(), read.weight);
         }
         if let Some(cause) = read.cause {
-            self.count_stale_read(read.verdict, cause, read.invoked);
+            self.count_stale_read(read.verdict, cause, read.invoked, read.weight);
         }
     }
 
     /// Counts why and by how much a read was stale.
-    pub(super) fn count_stale_read(&mut self, verdict: Verdict, cause: Cause, invoked: Time) {
-        self.causes[cause as usize] += 1;
-        self.overdue.record_times(verdict.overdue(invoked), 1);
+    pub(super) fn count_stale_read(
+        &mut self,
+        verdict: Verdict,
+        cause: Cause,
+        invoked: Time,
+        weight: u64,
+    ) {
+        self.causes[cause as usize] += weight;
+        self.overdue.record_times(verdict.overdue(invoked), weight);
 
         let missed = (verdict.behind as usize).min(MAX_VERSIONS_BEHIND);
         if missed >= self.by_missed_versions.len() {
             self.by_missed_versions.resize(missed + 1, 0);
         }
-        self.by_missed_versions[missed] += 1;
+        self.by_missed_versions[missed] += weight;
     }
 
     /// Counts reads that the first tier answered from entries, without delay.
@@ -287,11 +294,11 @@ impl OpTally {
     }
 
     #[inline]
-    pub(super) fn count_answer(&mut self, latency: Span) {
+    pub(super) fn count_answer(&mut self, latency: Span, weight: u64) {
         if latency == Span::ZERO {
-            self.immediate += 1;
+            self.immediate += weight;
         } else {
-            self.latency.record(latency.as_nanos());
+            self.latency.record_times(latency.as_nanos(), weight);
         }
     }
 }
@@ -306,7 +313,7 @@ pub struct VerdictTally {
     /// Reads that returned a version before it committed.
     pub ahead: u64,
     /// Sum of the missed versions.
-    pub behind: u64,
+    pub behind: u128,
     /// Sum of the times overdue in nanoseconds.
     pub overdue: u128,
     /// The longest of these times.
@@ -326,16 +333,16 @@ impl Merge for VerdictTally {
 
 impl VerdictTally {
     #[inline]
-    pub(super) fn count(&mut self, verdict: Verdict, invoked: Time) {
-        self.reads += 1;
-        self.ahead += u64::from(verdict.ahead);
+    pub(super) fn count(&mut self, verdict: Verdict, invoked: Time, weight: u64) {
+        self.reads += weight;
+        self.ahead += u64::from(verdict.ahead) * weight;
 
         if verdict.is_stale() {
-            self.stale += 1;
-            self.behind += u64::from(verdict.behind);
+            self.stale += weight;
+            self.behind += weighted(u64::from(verdict.behind), weight);
 
             let overdue = verdict.overdue(invoked).as_nanos();
-            self.overdue += u128::from(overdue);
+            self.overdue += weighted(overdue, weight);
             self.max_overdue = self.max_overdue.max(overdue);
         }
     }

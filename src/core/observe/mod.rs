@@ -6,6 +6,9 @@
 //! operations are *measured*: they appear in all counts. Only the steps of flows can begin after
 //! the horizon. They count for their flow, and for nothing else.
 //!
+//! In a sampled trial, an operation stands for several, or for none. That number is its *weight*:
+//! all counts are as if it had happened that often. So the weight 0 does not even change a maximum.
+//!
 //! Code that combines trials relies on their tallies having equal dimensions. Tallies that were
 //! read from a journal may be damaged or forged, so the methods `is_valid…` and
 //! `is_compatible_with` check them first.
@@ -13,6 +16,7 @@
 mod answers;
 mod bins;
 mod caches;
+mod even;
 mod fine_timeline;
 mod flows;
 mod hits;
@@ -29,6 +33,8 @@ mod spread;
 mod timeline;
 mod unanswered;
 mod visibility;
+
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +72,8 @@ pub struct Observations {
     /// whether two runs gave the same answers at the same times, in whatever order they simulated
     /// them.
     pub fingerprint: u64,
-    /// Started operations and received messages, including those of probes.
+    /// Started operations and received messages, including those of probes. They measure the work of
+    /// the simulation, so they have no weights.
     pub events: u64,
     /// Active times of faults, sorted by start.
     pub faults: Vec<FaultPeriod>,
@@ -130,6 +137,21 @@ impl Observations {
         self.namespaces.merge(&part.namespaces);
     }
 
+    /// Spreads the counts of these slices evenly over them, in all timelines. Sums and shares stay
+    /// as they are. `draw` is a random number, which chooses the slices that get what cannot be
+    /// divided.
+    ///
+    /// # Panics
+    /// If the timeline has fewer slices.
+    pub fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        for namespace in &mut self.namespaces {
+            namespace.even_out(slices, draw);
+        }
+        for site in self.sites.iter_mut().flatten() {
+            site.even_out(slices, draw);
+        }
+    }
+
     /// Ends the trial, after all its parts have been added: computes what needs all of them.
     pub fn conclude(&mut self) {
         for namespace in &mut self.namespaces {
@@ -138,4 +160,10 @@ impl Observations {
             }
         }
     }
+}
+
+/// An amount, such as bytes or nanoseconds, as often as an operation of this weight counts.
+#[inline]
+pub fn weighted(amount: u64, weight: u64) -> u128 {
+    u128::from(amount) * u128::from(weight)
 }

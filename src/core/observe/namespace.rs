@@ -2,10 +2,12 @@
 //! it on to the timelines and to the counts of its location.
 
 use std::cmp::Ordering;
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::even::even_out;
 use super::{
     AnswerTally, BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction,
     IncidentTally, LocationTally, PhaseTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds,
@@ -173,10 +175,20 @@ impl NamespaceTally {
         !measured && began >= self.timeline.end()
     }
 
+    /// Whether an operation appears in no count at all.
+    fn ignores(&self, operation: EndedOperation) -> bool {
+        operation.weight == 0
+            || operation.invoked < Time::ZERO
+            || self.is_after_horizon(operation.invoked, operation.measured)
+    }
+
     /// Counts a completed read or the completed get of an update.
     #[inline]
     pub fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
-        if read.invoked < Time::ZERO || self.is_after_horizon(read.began, read.measured) {
+        if read.weight == 0
+            || read.invoked < Time::ZERO
+            || self.is_after_horizon(read.began, read.measured)
+        {
             return;
         }
 
@@ -186,7 +198,7 @@ impl NamespaceTally {
         let slice = self.timeline.index(read.invoked);
         if let Some(latency) = nonzero_latency {
             let latencies = &mut self.timeline.slice_mut(slice).latency;
-            latencies.record(latency.as_nanos());
+            latencies.record_times(latency.as_nanos(), read.weight);
         }
         if let Some(fine_timeline) = &mut self.fine_timeline {
             fine_timeline.slice_at_mut(read.invoked).count_read(read);
@@ -203,17 +215,19 @@ impl NamespaceTally {
             incidents.count_read(location, read);
         }
         if let Some(latency) = nonzero_latency {
-            self.all.op_mut(read.kind).count_answer(latency);
+            self.all
+                .op_mut(read.kind)
+                .count_answer(latency, read.weight);
         }
         if read.kind == OpKind::Read && read.cause.is_some() {
             let overdue = read.verdict.overdue(read.invoked);
-            self.overdue.record(overdue.as_nanos());
+            self.overdue.record_times(overdue.as_nanos(), read.weight);
         }
     }
 
     /// Counts a read that is forwarded to the replicas.
     #[inline]
-    pub fn count_origin_request(&mut self, now: Time) {
+    pub fn count_origin_request(&mut self, now: Time, weight: u64) {
         if now < Time::ZERO {
             return;
         }
@@ -221,29 +235,29 @@ impl NamespaceTally {
         // Retries and late operations continue after the horizon, which the last slice must not
         // contain.
         if now < self.timeline.end() {
-            self.timeline.slice_at_mut(now).origin += 1;
+            self.timeline.slice_at_mut(now).origin += weight;
         }
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(now).origin += 1;
+            fine_timeline.slice_at_mut(now).origin += weight;
         }
     }
 
     /// Counts a measured read of a location that is forwarded to the replicas `now`.
     #[inline]
-    pub fn count_measured_origin_request(&mut self, location: LocationIx, now: Time) {
-        self.location(location).origin_requests += 1;
+    pub fn count_measured_origin_request(&mut self, location: LocationIx, now: Time, weight: u64) {
+        self.location(location).origin_requests += weight;
         if let Some(incidents) = &mut self.incidents {
-            incidents.count_origin_request(now);
+            incidents.count_origin_request(now, weight);
         }
     }
 
     /// Counts the versions returned by a measured read or by the get of an update.
-    pub fn count_siblings(&mut self, kind: OpKind, returned: u32) {
+    pub fn count_siblings(&mut self, kind: OpKind, returned: u32, weight: u64) {
         let [of_reads, of_updates] = &mut self.siblings;
         if kind == OpKind::Read {
-            of_reads.count(returned);
+            of_reads.count(returned, weight);
         } else {
-            of_updates.count(returned);
+            of_updates.count(returned, weight);
         }
     }
 
@@ -255,17 +269,25 @@ impl NamespaceTally {
         verdict: Verdict,
         invoked: Time,
         read_vs_listed: Ordering,
+        weight: u64,
     ) {
+        if weight == 0 {
+            return;
+        }
+
         if let Some(incidents) = &mut self.incidents {
-            incidents.count_listed_key(invoked, verdict.is_stale());
+            incidents.count_listed_key(invoked, verdict.is_stale(), weight);
         }
 
         let tally = self.location(location);
-        tally.op_mut(OpKind::List).judged.count(verdict, invoked);
+        tally
+            .op_mut(OpKind::List)
+            .judged
+            .count(verdict, invoked, weight);
 
         match read_vs_listed {
-            Ordering::Less => tally.lists.newer += 1,
-            Ordering::Greater => tally.lists.older += 1,
+            Ordering::Less => tally.lists.newer += weight,
+            Ordering::Greater => tally.lists.older += weight,
             Ordering::Equal => {}
         }
     }
@@ -275,23 +297,23 @@ impl NamespaceTally {
         if let Some(fine_timeline) = &mut self.fine_timeline
             && list.invoked >= Time::ZERO
         {
-            fine_timeline.slice_at_mut(list.invoked).answered += 1;
+            fine_timeline.slice_at_mut(list.invoked).answered += list.weight;
         }
 
-        if list.measured {
+        if list.measured && list.weight > 0 {
             self.count_latency(list, now);
         }
     }
 
     /// Counts a write, update or delete that is answered `now`.
     pub fn count_write(&mut self, write: EndedOperation, now: Time) {
-        if write.invoked < Time::ZERO || self.is_after_horizon(write.invoked, write.measured) {
+        if self.ignores(write) {
             return;
         }
 
-        self.timeline.slice_at_mut(write.invoked).writes += 1;
+        self.timeline.slice_at_mut(write.invoked).writes += write.weight;
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(write.invoked).answered += 1;
+            fine_timeline.slice_at_mut(write.invoked).answered += write.weight;
         }
 
         if write.measured {
@@ -302,7 +324,9 @@ impl NamespaceTally {
     fn count_latency(&mut self, operation: EndedOperation, answered: Time) {
         let latency = answered.since(operation.invoked);
         let at_location = self.location(operation.location);
-        at_location.op_mut(operation.kind).count_answer(latency);
+        at_location
+            .op_mut(operation.kind)
+            .count_answer(latency, operation.weight);
 
         if let Some(incidents) = &mut self.incidents {
             incidents.count_answer(operation, answered);
@@ -310,22 +334,22 @@ impl NamespaceTally {
 
         // Immediate answers reach the totals only in `finish`.
         if latency != Span::ZERO {
-            self.all.op_mut(operation.kind).count_answer(latency);
+            self.all
+                .op_mut(operation.kind)
+                .count_answer(latency, operation.weight);
         }
     }
 
     /// Counts an operation that fails for good `now`.
     pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
-        if operation.invoked < Time::ZERO
-            || self.is_after_horizon(operation.invoked, operation.measured)
-        {
+        if self.ignores(operation) {
             return;
         }
 
         let slice = self.timeline.slice_at_mut(operation.invoked);
-        slice.count_failure(operation.kind);
+        slice.count_failure(operation.kind, operation.weight);
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(operation.invoked).failed += 1;
+            fine_timeline.slice_at_mut(operation.invoked).failed += operation.weight;
         }
 
         if !operation.measured {
@@ -333,32 +357,38 @@ impl NamespaceTally {
         }
 
         let at_location = self.location(operation.location);
-        at_location.op_mut(operation.kind).failed[failure as usize] += 1;
+        at_location.op_mut(operation.kind).failed[failure as usize] += operation.weight;
         if let Some(incidents) = &mut self.incidents {
             incidents.count_failure(operation, failure, now);
         }
     }
 
     /// Counts a further attempt of a measured operation after a failure.
-    pub fn count_retry(&mut self, location: LocationIx, kind: OpKind) {
-        self.location(location).op_mut(kind).retries += 1;
+    pub fn count_retry(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
+        self.location(location).op_mut(kind).retries += weight;
     }
 
     /// Counts a second request for a measured operation whose first one is slow.
-    pub fn count_hedge(&mut self, location: LocationIx, kind: OpKind) {
-        self.location(location).op_mut(kind).hedges += 1;
+    pub fn count_hedge(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
+        self.location(location).op_mut(kind).hedges += weight;
     }
 
-    /// Counts the effect on updates of a commit whose client is at `location`.
-    pub fn count_update_conflict(&mut self, location: LocationIx, conflict: &UpdateConflict) {
+    /// Counts the effect on updates of a commit whose client is at `location`. The updates that it
+    /// overwrites count with their own weights.
+    pub fn count_update_conflict(
+        &mut self,
+        location: LocationIx,
+        conflict: &UpdateConflict,
+        weight: u64,
+    ) {
         let updates = &mut self.location(location).updates;
         if conflict.is_update {
-            updates.committed += 1;
-            updates.blind += u64::from(conflict.has_outdated_base);
+            updates.committed += weight;
+            updates.blind += u64::from(conflict.has_outdated_base) * weight;
         }
 
-        for &loser in &conflict.lost {
-            self.location(loser).updates.overwritten += 1;
+        for lost in &conflict.lost {
+            self.location(lost.location).updates.overwritten += lost.weight;
         }
     }
 
@@ -393,6 +423,19 @@ impl NamespaceTally {
             self.all.add_counts(tally);
         }
         self.timeline.finish(&self.all.timeline);
+    }
+
+    /// See [`Observations::even_out`](super::Observations::even_out).
+    pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        self.timeline.even_out(slices, draw);
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.even_out(slices, draw);
+        }
+
+        even_out(&mut self.all.timeline[slices.clone()], draw);
+        for tally in self.locations.iter_mut().flatten() {
+            even_out(&mut tally.timeline[slices.clone()], draw);
+        }
     }
 
     /// Whether `other` has the same dimensions, so that both tallies can be combined.

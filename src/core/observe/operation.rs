@@ -1,6 +1,6 @@
 //! What the simulation reports about an operation when it ends.
 
-use super::TierOutcome;
+use super::{TierOutcome, weighted};
 use crate::base::{LocationIx, Span, Time};
 use crate::model::workload::OpKind;
 use crate::truth::{AnswerSource, Cause, Verdict};
@@ -16,6 +16,8 @@ pub struct EndedOperation {
     pub invoked: Time,
     /// Whether it began after the warm-up.
     pub measured: bool,
+    /// How many operations it stands for.
+    pub weight: u64,
 }
 
 /// A read, or the get of an update, that has returned a version.
@@ -37,13 +39,15 @@ pub struct CompletedRead {
     pub latency: Option<Span>,
     /// Whether it began after the warm-up.
     pub measured: bool,
+    /// How many operations it stands for.
+    pub weight: u64,
 }
 
 impl CompletedRead {
     /// What the read adds to sums of latencies, in nanoseconds.
     #[inline]
-    pub(super) fn latency_nanos(&self) -> u64 {
-        self.latency.map_or(0, Span::as_nanos)
+    pub(super) fn latency_nanos(&self) -> u128 {
+        weighted(self.latency.map_or(0, Span::as_nanos), self.weight)
     }
 
     /// How it counts for the first tier of caches; `None` without caches.

@@ -67,7 +67,7 @@ impl IncidentTally {
     pub(super) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
         for phase in self.phases_at(read.began) {
             let op = phase.op_mut(read.kind);
-            op.stale.count(read.verdict.is_stale());
+            op.stale.count_times(read.verdict.is_stale(), read.weight);
         }
 
         // An update is answered only after its put.
@@ -77,12 +77,13 @@ impl IncidentTally {
                 kind: read.kind,
                 invoked: read.began,
                 measured: true,
+                weight: read.weight,
             };
             self.count_answer(operation, read.began + latency);
         }
     }
 
-    /// Counts a read that an edge cache answered immediately.
+    /// Counts a read of weight 1 that an edge cache answered immediately.
     #[inline(never)]
     pub(super) fn count_hit(&mut self, location: LocationIx, invoked: Time, is_stale: bool) {
         for phase in self.phases_at(invoked) {
@@ -94,14 +95,18 @@ impl IncidentTally {
             kind: OpKind::Read,
             invoked,
             measured: true,
+            weight: 1,
         };
         self.count_answer(operation, invoked);
     }
 
     /// Counts a key of a list that began at `invoked`.
-    pub(super) fn count_listed_key(&mut self, invoked: Time, is_stale: bool) {
+    pub(super) fn count_listed_key(&mut self, invoked: Time, is_stale: bool, weight: u64) {
         for phase in self.phases_at(invoked) {
-            phase.op_mut(OpKind::List).stale.count(is_stale);
+            phase
+                .op_mut(OpKind::List)
+                .stale
+                .count_times(is_stale, weight);
         }
     }
 
@@ -110,7 +115,8 @@ impl IncidentTally {
         let latency = now.since(operation.invoked);
         for phase in self.phases_at(operation.invoked) {
             let op = phase.op_mut(operation.kind);
-            op.latency.record(latency.as_nanos());
+            op.latency
+                .record_times(latency.as_nanos(), operation.weight);
         }
 
         self.count_end(operation, now, Outcome::Answered);
@@ -119,7 +125,7 @@ impl IncidentTally {
     /// Counts an operation that fails for good `now`.
     pub(super) fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
         for phase in self.phases_at(operation.invoked) {
-            phase.op_mut(operation.kind).failed[failure as usize] += 1;
+            phase.op_mut(operation.kind).failed[failure as usize] += operation.weight;
         }
 
         self.count_end(operation, now, Outcome::Failed);
@@ -127,7 +133,8 @@ impl IncidentTally {
 
     fn count_end(&mut self, operation: EndedOperation, now: Time, outcome: Outcome) {
         if operation.invoked >= self.late_from {
-            self.failed_after.count(outcome == Outcome::Failed);
+            self.failed_after
+                .count_times(outcome == Outcome::Failed, operation.weight);
         }
 
         let unanswered = match operation.kind {
@@ -144,9 +151,9 @@ impl IncidentTally {
 
     /// Counts a read that is forwarded to the replicas `now`.
     #[inline(never)]
-    pub(super) fn count_origin_request(&mut self, now: Time) {
+    pub(super) fn count_origin_request(&mut self, now: Time, weight: u64) {
         for phase in self.phases_at(now) {
-            phase.origin_requests += 1;
+            phase.origin_requests += weight;
         }
     }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Fraction, merge_fields};
+use super::{Fraction, merge_fields, weighted};
 use crate::base::Span;
 
 /// The reads that no cache has answered, including those that fail.
@@ -24,8 +24,8 @@ merge_fields!(RoutingTally {
 
 impl RoutingTally {
     /// Counts the wait of a read, in addition to its place in [`RoutingTally::at_primary`].
-    pub fn count_wait(&mut self, wait: Span) {
-        self.waiting += 1;
-        self.waited_nanos += u128::from(wait.as_nanos());
+    pub fn count_wait(&mut self, wait: Span, weight: u64) {
+        self.waiting += weight;
+        self.waited_nanos += weighted(wait.as_nanos(), weight);
     }
 }

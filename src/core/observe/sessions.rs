@@ -36,8 +36,8 @@ merge_fields!(GuaranteeTally { judged, broken });
 
 impl GuaranteeTally {
     /// Counts an operation that tested a guarantee, and violated those in `violated`.
-    pub fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees) {
-        self.judged[tested as usize] += 1;
-        self.broken[tested as usize] += u64::from(violated.contains(tested));
+    pub fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees, weight: u64) {
+        self.judged[tested as usize] += weight;
+        self.broken[tested as usize] += u64::from(violated.contains(tested)) * weight;
     }
 }

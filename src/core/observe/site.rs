@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::even::{Divisible, even_out};
 use super::timeline::{SLICES, slice_width, with_times};
 use super::{ByStage, PhaseTimes, TimedSlice, merge_fields};
 use crate::base::{Span, Time, nanos};
-use crate::stats::{Histogram, Resolution};
+use crate::stats::{Histogram, Portion, Resolution};
 
 /// The load is followed second by second after this many starts and ends of incidents.
 const FOLLOWED_CHANGES: usize = 8;
@@ -75,6 +76,15 @@ pub struct SiteSlice {
 
 merge_fields!(SiteSlice { busy, queued });
 
+impl Divisible for SiteSlice {
+    fn portion(&self, portion: Portion) -> SiteSlice {
+        SiteSlice {
+            busy: portion.of_amount(self.busy),
+            queued: portion.of_amount(self.queued),
+        }
+    }
+}
+
 /// The load of the servers in one phase, or in one second of it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SitePhase {
@@ -123,6 +133,11 @@ impl SiteTally {
     /// The slices in order of time.
     pub fn timeline(&self) -> impl Iterator<Item = TimedSlice<'_, SiteSlice>> {
         with_times(&self.slices, self.slice_width)
+    }
+
+    /// See [`Observations::even_out`](super::Observations::even_out).
+    pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        even_out(&mut self.slices[slices.clone()], draw);
     }
 
     /// For each of the first 8 times at which an incident begins or ends, the load in each of the

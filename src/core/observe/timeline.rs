@@ -1,11 +1,14 @@
 //! Measurements per slice of simulated time. An operation counts in the slice in which it began.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
+use super::even::{Divisible, even_out};
 use super::{CompletedRead, Fraction, Merge, TierOutcome, merge_fields};
 use crate::base::{Span, Time, nanos};
 use crate::model::workload::OpKind;
-use crate::stats::{Histogram, Resolution};
+use crate::stats::{Histogram, Portion, Resolution};
 
 /// Number of slices per trial.
 pub const SLICES: usize = 60;
@@ -137,6 +140,11 @@ impl Timeline {
         }
     }
 
+    /// See [`Observations::even_out`](super::Observations::even_out).
+    pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+        even_out(&mut self.slices[slices.clone()], draw);
+    }
+
     /// Whether `other` has the same slices, so that both timelines can be combined.
     pub(super) fn is_compatible_with(&self, other: &Timeline) -> bool {
         let latencies_are_valid = self
@@ -175,12 +183,29 @@ merge_fields!(NamespaceSlice {
 });
 
 impl NamespaceSlice {
-    pub(super) fn count_failure(&mut self, kind: OpKind) {
-        self.failed += 1;
+    pub(super) fn count_failure(&mut self, kind: OpKind, weight: u64) {
+        self.failed += weight;
         match kind {
-            OpKind::Read => self.failed_reads += 1,
-            OpKind::Write | OpKind::Update | OpKind::Delete => self.failed_writes += 1,
+            OpKind::Read => self.failed_reads += weight,
+            OpKind::Write | OpKind::Update | OpKind::Delete => self.failed_writes += weight,
             OpKind::List => {}
+        }
+    }
+}
+
+impl Divisible for NamespaceSlice {
+    fn portion(&self, portion: Portion) -> NamespaceSlice {
+        // Failed writes are dealt after failed reads, so that both together stay within `failed`.
+        let failed_reads = portion.of(self.failed_reads);
+        let failed_writes = portion.of(self.failed_reads + self.failed_writes) - failed_reads;
+
+        NamespaceSlice {
+            latency: self.latency.portion(portion),
+            writes: portion.of(self.writes),
+            failed: portion.of(self.failed),
+            failed_reads,
+            failed_writes,
+            origin: portion.of(self.origin),
         }
     }
 }
@@ -205,13 +230,14 @@ merge_fields!(LocationSlice {
 impl LocationSlice {
     #[inline]
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
-        self.waited += u128::from(read.latency_nanos());
+        self.waited += read.latency_nanos();
 
         if let Some(outcome) = read.first_outcome() {
-            self.first.count(outcome == TierOutcome::Hit);
+            self.first
+                .count_times(outcome == TierOutcome::Hit, read.weight);
         }
         if read.kind == OpKind::Read {
-            self.stale.count(read.verdict.is_stale());
+            self.stale.count_times(read.verdict.is_stale(), read.weight);
         }
     }
 
@@ -221,5 +247,15 @@ impl LocationSlice {
         self.first.hits += stale.of;
         self.first.of += stale.of;
         self.stale.merge(&stale);
+    }
+}
+
+impl Divisible for LocationSlice {
+    fn portion(&self, portion: Portion) -> LocationSlice {
+        LocationSlice {
+            stale: self.stale.portion(portion),
+            first: self.first.portion(portion),
+            waited: portion.of_sum(self.waited, self.stale.of),
+        }
     }
 }

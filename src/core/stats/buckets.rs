@@ -5,11 +5,13 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize, Serializer};
 
+use super::Portion;
+
 /// The narrowest buckets are 2^9 = 512 wide. This width is called a unit.
 const UNIT_BITS: u32 = 9;
 
-/// Upper limit of a plausible count per bucket; no trial has more events.
-const MAX_COUNT: u64 = 1 << 40;
+/// Upper limit of a plausible number of values in a histogram: no trial stands for more operations.
+pub(super) const MAX_COUNT: u128 = 1 << 52;
 
 /// A histogram lists its buckets until it has had this many additions. Then it gets an array of all
 /// buckets, which is faster, but takes up to 100 kB for times of seconds.
@@ -189,12 +191,25 @@ impl Buckets {
     /// the octave of `highest` at the latest, and must have plausible counts.
     pub(super) fn is_valid_for(&self, resolution: Resolution, highest: u64) -> bool {
         let max_len = resolution.buckets_to_end_of_octave(resolution.bucket(highest));
+        let total: u128 = self.counts().map(|(_, count)| u128::from(count)).sum();
 
-        let is_plausible = |(index, count)| index < max_len && (1..=MAX_COUNT).contains(&count);
+        let is_plausible = |(index, count)| index < max_len && count > 0;
 
         self.resolution == resolution
             && self.listed.is_sorted_by(|a, b| a.0 < b.0)
             && self.counts().all(is_plausible)
+            && total <= MAX_COUNT
+    }
+
+    /// A portion of the values, which are dealt in ascending order.
+    pub(super) fn portion(&self, portion: Portion) -> Buckets {
+        let mut dealt = Buckets::new(self.resolution);
+        let mut smaller = 0;
+        for (index, count) in self.counts() {
+            dealt.add_to_bucket(index, portion.of(smaller + count) - portion.of(smaller));
+            smaller += count;
+        }
+        dealt
     }
 
     pub(super) fn merge(&mut self, other: &Buckets) {

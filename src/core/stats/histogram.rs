@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::Portion;
 use super::buckets::{BucketCount, Buckets, Resolution};
 
 /// Greater values are recorded as this value: 2^62 ns, the longest span of simulated time.
@@ -40,13 +41,11 @@ impl Histogram {
     /// Counts `value` once.
     #[inline]
     pub fn record(&mut self, value: u64) {
-        let value = value.min(HIGHEST);
-        self.buckets.add(value, 1);
-        self.sum += u128::from(value);
-        self.update_extremes(value);
+        self.record_times(value, 1);
     }
 
     /// Counts `value` several times.
+    #[inline]
     pub fn record_times(&mut self, value: u64, times: u64) {
         if times == 0 {
             return;
@@ -79,6 +78,22 @@ impl Histogram {
         self.sum += other.sum;
         self.min = self.min.min(other.min);
         self.max = self.max.max(other.max);
+    }
+
+    /// A portion of the values, with the same distribution as far as their number allows. Unless it
+    /// is empty, it has the minimum and the maximum of the whole.
+    #[must_use]
+    pub fn portion(&self, portion: Portion) -> Histogram {
+        let count = self.count();
+        if portion.of(count) == 0 {
+            return Histogram::new(self.resolution());
+        }
+
+        Histogram {
+            buckets: self.buckets.portion(portion),
+            sum: portion.of_sum(self.sum, count),
+            ..*self
+        }
     }
 
     /// Whether the histogram has this resolution and consistent contents, so that it can be merged.

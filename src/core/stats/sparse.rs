@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Resolution;
-
-/// No trial counts more values. Sums over many trials then do not overflow.
-const MAX_COUNT: u128 = 1 << 40;
+use super::buckets::MAX_COUNT;
 
 /// A histogram of nanoseconds with the buckets of [`Resolution::Fine`] that stores only those with
 /// values. Recording is slower than in a [`Histogram`](super::Histogram), but each of hundreds of

@@ -75,16 +75,22 @@ impl CausalLedger {
     }
 
     /// Counts the committed updates that the final values include. `final_writes` returns, for a
-    /// key, the number of writes of each replica in its final value.
+    /// key, the number of writes of each replica in its final value. `weight` returns how often an
+    /// update of a key counts that has committed at a time.
     pub fn count_kept_updates(
         &self,
         mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
+        weight: impl Fn(KeyId, Time) -> u64,
     ) -> KeptUpdates {
         let mut kept = KeptUpdates::default();
         for (key, history) in self.histories.ascending() {
             for (writes, included) in history.iter().zip(final_writes(key)) {
-                kept.included += writes.committed_updates_among_first(included as usize);
-                kept.committed += writes.committed_updates_among_first(writes.is_update.len());
+                let among_first = |count| -> u64 {
+                    let commits = writes.commits_of_updates_among_first(count);
+                    commits.map(|at| weight(key, at)).sum()
+                };
+                kept.included += among_first(included as usize);
+                kept.committed += among_first(writes.is_update.len());
             }
         }
         kept
@@ -104,12 +110,12 @@ impl ReplicaWrites {
         }
     }
 
-    fn committed_updates_among_first(&self, count: usize) -> u64 {
+    fn commits_of_updates_among_first(&self, count: usize) -> impl Iterator<Item = Time> {
         let writes = self.log.commits().iter().zip(&self.is_update);
         writes
             .take(count)
             .filter(|&(commit, &is_update)| is_update && !commit.is_pending())
-            .count() as u64
+            .map(|(commit, _)| commit.at)
     }
 }
 
@@ -165,7 +171,9 @@ mod tests {
         assert_eq!(of_another_key, Verdict::UNWRITTEN);
 
         assert_eq!(
-            ledger.count_kept_updates(|_| vec![2, 0]).as_fraction(),
+            ledger
+                .count_kept_updates(|_| vec![2, 0], |_, _| 1)
+                .as_fraction(),
             (1, 2)
         );
     }

@@ -134,9 +134,15 @@ impl Ledger {
         }
     }
 
-    /// The number of versions later than `after`, up to and including `up_to`, that committed at
-    /// `since` or later. Versions that wrong clocks have discarded do not count.
-    pub fn count_commits(&self, key: KeyId, after: Version, up_to: Version, since: Time) -> u64 {
+    /// Counts the committed versions later than `after`, up to and including `up_to`, each with the
+    /// `weight` of the time of its commit. Versions that wrong clocks have discarded do not count.
+    pub fn count_commits(
+        &self,
+        key: KeyId,
+        after: Version,
+        up_to: Version,
+        weight: impl Fn(Time) -> u64,
+    ) -> u64 {
         let Some(history) = self.histories.get(key) else {
             return 0;
         };
@@ -144,8 +150,9 @@ impl Ledger {
         let commits = history.log.commits();
         (history.rank_of(Place::of(after))..history.rank_of(Place::of(up_to)))
             .filter(|&index| !history.is_discarded(index))
-            .filter(|&index| !commits[index].is_pending() && commits[index].at >= since)
-            .count() as u64
+            .filter(|&index| !commits[index].is_pending())
+            .map(|index| weight(commits[index].at))
+            .sum()
     }
 
     /// The number of the first version that a stale read of `returned` has missed, which committed

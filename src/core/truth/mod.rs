@@ -24,6 +24,6 @@ pub use guarantees::{Guarantee, ViolatedGuarantees};
 pub use ledger::Ledger;
 pub use loss::Loss;
 pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violations_within};
-pub use updates::{KeptUpdates, UpdateConflict, Updates};
+pub use updates::{KeptUpdates, LostUpdate, UpdateConflict, Updates};
 pub use verdict::{Hits, Verdict};
 pub use write_order::{Place, WriteOrder};

@@ -23,9 +23,18 @@ pub struct UpdateConflict {
     pub is_update: bool,
     /// Whether it was built on an outdated version.
     pub has_outdated_base: bool,
-    /// Locations of the measured updates lost through this commit: overwritten by an update that
-    /// had not read them. May include the write itself.
-    pub lost: Vec<LocationIx>,
+    /// The measured updates lost through this commit: overwritten by an update that had not read
+    /// them. May include the write itself.
+    pub lost: Vec<LostUpdate>,
+}
+
+/// An update that another one has overwritten without having read it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LostUpdate {
+    /// Location of its client.
+    pub location: LocationIx,
+    /// How many updates it stands for.
+    pub weight: u64,
 }
 
 /// How many of the committed updates the final values include.
@@ -70,13 +79,20 @@ impl Updates {
             state: WriteState::Pending,
             follows_freed: false,
             freed_ancestors: 0,
+            weight: 0,
         };
         writes.insert(index, write);
     }
 
-    /// Commits a write. `is_measured` is true after the warm-up. A write that was not registered
-    /// has no effect.
-    pub fn commit(&mut self, key: KeyId, version: Version, is_measured: bool) -> UpdateConflict {
+    /// Commits a write that stands for `weight` writes. `is_measured` is true after the warm-up. A
+    /// write that was not registered has no effect.
+    pub fn commit(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        is_measured: bool,
+        weight: u64,
+    ) -> UpdateConflict {
         let mut conflict = UpdateConflict::default();
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return conflict;
@@ -85,6 +101,7 @@ impl Updates {
             return conflict;
         };
 
+        writes[index].weight = weight;
         writes[index].state = if is_measured {
             WriteState::Measured
         } else {
@@ -208,6 +225,8 @@ struct IssuedWrite {
     follows_freed: bool,
     /// If its base has been freed: the committed updates that the base includes.
     freed_ancestors: u64,
+    /// How many committed writes it stands for; 0 while it is pending.
+    weight: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -228,7 +247,7 @@ impl IssuedWrite {
 
     /// How many committed updates it stands for.
     fn as_updates(&self) -> u64 {
-        u64::from(self.has_committed() && self.base.is_some())
+        if self.base.is_some() { self.weight } else { 0 }
     }
 
     /// Records that an update has overwritten this write without having read it. Only measured
@@ -236,7 +255,10 @@ impl IssuedWrite {
     fn record_loss(&mut self, conflict: &mut UpdateConflict) {
         if self.base.is_some() && self.state == WriteState::Measured {
             self.state = WriteState::Lost;
-            conflict.lost.push(self.location);
+            conflict.lost.push(LostUpdate {
+                location: self.location,
+                weight: self.weight,
+            });
         }
     }
 }
@@ -270,14 +292,17 @@ mod tests {
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
 
-        assert!(!updates.commit(KEY, version(2), true).has_outdated_base);
-        let conflict = updates.commit(KEY, version(1), true);
+        assert!(!updates.commit(KEY, version(2), true, 1).has_outdated_base);
+        let conflict = updates.commit(KEY, version(1), true, 1);
         assert_eq!(
             conflict,
             UpdateConflict {
                 is_update: true,
                 has_outdated_base: true,
-                lost: vec![at(1)]
+                lost: vec![LostUpdate {
+                    location: at(1),
+                    weight: 1
+                }]
             }
         );
     }
@@ -290,7 +315,7 @@ mod tests {
         updates.issue(KEY, version(2), at(2), Some(version(1)));
 
         for number in [2, 1] {
-            let conflict = updates.commit(KEY, version(number), true);
+            let conflict = updates.commit(KEY, version(number), true, 1);
             assert_eq!(
                 conflict,
                 UpdateConflict {
@@ -307,11 +332,11 @@ mod tests {
     fn an_update_with_an_older_timestamp_than_a_committed_version_has_an_outdated_base() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(2), at(2), None);
-        updates.commit(KEY, version(2), true);
+        updates.commit(KEY, version(2), true, 1);
 
         updates.issue(KEY, version(1), at(1), Some(version(0)));
 
-        assert!(updates.commit(KEY, version(1), true).has_outdated_base);
+        assert!(updates.commit(KEY, version(1), true, 1).has_outdated_base);
     }
 
     /// A plain put cannot lose an update by itself. An update that overwrites it without having
@@ -322,13 +347,13 @@ mod tests {
         updates.issue(KEY, version(1), at(1), None);
 
         assert_eq!(
-            updates.commit(KEY, version(1), true),
+            updates.commit(KEY, version(1), true, 1),
             UpdateConflict::default()
         );
 
         updates.issue(KEY, version(2), at(2), Some(version(0)));
 
-        let conflict = updates.commit(KEY, version(2), true);
+        let conflict = updates.commit(KEY, version(2), true, 1);
         assert_eq!(
             conflict,
             UpdateConflict {
@@ -348,8 +373,8 @@ mod tests {
             updates.issue(KEY, version(number), at(1), Some(version(number - 1)));
         }
 
-        updates.commit(KEY, version(1), true);
-        updates.commit(KEY, version(3), true);
+        updates.commit(KEY, version(1), true, 1);
+        updates.commit(KEY, version(3), true, 1);
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
@@ -361,8 +386,8 @@ mod tests {
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
 
-        updates.commit(KEY, version(1), false);
-        let conflict = updates.commit(KEY, version(2), true);
+        updates.commit(KEY, version(1), false, 1);
+        let conflict = updates.commit(KEY, version(2), true, 1);
         assert_eq!(
             conflict,
             UpdateConflict {

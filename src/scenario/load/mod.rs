@@ -33,6 +33,7 @@ mod workloads;
 use std::collections::BTreeMap;
 
 use edgelag_core::base::Bytes;
+use edgelag_core::base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
 use edgelag_core::case::{Case, SweepAxis};
 use edgelag_core::model::replication::CustomPolicies;
 use indexmap::IndexSet;
@@ -395,7 +396,9 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
         .map(|case| case.simulated_operations() * f64::from(case.trials))
         .sum();
     if operations <= limit {
-        return Ok(());
+        return cases
+            .iter()
+            .try_for_each(|case| check_countable(case, document));
     }
 
     let message =
@@ -404,6 +407,33 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
                 [limits] operations = …";
     Err(Diagnostic::new_with_help(
         message,
+        document.place_of("horizon"),
+        help,
+    ))
+}
+
+/// Rejects a case whose sample would stand for more operations than its counts can hold.
+fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
+    let in_trial = case.operations();
+    let in_case = in_trial * f64::from(case.trials);
+
+    let (what, operations, most, help) = if in_trial > COUNTED_IN_TRIAL {
+        ("a trial", in_trial, COUNTED_IN_TRIAL, "shorten the horizon")
+    } else if in_case > COUNTED_IN_CASE {
+        (
+            "the trials of a case",
+            in_case,
+            COUNTED_IN_CASE,
+            "run fewer trials, or shorten the horizon",
+        )
+    } else {
+        return Ok(());
+    };
+
+    Err(Diagnostic::new_with_help(
+        format!(
+            "{what} would stand for {operations:.1e} operations; at most {most:.0e} can be counted"
+        ),
         document.place_of("horizon"),
         help,
     ))

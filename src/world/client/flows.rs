@@ -79,9 +79,13 @@ impl<'a> World<'a> {
         }
         let entered_at = user.map_or(next.location, |user| user.location);
 
+        let is_measured = spec.is_reported && arrival.at >= trial.case.warmup;
+        let weight = trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
+
         let id = self.flows.running.insert(RunningFlow {
             flow,
             began: arrival.at,
+            weight: if is_measured { weight } else { 0 },
             entered_at,
             user: user.map(|user| user.client),
             closed_loop,
@@ -236,7 +240,7 @@ impl World<'_> {
         let findings = self.compare_answers(id, parts);
         let running = &self.flows.running[id];
         let (flow_index, index) = (running.flow, running.step());
-        let is_measured = self.is_measured(running);
+        let weight = running.weight;
 
         // Waiting does not bring back a version that is gone.
         let keep = step.requirement.and_then(|requirement| requirement.keep);
@@ -245,9 +249,9 @@ impl World<'_> {
             return;
         }
 
-        if is_measured && let Some(age) = findings.keep_needed {
+        if let Some(age) = findings.keep_needed {
             let tally = &mut self.flows.tallies[flow_index].steps[index];
-            tally.keep_needed.record(age.as_nanos());
+            tally.keep_needed.record_times(age.as_nanos(), weight);
         }
 
         if is_gone {
@@ -255,7 +259,7 @@ impl World<'_> {
         } else if findings.missed.is_empty() {
             self.take_next_step(id, parts);
         } else {
-            if is_measured {
+            if weight > 0 {
                 let attempt = &self.flows.running[id].attempt;
                 let miss = Miss {
                     flow: flow_index,
@@ -301,9 +305,12 @@ impl World<'_> {
             }
 
             if is_read_back && operation.client.measured {
+                let weight = self.weight_of(operation);
                 let tally = &mut self.namespaces[operation.namespace].tally;
                 let sessions = &mut tally.location(operation.location).sessions;
-                sessions.read_backs.count(found == Found::Older);
+                sessions
+                    .read_backs
+                    .count_times(found == Found::Older, weight);
             }
         }
         findings
@@ -379,29 +386,24 @@ impl World<'_> {
     fn end_flow(&mut self, id: FlowId, broken: Option<Break>) {
         let ended = self.flows.running.remove(id);
 
-        let is_measured = self.is_measured(&ended);
+        let is_measured = ended.weight > 0;
         self.log_end(&ended, broken.filter(|_| is_measured));
 
         if is_measured {
             let tally = &mut self.flows.tallies[ended.flow];
             if let Some(cause) = broken {
-                tally.count_broken(ended.entered_at, ended.step(), cause);
+                tally.count_broken(ended.entered_at, ended.step(), cause, ended.weight);
             } else {
                 let time = self.context.now().since(ended.began);
-                tally.count_intact(ended.entered_at, time, ended.retries);
+                tally.count_intact(ended.entered_at, time, ended.retries, ended.weight);
             }
             if let Some(times) = &self.context.trial.phase_times {
-                tally.count_in_phases(times, ended.began, broken);
+                tally.count_in_phases(times, ended.began, broken, ended.weight);
             }
         }
 
         if let Some(client) = ended.closed_loop {
             self.clients.closed_loops.think(&mut self.context, client);
         }
-    }
-
-    fn is_measured(&self, running: &RunningFlow) -> bool {
-        let case = self.context.trial.case;
-        running.began >= case.warmup && case.flows[running.flow].is_reported
     }
 }

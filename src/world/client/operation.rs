@@ -449,6 +449,7 @@ impl World<'_> {
             invoked: operation.invoked,
             since,
             measured: operation.client.measured,
+            weight: self.weight_of(operation),
             snapshot: operation.snapshot,
             source: operation.source,
             at,
@@ -469,7 +470,11 @@ impl World<'_> {
 
     /// A client has the answer to a read at `at`.
     fn finish_read(&mut self, operation: &Operation, at: Time) {
-        self.judge(operation, self.clients.latency_start(operation), at);
+        self.judge(
+            operation,
+            self.clients.requests.latency_start(operation),
+            at,
+        );
         self.count_end(operation, at);
         self.clients.release_succeeded(operation);
     }
@@ -477,7 +482,7 @@ impl World<'_> {
     /// A client has a list. Its location has judged the keys.
     fn finish_list(&mut self, operation: &Operation) {
         let now = self.context.now();
-        let list = self.clients.ended(operation);
+        let list = self.ended(operation);
         self.namespaces[operation.namespace]
             .tally
             .count_list(list, now);
@@ -491,10 +496,11 @@ impl World<'_> {
         let now = self.context.now();
         self.count_end(operation, now);
 
+        let write = self.ended(operation);
         let state = &mut self.namespaces[operation.namespace];
-        state.tally.count_write(self.clients.ended(operation), now);
-        if operation.client.measured {
-            state.count_written_value(operation.key, operation.client.kind == OpKind::Delete);
+        state.tally.count_write(write, now);
+        if write.measured {
+            state.count_written_value(operation.key, write.kind == OpKind::Delete, write.weight);
         }
 
         self.take_over_position(operation);
@@ -524,8 +530,9 @@ impl World<'_> {
         let now = self.context.now();
         self.count_end(operation, now);
 
+        let failed = self.ended(operation);
         let tally = &mut self.namespaces[operation.namespace].tally;
-        tally.count_failure(self.clients.ended(operation), failure, now);
+        tally.count_failure(failed, failure, now);
         if let Some(recorder) = &mut self.recorder
             && let Some(history) = self.clients.history_of(operation)
         {
@@ -534,6 +541,17 @@ impl World<'_> {
 
         if let Some(id) = operation.request_id {
             self.clients.requests.release(id);
+        }
+    }
+
+    /// An operation as the tallies count it when it ends.
+    fn ended(&self, operation: &Operation) -> EndedOperation {
+        EndedOperation {
+            location: operation.location,
+            kind: operation.client.kind,
+            invoked: self.clients.requests.latency_start(operation),
+            measured: operation.client.measured,
+            weight: self.weight_of(operation),
         }
     }
 
@@ -626,26 +644,6 @@ impl Clients {
     /// The place of an operation's current attempt in the history; `None` if it is not recorded.
     pub(super) fn history_of(&self, operation: &Operation) -> Option<HistoryIx> {
         self.requests.of(operation)?.current.history
-    }
-
-    /// The time from which the latency of an operation counts, over all its attempts.
-    #[inline]
-    fn latency_start(&self, operation: &Operation) -> Time {
-        let earlier = self
-            .requests
-            .of(operation)
-            .and_then(|record| record.earlier_attempts);
-        earlier.map_or(operation.invoked, |earlier| earlier.since)
-    }
-
-    /// An operation as the tallies count it when it ends.
-    fn ended(&self, operation: &Operation) -> EndedOperation {
-        EndedOperation {
-            location: operation.location,
-            kind: operation.client.kind,
-            invoked: self.latency_start(operation),
-            measured: operation.client.measured,
-        }
     }
 
     /// The client is done with a request that has succeeded.

@@ -38,8 +38,9 @@ impl World<'_> {
 
         let kind = failed.client.kind;
         if failed.client.measured {
+            let weight = self.weight_of(failed);
             let tally = &mut self.namespaces[failed.namespace].tally;
-            tally.count_retry(failed.location, kind);
+            tally.count_retry(failed.location, kind, weight);
         }
 
         let rng_stream = Purpose::Retry.of(failed.rng_stream);

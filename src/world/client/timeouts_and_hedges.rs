@@ -268,8 +268,9 @@ impl World<'_> {
         }
 
         if original.client.measured {
+            let weight = self.weight_of(&original);
             let tally = &mut self.namespaces[original.namespace].tally;
-            tally.count_hedge(original.location, original.client.kind);
+            tally.count_hedge(original.location, original.client.kind, weight);
         }
         self.context
             .note(original.namespace, original.key, || StepKind::Hedged {

@@ -103,7 +103,9 @@ fn run_key_groups(
     Ok(total)
 }
 
-fn run_world(
+/// Runs a world in order of time. Returns `None` if only the general execution can give the right
+/// result.
+pub(crate) fn run_world(
     mut world: World,
     on_progress: &OnProgress,
 ) -> Result<Option<Observations>, TrialError> {

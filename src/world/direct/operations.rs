@@ -27,6 +27,8 @@ pub(super) struct ComputedRead {
     /// `None` if nothing is recorded about the request.
     request_id: Option<RequestId>,
     snapshot: Snapshot,
+    /// How many reads it stands for.
+    weight: u64,
     /// When its client begins it.
     invoked: Time,
     /// When it reaches its location.
@@ -141,6 +143,7 @@ impl World<'_> {
             invoked: operation.invoked,
             since: operation.invoked,
             measured: operation.client.measured,
+            weight: self.weight_of(operation),
             snapshot,
             source: AnswerSource::Hit,
             at: now + access.down(request.rng_stream),
@@ -250,14 +253,23 @@ impl World<'_> {
             return false;
         };
         self.context.events += 1;
-        if arrival.at >= self.context.trial.case.warmup {
-            self.namespaces[request.namespace].count_route(request.from, outcome.coordinator);
+
+        let trial = self.context.trial;
+        let weight =
+            trial.weight(request.namespace, request.key, arrival.at) * self.thinning(request_id);
+        if arrival.at >= trial.case.warmup {
+            self.namespaces[request.namespace].count_route(
+                request.from,
+                outcome.coordinator,
+                weight,
+            );
         }
 
         let read = ComputedRead {
             request,
             request_id,
             snapshot: outcome.snapshot,
+            weight,
             invoked: arrival.at,
             reached,
             replied: outcome.replied,
@@ -311,12 +323,12 @@ impl World<'_> {
         let served = state.without_expired(request.key, fetched, read.answered);
         let measured = read.invoked >= self.context.trial.case.warmup;
 
-        state.tally.count_origin_request(read.reached);
+        state.tally.count_origin_request(read.reached, read.weight);
         if measured {
             state
                 .tally
-                .count_measured_origin_request(location, read.reached);
-            state.count_origin_answer(location, request.key, fetched);
+                .count_measured_origin_request(location, read.reached, read.weight);
+            state.count_origin_answer(location, request.key, fetched, read.weight);
         }
         if self.stations.exist() {
             self.count_sent(request, location, read.answered, served.version);
@@ -327,6 +339,7 @@ impl World<'_> {
             invoked: read.invoked,
             since: read.invoked,
             measured,
+            weight: read.weight,
             snapshot: served,
             source: AnswerSource::Fetched,
             at: read.ended,

@@ -36,7 +36,9 @@ impl World<'_> {
         };
 
         if let Some(reader) = self.measured_reader(requester) {
-            self.namespaces[request.namespace].count_route(reader, outcome.coordinator);
+            // The general execution counts the route when the answer arrives.
+            let weight = self.weight_of_requester(requester, outcome.answered);
+            self.namespaces[request.namespace].count_route(reader, outcome.coordinator, weight);
         }
         match requester {
             Requester::Operation(op) => self.clients.ops[op].snapshot = outcome.snapshot,

@@ -42,6 +42,8 @@ pub(crate) struct RunningFlow {
     pub(crate) flow: FlowIx,
     /// Its arrival.
     pub(crate) began: Time,
+    /// How many measured flows it stands for; 0 if it is not measured.
+    pub(crate) weight: u64,
     /// Where its first step entered.
     pub(crate) entered_at: LocationIx,
     /// Its user, if the clients have sessions.

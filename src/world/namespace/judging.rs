@@ -8,7 +8,7 @@ use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::replication::Coupling;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{AnswerKind, CompletedRead, Fraction};
+use edgelag_core::observe::{AnswerKind, CompletedRead, Fraction, weighted};
 use edgelag_core::truth::{AnswerSource, Cause, Ledger, Loss, Place, Verdict, WriteOrder, cause};
 
 impl NamespaceState<'_> {
@@ -99,9 +99,9 @@ impl NamespaceState<'_> {
             // Behind local caches, the edge caches count their own requests.
             if self.spec.local.is_none() {
                 let is_hit = matches!(read.source, AnswerSource::Hit | AnswerSource::Revalidating);
-                self.count_bounded_edge_lookup(location, key, is_hit);
+                self.count_bounded_edge_lookup(location, key, is_hit, read.weight);
             } else if read.source == AnswerSource::Fetched {
-                self.tally.local_fetches += 1;
+                self.tally.local_fetches += read.weight;
             }
         }
 
@@ -114,6 +114,7 @@ impl NamespaceState<'_> {
             cause: self.cause(key, read.source, read.snapshot, verdict),
             latency: (read.kind == OpKind::Read).then(|| read.at.since(read.since)),
             measured: read.measured,
+            weight: read.weight,
         };
         self.tally.count_read(location, &completed);
         verdict
@@ -126,15 +127,15 @@ impl NamespaceState<'_> {
             && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
         {
             let siblings = self.replicas.siblings(read.snapshot.version);
-            self.tally.count_siblings(read.kind, siblings);
+            self.tally.count_siblings(read.kind, siblings, read.weight);
         }
 
-        self.tally.answered_bytes += u128::from(self.bytes_answered(key, read.snapshot));
+        self.tally.answered_bytes += weighted(self.bytes_answered(key, read.snapshot), read.weight);
 
         if read.kind == OpKind::Read {
             let stale = Fraction {
-                hits: u64::from(verdict.is_stale()),
-                of: 1,
+                hits: u64::from(verdict.is_stale()) * read.weight,
+                of: read.weight,
             };
             let kind = self.answer_kind(key, read.snapshot);
             self.tally.answers.count(kind, stale);
@@ -143,7 +144,13 @@ impl NamespaceState<'_> {
 
     /// Counts a hit or a miss of a location's edge caches, if their capacity is limited.
     #[inline(always)]
-    fn count_bounded_edge_lookup(&mut self, location: LocationIx, key: KeyId, is_hit: bool) {
+    fn count_bounded_edge_lookup(
+        &mut self,
+        location: LocationIx,
+        key: KeyId,
+        is_hit: bool,
+        weight: u64,
+    ) {
         if self.bounded_edges.get(location.index()) != Some(&true) {
             return;
         }
@@ -151,7 +158,7 @@ impl NamespaceState<'_> {
         let bytes = self.size(key).as_u64();
         self.tally
             .bounded_cache(Tier::Edge as usize, location)
-            .count(bytes, is_hit);
+            .count(bytes, is_hit, weight);
     }
 
     /// Why a read of `key` with this verdict is stale; `None` if it is fresh.
@@ -240,21 +247,22 @@ impl NamespaceState<'_> {
         location: LocationIx,
         key: KeyId,
         answer: Snapshot,
+        weight: u64,
     ) {
         if answer.failure.is_some() || answer.version.is_absent() {
             return;
         }
 
         let bytes = self.size(key).as_u64();
-        self.tally.location(location).origin_bytes += u128::from(bytes);
+        self.tally.location(location).origin_bytes += weighted(bytes, weight);
         if let Some(price) = &self.spec.price {
             self.tally.further_units.origin_requests +=
-                u128::from(price.further_units(CostItem::OriginRequests, bytes));
+                weighted(price.further_units(CostItem::OriginRequests, bytes), weight);
         }
     }
 
     /// Counts the size of a billed write or delete.
-    pub(crate) fn count_written_value(&mut self, key: KeyId, is_delete: bool) {
+    pub(crate) fn count_written_value(&mut self, key: KeyId, is_delete: bool, weight: u64) {
         let Some(price) = &self.spec.price else {
             return;
         };
@@ -262,11 +270,11 @@ impl NamespaceState<'_> {
         let bytes = self.size(key).as_u64();
         if is_delete {
             self.tally.further_units.deletes +=
-                u128::from(price.further_units(CostItem::Deletes, bytes));
+                weighted(price.further_units(CostItem::Deletes, bytes), weight);
         } else {
             self.tally.further_units.writes +=
-                u128::from(price.further_units(CostItem::Writes, bytes));
-            self.tally.written_bytes += u128::from(bytes);
+                weighted(price.further_units(CostItem::Writes, bytes), weight);
+            self.tally.written_bytes += weighted(bytes, weight);
         }
     }
 }

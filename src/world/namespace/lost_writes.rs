@@ -12,8 +12,9 @@ use crate::context::Context;
 use crate::namespace::membership::MissedWrite;
 use crate::namespace::{NamespaceState, Truth};
 use crate::trace::StepKind;
-use crate::trial::Part;
+use crate::trial::{Part, Trial};
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
+use edgelag_core::case::Case;
 use edgelag_core::model::replication::Applied;
 use edgelag_core::truth::{Ledger, Loss};
 
@@ -22,8 +23,9 @@ use edgelag_core::truth::{Ledger, Loss};
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
     /// Versions that the ledger takes for discarded, but that replicas keep, because what outranks
-    /// them is lost or of another term. By key and number: whether a measured commit has followed.
-    kept: BTreeMap<(u32, u32), bool>,
+    /// them is lost or of another term. By key and number: the weight of its commit, or 0 if no
+    /// measured one has followed.
+    kept: BTreeMap<(u32, u32), u64>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -93,14 +95,15 @@ impl LostWrites {
         (next.previous <= version.number()).then_some(next.loss)
     }
 
-    /// The number of lost writes that had committed, at `since` or later.
-    fn count(&self, ledger: &Ledger, since: Time) -> u64 {
+    /// Counts the lost writes that had committed, each with the `weight` of its key and its commit.
+    fn count(&self, ledger: &Ledger, weight: impl Fn(KeyId, Time) -> u64) -> u64 {
         let mut count = 0;
         for (&key, versions) in &self.by_key {
             for &number in versions.keys() {
                 let before = Version::new(number - 1, false);
-                count += ledger.count_commits(key, before, Version::new(number, false), since);
-                count += u64::from(self.kept.get(&(key.0, number)) == Some(&true));
+                let lost = Version::new(number, false);
+                count += ledger.count_commits(key, before, lost, |at| weight(key, at));
+                count += self.kept.get(&(key.0, number)).unwrap_or(&0);
             }
         }
         count
@@ -222,26 +225,36 @@ impl NamespaceState<'_> {
             None => self.replicas.join_of_all(key),
         };
         if held < new {
-            self.lost_writes.kept.insert((key.0, new.number()), false);
+            self.lost_writes.kept.insert((key.0, new.number()), 0);
         }
     }
 
     /// Counts whether a wrong clock makes replicas discard a measured write that commits.
-    pub(crate) fn count_outranked(&mut self, key: KeyId, version: Version) {
+    pub(crate) fn count_outranked(&mut self, key: KeyId, version: Version, weight: u64) {
         let mut is_discarded = self.place(key, version).outranked_by().is_some();
-        if let Some(is_measured) = self.lost_writes.kept.get_mut(&(key.0, version.number())) {
-            *is_measured = true;
+        if let Some(kept) = self.lost_writes.kept.get_mut(&(key.0, version.number())) {
+            *kept = weight;
             is_discarded = false;
         }
-        self.tally.outranked.count(is_discarded);
+        self.tally.outranked.count_times(is_discarded, weight);
     }
 
     /// Counts the measured writes that were lost, and notes those that no later write has replaced.
-    pub(crate) fn count_lost_writes(&mut self, warmup: Time, horizon: Time) {
+    pub(crate) fn count_lost_writes(&mut self, trial: &Trial) {
         let Truth::Live(ledger) = &mut self.truth else {
             return;
         };
-        self.tally.lost_writes += self.lost_writes.count(ledger, warmup);
+        let Case {
+            warmup, horizon, ..
+        } = *trial.case;
+        let weight = |key, at| {
+            if at >= warmup {
+                trial.weight(self.index, key, at)
+            } else {
+                0
+            }
+        };
+        self.tally.lost_writes += self.lost_writes.count(ledger, weight);
 
         for &key in self.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);

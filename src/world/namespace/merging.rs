@@ -3,6 +3,7 @@
 
 use crate::namespace::{NamespaceState, Truth};
 use crate::requests::NewValue;
+use crate::trial::Trial;
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::replication::{MergingWrite, ReplacedWrites};
@@ -51,14 +52,16 @@ impl NamespaceState<'_> {
 
     /// Counts the committed updates that the join of all replicas includes at the end, and all
     /// committed updates. `None` if replicas do not merge.
-    pub(crate) fn count_kept_updates(&mut self) -> Option<KeptUpdates> {
+    pub(crate) fn count_kept_updates(&mut self, trial: &Trial) -> Option<KeptUpdates> {
         let Truth::Merged(ledger) = &mut self.truth else {
             return None;
         };
-        Some(ledger.count_kept_updates(|key| {
+        let final_writes = |key| {
             let join = self.replicas.join_of_all(key);
             self.replicas.included(join).to_vec()
-        }))
+        };
+        let weight = |key, at| trial.weight(self.index, key, at);
+        Some(ledger.count_kept_updates(final_writes, weight))
     }
 
     /// Commits a write. The base of an update is outdated if it lacks a committed write. Merging
@@ -203,7 +206,7 @@ mod tests {
                 "scenario {index}"
             );
             let (kept, all) = state
-                .count_kept_updates()
+                .count_kept_updates(&trial)
                 .expect("they merge")
                 .as_fraction();
             assert_eq!(kept, all, "scenario {index}");

@@ -371,11 +371,11 @@ impl<'a> NamespaceState<'a> {
     }
 
     /// Returns the measurements at the end of the trial.
-    pub(crate) fn into_tally(mut self) -> NamespaceTally {
+    pub(crate) fn into_tally(mut self, trial: &Trial) -> NamespaceTally {
         if let Some(updates) = &self.updates {
             self.tally.updates_kept = updates.count_kept_updates();
         }
-        if let Some(kept) = self.count_kept_updates() {
+        if let Some(kept) = self.count_kept_updates(trial) {
             self.tally.updates_kept = kept;
         }
         self.tally.finish();

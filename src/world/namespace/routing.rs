@@ -36,13 +36,13 @@ impl NamespaceState<'_> {
 
     /// Counts where a measured read of a location has gone: to this coordinator in the end.
     #[inline]
-    pub(crate) fn count_route(&mut self, reader: LocationIx, coordinator: LocationIx) {
+    pub(crate) fn count_route(&mut self, reader: LocationIx, coordinator: LocationIx, weight: u64) {
         let is_at_primary = self.leads(coordinator);
         self.tally
             .location(reader)
             .routing
             .at_primary
-            .count(is_at_primary);
+            .count_times(is_at_primary, weight);
     }
 
     /// The version that the replicas on the route of a read would return now, if the nearest ones

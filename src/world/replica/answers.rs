@@ -78,7 +78,8 @@ impl World<'_> {
             && !self.asks_for_list(requester)
         {
             let Request { namespace, key, .. } = self.request_of(requester);
-            self.namespaces[namespace].count_origin_answer(location, key, snapshot);
+            let weight = self.weight_of_requester(requester, self.context.now());
+            self.namespaces[namespace].count_origin_answer(location, key, snapshot, weight);
         }
 
         match requester {

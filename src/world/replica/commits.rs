@@ -29,9 +29,10 @@ impl World<'_> {
 
         let state = &mut self.namespaces[namespace];
         let is_measured = now >= self.context.trial.case.warmup;
-        let conflict = state.record_commit(running, now, is_measured);
+        let weight = self.context.trial.weight(namespace, subject.key, now);
+        let conflict = state.record_commit(running, now, is_measured, weight);
         if is_measured {
-            state.count_commit(running, conflict.as_ref());
+            state.count_commit(running, conflict.as_ref(), weight);
         }
         state.free_old_versions(subject.key, now);
         state.send_purges(&mut self.context, write);
@@ -66,6 +67,7 @@ impl NamespaceState<'_> {
         write: &RunningExchange,
         now: Time,
         is_measured: bool,
+        weight: u64,
     ) -> Option<UpdateConflict> {
         let Exchange { key, version, .. } = write.exchange;
 
@@ -82,23 +84,30 @@ impl NamespaceState<'_> {
 
         self.ledger().commit(key, version, now);
         let updates = self.updates.as_mut()?;
-        Some(updates.commit(key, version, is_measured))
+        Some(updates.commit(key, version, is_measured, weight))
     }
 
     /// Counts a commit after the warm-up.
-    fn count_commit(&mut self, write: &RunningExchange, conflict: Option<&UpdateConflict>) {
-        self.tally.commits += 1;
+    fn count_commit(
+        &mut self,
+        write: &RunningExchange,
+        conflict: Option<&UpdateConflict>,
+        weight: u64,
+    ) {
+        self.tally.commits += weight;
+        let Exchange { key, version, .. } = write.exchange;
 
         if self.clocks.is_some() {
-            self.count_outranked(write.exchange.key, write.exchange.version);
+            self.count_outranked(key, version, weight);
         }
 
         // A change has no client, whose operation would be billed.
         if self.received.is_some() {
-            self.count_written_value(write.exchange.key, write.exchange.version.is_absent());
+            self.count_written_value(key, version.is_absent(), weight);
         }
         if let Some(conflict) = conflict {
-            self.tally.count_update_conflict(write.from, conflict);
+            self.tally
+                .count_update_conflict(write.from, conflict, weight);
         }
     }
 }

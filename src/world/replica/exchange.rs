@@ -146,11 +146,12 @@ impl World<'_> {
     fn count_origin_request(&mut self, requester: Requester, namespace: NamespaceIx) {
         let now = self.context.now();
         let measured_reader = self.measured_reader(requester);
+        let weight = self.weight_of_requester(requester, now);
 
         let tally = &mut self.namespaces[namespace].tally;
-        tally.count_origin_request(now);
+        tally.count_origin_request(now, weight);
         if let Some(location) = measured_reader {
-            tally.count_measured_origin_request(location, now);
+            tally.count_measured_origin_request(location, now, weight);
         }
     }
 
@@ -534,11 +535,16 @@ impl World<'_> {
             return;
         }
 
+        let weight = self.weight_of_requester(read.requester, self.context.now());
         let state = &mut self.namespaces[read.namespace];
-        state.count_route(reader, read.exchange.coordinator);
+        state.count_route(reader, read.exchange.coordinator, weight);
         if read.snapshot.read_at > read.waiting_since {
             let wait = read.snapshot.read_at.since(read.waiting_since);
-            state.tally.location(reader).routing.count_wait(wait);
+            state
+                .tally
+                .location(reader)
+                .routing
+                .count_wait(wait, weight);
         }
     }
 

@@ -5,16 +5,18 @@ use crate::session::history::{History, Record, Status};
 use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
 use crate::session::preconditions::Preconditions;
 use crate::session::steps_back::steps_back;
+use crate::trial::Trial;
 use edgelag_core::case::Case;
 use edgelag_core::truth::Guarantee;
 
 /// Counts, for each guarantee, the operations of users with sessions that tested it, and those that
 /// violated it.
 pub(crate) fn count_session_violations(
-    case: &Case,
+    trial: &Trial,
     namespaces: &mut [NamespaceState],
     history: &History,
 ) {
+    let case = trial.case;
     if case.session_clients().next().is_none() {
         return;
     }
@@ -27,6 +29,8 @@ pub(crate) fn count_session_violations(
         }
     }
     let preconditions = Preconditions::of(history);
+
+    let weight_of = |record: &Record| trial.weight(record.namespace, record.key, record.begun);
 
     let mut went_back = Vec::new();
     for (index, (record, violated)) in history.records.iter().zip(violations).enumerate() {
@@ -44,7 +48,7 @@ pub(crate) fn count_session_violations(
         for &guarantee in judged_guarantees(history, record) {
             // A violation always counts, in whichever order the operations of one instant are.
             if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
-                counts.count(guarantee, violated);
+                counts.count(guarantee, violated, weight_of(record));
             }
         }
 
@@ -54,8 +58,11 @@ pub(crate) fn count_session_violations(
     }
 
     for (index, step) in steps_back(history, &went_back) {
-        let tally = &mut namespaces[history.records[index].namespace].tally;
-        tally.step_back.record(step.as_nanos());
+        let record = &history.records[index];
+        let tally = &mut namespaces[record.namespace].tally;
+        tally
+            .step_back
+            .record_times(step.as_nanos(), weight_of(record));
     }
 }
 

@@ -8,12 +8,14 @@ use crate::namespace::NamespaceState;
 use crate::requests::{Fetch, WriteThrough};
 use crate::tier::Tiers;
 use crate::trace::StepKind;
+use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream};
 use edgelag_core::case::{CacheGroup, Case, LimitedCaches, Namespace};
 use edgelag_core::model::cache::{
     BoundedCache, Cache, Capacity, EvictionSpec, Limit, Object, Tier,
 };
+use edgelag_core::observe::weighted;
 
 /// The sub-caches of each location; empty for locations without a limit.
 type ByLocation = Vec<Vec<BoundedCache>>;
@@ -210,7 +212,13 @@ impl World<'_> {
 
     /// Counts the request of a cache to the cache behind it, if the capacity of that is limited.
     #[inline]
-    pub(super) fn count_bounded_lookup(&mut self, id: CacheId, key: KeyId, is_hit: bool) {
+    pub(super) fn count_bounded_lookup(
+        &mut self,
+        id: CacheId,
+        key: KeyId,
+        is_hit: bool,
+        weight: u64,
+    ) {
         if self.limit_of(id).is_none() {
             return;
         }
@@ -218,7 +226,7 @@ impl World<'_> {
         let state = &mut self.namespaces[id.namespace];
         let bytes = state.size(key).as_u64();
         let tally = state.tally.bounded_cache(id.tier as usize, id.location);
-        tally.count(bytes, is_hit);
+        tally.count(bytes, is_hit, weight);
     }
 
     /// What limits the capacity of a cache, if anything does.
@@ -298,9 +306,11 @@ impl World<'_> {
             cache.evict(key);
         }
 
-        let case = self.context.trial.case;
-        if tier != Tier::Local && (case.warmup..case.horizon).contains(&self.context.now()) {
-            state.tally.bounded_cache(tier as usize, at).evictions += 1;
+        let trial = self.context.trial;
+        let now = self.context.now();
+        if tier != Tier::Local && trial.case.measures(now) {
+            let tally = state.tally.bounded_cache(tier as usize, at);
+            tally.evictions += trial.weight(namespace, key, now);
         }
 
         self.context.note(namespace, key, || StepKind::Evicted {
@@ -364,7 +374,11 @@ impl NamespaceState<'_> {
 impl Tiers {
     /// Counts the remaining entries of the caches, and removes the caches. Called at the end of a
     /// trial, or after the reads of a group of locations.
-    pub(crate) fn count_bounded_caches(&mut self, namespaces: &mut [NamespaceState]) {
+    pub(crate) fn count_bounded_caches(
+        &mut self,
+        trial: &Trial,
+        namespaces: &mut [NamespaceState],
+    ) {
         let Some(bounded_caches) = self.bounded_caches.take() else {
             return;
         };
@@ -375,9 +389,11 @@ impl Tiers {
                 for object in caches.iter().flat_map(BoundedCache::objects) {
                     let state = &mut namespaces[object.namespace()];
                     let bytes = state.size(object.key()).as_u64();
+                    // The contents belong to one instant, so time has no weight.
+                    let weight = trial.key_weight(object.namespace(), object.key());
                     let tally = state.tally.bounded_cache(tier, at);
-                    tally.entries += 1;
-                    tally.bytes += u128::from(bytes);
+                    tally.entries += weight;
+                    tally.bytes += weighted(bytes, weight);
                 }
             }
         }

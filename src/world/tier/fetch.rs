@@ -264,14 +264,18 @@ impl World<'_> {
     /// Counts the request of a cache to the cache behind it.
     #[inline]
     fn count_request(&mut self, cache: CacheId, key: KeyId, outcome: TierOutcome) {
+        let weight = self
+            .context
+            .trial
+            .weight(cache.namespace, key, self.context.now());
         let tally = self.namespaces[cache.namespace]
             .tally
             .location(cache.location);
         match cache.tier {
-            Tier::Upper => tally.upper.count(outcome),
-            Tier::Local | Tier::Edge => tally.later_edge.count(outcome),
+            Tier::Upper => tally.upper.count(outcome, weight),
+            Tier::Local | Tier::Edge => tally.later_edge.count(outcome, weight),
         }
-        self.count_bounded_lookup(cache, key, outcome == TierOutcome::Hit);
+        self.count_bounded_lookup(cache, key, outcome == TierOutcome::Hit, weight);
     }
 }
 
@@ -442,7 +446,11 @@ impl World<'_> {
     fn count_local_refresh(&mut self, fetch: &Fetch) {
         let is_refresh = fetch.tier == Tier::Local && fetch.renews && !fetch.is_poll;
         if is_refresh && fetch.is_measured && fetch.snapshot.failure.is_none() {
-            self.namespaces[fetch.namespace].tally.local_fetches += 1;
+            let weight = self
+                .context
+                .trial
+                .weight(fetch.namespace, fetch.key, self.context.now());
+            self.namespaces[fetch.namespace].tally.local_fetches += weight;
         }
     }
 

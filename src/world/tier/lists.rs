@@ -94,7 +94,8 @@ impl World<'_> {
                 source: AnswerSource::Hit,
                 ..request
             };
-            self.namespaces[request.namespace].count_list(&hit, &kept.versions, now);
+            let weight = self.weight_of(&request);
+            self.namespaces[request.namespace].count_list(&hit, &kept.versions, now, weight);
             self.serve_edge_hit(request, list_snapshot(&request, &kept.versions, now));
             return;
         }
@@ -146,7 +147,8 @@ impl World<'_> {
         }
 
         let now = self.context.now();
-        self.namespaces[request.namespace].count_list(&request, &list.versions, now);
+        let weight = self.weight_of(&request);
+        self.namespaces[request.namespace].count_list(&request, &list.versions, now, weight);
         let snapshot = list_snapshot(&request, &list.versions, now);
         self.keep_list(&request, list.versions);
         self.answer(request, snapshot);
@@ -179,7 +181,7 @@ fn list_snapshot(request: &Operation, versions: &[ListedKey], now: Time) -> Snap
 impl NamespaceState<'_> {
     /// Judges each key of a list that its location answers now, and compares it with a read of the
     /// key.
-    fn count_list(&mut self, request: &Operation, versions: &[ListedKey], now: Time) {
+    fn count_list(&mut self, request: &Operation, versions: &[ListedKey], now: Time, weight: u64) {
         if !request.client.measured {
             return;
         }
@@ -197,6 +199,7 @@ impl NamespaceState<'_> {
                 verdict,
                 request.invoked,
                 read_against_list,
+                weight,
             );
         }
     }

@@ -58,7 +58,9 @@ impl World<'_> {
         // One fetch at a time suffices.
         if !is_fetching {
             let is_measured = (trial.case.warmup..trial.case.horizon).contains(&now);
-            state.tally.polls += u128::from(is_measured);
+            if is_measured {
+                state.tally.polls += u128::from(trial.weight(id.namespace, key, now));
+            }
 
             let rng_stream = trial
                 .cache_stream(id, Purpose::Poll)

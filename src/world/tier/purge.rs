@@ -155,9 +155,10 @@ impl NamespaceState<'_> {
     /// Sends the purges of a write that has just committed.
     pub(crate) fn send_purges(&mut self, context: &mut Context, write: CommittedWrite) {
         let is_measured = write.at >= context.trial.case.warmup;
+        let weight = context.trial.weight(self.index, write.key, write.at);
         for &caches in &self.purged_caches {
             for message in PurgeMessage::all(context.trial, self, caches, write) {
-                self.tally.purges[message.tier() as usize] += u64::from(is_measured);
+                self.tally.purges[message.tier() as usize] += u64::from(is_measured) * weight;
 
                 // Only faults and traces depend on the time at which a message is handled.
                 let is_timed = context.faults.is_some() || context.tracer.is_some();

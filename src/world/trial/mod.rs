@@ -55,6 +55,8 @@ pub(crate) struct Trial<'a> {
     pub(crate) keys: Vec<ClientKeys<'a>>,
     /// The part of the traffic that is simulated; all of it if `None`.
     pub(crate) sample: Option<DrawnSample<'a>>,
+    /// The weight of all keys if there is no sample: 1, except in tests of the counts.
+    pub(crate) weight_without_sample: u64,
     /// How each population chooses among the keys of the sample; empty without one.
     pub(crate) sampled_keys: Vec<SampledKeys>,
     /// The keys whose reads some population thins.
@@ -104,6 +106,7 @@ impl<'a> Trial<'a> {
             network: &case.network,
             keys,
             sample,
+            weight_without_sample: 1,
             sampled_keys,
             hot_keys,
             read_rates: ReadRates::of_case(case),

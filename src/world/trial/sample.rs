@@ -132,7 +132,7 @@ impl Trial<'_> {
     pub(crate) fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         match &self.sample {
             Some(sample) => sample.key_weight(namespace, key),
-            None => 1,
+            None => self.weight_without_sample,
         }
     }
 

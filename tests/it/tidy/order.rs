@@ -41,6 +41,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "id_slab",
             "requests",
             "request_record",
+            "weights",
             "write_log",
             "faults",
             "context",

@@ -253,7 +253,9 @@ impl<'a> GroupReads<'a> {
         world.clients.arrivals = ArrivalQueue::new(world.context.trial, arrival_streams, selection);
 
         world.run(on_progress)?;
-        world.tiers.count_bounded_caches(&mut world.namespaces);
+        world
+            .tiers
+            .count_bounded_caches(world.context.trial, &mut world.namespaces);
         Ok(())
     }
 

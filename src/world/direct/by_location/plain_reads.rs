@@ -17,6 +17,9 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::HitTally;
 use edgelag_core::truth::{AnswerSource, cause};
 
+/// Sampled trials are never simulated by location, so each read stands only for itself.
+const WEIGHT: u64 = 1;
+
 /// The clients of one arrival stream.
 #[derive(Clone, Copy, Debug)]
 struct Readers<'a> {
@@ -392,15 +395,15 @@ impl GroupReads<'_> {
         let warmup = self.world.context.trial.case.warmup;
         let state = &mut self.world.namespaces[readers.namespace];
 
-        state.tally.count_origin_request(fetch.sent);
+        state.tally.count_origin_request(fetch.sent, WEIGHT);
         if let Some(first) = waiting.first()
             && first.invoked(readers.access) >= warmup
         {
             state
                 .tally
-                .count_measured_origin_request(location, fetch.sent);
-            state.count_origin_answer(location, key, fetch.snapshot);
-            state.count_route(location, fetch.coordinator);
+                .count_measured_origin_request(location, fetch.sent, WEIGHT);
+            state.count_origin_answer(location, key, fetch.snapshot, WEIGHT);
+            state.count_route(location, fetch.coordinator, WEIGHT);
         }
 
         let mut response = Response {
@@ -426,6 +429,7 @@ impl GroupReads<'_> {
             invoked,
             since: invoked,
             measured: invoked >= context.trial.case.warmup,
+            weight: WEIGHT,
             snapshot: response.snapshot,
             source: response.source,
             at: received,
