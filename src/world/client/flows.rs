@@ -305,7 +305,9 @@ impl World<'_> {
             }
 
             if is_read_back && operation.client.measured {
-                let weight = self.weight_of(operation);
+                // The request has ended, and its record is gone. Steps are never thinned.
+                let trial = self.context.trial;
+                let weight = trial.weight(operation.namespace, operation.key, running.attempt.at);
                 let tally = &mut self.namespaces[operation.namespace].tally;
                 let sessions = &mut tally.location(operation.location).sessions;
                 sessions
