@@ -66,7 +66,8 @@ impl Observers {
             let followed = &mut self.followed_writes[namespace][write];
             let has_changed = followed.update(applied.replica, applied.held, state, applied.at);
             if has_changed {
-                self.schedule_checks(world, FollowedWriteId { namespace, write }, |_| true);
+                let id = FollowedWriteId { namespace, write };
+                self.schedule_checks(world, id, |_, reader| reader.awaits_replicas);
             }
         }
         self.release_if_recorded(world, namespace, applied.key);
@@ -99,7 +100,7 @@ impl Observers {
             followed.readers.fill(ReaderState::settled_since(now));
             self.finish_if_settled(world, id);
         } else {
-            self.schedule_checks(world, id, |_| true);
+            self.schedule_checks(world, id, |_, _| true);
         }
     }
 
@@ -134,22 +135,10 @@ impl Observers {
         }
     }
 
-    /// Handles the commit of a recorded write. Schedules checks of all watched locations for the
-    /// commit and for each time at which a replica receives the write.
-    pub(super) fn follow_from_commit(&mut self, id: FollowedWriteId) {
-        let followed_writes = &mut self.followed_writes[id.namespace];
-        followed_writes.add_to_key(id.write);
-
-        let followed = &followed_writes[id.write];
-        for &at in followed.applied.iter().chain([&followed.committed]) {
-            if at == Time::NEVER {
-                continue;
-            }
-            for reader in 0..followed_writes.watched.len() as u16 {
-                let event = ObserverEvent::CheckVisibility { write: id, reader };
-                self.new_events.push(DueEvent { at, event });
-            }
-        }
+    /// Handles the commit of a recorded write.
+    pub(super) fn follow_from_commit(&mut self, world: &World, id: FollowedWriteId) {
+        self.followed_writes[id.namespace].add_to_key(id.write);
+        self.schedule_checks(world, id, |_, _| true);
     }
 
     /// Schedules checks of the locations that may now serve another version of a key.
@@ -163,7 +152,8 @@ impl Observers {
         // By position, because scheduling borrows all observers and a copy would allocate.
         for position in 0..self.followed_writes[namespace].of_key(key).len() {
             let write = self.followed_writes[namespace].of_key(key)[position];
-            self.schedule_checks(world, FollowedWriteId { namespace, write }, &has_changed);
+            let id = FollowedWriteId { namespace, write };
+            self.schedule_checks(world, id, |location, _| has_changed(location));
         }
     }
 
@@ -186,7 +176,7 @@ impl Observers {
         &mut self,
         world: &World,
         id: FollowedWriteId,
-        has_changed: impl Fn(LocationIx) -> bool,
+        has_changed: impl Fn(LocationIx, &ReaderState) -> bool,
     ) {
         let now = world.context.now();
         let followed_writes = &mut self.followed_writes[id.namespace];
@@ -198,7 +188,7 @@ impl Observers {
         let locations = &world.namespaces[id.namespace].spec.visibility.readers;
         let readers = followed.readers.iter_mut().zip(&followed_writes.watched);
         for (reader, (state, &position)) in (0..).zip(readers) {
-            if state.settled || state.is_due || !has_changed(locations[usize::from(position)]) {
+            if state.settled || state.is_due || !has_changed(locations[usize::from(position)], state) {
                 continue;
             }
 
@@ -216,6 +206,7 @@ impl Observers {
             return;
         };
         let is_applied = followed.is_applied(now);
+        let next_applied = followed.next_applied(now);
 
         let state = &mut followed.readers[usize::from(reader)];
         state.is_due = false;
@@ -226,28 +217,30 @@ impl Observers {
         let position = followed_writes.watched[usize::from(reader)];
         let locations = &world.namespaces[id.namespace].spec.visibility.readers;
         let location = locations[usize::from(position)];
-        let serving = world.would_serve(id.namespace, location, &followed.write);
+        let serving = world.would_serve(id.namespace, location, &followed.write, is_applied);
 
         state.since = if serving.fresh {
             state.since.min(now)
         } else {
             Time::NEVER
         };
-        state.settled = serving.settled && is_applied;
+        state.settled = serving.settled;
+        state.awaits_replicas = serving.awaits_replicas;
         if state.settled {
             self.finish_if_settled(world, id);
             return;
         }
 
-        // No event announces the expiry of a cache entry, so the check has to be planned.
-        let next_expiry = serving.next_expiry;
-        let is_scheduled = now < state.next_check && state.next_check <= next_expiry;
-        if next_expiry != Time::NEVER && !is_scheduled {
-            state.next_check = next_expiry;
-            self.schedule(
-                next_expiry,
-                ObserverEvent::CheckVisibility { write: id, reader },
-            );
+        // No event announces the expiry of a cache entry, nor that a replica receives a recorded
+        // write, so the check has to be planned.
+        let mut next_change = serving.next_expiry;
+        if serving.awaits_replicas {
+            next_change = next_change.min(next_applied);
+        }
+        let is_scheduled = now < state.next_check && state.next_check <= next_change;
+        if next_change != Time::NEVER && !is_scheduled {
+            state.next_check = next_change;
+            self.schedule(next_change, ObserverEvent::CheckVisibility { write: id, reader });
         }
     }
 

@@ -70,7 +70,9 @@ pub(super) struct ReaderState {
     pub(super) settled: bool,
     /// Whether a check is scheduled for the current instant.
     pub(super) is_due: bool,
-    /// Time of the check that is scheduled for the next expiry of a cache entry.
+    /// Whether it has to be checked when a replica receives or loses the write.
+    pub(super) awaits_replicas: bool,
+    /// Time of the next check that no other event will cause, such as at an expiry.
     pub(super) next_check: Time,
 }
 
@@ -79,6 +81,7 @@ impl ReaderState {
         since: Time::NEVER,
         settled: false,
         is_due: false,
+        awaits_replicas: true,
         next_check: Time::NEVER,
     };
 
@@ -140,6 +143,13 @@ impl FollowedWrite {
     /// Whether all replicas have this version or a newer one.
     pub(super) fn is_applied(&self, now: Time) -> bool {
         self.applied.iter().all(|&at| at <= now)
+    }
+
+    /// When the next replica receives a write that was simulated before the reads;
+    /// [`Time::NEVER`] if none does, and for other writes.
+    pub(super) fn next_applied(&self, now: Time) -> Time {
+        let later = self.applied.iter().copied().filter(|&at| at > now);
+        later.min().unwrap_or(Time::NEVER)
     }
 }
 

@@ -162,7 +162,7 @@ impl Observers {
     fn handle_event(&mut self, world: &World, event: ObserverEvent) {
         match event {
             ObserverEvent::ProbeDue { write, delay } => self.send_probes(world, write, delay),
-            ObserverEvent::Follow(write) => self.follow_from_commit(write),
+            ObserverEvent::Follow(write) => self.follow_from_commit(world, write),
             ObserverEvent::CheckVisibility { write, reader } => {
                 self.check_visibility(world, write, reader);
             }

@@ -24,6 +24,9 @@ pub(super) struct Serving {
     /// The next expiry of a cache entry or of the bounds, which may change the result;
     /// [`Time::NEVER`] if there is none.
     pub(super) next_expiry: Time,
+    /// Whether the result may change when a replica receives a version. It does not while caches
+    /// hide the replicas and are not settled themselves.
+    pub(super) awaits_replicas: bool,
 }
 
 /// A read of a flow that requires a version.
@@ -81,6 +84,36 @@ impl TierContent {
     }
 }
 
+/// What all caches on the way of a read hold.
+struct CacheContents {
+    /// From the replicas to the client.
+    tiers: [TierContent; 3],
+    /// Reads bypass an upper cache that is known to be down, but may use it again later.
+    asks_upper: bool,
+}
+
+impl CacheContents {
+    /// What a client gets, if the store would answer `of_store`.
+    fn answer(&self, of_store: WorstAnswer) -> WorstAnswer {
+        let asked = &self.tiers[usize::from(!self.asks_upper)..];
+        asked.iter().fold(of_store, |behind, tier| tier.answer(behind))
+    }
+
+    /// Whether a client gets the same whatever the store would answer.
+    fn hide_store(&self) -> bool {
+        self.answer(WorstAnswer::Fresh) == self.answer(WorstAnswer::Old)
+    }
+
+    fn are_settled(&self) -> bool {
+        self.tiers.iter().all(TierContent::is_settled)
+    }
+
+    fn next_expiry(&self) -> Time {
+        let expiries = self.tiers.iter().map(|tier| tier.next_expiry);
+        expiries.fold(Time::NEVER, Time::min)
+    }
+}
+
 /// The worst that a read can get, from good to bad. A cache may answer a failure with an old value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum WorstAnswer {
@@ -111,12 +144,13 @@ struct Inspection<'w, 'a> {
 impl World<'_> {
     /// What a read that starts now at a location would return, compared with a write. Considers
     /// what the caches and the replicas on its way contain at this instant. A read that fails
-    /// returns no older version.
+    /// returns no older version. `is_applied` says whether all replicas have the write.
     pub(super) fn would_serve(
         &self,
         namespace: NamespaceIx,
         location: LocationIx,
         write: &StartedWrite,
+        is_applied: bool,
     ) -> Serving {
         let stream = Purpose::Follow
             .of(write.stream)
@@ -131,11 +165,23 @@ impl World<'_> {
         };
 
         let upper = self.context.upper_to_ask(namespace, location);
-        let (answer, deadline) = inspection.answer_of_store(upper.unwrap_or(location));
-        let serving = inspection.through_caches(answer, location, upper.is_some());
+        let caches = inspection.cache_contents(location, upper.is_some());
 
+        // Going through the routes to the replicas takes longest, and mostly changes nothing.
+        let may_settle = is_applied && caches.are_settled();
+        let has_faults = self.context.faults.is_some() || inspection.namespace.spec.has_faults;
+        let (answer, deadline) = if may_settle && !has_faults {
+            (WorstAnswer::Fresh, Time::NEVER)
+        } else if !may_settle && caches.hide_store() {
+            (WorstAnswer::Old, Time::NEVER)
+        } else {
+            inspection.answer_of_store(upper.unwrap_or(location))
+        };
+
+        let serving = inspection.through_caches(answer, &caches);
         Serving {
             fresh: serving.fresh || self.context.is_closed(namespace, location),
+            settled: serving.settled && is_applied,
             next_expiry: serving.next_expiry.min(deadline),
             ..serving
         }
@@ -168,13 +214,15 @@ impl World<'_> {
         let is_stored =
             answer == WorstAnswer::Fresh && !self.context.is_closed(namespace, location);
         if is_stored && !by_version {
-            return inspection.through_caches(answer, location, upper.is_some());
+            let caches = inspection.cache_contents(location, upper.is_some());
+            return inspection.through_caches(answer, &caches);
         }
 
         Serving {
             fresh: is_stored,
             settled: is_stored,
             next_expiry: deadline,
+            awaits_replicas: true,
         }
     }
 }
@@ -210,31 +258,22 @@ impl Inspection<'_, '_> {
     }
 
     /// Follows an answer of the replicas back to a client.
-    fn through_caches(
-        &self,
-        answer: WorstAnswer,
-        location: LocationIx,
-        asks_upper: bool,
-    ) -> Serving {
-        // Errors only hide an old value of the replicas for a while.
-        let mut settled = answer != WorstAnswer::Old;
-        let mut answer = self.with_errors(answer);
-        let mut next_expiry = Time::NEVER;
-
-        for tier in [Tier::Upper, Tier::Edge, Tier::Local] {
-            let content = self.content(tier, location);
-            // Reads bypass an upper cache that is known to be down, but may use it again later.
-            if asks_upper || tier != Tier::Upper {
-                answer = content.answer(answer);
-            }
-            settled &= content.is_settled();
-            next_expiry = next_expiry.min(content.next_expiry);
-        }
-
+    fn through_caches(&self, answer: WorstAnswer, caches: &CacheContents) -> Serving {
+        let are_settled = caches.are_settled();
         Serving {
-            fresh: answer != WorstAnswer::Old,
-            settled,
-            next_expiry,
+            fresh: caches.answer(self.with_errors(answer)) != WorstAnswer::Old,
+            // Errors only hide an old value of the replicas for a while.
+            settled: answer != WorstAnswer::Old && are_settled,
+            next_expiry: caches.next_expiry(),
+            awaits_replicas: are_settled || !caches.hide_store(),
+        }
+    }
+
+    fn cache_contents(&self, location: LocationIx, asks_upper: bool) -> CacheContents {
+        let content = |tier| self.content(tier, location);
+        CacheContents {
+            tiers: [content(Tier::Upper), content(Tier::Edge), content(Tier::Local)],
+            asks_upper,
         }
     }
 

@@ -188,7 +188,7 @@ impl<'a> GroupReads<'a> {
                         && read.is_before(next_event, readers.access)
                 })
             }
-            Lookup::Miss if rules.coalesce => self.serve_miss(readers, key, first, reads),
+            Lookup::Miss if rules.coalesce && !cache.is_fetching(key) => self.serve_miss(readers, key, first, reads),
             _ => 0,
         }
     }
@@ -319,8 +319,8 @@ impl GroupReads<'_> {
 /// Misses.
 impl GroupReads<'_> {
     /// Serves the first read, which misses the cache, and the reads that join its fetch. Returns
-    /// their number. Serves none if other events or observers affect the key, or if the joining
-    /// reads come from several arrival streams.
+    /// their number. Serves none if observers or other events affect the key before the answer, or
+    /// if the joining reads come from several arrival streams.
     fn serve_miss(
         &mut self,
         readers: Readers,
@@ -329,14 +329,15 @@ impl GroupReads<'_> {
         reads: &[DrawnRead],
     ) -> usize {
         let spec = self.world.namespaces[readers.namespace].spec;
-        if self.is_followed(readers.namespace, key)
-            || !self.world.context.pending.is_empty()
-            || spec.tier_behind(readers.first_tier).is_some()
-        {
+        if self.is_followed(readers.namespace, key) || spec.tier_behind(readers.first_tier).is_some() {
             return 0;
         }
 
         let fetch = self.fetch(readers, key, first, first.at);
+        let next_event = self.world.context.pending.peek();
+        if next_event.is_some_and(|(at, _)| at <= fetch.answered) {
+            return 0;
+        }
         let waiting = &reads[..fetch.count_joining(reads)];
 
         let state = &mut self.world.namespaces[readers.namespace];
