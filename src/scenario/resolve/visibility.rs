@@ -10,9 +10,12 @@ use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::replication::{Policy, ReadPath};
 use edgelag_core::model::workload::OpKind;
 
-/// Default number of observations for each operation of a trial. An observation is a probe, or a
-/// followed write at one location.
-const OBSERVATIONS_PER_OPERATION: f64 = 0.2;
+/// Default number of observations of followed writes for each operation of a trial. An observation
+/// is one write at one location.
+const FOLLOWED_PER_OPERATION: f64 = 0.2;
+
+/// Default number of probes for each operation of a trial. A probe costs as much as a read.
+const PROBES_PER_OPERATION: f64 = 0.05;
 
 /// Lower limit of the default number of observations in a trial. Short trials can afford more
 /// observations for each operation.
@@ -65,13 +68,18 @@ impl VisibilityContext<'_> {
         delays.sort_unstable();
         delays.dedup();
 
-        let probes_per_write = delays.len() * from.len();
-        let probed_share = spec
-            .writes
-            .unwrap_or_else(|| self.affordable_share(probes_per_write));
+        // Where writes are followed, no figure or chart needs probes.
+        let is_asked_to_probe = spec.delays.is_some() || spec.from.is_some();
+        let probed_share = spec.writes.unwrap_or_else(|| {
+            if is_asked_to_probe || !self.can_follow_writes() {
+                self.affordable_share(PROBES_PER_OPERATION, delays.len() * from.len())
+            } else {
+                Probability::ZERO
+            }
+        });
         let followed_share = if self.can_follow_writes() {
             spec.writes
-                .unwrap_or_else(|| self.affordable_share(readers.len()))
+                .unwrap_or_else(|| self.affordable_share(FOLLOWED_PER_OPERATION, readers.len()))
         } else {
             Probability::ZERO
         };
@@ -139,14 +147,14 @@ impl VisibilityContext<'_> {
     }
 
     /// The share of the writes that can be observed within the default number of observations.
-    fn affordable_share(&self, observations_per_write: usize) -> Probability {
+    fn affordable_share(&self, per_operation: f64, observations_per_write: usize) -> Probability {
         let seconds = self.horizon.since(self.warmup).as_secs_f64();
         let operations_per_second: f64 = self
             .populations
             .iter()
             .map(|clients| clients.operations_per_second())
             .sum();
-        let budget = (OBSERVATIONS_PER_OPERATION * operations_per_second * seconds)
+        let budget = (per_operation * operations_per_second * seconds)
             .clamp(MIN_OBSERVATIONS, MAX_OBSERVATIONS);
 
         let writes = (self.writes_per_second() * seconds).max(1.0);

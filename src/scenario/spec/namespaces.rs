@@ -155,6 +155,7 @@ impl CacheSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct VisibilitySpec {
     /// Delays after a commit at which probes read the write; by default from 0 to twice the TTLs.
+    /// Probes are sent if `delays`, `from` or `writes` is set, or if writes cannot be followed.
     pub(crate) delays: Option<Spanned<Vec<Span>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
     pub(crate) from: Option<Spanned<LocationNames>>,

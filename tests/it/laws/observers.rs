@@ -134,6 +134,7 @@ legs.write_request.exponential.mean = "20s"
 [namespace.kv]
 keys.count = 1
 replicas = ["n1", "n2", "n3"]
+visibility.from = "dc"
 replication.POLICY
 [client.readers]
 at = "dc"
@@ -187,7 +188,8 @@ fn probes_do_not_trigger_read_repair() {
 #[test]
 fn probes_do_not_use_quotas() {
     let text = "trials = 4\nhorizon = \"2000s\"\n[network]\nrtt.constant = \"0ms\"\n[namespace.kv]\nkeys.count = 1\n\
-                replicas = [\"IAD\"]\nreplication.single = {}\nquota.requests = \"4/s\"\n[client.writers]\nat = \"FRA\"\n\
+                replicas = [\"IAD\"]\nreplication.single = {}\nquota.requests = \"4/s\"\n\
+                visibility.from = \"FRA\"\n[client.writers]\nat = \"FRA\"\n\
                 namespace = \"kv\"\narrivals.poisson = \"2/s\"\nmix = { write = 1 }\n";
     let (mut answered, mut failed) = (0, 0);
     for trial in trials(text, "", "") {
