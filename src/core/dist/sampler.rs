@@ -10,7 +10,7 @@ use rand_distr::{
 
 use super::percentiles::{Percentiles, interpolate};
 use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
-use crate::base::math::ln;
+use crate::base::math::{exp, ln};
 use crate::base::{Problem, Quantity, Rng, RngStream};
 
 /// Sample size for estimated means and medians; estimates need no more precision.
@@ -177,6 +177,12 @@ impl<Q: Quantity> Dist<Q> {
         (Q::from_base(least), Q::from_base(most))
     }
 
+    /// A value that at most one in so many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
+    /// far into the tail, and errs on the high side.
+    pub fn rare(&self, draws: f64) -> Q {
+        Q::from_base(self.sampler.rare(ln(draws.max(2.0))))
+    }
+
     /// The value of a constant distribution, otherwise `None`.
     pub fn as_constant(&self) -> Option<Q> {
         match self.sampler.family {
@@ -214,13 +220,39 @@ impl Sampler {
                 }
             },
             Family::Lognormal(lognormal) => lognormal.sample(rng),
-            Family::Gamma(gamma) => gamma.sample(rng),
-            Family::Weibull(weibull) => weibull.sample(rng),
-            Family::Pareto(pareto) => pareto.sample(rng),
+            Family::Gamma { gamma, .. } => gamma.sample(rng),
+            Family::Weibull { weibull, .. } => weibull.sample(rng),
+            Family::Pareto { pareto, .. } => pareto.sample(rng),
             Family::Mixture { choice, parts } => parts[choice.sample(rng)].sample(rng),
             Family::Quantiles(points) => interpolate(points, rng.random()),
             Family::Percentiles(percentiles) => percentiles.at_score(standard_normal(rng)),
             Family::Half(whole) => whole.sample(rng) / 2.0,
+        };
+        self.shift + random
+    }
+
+    /// A value that is exceeded with a probability of at most exp(−`rarity`).
+    fn rare(&self, rarity: f64) -> f64 {
+        // Both tails of a normal distribution together have at most exp(−z² / 2) beyond a score z.
+        let score = (2.0 * rarity).sqrt();
+
+        let random = match &self.family {
+            Family::Constant(_) | Family::Uniform { .. } | Family::Quantiles(_) => {
+                return self.ends().1;
+            }
+            Family::Exponential { mean } => mean * rarity,
+            Family::TruncatedNormal(normal) => normal.from_zscore(score),
+            Family::Lognormal(lognormal) => lognormal.from_zscore(score),
+            // Boucheron, Lugosi and Massart, Concentration Inequalities, 2013, section 2.4.
+            Family::Gamma { scale, shape, .. } => scale * (shape + shape.sqrt() * score + rarity),
+            Family::Weibull { scale, shape, .. } => scale * exp(ln(rarity) / shape),
+            Family::Pareto { min, shape, .. } => min * exp(rarity / shape),
+            Family::Mixture { parts, .. } => {
+                let of_parts = parts.iter().map(|part| part.rare(rarity));
+                of_parts.fold(0.0, f64::max)
+            }
+            Family::Percentiles(percentiles) => percentiles.at_score(score),
+            Family::Half(whole) => whole.rare(rarity) / 2.0,
         };
         self.shift + random
     }
@@ -258,9 +290,9 @@ enum Family {
     /// Negative values are drawn again. The mean is not negative, so at most every second one is.
     TruncatedNormal(Normal<f64>),
     Lognormal(LogNormal<f64>),
-    Gamma(Gamma<f64>),
-    Weibull(Weibull<f64>),
-    Pareto(Pareto<f64>),
+    Gamma { gamma: Gamma<f64>, scale: f64, shape: f64 },
+    Weibull { weibull: Weibull<f64>, scale: f64, shape: f64 },
+    Pareto { pareto: Pareto<f64>, min: f64, shape: f64 },
     Mixture {
         choice: WeightedIndex<f64>,
         parts: Vec<Sampler>,
@@ -305,9 +337,9 @@ impl Family {
         if mean == 0.0 {
             return Ok(Family::Constant(0.0));
         }
-        Ok(Family::Gamma(
-            Gamma::new(shape, mean / shape).expect(CHECKED),
-        ))
+        let scale = mean / shape;
+        let gamma = Gamma::new(shape, scale).expect(CHECKED);
+        Ok(Family::Gamma { gamma, scale, shape })
     }
 
     fn weibull(scale: f64, shape: f64) -> Result<Family, Problem> {
@@ -315,7 +347,8 @@ impl Family {
         if scale == 0.0 {
             return Ok(Family::Constant(0.0));
         }
-        Ok(Family::Weibull(Weibull::new(scale, shape).expect(CHECKED)))
+        let weibull = Weibull::new(scale, shape).expect(CHECKED);
+        Ok(Family::Weibull { weibull, scale, shape })
     }
 
     fn pareto(min: f64, shape: f64) -> Result<Family, Problem> {
@@ -323,7 +356,8 @@ impl Family {
         if min == 0.0 {
             return Ok(Family::Constant(0.0));
         }
-        Ok(Family::Pareto(Pareto::new(min, shape).expect(CHECKED)))
+        let pareto = Pareto::new(min, shape).expect(CHECKED);
+        Ok(Family::Pareto { pareto, min, shape })
     }
 
     fn mixture<Q>(parts: Vec<WeightedSpec<Q>>) -> Result<Family, Problem> {

@@ -204,7 +204,7 @@ fn waiting_users(profiles: &[Profile]) -> Option<Caveat> {
 fn outlasting(profiles: &[Profile]) -> Option<Caveat> {
     let cases = cases_where(profiles, |profile| {
         let longest = profile.value(Figure::MAX_STALENESS);
-        longest.is_some_and(|longest| longest.is_at_least)
+        longest.is_some_and(FigureValue::outlasts_run)
     });
     unless_empty(cases).map(Caveat::OutlastsRun)
 }

@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::figures::{FigureValue, Figures, Lack, Missing};
-use super::untested::{is_about_observations, lack, time_needed};
+use super::untested::{is_about_observations, lack, may_miss_stale_read, time_needed};
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Goal, Operator, Period};
+use edgelag_core::case::{Case, Figure, Goal, Operator, Period};
 use edgelag_core::stats::additional_trials_needed;
 
 /// If a time outlasts the run, a horizon of this many times the length is suggested.
@@ -190,7 +190,11 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     // The true value lies anywhere above a lower bound.
     if is_allowed != goal.allows(value.highest_possible()) {
         if value.unseen > 0.0 {
-            return Err(Doubt::NoValue(Missing::Untested(Lack::Operations)));
+            let lack = match goal.selection.figure {
+                Figure::MAX_STALENESS => Lack::RareWrites,
+                _ => Lack::Operations,
+            };
+            return Err(Doubt::NoValue(Missing::Untested(lack)));
         }
         return Err(outlasts_run(figures.case(), Span::ZERO));
     }
@@ -199,6 +203,9 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     }
     if let Some(needed) = time_needed(goal, value, figures) {
         return Err(outlasts_run(figures.case(), needed));
+    }
+    if may_miss_stale_read(goal, value, figures) {
+        return Err(Doubt::NoValue(Missing::Untested(Lack::RareWrites)));
     }
 
     // A goal that edgelag has added must not make a single trial useless.

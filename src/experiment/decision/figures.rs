@@ -1,5 +1,6 @@
 //! The figures of a case, computed from the rows of its summary.
 
+use super::unseen_staleness::unseen_staleness;
 use super::unseen_time::unseen_seconds;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
@@ -28,8 +29,8 @@ pub struct FigureValue {
     /// Whether the value is only a lower bound: the run ended before the measured time did, and the
     /// interval reaches to infinity, or much of the time may be `unseen`.
     pub is_at_least: bool,
-    /// The seconds by which a time without answers may be longer than the operations showed; 0 for
-    /// other figures.
+    /// The seconds by which a time without answers may be longer than the operations showed, or the
+    /// longest staleness than a sample showed; 0 for other figures. It can be infinite.
     pub unseen: f64,
     /// The namespace that has this value; `None` for servers, for flows, and for a sum over all
     /// namespaces.
@@ -74,6 +75,8 @@ pub enum Lack {
     Timeout,
     /// Operations are so rare that a time without answers may be longer than the limit unnoticed.
     Operations,
+    /// Among the writes that a sample leaves out, one may stay stale for longer than the limit.
+    RareWrites,
 }
 
 impl Missing {
@@ -129,9 +132,14 @@ impl FigureValue {
         }
     }
 
+    /// Whether the value is only a lower bound because the run ended too early.
+    pub fn outlasts_run(&self) -> bool {
+        self.is_at_least && self.unseen == 0.0
+    }
+
     /// The value with what the trials could not see of it; infinite if nothing bounds that.
     pub fn highest_possible(&self) -> f64 {
-        if self.is_at_least && self.unseen == 0.0 {
+        if self.outlasts_run() {
             return f64::INFINITY;
         }
         self.value() + self.unseen
@@ -190,6 +198,7 @@ impl FigureValue {
         let ceiling = lower_bounds
             .map(FigureValue::highest_possible)
             .reduce(f64::max);
+        let outlasts_run = values.iter().any(FigureValue::outlasts_run);
 
         let mut worst = values
             .into_iter()
@@ -201,10 +210,7 @@ impl FigureValue {
         {
             worst.is_at_least = true;
             worst.estimate.interval = Some((worst.value(), ceiling));
-            worst.unseen = if ceiling.is_finite() {
-                ceiling - worst.value()
-            } else {
-                0.0
+            worst.unseen = if outlasts_run { 0.0 } else { ceiling - worst.value()
             };
         }
         Some(worst)
@@ -458,11 +464,22 @@ impl<'a> Figures<'a> {
                     None => self.values_of_rows(figure, scope),
                 }
             }
+            Figure::MAX_STALENESS => self.longest_staleness(index, scope),
             _ if figure.main_measure().metric == MetricName::UnansweredFor => {
                 self.unanswered_times(figure, index, scope)
             }
             _ => self.values_of_rows(figure, scope),
         }
+    }
+
+    /// The maximum of `stale_for`, with what a sample may have left unseen.
+    fn longest_staleness(&self, index: NamespaceIx, scope: &Scope) -> Vec<FigurePart> {
+        let mut parts = self.values_of_rows(Figure::MAX_STALENESS, scope);
+        for time in parts.iter_mut().flatten().filter(|time| !time.is_at_least) {
+            time.unseen = unseen_staleness(self.case, index, time.value(), time.estimate.trials);
+            time.is_at_least = time.unseen > NOTABLE_SHARE * time.value();
+        }
+        parts
     }
 
     /// The times without an answer, with what rare operations may have left unseen.

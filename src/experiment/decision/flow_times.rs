@@ -286,7 +286,7 @@ fn keep(
         for_longer_wait,
         for_goal: None,
         is_too_short,
-        is_at_least: staleness.is_some_and(|time| time.is_at_least),
+        is_at_least: staleness.is_some_and(|time| time.outlasts_run()),
     }
 }
 

@@ -23,6 +23,7 @@ pub(crate) mod search;
 pub(crate) mod shown;
 #[cfg(test)]
 mod tests;
+mod unseen_staleness;
 mod unseen_time;
 pub(crate) mod untested;
 pub(crate) mod verdict;

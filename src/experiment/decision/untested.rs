@@ -73,12 +73,22 @@ pub(super) fn time_needed(goal: &Goal, value: &FigureValue, figures: &Figures) -
     }
 
     // That no read was stale says little while old values are still waiting to be read.
-    let forbids_stale_reads =
-        goal.selection.figure == Figure::Stale && goal.operator == Operator::Equal;
-    if forbids_stale_reads && max_staleness(namespace, figures)?.is_at_least {
+    if forbids_stale_reads(goal) && max_staleness(namespace, figures)?.outlasts_run() {
         return Some(measured);
     }
     None
+}
+
+/// Whether the goal allows no stale read, but the traffic that a sample leaves out may have one.
+pub(super) fn may_miss_stale_read(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
+    forbids_stale_reads(goal)
+        && namespace_of(value, figures)
+            .and_then(|namespace| max_staleness(namespace, figures))
+            .is_some_and(|longest| longest.unseen > 0.0)
+}
+
+fn forbids_stale_reads(goal: &Goal) -> bool {
+    goal.selection.figure == Figure::Stale && goal.operator == Operator::Equal
 }
 
 /// The longest `keep` of a client's flows that old values would outlast in a longer run, for all
@@ -99,7 +109,7 @@ pub(super) fn unreached_keep(figure: Figure, client: &str, figures: &Figures) ->
         if let Some(keep) = requirement.keep
             && earlier.kind == OpKind::Read
             && let Some(stale_for) = max_staleness(&case.namespaces[earlier.namespace], figures)
-            && stale_for.is_at_least
+            && stale_for.outlasts_run()
             && stale_for.value() <= keep.as_secs_f64()
         {
             longest = longest.max(Some(keep));

@@ -475,6 +475,10 @@ fn lack_words(lack: Lack, figure: Figure) -> &'static str {
         Lack::RandomFault => "a random fault met no operation in any trial",
         Lack::Timeout => "servers are saturated, but requests have no timeout",
         Lack::Operations => "operations are too rare to show how long an outage lasts",
+        Lack::RareWrites => match figure {
+            Figure::Stale => "a sample misses rare stale reads; limit their share instead",
+            _ => "a sample misses the slowest writes; limit stale_for.p99 instead",
+        },
     }
 }
 

@@ -81,6 +81,11 @@ impl Ttl {
         self.random.is_some()
     }
 
+    /// A TTL that at most one in so many `entries` exceeds.
+    pub fn rare(&self, entries: f64) -> Span {
+        self.random.as_ref().map_or(self.longest, |ttl| ttl.rare(entries))
+    }
+
     /// The time to live of the entry of a key that is stored at `now`.
     #[inline]
     pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Span {

@@ -189,6 +189,16 @@ impl Network {
         }
     }
 
+    /// How much longer than the shortest delay of its link all but one in so many `messages` take.
+    pub fn rare_extra_delay(&self, messages: f64) -> Span {
+        let mut longest = 0;
+        for delay in self.jitter.iter().chain(&self.route_delays) {
+            let rare = delay.rare(messages).as_nanos();
+            longest = longest.max(rare.saturating_sub(delay.ends().0.as_nanos()));
+        }
+        Span::from_nanos(longest)
+    }
+
     /// The delay that a route sets for a leg between the initiator and the responder, if any.
     #[inline]
     pub fn route_delay(

@@ -10,7 +10,7 @@ use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::Exchange;
-use super::lags::{LagParameters, LagStep, ReplicaLags};
+use super::lags::{LongestOf, LagParameters, LagStep, ReplicaLags};
 use super::placement::Placement;
 use crate::base::{NextPeriod, ReplicaIx, RngStream, Span, Time};
 
@@ -110,11 +110,11 @@ impl Propagator {
     }
 
     /// See [`Policy::longest_lag`](super::Policy::longest_lag).
-    pub(super) fn longest_lag(&self) -> Span {
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
         if self.relays() {
             return Span::MAX;
         }
-        self.interval() + self.lags.longest()
+        self.interval() + self.lags.longest(longest)
     }
 
     /// The time between two transfers.

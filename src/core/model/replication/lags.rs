@@ -14,6 +14,9 @@ use super::placement::Placement;
 use crate::base::{ReplicaIx, Span};
 use crate::dist::Dist;
 
+/// Says which value of a random lag counts as its longest.
+pub(super) type LongestOf<'a> = &'a dyn Fn(&Dist<Span>) -> Span;
+
 /// The lags of one replica. They replace those that the policy sets for all replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -151,9 +154,9 @@ impl ReplicaLags {
     }
 
     /// The longest time that any follower can lag; [`Span::MAX`] if there is none.
-    pub(super) fn longest(&self) -> Span {
+    pub(super) fn longest(&self, longest: LongestOf) -> Span {
         let most = |position: Option<usize>| {
-            position.map_or(Span::ZERO, |it| self.distributions[it].ends().1)
+            position.map_or(Span::ZERO, |it| longest(&self.distributions[it]))
         };
         let replicas = self.replicas.iter();
         let lags = replicas.map(|lags| most(lags.receive) + most(lags.replay));

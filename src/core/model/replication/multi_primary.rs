@@ -14,7 +14,7 @@ use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::{FanOut, PollTimer, Propagator};
-use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
+use super::lags::{LongestOf, LagParameters, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
@@ -74,8 +74,8 @@ impl MultiPrimary {
         self.propagator.poll_timer()
     }
 
-    pub(super) fn longest_lag(&self) -> Span {
-        self.propagator.longest_lag()
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
+        self.propagator.longest_lag(longest)
     }
 
     pub(super) fn typical_lag(&self, max: Span) -> Span {

@@ -16,7 +16,7 @@ use super::fan_out::PollTimer;
 use super::gossip::{Gossip, GossipSpec};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::key_homes::KeyOrigins;
-use super::lags::ReplicaLags;
+use super::lags::{LongestOf, ReplicaLags};
 use super::multi_primary::{MultiPrimary, MultiPrimarySpec};
 use super::placement::Placement;
 use super::primary_backup::{PrimaryBackup, PrimaryBackupSpec};
@@ -407,10 +407,23 @@ impl Policy {
     /// The longest time from a commit until all replicas have the write, without faults and network
     /// delays; [`Span::MAX`] if none is known.
     pub fn longest_lag(&self) -> Span {
+        self.longest_lag_with(&|lag| lag.ends().1)
+    }
+
+    /// The same for all but about one in so many `writes`.
+    pub fn rare_lag(&self, writes: f64) -> Span {
         match self {
-            Policy::PrimaryBackup(policy) => policy.longest_lag(),
-            Policy::MultiPrimary(policy) => policy.longest_lag(),
-            Policy::Consensus(policy) => policy.lags().longest(),
+            Policy::Quorum(_) if self.capabilities().reaches_all => Span::ZERO,
+            Policy::Stores(stores) => stores.rare_lag(writes),
+            _ => self.longest_lag_with(&|lag| lag.rare(writes)),
+        }
+    }
+
+    fn longest_lag_with(&self, longest: LongestOf) -> Span {
+        match self {
+            Policy::PrimaryBackup(policy) => policy.longest_lag(longest),
+            Policy::MultiPrimary(policy) => policy.longest_lag(longest),
+            Policy::Consensus(policy) => policy.lags().longest(longest),
             Policy::Single(_) => Span::ZERO,
             _ => Span::MAX,
         }

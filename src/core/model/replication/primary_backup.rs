@@ -16,7 +16,7 @@ use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::{FanOut, PollTimer, Propagator};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
-use super::lags::{LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
+use super::lags::{LongestOf, LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::replica_set::ReplicaSet;
@@ -397,8 +397,8 @@ impl PrimaryBackup {
         self.propagator.poll_timer()
     }
 
-    pub(super) fn longest_lag(&self) -> Span {
-        self.propagator.longest_lag()
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
+        self.propagator.longest_lag(longest)
     }
 
     pub(super) fn typical_lag(&self, max: Span) -> Span {

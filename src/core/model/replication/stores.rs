@@ -158,6 +158,18 @@ impl Stores {
         })
     }
 
+    /// See [`Policy::rare_lag`](super::Policy::rare_lag).
+    pub(super) fn rare_lag(&self, writes: f64) -> Span {
+        let Some(repair) = &self.repair else {
+            return Span::ZERO;
+        };
+
+        let missed = writes * repair.missed.as_f64();
+        let by_queue = repair.after.as_ref().map(|after| after.rare(missed));
+        let delays = by_queue.into_iter().chain(repair.crawler);
+        delays.min().unwrap_or(Span::MAX)
+    }
+
     /// The number of acknowledgements that a write waits for.
     pub(super) const fn needed_acks(&self) -> u16 {
         self.needed_acks

@@ -1,0 +1,71 @@
+//! How much longer than in a sample an old value can last in the full traffic. A sample has few of
+//! the writes, and misses those that meet a rare delay or an entry that has just been stored.
+
+use edgelag_core::base::{NamespaceIx, Span};
+use edgelag_core::case::{Case, Population};
+use edgelag_core::model::cache::{Tier, TtlFrom};
+
+/// A delay is taken to occur if its chance in the full traffic of all trials is above this.
+const RISK: f64 = 0.05;
+
+/// The seconds by which the maximum of `stale_for` may exceed the `seen` ones in the full traffic
+/// of so many trials; 0 without a sample, and infinite if the scenario sets no limit.
+pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trials: u32) -> f64 {
+    let namespace = &case.namespaces[index];
+    let reads_own_replicas = !namespace.has_caches() && namespace.change_stream.is_none();
+    if case.sample.is_none() || (reads_own_replicas && namespace.capabilities.reads_are_fresh) {
+        return 0.0;
+    }
+
+    // Each write meets a delay on its way to each replica and to each location that reads.
+    let origin = case.streams_into(index).last().map_or(index, |it| it.source);
+    let per_second: f64 = case.clients(origin).map(Population::writes_per_second).sum();
+    let writes = per_second * case.horizon.since(case.warmup).as_secs_f64() * f64::from(trials);
+    if writes == 0.0 {
+        return 0.0;
+    }
+    let places = usize::from(namespace.placement.count()) + namespace.visibility.readers.len();
+    let draws = writes * places as f64 / RISK;
+
+    let limit = rare_staleness(case, index, draws);
+    if limit == Span::MAX {
+        return f64::INFINITY;
+    }
+    (limit.as_secs_f64() - seen).max(0.0) + case.network.rare_extra_delay(draws).as_secs_f64()
+}
+
+/// For how long streams of changes, replicas and caches together keep an old value, if each random
+/// time is the longest of so many `draws`. Purges do not shorten it: among many, one is overtaken
+/// by a fetch.
+fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
+    let namespace = &case.namespaces[index];
+
+    let mut limit = Span::ZERO;
+    for stream in case.streams_into(index) {
+        limit += stream.batch + stream.lag.as_ref().map_or(Span::ZERO, |lag| lag.rare(draws));
+    }
+
+    if !namespace.capabilities.reads_are_fresh {
+        let max_age = namespace.capabilities.max_age.unwrap_or(Span::MAX);
+        let lag = namespace.policy.rare_lag(draws).min(max_age);
+        limit += namespace.policy.age_of_reads().unwrap_or(lag);
+    }
+
+    let mut in_caches = Span::ZERO;
+    let from_replicas = [Tier::Upper, Tier::Edge, Tier::Local].into_iter();
+    for tier in from_replicas.filter_map(|tier| namespace.tier(tier)) {
+        let mut lifetime = tier.added_lifetime();
+        if tier.ttl.is_random() {
+            lifetime = lifetime.max(tier.ttl.rare(draws));
+        }
+
+        let until_poll = in_caches + tier.refresh_every.unwrap_or(Span::MAX);
+        let until_expiry = if tier.ttl_from == TtlFrom::Origin {
+            in_caches.max(lifetime)
+        } else {
+            in_caches + lifetime
+        };
+        in_caches = until_expiry.min(until_poll);
+    }
+    limit + in_caches
+}
