@@ -290,9 +290,21 @@ enum Family {
     /// Negative values are drawn again. The mean is not negative, so at most every second one is.
     TruncatedNormal(Normal<f64>),
     Lognormal(LogNormal<f64>),
-    Gamma { gamma: Gamma<f64>, scale: f64, shape: f64 },
-    Weibull { weibull: Weibull<f64>, scale: f64, shape: f64 },
-    Pareto { pareto: Pareto<f64>, min: f64, shape: f64 },
+    Gamma {
+        gamma: Gamma<f64>,
+        scale: f64,
+        shape: f64,
+    },
+    Weibull {
+        weibull: Weibull<f64>,
+        scale: f64,
+        shape: f64,
+    },
+    Pareto {
+        pareto: Pareto<f64>,
+        min: f64,
+        shape: f64,
+    },
     Mixture {
         choice: WeightedIndex<f64>,
         parts: Vec<Sampler>,
@@ -339,7 +351,11 @@ impl Family {
         }
         let scale = mean / shape;
         let gamma = Gamma::new(shape, scale).expect(CHECKED);
-        Ok(Family::Gamma { gamma, scale, shape })
+        Ok(Family::Gamma {
+            gamma,
+            scale,
+            shape,
+        })
     }
 
     fn weibull(scale: f64, shape: f64) -> Result<Family, Problem> {
@@ -348,7 +364,11 @@ impl Family {
             return Ok(Family::Constant(0.0));
         }
         let weibull = Weibull::new(scale, shape).expect(CHECKED);
-        Ok(Family::Weibull { weibull, scale, shape })
+        Ok(Family::Weibull {
+            weibull,
+            scale,
+            shape,
+        })
     }
 
     fn pareto(min: f64, shape: f64) -> Result<Family, Problem> {

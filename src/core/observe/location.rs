@@ -175,11 +175,11 @@ impl LocationTally {
 
     /// Counts a completed probe from this location. `delay` is the index of its delay after the
     /// commit.
-    pub fn count_probe(&mut self, delay: usize, origin: ProbeOrigin, is_fresh: bool) {
+    pub fn count_probe(&mut self, delay: usize, origin: ProbeOrigin, is_fresh: bool, weight: u64) {
         if delay >= self.probes.len() {
             self.probes.resize(delay + 1, Default::default());
         }
-        self.probes[delay][origin as usize].count(is_fresh);
+        self.probes[delay][origin as usize].count_times(is_fresh, weight);
     }
 
     /// Ends a trial: records the counted immediate answers as latencies of 0, both here and in the

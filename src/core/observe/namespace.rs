@@ -11,7 +11,7 @@ use super::even::even_out;
 use super::{
     AnswerTally, BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction,
     IncidentTally, LocationTally, PhaseTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds,
-    Timeline, merge_fields,
+    Timeline, WeightSums, merge_fields,
 };
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
@@ -36,6 +36,10 @@ pub struct NamespaceTally {
     pub thresholds: Thresholds,
     /// A few of the followed writes.
     pub spread: SpreadSample,
+    /// The weights of the followed writes.
+    pub followed_weights: WeightSums,
+    /// The weights of the probes.
+    pub probe_weights: WeightSums,
     /// Reads and writes over time, including the warm-up.
     pub timeline: Timeline,
     /// Writes committed after the warm-up.
@@ -82,6 +86,8 @@ merge_fields!(NamespaceTally {
     step_back,
     thresholds,
     spread,
+    followed_weights,
+    probe_weights,
     timeline,
     commits,
     outranked,
@@ -394,16 +400,24 @@ impl NamespaceTally {
 
     /// Counts a followed write that commits before the `horizon`. `write.since` has the same order
     /// as `readers`.
-    pub fn count_followed(&mut self, readers: &[LocationIx], write: &SpreadWrite, horizon: Time) {
+    pub fn count_followed(
+        &mut self,
+        readers: &[LocationIx],
+        write: &SpreadWrite,
+        horizon: Time,
+        weight: u64,
+    ) {
+        self.followed_weights.count(weight);
+
         let mut everywhere = write.committed;
         for (&reader, &since) in readers.iter().zip(&write.since) {
             let times = &mut self.location(reader).stale_times;
-            times.count(write.committed, since, horizon);
+            times.count(write.committed, since, horizon, weight);
             everywhere = everywhere.max(since);
         }
 
         let times = &mut self.all.stale_times;
-        times.count(write.committed, everywhere, horizon);
+        times.count(write.committed, everywhere, horizon, weight);
     }
 
     /// Notes a lost write that nothing has replaced, with its `age` at the horizon. All `readers`

@@ -11,8 +11,9 @@ const MAX_WRITES: usize = 32;
 /// A followed write, with its spread over the observed locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SpreadWrite {
-    /// Random number from the write's own stream. The writes with the lowest numbers form the
-    /// sample.
+    /// Random number from the write's own stream, divided by its weight. The writes with the lowest
+    /// numbers form the sample, so each has a chance in proportion to its weight (E. Ohlsson,
+    /// Sequential Poisson sampling, Journal of Official Statistics 14, 1998).
     pub order: u64,
     /// The written key.
     pub key: KeyId,

@@ -25,18 +25,19 @@ merge_fields!(Thresholds {
 });
 
 impl Thresholds {
-    /// Counts one random read. `delays` must be the same in each call.
-    pub fn record(&mut self, threshold: Span, delays: &[Span]) {
+    /// Counts a random read `weight` times. `delays` must be the same in each call.
+    #[inline]
+    pub fn record(&mut self, threshold: Span, delays: &[Span], weight: u64) {
         if threshold == Span::ZERO {
-            self.at_once += 1;
+            self.at_once += weight;
             return;
         }
 
-        self.later.record(threshold.as_nanos());
+        self.later.record_times(threshold.as_nanos(), weight);
 
         self.later_within.resize(delays.len(), 0);
         for (count, &delay) in self.later_within.iter_mut().zip(delays) {
-            *count += u64::from(threshold <= delay);
+            *count += u64::from(threshold <= delay) * weight;
         }
     }
 
@@ -59,6 +60,7 @@ impl Thresholds {
 ///
 /// Traffic and faults end at the horizon. What happens later is not typical: no read renews a cache
 /// entry, and no write repeats a lost purge. So of later times only a lower bound counts.
+/// In a sampled trial, each pause of the traffic acts as such a horizon.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StaleTimes {
     /// One time for each followed write.
@@ -72,16 +74,16 @@ pub struct StaleTimes {
 impl StaleTimes {
     /// Counts a write that commits before the `horizon`. No read returns an older value from
     /// `fresh_from` on, which may be [`Time::NEVER`].
-    pub(super) fn count(&mut self, committed: Time, fresh_from: Time, horizon: Time) {
+    pub(super) fn count(&mut self, committed: Time, fresh_from: Time, horizon: Time, weight: u64) {
+        let duration = fresh_from.since(committed);
         if fresh_from <= horizon {
-            let duration = fresh_from.since(committed);
-            self.sample.ended.record(duration.as_nanos());
+            self.sample.ended.record_times(duration.as_nanos(), weight);
             return;
         }
 
         let age = horizon.since(committed);
-        self.sample.censored.record(age.as_nanos());
-        self.note_outliving(age, fresh_from.since(committed));
+        self.sample.censored.record_times(age.as_nanos(), weight);
+        self.note_outliving(age, duration);
     }
 
     /// Notes an old value that has this `age` at the horizon, whether its write is followed or not.
@@ -101,5 +103,35 @@ impl Merge for StaleTimes {
         self.sample.censored.merge(&other.sample.censored);
         self.oldest_at_horizon = self.oldest_at_horizon.max(other.oldest_at_horizon);
         self.projected = self.projected.max(other.projected);
+    }
+}
+
+/// The weights with which observations were counted. All are 1 without a sample.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct WeightSums {
+    sum: u128,
+    squares: u128,
+}
+
+merge_fields!(WeightSums { sum, squares });
+
+impl WeightSums {
+    /// Adds the weight of one observation.
+    pub fn count(&mut self, weight: u64) {
+        let weight = u128::from(weight);
+        self.sum += weight;
+        self.squares = self.squares.saturating_add(weight * weight);
+    }
+
+    /// The typical weight in all trials, at least 1. A weighted count divided by it is the number of
+    /// equal observations that say as much (L. Kish, Survey Sampling, 1965), and so no more than
+    /// were made.
+    pub fn typical(trials: impl Iterator<Item = WeightSums>) -> f64 {
+        let (mut sum, mut squares) = (0.0, 0.0);
+        for trial in trials {
+            sum += trial.sum as f64;
+            squares += trial.squares as f64;
+        }
+        (squares / f64::max(sum, 1.0)).max(1.0)
     }
 }

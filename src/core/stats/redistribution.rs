@@ -11,7 +11,7 @@ use super::{Histogram, Resolution, SparseHistogram};
 
 /// A censored duration passes its weight on only if this many lasted longer. Otherwise a single
 /// duration that happened to end just before its trial did could stand for all that outlived it.
-const MIN_HEIRS: u64 = 10;
+const MIN_HEIRS: f64 = 10.0;
 
 /// The durations of one trial, in nanoseconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -42,8 +42,9 @@ struct EqualDurations {
 }
 
 impl Redistribution {
-    /// Redistributes over all trials together.
-    pub fn new(trials: &[&CensoredSample]) -> Redistribution {
+    /// Redistributes over all trials together. A typical duration was counted `copies` times, at
+    /// least once.
+    pub fn new(trials: &[&CensoredSample], copies: f64) -> Redistribution {
         let observed = in_ascending_order(trials);
         let mut longer: u64 = observed.iter().map(|group| group.count).sum();
 
@@ -53,7 +54,7 @@ impl Redistribution {
         let mut remainder = 0.0;
         for group in observed {
             longer -= group.count;
-            if group.is_censored && longer >= MIN_HEIRS {
+            if group.is_censored && longer as f64 >= MIN_HEIRS * copies {
                 weight *= (longer + group.count) as f64 / longer as f64;
                 continue;
             }
@@ -144,13 +145,11 @@ mod tests {
     /// Each of the durations, in seconds, occurs 40 times.
     fn sample(ended: &[u64], censored: &[u64]) -> CensoredSample {
         let mut sample = CensoredSample::default();
-        for _ in 0..40 {
-            for seconds in ended {
-                sample.ended.record(seconds * SECOND);
-            }
-            for seconds in censored {
-                sample.censored.record(seconds * SECOND);
-            }
+        for seconds in ended {
+            sample.ended.record_times(seconds * SECOND, 40);
+        }
+        for seconds in censored {
+            sample.censored.record_times(seconds * SECOND, 40);
         }
         sample
     }
@@ -160,7 +159,7 @@ mod tests {
     #[test]
     fn redistribution_reproduces_kaplan_and_meiers_example() {
         let sample = sample(&[8, 31, 54, 92], &[10, 27, 70, 121]);
-        let result = Redistribution::new(&[&sample]);
+        let result = Redistribution::new(&[&sample], 1.0);
 
         for (seconds, ended) in [(8, 40), (31, 96), (54, 152), (92, 236), (200, 236)] {
             assert_eq!(result.ended_within(seconds * SECOND), [(ended, 320)]);
@@ -170,9 +169,16 @@ mod tests {
     #[test]
     fn one_late_end_does_not_stand_for_all_censored_durations() {
         let mut sample = sample(&[], &[68]);
-        sample.ended.record(69 * SECOND);
-        let result = Redistribution::new(&[&sample]);
+        sample.ended.record_times(69 * SECOND, 1);
+        let result = Redistribution::new(&[&sample], 1.0);
 
         assert_eq!(result.ended_within(70 * SECOND), [(1, 41)]);
+    }
+
+    #[test]
+    fn copies_of_one_late_end_do_not_stand_for_them_either() {
+        let result = Redistribution::new(&[&sample(&[69], &[68])], 40.0);
+
+        assert_eq!(result.ended_within(70 * SECOND), [(40, 80)]);
     }
 }

@@ -23,12 +23,16 @@ struct Bucket {
 }
 
 impl SparseHistogram {
-    /// Counts `value` once.
-    pub fn record(&mut self, value: u64) {
+    /// Counts `value` so many times.
+    pub fn record_times(&mut self, value: u64, times: u64) {
+        if times == 0 {
+            return;
+        }
+
         let index = Resolution::Fine.bucket(value);
         let bucket = self.buckets.entry(index).or_default();
-        bucket.count += 1;
-        bucket.sum += u128::from(value);
+        bucket.count += times;
+        bucket.sum += u128::from(value) * u128::from(times);
 
         self.max = self.max.max(value);
     }

@@ -210,7 +210,10 @@ impl FigureValue {
         {
             worst.is_at_least = true;
             worst.estimate.interval = Some((worst.value(), ceiling));
-            worst.unseen = if outlasts_run { 0.0 } else { ceiling - worst.value()
+            worst.unseen = if outlasts_run {
+                0.0
+            } else {
+                ceiling - worst.value()
             };
         }
         Some(worst)

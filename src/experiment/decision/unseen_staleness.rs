@@ -18,8 +18,14 @@ pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trial
     }
 
     // Each write meets a delay on its way to each replica and to each location that reads.
-    let origin = case.streams_into(index).last().map_or(index, |it| it.source);
-    let per_second: f64 = case.clients(origin).map(Population::writes_per_second).sum();
+    let origin = case
+        .streams_into(index)
+        .last()
+        .map_or(index, |it| it.source);
+    let per_second: f64 = case
+        .clients(origin)
+        .map(Population::writes_per_second)
+        .sum();
     let writes = per_second * case.horizon.since(case.warmup).as_secs_f64() * f64::from(trials);
     if writes == 0.0 {
         return 0.0;
@@ -42,7 +48,11 @@ fn rare_staleness(case: &Case, index: NamespaceIx, draws: f64) -> Span {
 
     let mut limit = Span::ZERO;
     for stream in case.streams_into(index) {
-        limit += stream.batch + stream.lag.as_ref().map_or(Span::ZERO, |lag| lag.rare(draws));
+        limit += stream.batch
+            + stream
+                .lag
+                .as_ref()
+                .map_or(Span::ZERO, |lag| lag.rare(draws));
     }
 
     if !namespace.capabilities.reads_are_fresh {

@@ -5,7 +5,7 @@ use super::too_short::{has_longer_ttl, has_unfinished_fault, is_clearly_longer};
 use edgelag_core::base::{LocationIx, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally, StaleTimes};
+use edgelag_core::observe::{LocationTally, NamespaceTally, StaleTimes, WeightSums};
 use edgelag_core::stats::Redistribution;
 
 /// The maximum of `stale_for`.
@@ -17,6 +17,8 @@ pub(crate) struct LongestStale {
     /// Whether the observations themselves show that. Otherwise it follows from the scenario, and
     /// the times of the followed writes are still a fair sample.
     is_cut_short: bool,
+    /// How often a typical followed write was counted; 1 without a sample.
+    weight: f64,
 }
 
 impl LongestStale {
@@ -32,7 +34,8 @@ impl LongestStale {
             evidence.ended = evidence.ended.max(threshold);
         }
 
-        let longest = evidence.longest(evidence.is_cut_short(case));
+        let weight = WeightSums::typical(tallies.iter().map(|tally| tally.followed_weights));
+        let longest = evidence.longest(evidence.is_cut_short(case), weight);
         longest.held_against_scenario(case, namespace, &namespace.visibility.readers)
     }
 
@@ -46,7 +49,8 @@ impl LongestStale {
     ) -> LongestStale {
         // A location has fewer observations, so by chance they may look as if they were cut short.
         let evidence = Evidence::new(namespace, tallies);
-        let longest = evidence.longest(self.is_cut_short && evidence.is_cut_short(case));
+        let is_cut_short = self.is_cut_short && evidence.is_cut_short(case);
+        let longest = evidence.longest(is_cut_short, self.weight);
         longest.held_against_scenario(case, namespace, &[location])
     }
 
@@ -68,7 +72,8 @@ impl LongestStale {
 
     /// The distribution of the times of followed writes, if `self` is their maximum.
     pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> Redistribution {
-        let distribution = Redistribution::new(&per_trial(trials, |times| &times.sample));
+        let distribution =
+            Redistribution::new(&per_trial(trials, |times| &times.sample), self.weight);
         if self.is_cut_short {
             distribution
         } else {
@@ -123,7 +128,7 @@ impl Evidence {
         outlasts_all_others || would_last_longer || is_read_to_the_end
     }
 
-    fn longest(&self, is_cut_short: bool) -> LongestStale {
+    fn longest(&self, is_cut_short: bool, weight: f64) -> LongestStale {
         let nanos = if is_cut_short {
             self.seen()
         } else {
@@ -134,6 +139,7 @@ impl Evidence {
             nanos,
             is_lower_bound: is_cut_short,
             is_cut_short,
+            weight,
         }
     }
 }

@@ -266,6 +266,7 @@ impl World<'_> {
                     step: index,
                     location: attempt.location,
                     began: attempt.at,
+                    weight,
                     keys: findings.missed,
                 };
                 self.notify_observers(|observers, world| observers.flow_missed(world, &miss));

@@ -34,6 +34,8 @@ pub(crate) struct Miss {
     pub(crate) location: LocationIx,
     /// When the attempt began.
     pub(crate) began: Time,
+    /// How many flows it stands for.
+    pub(crate) weight: u64,
     /// At least one.
     pub(crate) keys: Vec<MissedKey>,
 }

@@ -256,12 +256,14 @@ impl NamespaceState<'_> {
         };
         self.tally.lost_writes += self.lost_writes.count(ledger, weight);
 
+        // After the last stretch of a sample, no write could have replaced them.
+        let end = trial.traffic_until(horizon);
         for &key in self.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);
-            let verdict = ledger.judge(key, newest, horizon, horizon);
+            let verdict = ledger.judge(key, newest, end, end);
             if verdict.is_stale() {
                 let readers = &self.spec.visibility.readers;
-                let age = verdict.overdue(horizon);
+                let age = verdict.overdue(end);
                 self.tally.note_lasting_loss(readers, age);
             }
         }

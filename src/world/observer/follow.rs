@@ -5,6 +5,7 @@
 //! new version at a replica or in a cache, the expiry of an entry, or a fault.
 
 use super::followed_writes::{FollowedWrite, ReaderState, StartedWrite};
+use super::selection::Observed;
 use super::{DueEvent, Observers};
 use crate::World;
 use crate::event::{ExchangeId, FollowedWriteId, ObserverEvent, Requester};
@@ -36,16 +37,17 @@ impl Observers {
 
     /// Follows a write from now on, if it belongs to the sample.
     pub(crate) fn follow(&mut self, world: &World, namespace: NamespaceIx, write: StartedWrite) {
-        let case = world.context.trial.case;
-        let spec = &case.namespaces[namespace];
+        let now = world.context.now();
+        let trial = world.context.trial;
+        let share = trial.case.namespaces[namespace].visibility.followed_share;
 
+        let writes = trial.weight(namespace, write.key, now);
         let draw = Purpose::Sample.nth(write.stream, 1).bits();
-        let is_sampled = spec.visibility.followed_share.occurs(draw);
-        if !is_sampled || world.context.now() < case.warmup {
+        let Some(observed) = Observed::select(trial, now, writes, share, draw) else {
             return;
-        }
+        };
 
-        let followed = FollowedWrite::new(write, &world.namespaces[namespace], world.context.now());
+        let followed = FollowedWrite::new(write, observed, &world.namespaces[namespace], now);
         let followed_writes = &mut self.followed_writes[namespace];
         let index = followed_writes.insert(followed);
         followed_writes.add_to_key(index);
@@ -188,7 +190,10 @@ impl Observers {
         let locations = &world.namespaces[id.namespace].spec.visibility.readers;
         let readers = followed.readers.iter_mut().zip(&followed_writes.watched);
         for (reader, (state, &position)) in (0..).zip(readers) {
-            if state.settled || state.is_due || !has_changed(locations[usize::from(position)], state) {
+            if state.settled
+                || state.is_due
+                || !has_changed(locations[usize::from(position)], state)
+            {
                 continue;
             }
 
@@ -211,6 +216,13 @@ impl Observers {
         let state = &mut followed.readers[usize::from(reader)];
         state.is_due = false;
         if followed.committed > now || state.settled {
+            return;
+        }
+        if followed
+            .observed
+            .is_interrupted_by(world.context.trial, now)
+        {
+            self.finish(world, id);
             return;
         }
 
@@ -240,18 +252,23 @@ impl Observers {
         let is_scheduled = now < state.next_check && state.next_check <= next_change;
         if next_change != Time::NEVER && !is_scheduled {
             state.next_check = next_change;
-            self.schedule(next_change, ObserverEvent::CheckVisibility { write: id, reader });
+            self.schedule(
+                next_change,
+                ObserverEvent::CheckVisibility { write: id, reader },
+            );
         }
     }
 
-    /// Stops following a write and records its result, once all watched locations are settled.
     fn finish_if_settled(&mut self, world: &World, id: FollowedWriteId) {
-        let followed_writes = &mut self.followed_writes[id.namespace];
-        let readers = &followed_writes[id.write].readers;
-        if !readers.iter().all(|reader| reader.settled) {
-            return;
+        let readers = &self.followed_writes[id.namespace][id.write].readers;
+        if readers.iter().all(|reader| reader.settled) {
+            self.finish(world, id);
         }
+    }
 
+    /// Stops following a write and records its result.
+    fn finish(&mut self, world: &World, id: FollowedWriteId) {
+        let followed_writes = &mut self.followed_writes[id.namespace];
         let followed = followed_writes.remove(id.write);
         if world.context.part == Part::Reads {
             // The write is counted when the results of all groups of locations are known.

@@ -6,6 +6,7 @@ use std::ops::{Index, IndexMut};
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
+use super::selection::Observed;
 use crate::namespace::NamespaceState;
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_core::case::VisibilityPlan;
@@ -51,6 +52,7 @@ pub(crate) struct StartedWrite {
 #[derive(Clone)]
 pub(crate) struct FollowedWrite {
     pub(super) write: StartedWrite,
+    pub(super) observed: Observed,
     /// The commit time; [`Time::NEVER`] if pending.
     pub(super) committed: Time,
     /// Since when each replica has this version or a newer one; [`Time::NEVER`] if it lacks it.
@@ -97,7 +99,12 @@ impl ReaderState {
 
 impl FollowedWrite {
     /// A write that has not committed by `now`, and that no replica has yet.
-    pub(super) fn new(write: StartedWrite, namespace: &NamespaceState, now: Time) -> FollowedWrite {
+    pub(super) fn new(
+        write: StartedWrite,
+        observed: Observed,
+        namespace: &NamespaceState,
+        now: Time,
+    ) -> FollowedWrite {
         let mut applied = vec![now; namespace.placement.at.len()];
         for replica in namespace.placement.replicas() {
             if namespace.may_store(replica, write.key) {
@@ -107,6 +114,7 @@ impl FollowedWrite {
 
         FollowedWrite {
             write,
+            observed,
             committed: Time::NEVER,
             applied,
             readers: Vec::new(),

@@ -69,7 +69,7 @@ pub(crate) fn draw(
             if number.is_multiple_of(PAIRS_BETWEEN_CHECKS) && !on_progress(progress_per_check) {
                 return false;
             }
-            thresholds.record(pairs.draw_threshold(number), &visibility.delays);
+            thresholds.record(pairs.draw_threshold(number), &visibility.delays, 1);
         }
     }
     true

@@ -10,12 +10,14 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
+use super::selection::Observed;
 use super::serving::RequiringRead;
 use super::{DueEvent, Observers};
 use crate::World;
 use crate::event::ObserverEvent;
 use crate::flow::judging::{Miss, MissedKey, Wanted};
 use crate::request_record::ChangeNumber;
+use crate::trial::Trial;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_core::case::{Case, StepRef};
 use edgelag_core::observe::FlowTally;
@@ -80,6 +82,7 @@ struct WaitingFlow {
     step: StepRef,
     /// The begin of its last attempt.
     began: Time,
+    observed: Observed,
     /// The number of its keys that are still watched.
     open_keys: usize,
     /// Since when the others are served; [`Time::NEVER`] if that is not known for one of them.
@@ -97,6 +100,10 @@ impl Observers {
         let flow = self.missed.waits.flows.insert(WaitingFlow {
             step,
             began: miss.began,
+            observed: Observed {
+                weight: miss.weight,
+                until: world.context.trial.traffic_until(miss.began),
+            },
             open_keys: miss.keys.len(),
             served_since: miss.began,
         });
@@ -218,13 +225,13 @@ impl MissedVersions {
     }
 
     /// The counts at the end of a trial. A version that is still missing will never come.
-    pub(super) fn into_tallies(mut self, case: &Case) -> Vec<FlowTally> {
+    pub(super) fn into_tallies(mut self, trial: &Trial) -> Vec<FlowTally> {
         for (_, watch) in self.watches {
             for waiter in watch.missing.into_keys() {
-                self.waits.end_key(case, waiter, Time::NEVER);
+                self.waits.end_key(trial, waiter, Time::NEVER);
             }
             for (waiter, served) in watch.served {
-                self.waits.end_key(case, waiter, served.since);
+                self.waits.end_key(trial, waiter, served.since);
             }
         }
         self.waits.tallies
@@ -273,7 +280,7 @@ impl Watch {
             && world.would_satisfy(self.read, first.get().wanted).settled
         {
             let (waiter, served) = first.remove_entry();
-            waits.end_key(world.context.trial.case, waiter, served.since);
+            waits.end_key(world.context.trial, waiter, served.since);
         }
 
         // To the last one, the most entries are old.
@@ -286,7 +293,7 @@ impl Watch {
 
 impl Waits {
     /// Records since when a key of a flow is served, and counts the flow after its last key.
-    fn end_key(&mut self, case: &Case, waiter: Waiter, since: Time) {
+    fn end_key(&mut self, trial: &Trial, waiter: Waiter, since: Time) {
         let flow = &mut self.flows[waiter.flow];
         flow.served_since = flow.served_since.max(since);
         flow.open_keys -= 1;
@@ -296,22 +303,28 @@ impl Waits {
 
         let flow = self.flows.remove(waiter.flow);
         let tally = &mut self.tallies[flow.step.flow].steps[flow.step.index];
-        if flow.is_wait_known(case) {
+        if flow.is_wait_known(trial) {
             let wait = flow.served_since.since(flow.began);
-            tally.wait_needed.record(wait.as_nanos());
+            tally
+                .wait_needed
+                .record_times(wait.as_nanos(), flow.observed.weight);
         } else {
-            tally.wait_unknown += 1;
+            tally.wait_unknown += flow.observed.weight;
         }
     }
 }
 
 impl WaitingFlow {
-    fn is_wait_known(&self, case: &Case) -> bool {
-        if self.served_since <= case.horizon {
+    fn is_wait_known(&self, trial: &Trial) -> bool {
+        if self.served_since <= self.observed.until {
             return true;
+        }
+        if self.observed.is_interrupted_by(trial, self.served_since) {
+            return false;
         }
 
         // An entry that lives as long as it is read may have gone only because the trial has ended.
+        let case = trial.case;
         let step = &case.flows[self.step.flow].steps[self.step.index];
         let mut tiers = case.namespaces[step.namespace].tiers();
         let is_kept_by_reads = tiers.any(|tier| tier.sliding_ttl.is_some() && tier.ttl.is_never());

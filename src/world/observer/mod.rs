@@ -17,6 +17,7 @@ mod propagation;
 mod read;
 mod reads_in_progress;
 mod round_trips;
+mod selection;
 mod serving;
 mod threshold;
 mod what_if;
@@ -230,9 +231,7 @@ impl Observers {
     /// Adds the observers' counts to the observations at the end of a trial.
     pub(crate) fn report(mut self, trial: &Trial, observations: &mut Observations) {
         observations.events += self.messages;
-        observations
-            .flows
-            .merge(&self.missed.into_tallies(trial.case));
+        observations.flows.merge(&self.missed.into_tallies(trial));
 
         for (index, tally) in self.tallies.iter_mut().enumerate() {
             // Writes that have not settled, such as those that a replica has missed for good.

@@ -2,6 +2,7 @@
 //! visible.
 
 use super::reads_in_progress::{ObserverRead, ReadKind};
+use super::selection::Observed;
 use super::{DueEvent, Observers};
 use crate::World;
 use crate::event::{ObserverEvent, ProbedWriteId};
@@ -22,11 +23,12 @@ pub(super) struct ProbedWrite {
     /// The stream from which those of its probes derive.
     stream: RngStream,
     committed: Time,
+    observed: Observed,
 }
 
 impl ProbedWrite {
     /// The events that send its probes: one for each delay, or none if this part of the trial
-    /// simulates no probing location. Like arrivals, probes end at the horizon.
+    /// simulates no probing location. Like arrivals, probes end at the horizon, or at a pause.
     pub(super) fn probe_events(
         &self,
         world: &World,
@@ -50,7 +52,7 @@ impl ProbedWrite {
                 at: self.committed + after,
                 event: ObserverEvent::ProbeDue { write: id, delay },
             })
-            .filter(|due| due.at < case.horizon)
+            .filter(|due| due.at < self.observed.until)
     }
 }
 
@@ -64,14 +66,18 @@ impl Observers {
         writer: LocationIx,
     ) {
         let now = world.context.now();
-        let case = world.context.trial.case;
-        let visibility = &case.namespaces[subject.namespace].visibility;
-
-        let draw = Purpose::Sample.nth(subject.rng_stream, 0).bits();
-        let is_sampled = visibility.probed_share.occurs(draw);
-        if !is_sampled || now < case.warmup || visibility.from.is_empty() {
+        let trial = world.context.trial;
+        let visibility = &trial.case.namespaces[subject.namespace].visibility;
+        if visibility.from.is_empty() {
             return;
         }
+
+        let writes = trial.weight(subject.namespace, subject.key, now);
+        let draw = Purpose::Sample.nth(subject.rng_stream, 0).bits();
+        let Some(observed) = Observed::select(trial, now, writes, visibility.probed_share, draw)
+        else {
+            return;
+        };
 
         let id = ProbedWriteId(self.probed_writes.len() as u32);
         let write = ProbedWrite {
@@ -81,6 +87,7 @@ impl Observers {
             writer,
             stream: Purpose::Probe.of(subject.rng_stream),
             committed: now,
+            observed,
         };
         self.probed_writes.push(write);
 
@@ -136,8 +143,12 @@ impl Observers {
 
     fn count_probe(&mut self, write: &ProbedWrite, delay: u16, from: LocationIx, is_fresh: bool) {
         let origin = ProbeOrigin::of(from, write.writer);
-        let tally = self.tallies[write.namespace].location(from);
-        tally.count_probe(usize::from(delay), origin, is_fresh);
+        let weight = write.observed.weight;
+        let tally = &mut self.tallies[write.namespace];
+        tally.probe_weights.count(weight);
+        tally
+            .location(from)
+            .count_probe(usize::from(delay), origin, is_fresh, weight);
     }
 }
 

@@ -2,6 +2,7 @@
 //! are fresh.
 
 use super::followed_writes::FollowedWrite;
+use super::selection::Observed;
 use super::threshold::ThresholdCalculator;
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
@@ -21,13 +22,13 @@ impl Trial<'_> {
         since: Vec<Time>,
         tally: &mut NamespaceTally,
     ) {
-        let horizon = self.case.horizon;
-        if followed.committed >= horizon {
+        let Observed { weight, until } = followed.observed;
+        if followed.committed >= until {
             return;
         }
 
         let write = SpreadWrite {
-            order: followed.write.stream.bits(),
+            order: followed.write.stream.bits() / weight,
             key: followed.write.key,
             version: followed.write.version,
             from: followed.write.from,
@@ -35,9 +36,9 @@ impl Trial<'_> {
             committed: followed.committed,
             since,
         };
-        tally.count_followed(&namespace.visibility.readers, &write, horizon);
+        tally.count_followed(&namespace.visibility.readers, &write, until, weight);
 
-        let has_spread = write.since.iter().all(|&since| since <= horizon);
+        let has_spread = write.since.iter().all(|&since| since <= until);
         if has_spread && write.began < namespace.visibility.examples_until {
             tally.spread.insert(write);
         }
@@ -91,7 +92,7 @@ impl Trial<'_> {
                     self.draw_read_round_trip(namespace, coordinator, replica, stream)
                 });
             let threshold = threshold.min(deadline.since(at_coordinator));
-            thresholds.record(threshold, &visibility.delays);
+            thresholds.record(threshold, &visibility.delays, followed.observed.weight);
         }
     }
 

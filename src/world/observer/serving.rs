@@ -96,7 +96,9 @@ impl CacheContents {
     /// What a client gets, if the store would answer `of_store`.
     fn answer(&self, of_store: WorstAnswer) -> WorstAnswer {
         let asked = &self.tiers[usize::from(!self.asks_upper)..];
-        asked.iter().fold(of_store, |behind, tier| tier.answer(behind))
+        asked
+            .iter()
+            .fold(of_store, |behind, tier| tier.answer(behind))
     }
 
     /// Whether a client gets the same whatever the store would answer.
@@ -272,7 +274,11 @@ impl Inspection<'_, '_> {
     fn cache_contents(&self, location: LocationIx, asks_upper: bool) -> CacheContents {
         let content = |tier| self.content(tier, location);
         CacheContents {
-            tiers: [content(Tier::Upper), content(Tier::Edge), content(Tier::Local)],
+            tiers: [
+                content(Tier::Upper),
+                content(Tier::Edge),
+                content(Tier::Local),
+            ],
             asks_upper,
         }
     }

@@ -88,7 +88,7 @@ impl Run {
 }
 
 #[track_caller]
-fn check(goal: &str, text: &str) -> Check {
+pub(crate) fn check(goal: &str, text: &str) -> Check {
     let mut run = Run::of(&format!("require = ['{goal}']\n{text}"));
     run.results.assessments.remove(0).checks.remove(0)
 }

@@ -2,7 +2,7 @@
 
 mod answer;
 mod counts;
-mod figures;
+pub(crate) mod figures;
 mod formulas;
 mod input;
 mod laws;

@@ -44,6 +44,8 @@ fn without_observers(mut seen: Observations, other: &Observations) -> String {
     for (here, there) in seen.namespaces.iter_mut().zip(&other.namespaces) {
         here.thresholds.clone_from(&there.thresholds);
         here.spread.clone_from(&there.spread);
+        here.followed_weights = there.followed_weights;
+        here.probe_weights = there.probe_weights;
 
         copy_observed(&mut here.all, &there.all);
         for pair in here.locations.iter_mut().zip(&there.locations) {

@@ -8,6 +8,7 @@ use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{
     Break, FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds,
+    WeightSums,
 };
 use edgelag_core::stats::Histogram;
 use edgelag_world::inspect::run_with_weight;
@@ -35,6 +36,8 @@ fn with_weight(case: &Case, execution: Execution, weight: u64) -> Option<Observa
     for tally in &mut found.namespaces {
         tally.thresholds = Thresholds::default();
         tally.spread = SpreadSample::default();
+        tally.followed_weights = WeightSums::default();
+        tally.probe_weights = WeightSums::default();
 
         let locations = tally.locations.iter_mut().flatten().map(Box::as_mut);
         for location in locations.chain([&mut tally.all]) {

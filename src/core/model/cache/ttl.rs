@@ -83,7 +83,9 @@ impl Ttl {
 
     /// A TTL that at most one in so many `entries` exceeds.
     pub fn rare(&self, entries: f64) -> Span {
-        self.random.as_ref().map_or(self.longest, |ttl| ttl.rare(entries))
+        self.random
+            .as_ref()
+            .map_or(self.longest, |ttl| ttl.rare(entries))
     }
 
     /// The time to live of the entry of a key that is stored at `now`.

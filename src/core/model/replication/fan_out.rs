@@ -10,7 +10,7 @@ use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::Exchange;
-use super::lags::{LongestOf, LagParameters, LagStep, ReplicaLags};
+use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLags};
 use super::placement::Placement;
 use crate::base::{NextPeriod, ReplicaIx, RngStream, Span, Time};
 

@@ -14,7 +14,7 @@ use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::{FanOut, PollTimer, Propagator};
-use super::lags::{LongestOf, LagParameters, ReplicaLagSpec, ReplicaLags};
+use super::lags::{LagParameters, LongestOf, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span};

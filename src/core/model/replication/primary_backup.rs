@@ -16,7 +16,7 @@ use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::{FanOut, PollTimer, Propagator};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
-use super::lags::{LongestOf, LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
+use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::replica_set::ReplicaSet;

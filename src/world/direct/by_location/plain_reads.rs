@@ -188,7 +188,9 @@ impl<'a> GroupReads<'a> {
                         && read.is_before(next_event, readers.access)
                 })
             }
-            Lookup::Miss if rules.coalesce && !cache.is_fetching(key) => self.serve_miss(readers, key, first, reads),
+            Lookup::Miss if rules.coalesce && !cache.is_fetching(key) => {
+                self.serve_miss(readers, key, first, reads)
+            }
             _ => 0,
         }
     }
@@ -329,7 +331,9 @@ impl GroupReads<'_> {
         reads: &[DrawnRead],
     ) -> usize {
         let spec = self.world.namespaces[readers.namespace].spec;
-        if self.is_followed(readers.namespace, key) || spec.tier_behind(readers.first_tier).is_some() {
+        if self.is_followed(readers.namespace, key)
+            || spec.tier_behind(readers.first_tier).is_some()
+        {
             return 0;
         }
 
