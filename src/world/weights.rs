@@ -12,8 +12,13 @@ impl World<'_> {
     /// How many operations an operation stands for. Its request must still have its record.
     #[inline]
     pub(crate) fn weight_of(&self, operation: &Operation) -> u64 {
-        let began = self.clients.requests.latency_start(operation);
+        // Most trials have no weights, and the record is rarely in the processor's cache.
         let trial = self.context.trial;
+        if trial.sample.is_none() && trial.weight_without_sample == 1 {
+            return 1;
+        }
+
+        let began = self.clients.requests.latency_start(operation);
         trial.weight(operation.namespace, operation.key, began)
             * self.thinning(operation.request_id)
     }
