@@ -68,6 +68,7 @@ fn endless_events_do_not_stop_a_check() {
 #[test]
 fn a_late_peak_counts_in_the_size_of_a_run() {
     let text = r#"trials = 4
+sample = "off"
 horizon = "1h"
 [namespace.kv]
 keys.count = 100

@@ -11,6 +11,7 @@ mod strata;
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Sample};
+use edgelag_core::model::workload::ArrivalProcess;
 
 use crate::spec::file::StartSpec;
 use demand::Demands;
@@ -45,7 +46,7 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
     };
 
     let density = allocation.density_for(operations);
-    let work = allocation.work_at(density);
+    let work = allocation.work_at(density) + work_without_sample(case);
     if work > case.operations() / 2.0 {
         return None;
     }
@@ -57,6 +58,23 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
         margin: calendar.margin,
         operations: work,
     })
+}
+
+/// The operations that every trial has in full: isolated writes, and periodic arrivals, all of
+/// which must be drawn to find those on the keys of the sample.
+fn work_without_sample(case: &Case) -> f64 {
+    let mut work = 0.0;
+    for namespace in &case.namespaces {
+        work += namespace.visibility.isolated_writes as f64;
+    }
+
+    let seconds = case.simulated_span().as_secs_f64();
+    for stream in case.populations.iter().flat_map(|clients| &clients.streams) {
+        if matches!(stream.process, ArrivalProcess::Every(_)) {
+            work += stream.per_second * seconds;
+        }
+    }
+    work
 }
 
 fn shorter(stretch: Span) -> Span {

@@ -189,7 +189,9 @@ fn system_limits_are_failures() {
     assert!(folder.results("out") == before, "{:?}", folder.names("out"));
     let (code, said) = limited(
         "-v 400000",
-        "run small.toml -q -o out --set namespace.kv.keys.count=90000000",
+        // Each key that is written needs memory.
+        "run small.toml -q -o out --set namespace.kv.keys.count=90000000 --set sample=off \
+         --set namespace.kv.keys.popularity=uniform --set client.users.arrivals.poisson=1000000/s",
     );
     assert!(
         code == Some(4) && said.contains("memory allocation"),

@@ -176,7 +176,7 @@ fn mistakes_are_reported() {
             "factor = 5\n[peak.late]\nat = '49s'\nfor = '1s'\nfactor = 2",
         ),
         ("reads = '100/s'", "trace.file = 'trace.csv'"),
-        ("reads = '100/s'", "reads = '1e8/s'"),
+        ("reads = '100/s'", "writes = '1e9/s'"),
     ] {
         messages.add(new.replace('\n', " "), errors_of(&valid.replace(old, new)));
     }

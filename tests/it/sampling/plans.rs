@@ -1,7 +1,7 @@
 //! The plans of samples: when there is one, what it costs, and that it leaves nothing out.
 
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Sample};
+use edgelag_core::case::{Band, Case, Sample};
 
 use crate::lab::{load, load_with, run, try_load};
 
@@ -77,6 +77,18 @@ fn only_long_trials_are_sampled_unless_the_scenario_says_otherwise() {
     assert!(!is_sampled(&[uncached, "horizon=11s", "sample=20000000"]));
 }
 
+/// Otherwise `limits.operations` would let endless runs pass.
+#[test]
+fn work_that_no_sample_saves_is_counted() {
+    let ticks = "[client.ticks]\nat = \"IAD\"\nnamespace = \"kv\"\narrivals.every = \"100us\"\n";
+    let case = load(&format!("{PLANET}{ticks}")).cases.remove(0);
+    assert!(case.simulated_operations() > 86_400.0 * 10_000.0);
+
+    let isolated = "namespace.kv.visibility.isolated_writes=1000000000";
+    let case = planet_with(&["namespace.kv.cache=off", isolated]);
+    assert!(case.simulated_operations() > 1e9);
+}
+
 #[test]
 fn a_tiny_sample_is_refused() {
     let error = try_load(&format!("sample = 16\n{PLANET}"), "").err().unwrap();
@@ -103,7 +115,7 @@ fn strata_and_periods_cover_everything_once() {
 
         for ranking in &sample.items[0].rankings {
             let mut next = 0;
-            for stratum in ranking.bands.iter().flat_map(edgelag_core::case::Band::strata) {
+            for stratum in ranking.bands.iter().flat_map(Band::strata) {
                 assert!(stratum.start == next && stratum.end > next, "{setting}");
                 next = stratum.end;
             }
