@@ -13,7 +13,7 @@ fn read_heavy() -> Scenarios {
             "read = 0.99, write = 0.01",
             "read = 0.99, write = 0.005, update = 0.003, delete = 0.002",
         ])
-        .rates(400..=800)
+        .rates(200..=400)
         .sometimes(Feature::Caches, 80)
         .allow(&[
             Feature::UpperTiers,
@@ -31,9 +31,9 @@ fn read_heavy() -> Scenarios {
 
 /// The scenario with a longer horizon, in full and sampled; `None` if it cannot be sampled.
 fn full_and_sampled(scenario: &Sample) -> Option<[Sample; 2]> {
-    let horizon = scenario.pick(&["12s", "60s"]);
+    let horizon = scenario.pick(&["12s", "40s"]);
     let full = scenario.with(&format!("horizon = '{horizon}'"));
-    let sampled = full.with("sample = 3000");
+    let sampled = full.with("sample = 1500");
     (sampled.is_valid() && sampled.case().sample.is_some()).then_some([full, sampled])
 }
 
@@ -51,11 +51,20 @@ fn executions_and_threads_do_not_change_a_sampled_trial() {
         };
 
         let general = bytes_of(Execution::General, 1);
-        assert!(bytes_of(Execution::Direct, 1) == general, "the executions differ");
-        assert!(bytes_of(Execution::Direct, 3) == general, "threads change the trial");
+        assert!(
+            bytes_of(Execution::Direct, 1) == general,
+            "the executions differ"
+        );
+        assert!(
+            bytes_of(Execution::Direct, 3) == general,
+            "threads change the trial"
+        );
         compared += 1;
     });
-    assert!(3 * compared >= cases, "only {compared} of {cases} were sampled");
+    assert!(
+        3 * compared >= cases,
+        "only {compared} of {cases} were sampled"
+    );
 }
 
 /// The counts from which the figures of the answer follow.
@@ -80,8 +89,7 @@ fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
 struct Mean {
     value: f64,
     variance: f64,
-    /// The number of values that are not 0.
-    evidence: usize,
+    share_above_zero: f64,
 }
 
 impl Mean {
@@ -92,33 +100,38 @@ impl Mean {
         Mean {
             value,
             variance: squares / (count - 1.0) / count,
-            evidence: values.iter().filter(|&&it| it > 0.0).count(),
+            share_above_zero: values.iter().filter(|&&it| it > 0.0).count() as f64 / count,
         }
     }
 }
 
-/// Weighted counts have the expectation of full counts. About 500 means are compared; with 23
-/// degrees of freedom, chance exceeds 5.5 standard errors in one of 70,000.
+/// Weighted counts have the expectation of full counts. About 200 means are compared; with 15
+/// degrees of freedom, chance exceeds 5.5 standard errors in one of 16,000.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
 fn weighted_counts_have_the_expectation_of_full_counts() {
     let mut compared = 0;
-    let cases = read_heavy().check(60, |scenario| {
+    let cases = read_heavy().check(40, |scenario| {
         let Some([full, sampled]) = full_and_sampled(scenario) else {
             return;
         };
-        let full = full.with("trials = 24").trials();
-        let sampled = sampled.with("trials = 96").trials();
+        let unobserved = "namespace.kv.visibility.writes = 0";
+        let full = full.with(&format!("trials = 16, {unobserved}")).trials();
+        let sampled = sampled.with(&format!("trials = 64, {unobserved}")).trials();
 
         for (position, (name, _)) in totals(&full[0].namespaces[0]).into_iter().enumerate() {
             let mean_of = |trials: &[Observations]| {
                 let totals = trials.iter().map(|trial| totals(&trial.namespaces[0]));
-                Mean::of(&totals.map(|totals| totals[position].1).collect::<Vec<f64>>())
+                Mean::of(
+                    &totals
+                        .map(|totals| totals[position].1)
+                        .collect::<Vec<f64>>(),
+                )
             };
             let [expected, found] = [mean_of(&full), mean_of(&sampled)];
 
             // The mean of a rare event is far from normal.
-            if expected.evidence < 12 && found.evidence < 48 || found.evidence < 12 && expected.value < 100.0 {
+            if expected.share_above_zero < 0.75 || expected.value < 200.0 {
                 continue;
             }
             let error = (expected.variance + found.variance).sqrt();

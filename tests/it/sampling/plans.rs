@@ -91,8 +91,13 @@ fn work_that_no_sample_saves_is_counted() {
 
 #[test]
 fn a_tiny_sample_is_refused() {
-    let error = try_load(&format!("sample = 16\n{PLANET}"), "").err().unwrap();
-    assert!(error.contains("`sample` is 16; it must be at least 1000"), "{error}");
+    let error = try_load(&format!("sample = 16\n{PLANET}"), "")
+        .err()
+        .unwrap();
+    assert!(
+        error.contains("`sample` is 16; it must be at least 1000"),
+        "{error}"
+    );
 }
 
 /// Each rank and each instant must belong to exactly one stratum or period, or the weights would
@@ -119,7 +124,11 @@ fn strata_and_periods_cover_everything_once() {
                 assert!(stratum.start == next && stratum.end > next, "{setting}");
                 next = stratum.end;
             }
-            assert_eq!(next as usize, case.namespaces[0].catalogue.count(), "{setting}");
+            assert_eq!(
+                next as usize,
+                case.namespaces[0].catalogue.count(),
+                "{setting}"
+            );
         }
 
         let mut next = Time::ZERO;
