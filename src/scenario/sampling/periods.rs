@@ -145,16 +145,17 @@ fn margin(case: &Case) -> Span {
         None => Span::ZERO,
     };
 
-    let mut longest_flow = Span::ZERO;
+    let think_times = case.populations.iter().map(|it| longest(&it.think));
+    let mut longest_wait = think_times.max().unwrap_or_default();
     for flow in &case.flows {
         let mut waits = Span::ZERO;
         for step in &flow.steps {
             waits += longest(&step.after);
         }
-        longest_flow = longest_flow.max(waits);
+        longest_wait = longest_wait.max(waits);
     }
 
-    let mut margin = longest_stationary_lead(case).max(MIN_MARGIN) + longest_flow;
+    let mut margin = longest_stationary_lead(case).max(MIN_MARGIN) + longest_wait;
     let namespaces = case.namespaces.iter();
     for changes in namespaces.filter_map(|namespace| namespace.change_stream.as_ref()) {
         margin += longest(&changes.lag) + changes.batch;
