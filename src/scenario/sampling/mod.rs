@@ -45,7 +45,9 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
         stretch = shorter(stretch).max(calendar.shortest_stretch());
     };
 
-    let density = allocation.density_for(operations);
+    // The coarsest sample has hardly any of the many rarely used keys, so they always get their half.
+    let density =
+        allocation.density_for(operations.max(allocation.least_work() + operations / 2.0));
     let work = allocation.work_at(density) + work_without_sample(case);
     if work > case.operations() / 2.0 {
         return None;

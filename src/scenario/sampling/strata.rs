@@ -29,6 +29,10 @@ const WORK_OF_A_FETCH: f64 = 2.0;
 /// writes. It is at most a quarter.
 const SHARED_VARIANCE: f64 = 0.1;
 
+/// Writes have figures of their own, however rare they are. Their relative error counts this much
+/// beside that of reads.
+const IMPORTANCE_OF_WRITES: f64 = 0.1;
+
 /// The bands of all items with their work, for one schedule.
 pub(super) struct Allocation {
     namespaces: Vec<SampledNamespace>,
@@ -63,6 +67,8 @@ struct Store {
     lifetime: f64,
     is_purged: bool,
     work_of_a_write: f64,
+    /// The error of one write counts as that of this many reads.
+    worth_of_a_write: f64,
 }
 
 impl Allocation {
@@ -234,25 +240,34 @@ impl ItemCost {
 
         let independent = 1.0 / (reads + rates.writes);
         self.variance += total * total * (independent + SHARED_VARIANCE * store.lifetime);
+        self.variance += rates.writes * store.worth_of_a_write.powi(2);
     }
 }
 
 impl Store {
     fn of_case(case: &Case, schedule: &Schedule) -> Vec<Store> {
-        let mut locations: Vec<BTreeSet<LocationIx>> = vec![BTreeSet::new(); case.namespaces.len()];
-        for clients in &case.populations {
-            locations[clients.namespace].extend(&clients.at);
-        }
-
         let mut stores = Vec::new();
-        for (namespace, locations) in case.namespaces.iter().zip(locations) {
+        for (position, namespace) in case.namespaces.iter().enumerate() {
+            let mut locations: BTreeSet<LocationIx> = BTreeSet::new();
+            let mut reads = 0.0;
+            let mut writes = 0.0;
+            for clients in case.clients(NamespaceIx::from_position(position)) {
+                locations.extend(&clients.at);
+                reads += clients.reads_per_second();
+                writes += clients.writes_per_second();
+            }
+
             let locations = locations.len() as f64;
             let mut store = Store {
                 caches: 0.0,
                 lifetime: 0.0,
                 is_purged: namespace.tiers().any(|tier| tier.purge.is_some()),
                 work_of_a_write: 1.0 + f64::from(namespace.placement.count()),
+                worth_of_a_write: 0.0,
             };
+            if writes > 0.0 {
+                store.worth_of_a_write = IMPORTANCE_OF_WRITES * reads / writes;
+            }
             if store.is_purged {
                 store.work_of_a_write += locations;
             }
