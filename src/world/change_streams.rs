@@ -160,6 +160,7 @@ impl World<'_> {
                 from: write.coordinator,
                 key: write.key,
                 rng_stream,
+                thinning: 1,
             };
             let change = self.changes.waiting.insert(Change { request, version });
             self.context

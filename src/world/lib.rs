@@ -15,6 +15,7 @@ mod execution;
 mod faults;
 mod finish;
 mod flow;
+mod full_load;
 mod id_slab;
 #[doc(hidden)]
 pub mod inspect;
@@ -64,14 +65,14 @@ use edgelag_core::model::replication::{Message, Participant};
 pub use edgelag_core::model::cache::Tier;
 pub use execution::Execution;
 pub use live::{Holder, Live, OutsideOperation, live};
-pub use observer::{HypotheticalRead, Question, ask};
+pub use observer::{HypotheticalRead, Question};
 pub use runs::{
-    TracedKey, record_trial, record_trial_until, run_trial, trace_key, trace_key_until,
+    TracedKey, ask, record_trial, record_trial_until, run_trial, trace_key, trace_key_until,
 };
 pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
 pub use trial::OnProgress;
-pub use trial_error::{QueueOverflow, TrialError};
+pub use trial_error::{Overload, QueueOverflow, TrialError};
 
 /// The state of a trial. Each subsystem defines its methods in its own folder.
 struct World<'a> {

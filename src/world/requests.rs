@@ -5,6 +5,7 @@ use rand::RngExt;
 use crate::event::{CacheId, NO_WAITER, RequestId};
 use crate::priority;
 use crate::trace::{RequestTrace, StepKind};
+use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{
     KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
@@ -67,12 +68,7 @@ impl Operation {
 
     /// The request to the replicas, if no cache sends it.
     pub(crate) fn request(&self) -> Request {
-        Request {
-            namespace: self.namespace,
-            from: self.location,
-            key: self.key,
-            rng_stream: self.rng_stream,
-        }
+        Request::new(self.namespace, self.location, self.key, self.rng_stream)
     }
 
     /// The cache of a tier that it passes.
@@ -188,6 +184,8 @@ pub(crate) struct Request {
     pub(crate) from: LocationIx,
     pub(crate) key: KeyId,
     pub(crate) rng_stream: RngStream,
+    /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
+    pub(crate) thinning: u32,
 }
 
 impl Request {
@@ -204,7 +202,23 @@ impl Request {
             from,
             key,
             rng_stream,
+            thinning: 1,
         }
+    }
+
+    /// The same request, standing for so many reads.
+    #[inline]
+    pub(crate) fn thinned(self, thinning: u64) -> Request {
+        Request {
+            thinning: u32::try_from(thinning).unwrap_or(u32::MAX),
+            ..self
+        }
+    }
+
+    /// For how many requests of its instant it stands; 1 without a sample.
+    #[inline]
+    pub(crate) fn copies(&self, trial: &Trial) -> u64 {
+        trial.key_weight(self.namespace, self.key) * u64::from(self.thinning)
     }
 }
 
@@ -331,6 +345,8 @@ pub(crate) struct SentValue {
     pub(crate) key: KeyId,
     /// Whether the message is a deletion or "not found". It then has no size.
     pub(crate) is_absent: bool,
+    /// See [`Request::thinning`].
+    pub(crate) thinning: u32,
 }
 
 impl SentValue {
@@ -339,6 +355,7 @@ impl SentValue {
             namespace,
             key,
             is_absent: version.is_absent(),
+            thinning: 1,
         }
     }
 }

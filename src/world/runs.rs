@@ -2,7 +2,8 @@
 
 use crate::execution::Execution;
 use crate::faults::Faults;
-use crate::observer::isolated;
+use crate::full_load::{self, settled_trial};
+use crate::observer::{HypotheticalRead, Question, answer_question, isolated};
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
 use crate::trace::{KeyTrace, Tracer};
@@ -40,25 +41,38 @@ pub(crate) fn run_prepared(
 ) -> Result<Observations, TrialError> {
     let traffic_share = isolated::share_of_traffic(trial.case);
     let on_traffic = |part: f64| on_progress(part * traffic_share);
-    // An attempt that gives up has reported all progress.
-    let on_repetition = |_| on_traffic(0.0);
-
-    let mut result = match execution {
-        Execution::General => run_general(&trial, &on_traffic)?,
-        Execution::Direct => match direct::run(&trial, threads, &on_traffic)? {
-            Some(observations) => Some(observations),
-            None => run_general(&trial, &on_repetition)?,
-        },
+    let mut observations = if trial.full_load.is_some() {
+        full_load::run(&mut trial, execution, &on_traffic)?
+    } else {
+        run_traffic(&mut trial, execution, threads, &on_traffic)?
     };
-    if result.is_none() {
-        trial.freeing = Freeing::Never;
-        result = run_general(&trial, &on_repetition)?;
-    }
-    let mut observations = result.expect("without freeing, the general execution never gives up");
 
     let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
     complete(&trial, &mut observations, &on_isolated_writes)?;
     Ok(observations)
+}
+
+fn run_traffic(
+    trial: &mut Trial,
+    execution: Execution,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<Observations, TrialError> {
+    // An attempt that gives up has reported all progress.
+    let on_repetition = |_| on_progress(0.0);
+
+    let mut result = match execution {
+        Execution::General => run_general(trial, on_progress)?,
+        Execution::Direct => match direct::run(trial, threads, on_progress)? {
+            Some(observations) => Some(observations),
+            None => run_general(trial, &on_repetition)?,
+        },
+    };
+    if result.is_none() {
+        trial.freeing = Freeing::Never;
+        result = run_general(trial, &on_repetition)?;
+    }
+    Ok(result.expect("without freeing, the general execution never gives up"))
 }
 
 /// Returns `None` if a freed version was needed after all.
@@ -114,7 +128,7 @@ pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), 
 
 /// The history of [`record_trial`] until a given time. Operations in progress have no end then.
 pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
-    let trial = Trial::new(case, trial, &|_| true);
+    let trial = settled_trial(case, trial);
     let mut world = recorded_world(&trial);
     while world.context.now() < until && world.step() {}
     world.take_history()
@@ -126,6 +140,12 @@ fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
     world.recorder = Some(Recorder::of_everything(trial.case));
     world.flows.log = Some(Box::default());
     world
+}
+
+/// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
+/// start no fetch that others could join, but they can join a fetch in progress.
+pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
+    answer_question(&settled_trial(case, trial), question)
 }
 
 /// Everything that happens to one key in a trial.
@@ -149,7 +169,7 @@ pub fn trace_key(
     namespace: NamespaceIx,
     key: KeyId,
 ) -> Result<TracedKey, TrialError> {
-    let trial = Trial::new(case, trial, &|_| true);
+    let trial = settled_trial(case, trial);
     let mut world = traced_world(&trial, namespace, key);
     world.run(&|_| true)?;
     Ok(TracedKey::of(world, namespace, key))
@@ -163,7 +183,7 @@ pub fn trace_key_until(
     key: KeyId,
     until: Time,
 ) -> TracedKey {
-    let trial = Trial::new(case, trial, &|_| true);
+    let trial = settled_trial(case, trial);
     let mut world = traced_world(&trial, namespace, key);
     while world.context.now() < until && world.step() {}
     TracedKey::of(world, namespace, key)
@@ -221,7 +241,7 @@ pub(crate) fn run_recorded(
     trial: u32,
     tracer: Option<Tracer>,
 ) -> Result<TracedTrial, TrialError> {
-    let trial = Trial::new(case, trial, &|_| true);
+    let trial = settled_trial(case, trial);
     let mut world = recorded_world(&trial);
     world.context.tracer = tracer.map(Box::new);
     world.run(&|_| true)?;

@@ -5,7 +5,7 @@
 
 use crate::World;
 use crate::event::{RequestId, Requester};
-use crate::requests::Operation;
+use crate::requests::{Operation, Request};
 use edgelag_core::base::Time;
 
 impl World<'_> {
@@ -39,6 +39,14 @@ impl World<'_> {
             }
         };
         self.context.trial.weight(namespace, key, at)
+    }
+
+    /// What an operation asks of the replicas, with the number of reads that it stands for.
+    #[inline]
+    pub(crate) fn request_of_client(&self, operation: &Operation) -> Request {
+        operation
+            .request()
+            .thinned(self.thinning(operation.request_id))
     }
 
     /// How many reads of its own key a request stands for.

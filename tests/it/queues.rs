@@ -244,10 +244,8 @@ fn a_run_away_queue_is_stopped() {
     let Err(RunError::Overrun(overrun)) = outcomes else {
         panic!("the run was not stopped")
     };
-    assert_eq!(
-        (overrun.trial, &*overrun.location, overrun.most),
-        (0, "FRA", 1000)
-    );
+    assert_eq!((overrun.trial, &*overrun.location), (0, "FRA"));
+    assert!(overrun.to_string().contains("more than 1000 requests"));
 }
 
 /// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after

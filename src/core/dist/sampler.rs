@@ -1,5 +1,6 @@
 //! Checked distributions and their sampling. The algorithms are those of `rand_distr`.
 
+use std::f64::consts::{SQRT_2, TAU};
 use std::marker::PhantomData;
 
 use rand::RngExt;
@@ -10,7 +11,7 @@ use rand_distr::{
 
 use super::percentiles::{Percentiles, interpolate};
 use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
-use crate::base::math::{exp, ln};
+use crate::base::math::{erfc, exp, ln, ln_gamma};
 use crate::base::{Problem, Quantity, Rng, RngStream};
 
 /// Sample size for estimated means and medians; estimates need no more precision.
@@ -34,6 +35,8 @@ pub fn standard_normal(rng: &mut Rng) -> f64 {
 #[derive(Clone, Debug)]
 pub struct Dist<Q> {
     sampler: Sampler,
+    /// In the base unit; infinite for the heaviest tails.
+    mean: f64,
     quantity: PhantomData<Q>,
 }
 
@@ -43,6 +46,7 @@ impl<Q: Quantity> Dist<Q> {
     /// # Errors
     /// A parameter is out of range; the message gives the valid range.
     pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, Problem> {
+        let mean = mean_of(&spec);
         let family = match spec {
             DistSpec::Constant(value) => Family::Constant(value.to_base()),
             DistSpec::Uniform { min, max } => Family::uniform(min.to_base(), max.to_base())?,
@@ -58,31 +62,37 @@ impl<Q: Quantity> Dist<Q> {
             DistSpec::Quantiles(points) => Family::quantiles(&points)?,
             DistSpec::Shifted { by, mut rest } => {
                 rest.sampler.shift += by.to_base();
+                rest.mean = mean;
                 return Ok(*rest);
             }
         };
-        Ok(Dist::of_family(family))
+        Ok(Dist::of_family(family, mean))
     }
 
     /// The distribution through the given percentiles, in the base unit.
     pub fn through(percentiles: Percentiles) -> Dist<Q> {
-        Dist::of_family(Family::Percentiles(percentiles))
+        let mean = percentiles.mean();
+        Dist::of_family(Family::Percentiles(percentiles), mean)
     }
 
     /// The distribution that always returns `value`.
     pub fn constant(value: Q) -> Dist<Q> {
-        Dist::of_family(Family::Constant(value.to_base()))
+        Dist::of_family(Family::Constant(value.to_base()), value.to_base())
     }
 
     /// Half of each value, such as the time that one of two equal messages takes.
     #[must_use]
     pub fn halved(&self) -> Dist<Q> {
-        Dist::of_family(Family::Half(Box::new(self.sampler.clone())))
+        Dist::of_family(
+            Family::Half(Box::new(self.sampler.clone())),
+            self.mean / 2.0,
+        )
     }
 
-    fn of_family(family: Family) -> Dist<Q> {
+    fn of_family(family: Family, mean: f64) -> Dist<Q> {
         Dist {
             sampler: Sampler { shift: 0.0, family },
+            mean,
             quantity: PhantomData,
         }
     }
@@ -107,6 +117,15 @@ impl<Q: Quantity> Dist<Q> {
     /// Fills `values` with draws in the base unit, which are not rounded.
     pub fn sample_each(&self, rng: &mut Rng, values: &mut [f64]) {
         values.fill_with(|| self.sampler.sample(rng));
+    }
+
+    /// The exact mean in the base unit. If that is infinite, the mean of some draws.
+    pub fn mean(&self) -> f64 {
+        if self.mean.is_finite() {
+            self.mean
+        } else {
+            self.clamped_mean(Q::from_base(f64::MAX))
+        }
     }
 
     /// Estimates the mean in the base unit, with values clamped to `max`.
@@ -197,6 +216,37 @@ impl<Q: Quantity> Dist<Q> {
             Family::Exponential { mean } if self.sampler.shift == 0.0 => Some(mean),
             _ => None,
         }
+    }
+}
+
+/// The mean of a distribution in the base unit. It means nothing if a parameter is out of range.
+fn mean_of<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
+    match spec {
+        DistSpec::Constant(mean)
+        | DistSpec::Exponential { mean }
+        | DistSpec::Gamma { mean, .. } => mean.to_base(),
+        DistSpec::Uniform { min, max } => f64::midpoint(min.to_base(), max.to_base()),
+        DistSpec::Normal { mean, sd } => {
+            // Cut off at 0.
+            let score = mean.to_base() / sd.to_base().max(f64::MIN_POSITIVE);
+            let density = exp(-score * score / 2.0) / TAU.sqrt();
+            mean.to_base() + sd.to_base() * density / (erfc(-score / SQRT_2) / 2.0)
+        }
+        DistSpec::Lognormal { median, sigma } => median.to_base() * exp(sigma * sigma / 2.0),
+        DistSpec::Weibull { shape, scale } => scale.to_base() * exp(ln_gamma(1.0 + 1.0 / shape)),
+        DistSpec::Pareto { min, shape } => min.to_base() * shape / (shape - 1.0).max(0.0),
+        DistSpec::Mixture(parts) => {
+            let sum: f64 = parts.iter().map(|part| part.weight * part.of.mean).sum();
+            sum / parts.iter().map(|part| part.weight).sum::<f64>()
+        }
+        DistSpec::Quantiles(points) => points
+            .array_windows()
+            .map(|[low, high]| {
+                let middle = f64::midpoint(low.value.to_base(), high.value.to_base());
+                (high.at.as_f64() - low.at.as_f64()) * middle
+            })
+            .sum(),
+        DistSpec::Shifted { by, rest } => by.to_base() + rest.mean,
     }
 }
 

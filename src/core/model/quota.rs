@@ -6,6 +6,9 @@ use serde::Deserialize;
 
 use crate::base::{KeyId, Rate, Span, Time, defaults};
 
+/// A burst may contain as many requests as the rate allows in this time, and at least one request.
+pub const BURST: Span = Span::from_nanos(1_000_000_000);
+
 /// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. A
 /// burst may contain as many requests as the limit allows in one second, and at least one request.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
@@ -45,6 +48,46 @@ impl QuotaSpec {
         }
         None
     }
+
+    /// Whether it has any limit that the keys of a partition share.
+    pub fn limits_partitions(&self) -> bool {
+        let mut limits = PartitionLimit::ALL.into_iter();
+        limits.any(|limit| self.rate_of(limit).is_some())
+    }
+
+    /// The rate that a limit allows each partition; `None` if it is unlimited.
+    pub fn rate_of(&self, limit: PartitionLimit) -> Option<Rate> {
+        match limit {
+            PartitionLimit::Requests => self.requests,
+            PartitionLimit::Reads => self.reads,
+            PartitionLimit::Writes => self.writes,
+        }
+    }
+
+    /// The partition to which a key belongs, from 0.
+    pub fn partition_of(&self, key: KeyId) -> u32 {
+        key.0 % self.partitions
+    }
+}
+
+crate::named! {
+    /// A limit that the keys of a partition share.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum PartitionLimit {
+        /// Of reads and writes together.
+        Requests = "requests",
+        /// Of reads.
+        Reads = "reads",
+        /// Of writes.
+        Writes = "writes",
+    }
+}
+
+impl PartitionLimit {
+    /// Whether such a request counts against it.
+    pub fn applies_to(self, request: QuotaRequest) -> bool {
+        self == PartitionLimit::Requests || self == request.own_limit()
+    }
 }
 
 /// What a request counts as.
@@ -56,12 +99,19 @@ pub enum QuotaRequest {
     Write,
 }
 
+impl QuotaRequest {
+    fn own_limit(self) -> PartitionLimit {
+        match self {
+            QuotaRequest::Read => PartitionLimit::Reads,
+            QuotaRequest::Write => PartitionLimit::Writes,
+        }
+    }
+}
+
 /// One limit of a quota, for one partition or key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum RateLimit {
-    Requests { partition: u32 },
-    Reads { partition: u32 },
-    Writes { partition: u32 },
+    OfPartition(PartitionLimit, u32),
     WritesPerKey(KeyId),
 }
 
@@ -88,41 +138,42 @@ impl Quota {
     /// Counts a request against the quota and returns `true`, or returns `false` if the request
     /// exceeds a limit. Rejected requests do not count against the quota.
     pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
-        let spec = self.spec;
-        let partition = key.0 % spec.partitions;
+        let partition = self.spec.partition_of(key);
+        let [of_all, of_kind] = [PartitionLimit::Requests, request.own_limit()].map(|limit| {
+            (
+                RateLimit::OfPartition(limit, partition),
+                self.spec.rate_of(limit),
+            )
+        });
+        self.try_charge_all(&[of_all, of_kind, self.limit_of_key(key, request)], now)
+    }
 
-        match request {
-            QuotaRequest::Read => self.try_charge_all(
-                &[
-                    (RateLimit::Requests { partition }, spec.requests),
-                    (RateLimit::Reads { partition }, spec.reads),
-                ],
-                now,
-            ),
-            QuotaRequest::Write => self.try_charge_all(
-                &[
-                    (RateLimit::Requests { partition }, spec.requests),
-                    (RateLimit::Writes { partition }, spec.writes),
-                    (RateLimit::WritesPerKey(key), spec.writes_per_key),
-                ],
-                now,
-            ),
-        }
+    /// As [`Quota::try_charge`], but without the limits of the partition.
+    pub fn try_charge_key(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        self.try_charge_all(&[self.limit_of_key(key, request)], now)
+    }
+
+    /// What [`Quota::try_charge_key`] would return.
+    pub fn allows_key(&self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        let (limit, rate) = self.limit_of_key(key, request);
+        rate.is_none_or(|rate| self.has_room(limit, service_time(rate), now))
+    }
+
+    fn limit_of_key(&self, key: KeyId, request: QuotaRequest) -> (RateLimit, Option<Rate>) {
+        let rate = self.spec.writes_per_key;
+        let is_write = request == QuotaRequest::Write;
+        (RateLimit::WritesPerKey(key), rate.filter(|_| is_write))
     }
 
     /// Counts a request against every limit that has a rate, and returns `true`. If the request
     /// would exceed any of the limits, this changes nothing and returns `false`.
     fn try_charge_all(&mut self, limits: &[(RateLimit, Option<Rate>)], now: Time) -> bool {
-        /// A burst may contain as many requests as the rate allows in this time, and at least one
-        /// request.
-        const BURST: Span = Span::from_nanos(1_000_000_000);
-
         let service_times = limits
             .iter()
             .filter_map(|&(limit, rate)| Some((limit, service_time(rate?))));
 
         for (limit, service) in service_times.clone() {
-            if self.next_start(limit, now) + service > now + service.max(BURST) {
+            if !self.has_room(limit, service, now) {
                 return false;
             }
         }
@@ -132,6 +183,10 @@ impl Quota {
                 .insert(limit, self.next_start(limit, now) + service);
         }
         true
+    }
+
+    fn has_room(&self, limit: RateLimit, service: Span, now: Time) -> bool {
+        self.next_start(limit, now) + service <= now + service.max(BURST)
     }
 
     /// When the server of a limit would begin a request that arrives now.

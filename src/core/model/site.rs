@@ -71,15 +71,19 @@ pub struct StationSpec {
 impl StationSpec {
     /// The number of servers, as a multiple of mean + 6σ + 6 busy servers. At 1 or more, requests
     /// practically never wait.
-    ///
-    /// With unlimited servers, the number of busy servers has a Poisson distribution, so its
-    /// standard deviation σ is the square root of its mean. The six spare servers cover small
-    /// means, for which the tail reaches further than 6σ.
     pub fn headroom(&self) -> f64 {
-        const STANDARD_DEVIATIONS: f64 = 6.0;
-        const SPARE_SERVERS: f64 = 6.0;
-
-        let enough = self.mean_busy + STANDARD_DEVIATIONS * self.mean_busy.sqrt() + SPARE_SERVERS;
-        f64::from(self.servers) / enough
+        f64::from(self.servers) / ample_servers(self.mean_busy)
     }
+}
+
+/// The servers with which requests practically never wait, if so many are busy on average.
+///
+/// With unlimited servers, the number of busy servers has a Poisson distribution, so its standard
+/// deviation σ is the square root of its mean. The six spare servers cover small means, for which
+/// the tail reaches further than 6σ.
+pub fn ample_servers(mean_busy: f64) -> f64 {
+    const STANDARD_DEVIATIONS: f64 = 6.0;
+    const SPARE_SERVERS: f64 = 6.0;
+
+    mean_busy + STANDARD_DEVIATIONS * mean_busy.sqrt() + SPARE_SERVERS
 }

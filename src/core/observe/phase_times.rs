@@ -139,7 +139,8 @@ impl PhaseTimes {
         &self.groups
     }
 
-    pub(super) fn changes(&self) -> &[Time] {
+    /// When single incidents begin and end, in order of time.
+    pub fn changes(&self) -> &[Time] {
         &self.changes
     }
 

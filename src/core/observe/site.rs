@@ -25,7 +25,8 @@ pub struct SiteTally {
     /// Busy time in nanoseconds, summed over the servers.
     pub busy: u128,
     /// The sum of the squares of the service times, in square microseconds. It determines how much
-    /// the busy time varies by chance.
+    /// the busy time varies by chance. In a sample, each has the square of the weight that its
+    /// request has within a stretch, and the plain weight of that stretch.
     pub busy_squares: u128,
     /// The busy time by phase, for the groups of
     /// [`IncidentTally::groups`](super::IncidentTally::groups); empty without incidents.
@@ -148,29 +149,49 @@ impl SiteTally {
         self.seconds.chunks(FOLLOWED_SECONDS)
     }
 
-    /// Counts an interval in which one server was busy.
-    pub fn count_busy(&mut self, from: Time, to: Time) {
+    /// Counts an interval in which this number of servers were busy.
+    pub fn count_busy(&mut self, from: Time, to: Time, servers: u64) {
+        self.add_busy(from, to, |nanos| nanos * u128::from(servers));
+    }
+
+    /// Counts the square of a service time so many times; see [`SiteTally::busy_squares`].
+    pub fn count_square(&mut self, from: Time, to: Time, times: u128) {
         const NANOS_PER_MICRO: u64 = 1_000;
 
-        self.add_to_slices(from, to, |slice, overlap| slice.busy += overlap);
+        let micros = self.measured_nanos(from, to) as u64 / NANOS_PER_MICRO;
+        let squares = u128::from(micros).pow(2).saturating_mul(times);
+        self.busy_squares = self.busy_squares.saturating_add(squares);
+    }
+
+    /// Counts a time by its mean numbers of `busy` servers and `queued` requests, and by the
+    /// greatest number of the latter.
+    pub fn count_means(&mut self, time: &Range<Time>, busy: f64, queued: f64, most_queued: u64) {
+        let times = |mean: f64| move |nanos: u128| (nanos as f64 * mean) as u128;
+        self.add_busy(time.start, time.end, times(busy));
+        self.add_queued(time.start, time.end, most_queued, times(queued));
+    }
+
+    /// `busy_in` gives the busy time of all servers in so many nanoseconds.
+    #[inline]
+    fn add_busy(&mut self, from: Time, to: Time, busy_in: impl Fn(u128) -> u128) {
+        self.add_to_slices(from, to, |slice, overlap| slice.busy += busy_in(overlap));
 
         let measured = from.max(self.warmup)..to.min(self.horizon);
         let nanos = measured.end.since(measured.start).as_nanos();
-        self.busy += u128::from(nanos);
-        self.busy_squares += u128::from(nanos / NANOS_PER_MICRO).pow(2);
+        self.busy += busy_in(nanos.into());
 
         if let Some(times) = &self.phase_times
             && nanos > 0
         {
             for (phases, active) in self.phases.iter_mut().zip(times.groups()) {
                 for (phase, part) in phases.iter_mut().zip(active.split(&measured)) {
-                    phase.busy += u128::from(part.as_nanos());
+                    phase.busy += busy_in(part.as_nanos().into());
                 }
             }
 
             let followed = self.seconds.chunks_mut(FOLLOWED_SECONDS);
             for (seconds, &change) in followed.zip(times.changes()) {
-                add_to_seconds(seconds, change, &measured);
+                add_to_seconds(seconds, change, &measured, &busy_in);
             }
         }
     }
@@ -180,43 +201,48 @@ impl SiteTally {
         if requests == 0 || from == to {
             return;
         }
+        self.add_queued(from, to, requests, |nanos| u128::from(requests) * nanos);
+    }
 
+    /// `queued_in` gives the integral of the queue length over so many nanoseconds.
+    fn add_queued(&mut self, from: Time, to: Time, most: u64, queued_in: impl Fn(u128) -> u128) {
         let measured = self.measured_nanos(from, to);
         if measured > 0 {
-            self.queued += u128::from(requests) * measured;
-            self.most_queued = self.most_queued.max(requests);
+            self.queued = self.queued.saturating_add(queued_in(measured));
+            self.most_queued = self.most_queued.max(most);
         }
 
         self.add_to_slices(from, to, |slice, overlap| {
-            slice.queued += u128::from(requests) * overlap;
+            slice.queued = slice.queued.saturating_add(queued_in(overlap));
         });
     }
 
-    /// Counts the waiting time of a request whose service starts `now`.
-    pub fn count_wait(&mut self, arrived: Time, now: Time) {
+    /// Counts the waiting time of `weight` requests whose service `starts` at this time.
+    pub fn count_wait(&mut self, arrived: Time, starts: Time, weight: u64) {
         if self.is_measured(arrived) {
-            self.waits.record(now.since(arrived).as_nanos());
+            self.waits
+                .record_times(starts.since(arrived).as_nanos(), weight);
         }
     }
 
-    /// Counts a request that found the queue full.
-    pub fn count_refusal(&mut self, now: Time) {
+    /// Counts `weight` requests that found the queue full.
+    pub fn count_refusal(&mut self, now: Time, weight: u64) {
         if self.is_measured(now) {
-            self.refused += 1;
+            self.refused += weight;
         }
     }
 
-    /// Counts the bytes of a value that is sent at this time.
-    pub fn count_egress(&mut self, bytes: u64, sent: Time) {
+    /// Counts the bytes of a value that is sent `weight` times at this time.
+    pub fn count_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
         if self.is_measured(sent) {
-            self.egress += u128::from(bytes);
+            self.egress += u128::from(bytes) * u128::from(weight);
         }
     }
 
     /// Undoes [`SiteTally::count_egress`] for a value that was counted in advance, but not sent.
-    pub fn retract_egress(&mut self, bytes: u64, sent: Time) {
+    pub fn retract_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
         if self.is_measured(sent) {
-            self.egress -= u128::from(bytes);
+            self.egress -= u128::from(bytes) * u128::from(weight);
         }
     }
 
@@ -283,7 +309,12 @@ fn idle_seconds(changes: &[Time], measured: &Range<Time>) -> Vec<SitePhase> {
 }
 
 /// Adds a busy interval to the measured `seconds` that follow a `change`.
-fn add_to_seconds(seconds: &mut [SitePhase], change: Time, busy: &Range<Time>) {
+fn add_to_seconds(
+    seconds: &mut [SitePhase],
+    change: Time,
+    busy: &Range<Time>,
+    busy_in: impl Fn(u128) -> u128,
+) {
     let mut start = busy.start.since(change).as_nanos();
     let end = busy.end.since(change).as_nanos();
 
@@ -295,7 +326,7 @@ fn add_to_seconds(seconds: &mut [SitePhase], change: Time, busy: &Range<Time>) {
 
         let overlap_end = end.min((index + 1) * NANOS_PER_SECOND);
         if second.length > Span::ZERO {
-            second.busy += u128::from(overlap_end - start);
+            second.busy += busy_in((overlap_end - start).into());
         }
         start = overlap_end;
     }

@@ -17,7 +17,7 @@ use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::{CaseTrials, per_trial};
 use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, Measure, Stage};
-use edgelag_core::observe::SiteTally;
+use edgelag_core::observe::{SLICES, SiteTally};
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
 /// The lengths of the periods that compete for the peak, in slices of the timeline or in seconds.
@@ -74,20 +74,29 @@ struct BusyPeriod {
     /// For each trial that has the period: the busy time of an average server, and the length of
     /// the period, both in nanoseconds.
     trials: Vec<(f64, u64)>,
+    /// For how many instants a measured one stands, on average; 1 unless time is sampled.
+    time_weight: f64,
 }
 
 impl BusyPeriod {
+    /// No time yet. Incidents, and the seconds after them, are simulated without gaps.
+    const NEAR_INCIDENT: BusyPeriod = BusyPeriod {
+        trials: Vec::new(),
+        time_weight: 1.0,
+    };
+
     fn whole(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
         let length = case.horizon.since(case.warmup).as_nanos();
         BusyPeriod {
             trials: per_trial(trials, |trial| {
                 (trial.tally.busy as f64 / trial.servers, length)
             }),
+            time_weight: time_weight(case, 0..SLICES),
         }
     }
 
     fn of_phase(trials: &[ServerTrial], group: usize, stage: Stage) -> BusyPeriod {
-        let mut period = BusyPeriod { trials: Vec::new() };
+        let mut period = BusyPeriod::NEAR_INCIDENT;
         for trial in trials {
             let Some(stages) = trial.tally.phases.get(group) else {
                 continue;
@@ -105,7 +114,7 @@ impl BusyPeriod {
 
     /// Successive seconds after the start or end of an incident, as far as they were measured.
     fn of_seconds(trials: &[ServerTrial], change: usize, run: Range<usize>) -> BusyPeriod {
-        let mut period = BusyPeriod { trials: Vec::new() };
+        let mut period = BusyPeriod::NEAR_INCIDENT;
         for trial in trials {
             let seconds = trial.tally.seconds_after_changes().nth(change);
             let Some(seconds) = seconds.and_then(|seconds| seconds.get(run.clone())) else {
@@ -140,7 +149,7 @@ impl BusyPeriod {
             return f64::NEG_INFINITY;
         }
 
-        (busy - standard_errors * (busy * dispersion).sqrt()) / length
+        (busy - standard_errors * (busy * dispersion * self.time_weight).sqrt()) / length
     }
 
     fn utilisation(&self) -> f64 {
@@ -179,7 +188,8 @@ fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
 /// The variance of the busy time of an average server divided by its mean, in nanoseconds.
 ///
 /// With Poisson arrivals and service times S, the work in a period is a compound Poisson sum, whose
-/// variance divided by its mean is E(S²) / E(S).
+/// variance divided by its mean is E(S²) / E(S). In a sample, the weights of keys and of thinned
+/// reads count as factors on S.
 fn dispersion(trials: &[ServerTrial]) -> f64 {
     const SQUARE_NANOS_PER_SQUARE_MICRO: f64 = 1e6;
 
@@ -191,6 +201,20 @@ fn dispersion(trials: &[ServerTrial]) -> f64 {
     }
 
     if busy > 0.0 { squares / busy } else { 0.0 }
+}
+
+/// The mean weight of the stretches in which some slices of the timeline are measured.
+fn time_weight(case: &Case, slices: Range<usize>) -> f64 {
+    let Some(sample) = &case.sample else {
+        return 1.0;
+    };
+
+    let mut sum = 0.0;
+    for period in &sample.periods {
+        let shared = slices.start.max(period.slices.start)..slices.end.min(period.slices.end);
+        sum += shared.len() as f64 * period.weight as f64;
+    }
+    sum / slices.len() as f64
 }
 
 /// All runs of successive seconds after the starts and ends of incidents that have one of the
@@ -241,7 +265,10 @@ fn runs_of_slices(case: &Case, trials: &[ServerTrial]) -> Vec<BusyPeriod> {
                 let sum: f64 = busy[end - slices..end].iter().sum();
                 (sum, slices as u64 * slice_nanos)
             });
-            periods.push(BusyPeriod { trials });
+            periods.push(BusyPeriod {
+                trials,
+                time_weight: time_weight(case, in_warmup + end - slices..in_warmup + end),
+            });
         }
     }
     periods

@@ -144,7 +144,7 @@ pub(crate) struct LimitsSpec {
     /// Maximum memory of a run; 16 GiB by default. A run that exceeds it is stopped.
     pub(crate) memory: Bytes,
     /// Maximum number of requests that wait for servers at the same time; 2,000,000 by default. A
-    /// trial that exceeds it is stopped.
+    /// trial that exceeds it is stopped, unless it is sampled.
     pub(crate) waiting: u64,
 }
 

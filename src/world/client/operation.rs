@@ -308,10 +308,12 @@ impl World<'_> {
                 location: served_at,
                 ..*operation
             };
+            let thinning = self.request_of_client(operation).thinning;
             delay = self.stations.transfer_to_client(
                 &self.context,
                 &self.namespaces,
                 &mut served,
+                thinning,
                 delay,
             );
             operation.snapshot = served.snapshot;

@@ -158,7 +158,8 @@ impl World<'_> {
                 && let Some(station) = self.stations.at(sender)
             {
                 let bytes = state.size(request.key).as_u64();
-                station.tally.count_egress(bytes, answer.read_at);
+                let weight = station.weight(request.copies(self.context.trial), answer.read_at);
+                station.tally.count_egress(bytes, answer.read_at, weight);
             }
         }
     }
@@ -175,7 +176,8 @@ impl World<'_> {
                 && let Some(station) = self.stations.at(sender)
             {
                 let bytes = state.size(request.key).as_u64();
-                station.tally.retract_egress(bytes, answer.read_at);
+                let weight = station.weight(request.copies(self.context.trial), answer.read_at);
+                station.tally.retract_egress(bytes, answer.read_at, weight);
             }
         }
     }

@@ -27,6 +27,7 @@ use crate::client::selection::Selection;
 use crate::direct::late_answers::UnfinishedRead;
 use crate::direct::operations::ComputedRead;
 use crate::direct::read_outcome::ReadSteps;
+use crate::trial::congestion::Resource;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time, parallel};
@@ -125,13 +126,17 @@ impl World<'_> {
     }
 
     /// From now on, computes reads immediately where the case allows it.
-    fn enable_shortcuts(&mut self) {
-        let case = self.context.trial.case;
+    pub(crate) fn enable_shortcuts(&mut self) {
+        let trial = self.context.trial;
+        let case = trial.case;
         self.clients.end_ahead = case.judges_reads_early();
 
         let mut computed_at: Vec<LocationIx> = Vec::new();
         for (position, state) in self.namespaces.iter_mut().enumerate() {
-            let shortcuts = case.shortcuts_in(NamespaceIx::from_position(position));
+            let mut shortcuts = case.shortcuts_in(NamespaceIx::from_position(position));
+            let is_congested = |&at| trial.course_of(Resource::Servers(at)).is_some();
+            shortcuts.computes_reads &= !state.spec.placement.at.iter().any(is_congested);
+
             state.confirms_ahead = shortcuts.computes_confirmations;
             state.reads_ahead = shortcuts.computes_reads;
             state.is_always_fresh = shortcuts.is_always_fresh;

@@ -117,7 +117,7 @@ impl World<'_> {
         };
 
         let now = self.context.now();
-        let request = operation.request();
+        let request = self.request_of_client(operation);
         let clients = &self.context.trial.case.populations[operation.client.population];
         let access = AccessDelay::of(clients);
 
@@ -244,7 +244,8 @@ impl World<'_> {
             next.location,
             arrival.key,
             arrival.rng_stream,
-        );
+        )
+        .thinned(self.thinning(request_id));
         let to_client = AccessDelay::of(clients).down(arrival.rng_stream);
 
         self.context.pending.advance(arrival.at);

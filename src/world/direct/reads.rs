@@ -124,8 +124,11 @@ impl World<'_> {
         let duration = outcome.last_message.max(outcome.answered).since(now);
         self.namespaces[request.namespace].keep_changes(duration);
 
-        self.stations
-            .count_computed(&self.direct.last_read.services);
+        if self.stations.exist() {
+            let copies = request.copies(self.context.trial);
+            self.stations
+                .count_computed(&self.direct.last_read.services, copies);
+        }
         if counts_replies {
             self.count_replies(request, Time::NEVER);
         }
@@ -250,7 +253,8 @@ impl World<'_> {
             && let Some(station) = self.stations.at(sender)
         {
             let size = self.namespaces[request.namespace].size(request.key);
-            station.tally.count_egress(size.as_u64(), sent);
+            let weight = station.weight(request.copies(self.context.trial), sent);
+            station.tally.count_egress(size.as_u64(), sent, weight);
         }
     }
 }

@@ -12,6 +12,7 @@ pub(crate) mod log_waiters;
 pub(crate) mod lost_writes;
 pub(crate) mod membership;
 pub(crate) mod merging;
+mod quota;
 pub(crate) mod received_changes;
 mod retention;
 mod routing;
@@ -41,6 +42,7 @@ use crate::namespace::terms::Terms;
 use crate::namespace::unapplied_writes::UnappliedWrites;
 use crate::namespace::version_waiters::VersionWaiters;
 use crate::requests::{WaitingPurge, WriteThrough};
+use crate::trial::demand::Requests;
 use crate::trial::{Part, Trial};
 use crate::write_log::{NamespaceLog, WriteLog};
 use edgelag_core::base::{
@@ -105,7 +107,9 @@ pub(crate) struct NamespaceState<'a> {
     /// The clocks that order writes; `None` if writes are ordered by arrival.
     pub(crate) clocks: Option<Clocks>,
     /// The state of the request quota, if any.
-    pub(crate) quota: Option<Quota>,
+    quota: Option<Quota>,
+    /// In a sampled trial, what each key has asked of its partition, without the weight of the key.
+    pub(crate) quota_demand: FxHashMap<KeyId, Requests>,
     /// Writes in progress; `None` unless updates use compare-and-set or are applied at the owner.
     pub(crate) in_flight_writes: Option<InFlightWrites>,
     /// The updates so far; `None` if there are no updates, or if replicas merge.
@@ -232,6 +236,7 @@ impl<'a> NamespaceState<'a> {
             unapplied: UnappliedWrites::default(),
             clocks: clocks(trial, spec),
             quota: spec.quota.map(Quota::new),
+            quota_demand: FxHashMap::default(),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             updates: can_lose_updates.then(Updates::default),
             contacts: Contacts::default(),

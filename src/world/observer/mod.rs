@@ -41,7 +41,8 @@ use read::ScheduledStep;
 use reads_in_progress::{ReadId, ReadsInProgress};
 
 pub(crate) use followed_writes::{FollowedWrite, ServedSince};
-pub use what_if::{HypotheticalRead, Question, ask};
+pub(crate) use what_if::answer_question;
+pub use what_if::{HypotheticalRead, Question};
 
 /// The state and the counts of all observers of a trial.
 #[derive(Default)]
@@ -51,7 +52,7 @@ pub(crate) struct Observers {
     /// The followed writes of each namespace.
     followed_writes: Vec<FollowedWrites>,
     missed: MissedVersions,
-    /// The question of [`ask`], until its reads begin.
+    /// The question of [`answer_question`], until its reads begin.
     question: Option<Question>,
     /// The answers to it that have arrived.
     answers: Vec<HypotheticalRead>,

@@ -10,7 +10,6 @@ use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_core::case::Case;
 use edgelag_core::truth::Verdict;
 
 /// Asks what a read of a key would return at each of several locations.
@@ -35,11 +34,9 @@ pub struct HypotheticalRead {
     pub result: Option<ReadResult>,
 }
 
-/// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
-/// start no fetch that others could join, but they can join a fetch in progress.
-pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
-    let trial = Trial::new(case, trial, &|_| true);
-    let mut world = World::of_key(&trial, question.namespace, question.key);
+/// Runs a trial until a question is answered; see [`ask`](crate::ask).
+pub(crate) fn answer_question(trial: &Trial, question: Question) -> Vec<HypotheticalRead> {
+    let mut world = World::of_key(trial, question.namespace, question.key);
     let reader_count = question.from.len();
 
     let event = Event::Observer(ObserverEvent::AskQuestion);
@@ -51,7 +48,7 @@ pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead>
     // Replaces the observers of the case, which have no influence on the answer.
     world.observers = Some(Box::new(Observers {
         question: Some(question),
-        ..Observers::idle(case)
+        ..Observers::idle(trial.case)
     }));
 
     while answers_so_far(&world).len() < reader_count {

@@ -13,14 +13,10 @@ impl World<'_> {
         match requester {
             Requester::Fetch(id) => {
                 let fetch = &self.tiers.fetches[id];
-                Request {
-                    namespace: fetch.namespace,
-                    from: self.context.location_of_cache(fetch),
-                    key: fetch.key,
-                    rng_stream: fetch.rng_stream,
-                }
+                let from = self.context.location_of_cache(fetch);
+                Request::new(fetch.namespace, from, fetch.key, fetch.rng_stream)
             }
-            Requester::Operation(op) => self.clients.ops[op].request(),
+            Requester::Operation(op) => self.request_of_client(&self.clients.ops[op]),
             Requester::Change(change) => self.changes.waiting[change].request,
         }
     }

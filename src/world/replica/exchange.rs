@@ -13,7 +13,7 @@ use crate::trace::{Payload, StepKind};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::base::{
-    Failure, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, RngStream, Span, Time, Version,
+    Failure, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, RngStream, Span, Time,
 };
 use edgelag_core::engine::EventRank;
 use edgelag_core::model::cache::Snapshot;
@@ -35,6 +35,8 @@ pub(crate) struct RunningExchange {
     /// Number of earlier requests. Answers that arrive at the same instant come in this order.
     pub(crate) rank: u32,
     pub(crate) rng_stream: RngStream,
+    /// See [`Request::thinning`].
+    pub(crate) thinning: u32,
     /// The term in which the coordinator began a write.
     pub(crate) term: Term,
     /// The response of the coordinator, once it has sent one.
@@ -67,6 +69,7 @@ impl RunningExchange {
             requester,
             rank: 0,
             rng_stream: request.rng_stream,
+            thinning: request.thinning,
             term: Term::default(),
             snapshot: NO_ANSWER_YET,
             waiting_since: Time::NEVER,
@@ -77,6 +80,18 @@ impl RunningExchange {
             writer: None,
             token_requirement: None,
         }
+    }
+
+    /// The request that has begun it.
+    #[inline]
+    pub(crate) fn request(&self) -> Request {
+        Request::new(
+            self.namespace,
+            self.from,
+            self.exchange.key,
+            self.rng_stream,
+        )
+        .thinned(self.thinning.into())
     }
 
     /// The key of the exchange and the request that it belongs to, for traces.
@@ -91,7 +106,7 @@ impl RunningExchange {
     }
 }
 
-const _: () = assert!(size_of::<RunningExchange>() == 160);
+const _: () = assert!(size_of::<RunningExchange>() == 168);
 
 impl World<'_> {
     /// Starts a read or write at the replicas. Reads that are computed ahead need no exchange; all
@@ -235,6 +250,7 @@ impl World<'_> {
                 namespace: subject.namespace,
                 key: subject.key,
                 is_absent: running.put.absent,
+                thinning: 1,
             };
             delay = self
                 .stations
@@ -347,7 +363,7 @@ impl World<'_> {
             Some(faults) if faults.answers_with_error(running.namespace, running.rng_stream) => {
                 Some(Failure::StoreError)
             }
-            _ => self.namespaces[running.namespace].rejection(now, running, is_charged),
+            _ => self.namespaces[running.namespace].rejection(&self.context, running, is_charged),
         };
         if let Some(failure) = failure {
             self.reply(id, Snapshot::failed(failure, now));
@@ -395,7 +411,10 @@ impl World<'_> {
         let kind = running.exchange.kind;
         let ends = Endpoints::new(running.exchange.coordinator, running.from);
         let has_read = kind == ExchangeKind::Read && snapshot.failure.is_none();
-        let value = (has_read && !running.put.absent).then_some(snapshot.version);
+        let value = (has_read && !running.put.absent).then(|| SentValue {
+            thinning: running.thinning,
+            ..SentValue::new(subject.namespace, subject.key, snapshot.version)
+        });
 
         let state = &mut self.namespaces[subject.namespace];
         if has_read && state.spec.policy.hedges_by_quantile() {
@@ -429,7 +448,7 @@ impl World<'_> {
         &mut self,
         subject: Subject,
         ends: Endpoints,
-        value: Option<Version>,
+        value: Option<SentValue>,
     ) -> Result<Option<Span>, Dropped> {
         let stream = self
             .context
@@ -438,10 +457,9 @@ impl World<'_> {
             .of(subject.rng_stream);
         let delay = self.context.reply_delay(subject.namespace, ends, stream);
 
-        let Some(version) = value else {
+        let Some(value) = value else {
             return delay;
         };
-        let value = SentValue::new(subject.namespace, subject.key, version);
         self.stations
             .add_transfer(&self.context, &self.namespaces, ends, delay, value)
     }

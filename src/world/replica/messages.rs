@@ -176,5 +176,6 @@ fn value_in(message: Message, running: &RunningExchange) -> Option<SentValue> {
         namespace: running.namespace,
         key: running.exchange.key,
         is_absent,
+        thinning: running.thinning,
     })
 }

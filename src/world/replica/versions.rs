@@ -1,6 +1,7 @@
 //! Versions of writes, and the rejection of requests.
 
 use crate::World;
+use crate::context::Context;
 use crate::event::{ExchangeId, Requester};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
@@ -17,10 +18,11 @@ impl NamespaceState<'_> {
     /// request that `is_charged`.
     pub(super) fn rejection(
         &mut self,
-        now: Time,
+        context: &Context,
         running: &RunningExchange,
         is_charged: bool,
     ) -> Option<Failure> {
+        let now = context.now();
         let Exchange {
             key,
             kind,
@@ -32,10 +34,7 @@ impl NamespaceState<'_> {
             ExchangeKind::Read => QuotaRequest::Read,
             ExchangeKind::Write => QuotaRequest::Write,
         };
-        if is_charged
-            && let Some(quota) = &mut self.quota
-            && !quota.try_charge(key, charge, now)
-        {
+        if is_charged && !self.try_charge_quota(context.trial, running.request(), charge, now) {
             return Some(Failure::Throttled);
         }
 

@@ -33,6 +33,11 @@ impl World<'_> {
             rng_stream: Purpose::Service.of(operation.rng_stream),
             priority: priority::READ_REQUEST,
             job: Job::Hit(op),
+            copies: self
+                .context
+                .trial
+                .key_weight(operation.namespace, operation.key)
+                * self.thinning(operation.request_id),
         };
         match self.submit(operation.location, task) {
             Submission::Accepted => {}
@@ -60,6 +65,7 @@ impl World<'_> {
             rng_stream: Purpose::Service.nth(front.rng_stream, ServiceKind::Hit as u16),
             priority: priority::READ_REQUEST,
             job: Job::RelayedHit(id, snapshot),
+            copies: self.context.trial.key_weight(front.namespace, front.key),
         };
         match self.submit(at, task) {
             Submission::Accepted => {}
@@ -85,6 +91,7 @@ impl World<'_> {
             rng_stream: Purpose::Service.nth(fetch.rng_stream, label),
             priority: priority::READ_ANSWER,
             job: Job::Fill(id),
+            copies: self.context.trial.key_weight(fetch.namespace, fetch.key),
         };
         match self.submit(self.context.location_of_cache(fetch), task) {
             Submission::Accepted => {}
@@ -138,6 +145,7 @@ impl World<'_> {
             rng_stream: Purpose::Service.of(running.rng_stream),
             priority: priority::of(running.exchange.kind),
             job: Job::Coordinate(id),
+            copies: running.request().copies(self.context.trial),
         })
     }
 
@@ -187,6 +195,7 @@ impl World<'_> {
             rng_stream,
             priority: priority::of(running.exchange.kind),
             job: Job::Member(id, node, message),
+            copies: running.request().copies(self.context.trial),
         })
     }
 

@@ -5,14 +5,37 @@ use crate::faults::Dropped;
 use crate::message::Endpoints;
 use crate::namespace::NamespaceState;
 use crate::requests::{Operation, Phase, SentValue};
-use crate::service::station::Stations;
-use edgelag_core::base::{Failure, LocationIx, Span, Time};
+use crate::service::station::{Station, Stations};
+use crate::trial::congestion::Resource;
+use edgelag_core::base::{Bytes, Failure, LocationIx, Span, Time};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::workload::OpKind;
 
 /// The sender of a value goes down before its link has sent it.
 struct SenderDown {
     at: Time,
+}
+
+impl Station<'_> {
+    /// Adds so many copies of a value to the demand on the link of a sampled trial. Returns when the
+    /// link begins to send it.
+    fn take_sampled_value(&mut self, at: LocationIx, now: Time, size: Bytes, copies: u64) -> Time {
+        let trial = self.trial;
+        let bits = size.as_u64().saturating_mul(8);
+        self.demand
+            .sizes
+            .record_times(bits, self.weight(copies, now));
+        if let Some(full_load) = &trial.full_load {
+            let amount = bits.saturating_mul(copies);
+            self.demand.bits.count(&full_load.grid, now, 0, amount);
+        }
+
+        // Values have no random streams, but their times tell them apart.
+        let rng_stream = trial.rng_stream.substream(trial.streams.location(at));
+        let course = trial.course_of(Resource::Link(at));
+        let turn = course.and_then(|course| trial.draw_turn(course, now, rng_stream));
+        now + turn.map_or(Span::ZERO, |turn| turn.wait)
+    }
 }
 
 impl Stations<'_> {
@@ -69,8 +92,15 @@ impl Stations<'_> {
 
         let now = context.now();
         let bytes = namespaces[value.namespace].size(value.key);
+        let copies =
+            context.trial.key_weight(value.namespace, value.key) * u64::from(value.thinning);
         if let Some(bandwidth) = station.spec.bandwidth {
-            station.link_free = station.link_free.max(now) + bandwidth.transmission_time(bytes);
+            let begins = if context.trial.full_load.is_some() {
+                station.take_sampled_value(from, now, bytes, copies)
+            } else {
+                station.link_free.max(now)
+            };
+            station.link_free = begins + bandwidth.transmission_time(bytes);
             if let Some(faults) = &context.faults
                 && let Some(at) = faults.goes_down(from, now)
                 && at < station.link_free
@@ -79,7 +109,8 @@ impl Stations<'_> {
             }
         }
 
-        station.tally.count_egress(bytes.as_u64(), now);
+        let weight = station.weight(copies, now);
+        station.tally.count_egress(bytes.as_u64(), now, weight);
         Ok(station.link_free.max(now).since(now))
     }
 
@@ -91,6 +122,7 @@ impl Stations<'_> {
         context: &Context,
         namespaces: &[NamespaceState],
         operation: &mut Operation,
+        thinning: u32,
         delay: Option<Span>,
     ) -> Option<Span> {
         // Lists contain names, not values.
@@ -101,11 +133,14 @@ impl Stations<'_> {
             return delay;
         }
 
-        let value = SentValue::new(
-            operation.namespace,
-            operation.key,
-            operation.snapshot.version,
-        );
+        let value = SentValue {
+            thinning,
+            ..SentValue::new(
+                operation.namespace,
+                operation.key,
+                operation.snapshot.version,
+            )
+        };
         let transfer = match self.transfer(context, namespaces, operation.location, value) {
             Ok(transfer) => transfer,
             Err(SenderDown { at }) => {

@@ -1,6 +1,7 @@
 //! The servers, queues and links of locations.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use slab::Slab;
 
@@ -8,7 +9,9 @@ use crate::context::Context;
 use crate::event::{Event, ExchangeId, FetchId, JobId, OpId};
 use crate::service::load::Load;
 use crate::trial::Trial;
-use crate::trial_error::{QueueOverflow, TrialError};
+use crate::trial::congestion::{Course, Resource};
+use crate::trial::demand::Requests;
+use crate::trial_error::{Overload, QueueOverflow, TrialError};
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::Site;
 use edgelag_core::engine::Priority;
@@ -16,6 +19,7 @@ use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::{Message, Participant};
 use edgelag_core::model::site::ServiceKind;
 use edgelag_core::observe::SiteTally;
+use edgelag_core::stats::Histogram;
 
 /// A task for a server.
 #[derive(Clone, Copy, Debug)]
@@ -26,6 +30,8 @@ pub(super) struct Task {
     /// The priority of the event that ends the service.
     pub(super) priority: Priority,
     pub(super) job: Job,
+    /// For how many requests of its instant it stands; 1 without a sample.
+    pub(super) copies: u64,
 }
 
 /// What happens when a server has finished a task.
@@ -72,8 +78,20 @@ pub(crate) struct Service {
     pub(crate) ends: Time,
 }
 
+/// The full load of a location, as a sampled trial measures it.
+#[derive(Default)]
+pub(crate) struct SiteDemand {
+    /// By [`ServiceKind`].
+    pub(crate) services: Requests,
+    /// The bits of the values for a limited link, all of the first kind.
+    pub(crate) bits: Requests,
+    /// The size of each of those values, in bits.
+    pub(crate) sizes: Histogram,
+}
+
 /// The servers, the queue and the link of one location.
 pub(crate) struct Station<'a> {
+    pub(super) trial: &'a Trial<'a>,
     pub(super) spec: &'a Site,
     /// Waiting requests in order of arrival.
     waiting: VecDeque<Waiting>,
@@ -87,6 +105,9 @@ pub(crate) struct Station<'a> {
     pub(crate) tally: SiteTally,
     /// All services of the near future; only in the direct execution.
     load: Option<Load>,
+    /// What the full load does to the servers in a sampled trial, if it can congest them.
+    course: Option<&'a Course>,
+    pub(super) demand: SiteDemand,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -99,22 +120,108 @@ struct Waiting {
 struct InService {
     /// `None` if the job was aborted because the site went down.
     job: Option<Job>,
+    /// In a sampled trial it lies ahead while the job waits.
     begun: Time,
+    copies: u64,
 }
 
 impl<'a> Station<'a> {
-    fn new(trial: &Trial, spec: &'a Site) -> Station<'a> {
+    fn new(trial: &'a Trial<'a>, at: LocationIx, spec: &'a Site) -> Station<'a> {
         let case = trial.case;
+        let course = trial.course_of(Resource::Servers(at));
+        let mut tally = SiteTally::new(case.warmup, case.horizon, trial.phase_times.clone());
+        for stage in course.into_iter().flat_map(Course::stages) {
+            tally.count_means(&stage.time, stage.busy, stage.queued, stage.most_queued);
+        }
+
         Station {
+            trial,
             spec,
             waiting: VecDeque::new(),
             queue_changed: Time::MIN,
             in_service: Slab::new(),
             aborted: 0,
             link_free: Time::MIN,
-            tally: SiteTally::new(case.warmup, case.horizon, trial.phase_times.clone()),
+            tally,
             load: None,
+            course,
+            demand: SiteDemand::default(),
         }
+    }
+
+    /// How often so many copies of a request count at this time.
+    #[inline]
+    pub(crate) fn weight(&self, copies: u64, at: Time) -> u64 {
+        copies * self.trial.time_weight(at)
+    }
+
+    /// Adds a request that arrives to the demand, if the trial is sampled.
+    #[inline]
+    fn count_demand(&mut self, work: ServiceKind, at: Time, copies: u64) {
+        if let Some(full_load) = &self.trial.full_load {
+            let services = &mut self.demand.services;
+            services.count(&full_load.grid, at, work as usize, copies);
+        }
+    }
+
+    #[inline]
+    fn count_wait(&mut self, arrived: Time, starts: Time, copies: u64) {
+        let weight = self.weight(copies, arrived);
+        self.tally.count_wait(arrived, starts, weight);
+    }
+
+    #[inline]
+    fn count_service(&mut self, from: Time, to: Time, copies: u64) {
+        let weight = self.weight(copies, from);
+        self.tally
+            .count_square(from, to, u128::from(weight) * u128::from(copies));
+
+        // A course has the busy time without the noise of single requests.
+        if self.course.is_none() {
+            self.tally.count_busy(from, to, weight);
+        }
+    }
+
+    /// Takes a task of a sampled trial, with the wait or refusal that the full load gives it.
+    fn take_sampled(&mut self, context: &mut Context, at: LocationIx, task: Task) -> Submission {
+        let now = context.now();
+        self.count_demand(task.work, now, task.copies);
+
+        let mut begins = now;
+        let mut duration = self
+            .service_time(task.work, task.rng_stream)
+            .unwrap_or_default();
+        if let Some(course) = self.course {
+            let Some(turn) = self.trial.draw_turn(course, now, task.rng_stream) else {
+                let weight = self.weight(task.copies, now);
+                self.tally.count_refusal(now, weight);
+                return Submission::Rejected;
+            };
+            begins = now + turn.wait;
+            duration = Span::from_nanos_f64(duration.as_nanos() as f64 * turn.slowdown);
+        } else if let Some(faults) = &context.faults {
+            duration = faults.slowed_service(at, duration);
+        }
+
+        self.count_wait(now, begins, task.copies);
+        self.schedule_end(context, at, task, begins..begins + duration);
+        Submission::Accepted
+    }
+
+    fn schedule_end(
+        &mut self,
+        context: &mut Context,
+        at: LocationIx,
+        task: Task,
+        time: Range<Time>,
+    ) {
+        let slot = self.in_service.insert(InService {
+            job: Some(task.job),
+            begun: time.start,
+            copies: task.copies,
+        });
+        let done = Event::ServiceDone(at, JobId(slot as u32));
+        context.at(time.end, task.priority, done);
     }
 
     /// The number of servers; `None` if this kind of work takes no time.
@@ -163,7 +270,7 @@ impl<'a> Station<'a> {
 
         self.record_queue(now);
         self.waiting.pop_front();
-        self.tally.count_wait(arrived, now);
+        self.count_wait(arrived, now, task.copies);
         Some(task)
     }
 
@@ -171,13 +278,15 @@ impl<'a> Station<'a> {
     /// wait.
     fn crash(&mut self, now: Time, caches_only: bool) -> Vec<Job> {
         let mut lost = Vec::new();
-        for (_, service) in &mut self.in_service {
+        let mut in_service = std::mem::take(&mut self.in_service);
+        for (_, service) in &mut in_service {
             if let Some(job) = service.job.take_if(|job| job.is_lost_in_crash(caches_only)) {
-                self.tally.count_busy(service.begun, now);
+                self.count_service(service.begun, now, service.copies);
                 self.aborted += 1;
                 lost.push(job);
             }
         }
+        self.in_service = in_service;
 
         self.record_queue(now);
         for waiting in std::mem::take(&mut self.waiting) {
@@ -209,12 +318,16 @@ pub(crate) struct Stations<'a> {
 }
 
 impl<'a> Stations<'a> {
-    pub(crate) fn new(trial: &Trial<'a>) -> Stations<'a> {
+    pub(crate) fn new(trial: &'a Trial<'a>) -> Stations<'a> {
         let by_location = trial
             .case
             .sites
             .iter()
-            .map(|site| Some(Box::new(Station::new(trial, site.as_ref()?))))
+            .enumerate()
+            .map(|(position, site)| {
+                let at = LocationIx::from_position(position);
+                Some(Box::new(Station::new(trial, at, site.as_ref()?)))
+            })
             .collect();
         Stations {
             by_location,
@@ -285,14 +398,18 @@ impl<'a> Stations<'a> {
             return Submission::Immediate;
         };
 
+        if context.trial.full_load.is_some() {
+            return station.take_sampled(context, at, task);
+        }
+
         let now = context.now();
         if station.busy_servers() < servers {
-            station.tally.count_wait(now, now);
+            station.count_wait(now, now, task.copies);
             self.begin_service(context, at, task);
             return Submission::Accepted;
         }
         if station.is_queue_full() {
-            station.tally.count_refusal(now);
+            station.tally.count_refusal(now, task.copies);
             return Submission::Rejected;
         }
 
@@ -317,13 +434,7 @@ impl<'a> Stations<'a> {
         }
 
         let now = context.now();
-        let slot = station.in_service.insert(InService {
-            job: Some(task.job),
-            begun: now,
-        });
-        let done = Event::ServiceDone(at, JobId(slot as u32));
-        context.after(duration, task.priority, done);
-
+        station.schedule_end(context, at, task, now..now + duration);
         self.may_have_queued |= station.add_load(now, now + duration);
     }
 
@@ -342,7 +453,7 @@ impl<'a> Stations<'a> {
             return None;
         };
 
-        station.tally.count_busy(service.begun, context.now());
+        station.count_service(service.begun, context.now(), service.copies);
         self.serve_waiting(context, at);
         Some(job)
     }
@@ -372,27 +483,29 @@ impl<'a> Stations<'a> {
 
     /// Counts all services at some locations from now on: because some are computed ahead, or
     /// because each of several `groups` of keys has only its share of the servers. Locations that
-    /// are counted already keep their limit.
+    /// are counted already keep their limit. Sampled requests do not wait for one another.
     pub(crate) fn count_load(&mut self, is_counted: impl Fn(LocationIx) -> bool, groups: u32) {
         for (position, station) in self.by_location.iter_mut().enumerate() {
             if is_counted(LocationIx::from_position(position))
                 && let Some(station) = station
                 && let Some(spec) = &station.spec.station
                 && station.load.is_none()
+                && station.trial.full_load.is_none()
             {
                 station.load = Some(Load::new(spec.servers / groups));
             }
         }
     }
 
-    /// Counts services that were computed ahead. None of them has waited.
-    pub(crate) fn count_computed(&mut self, services: &[Service]) {
+    /// Counts the services of so many copies of a read that was computed ahead. None has waited.
+    pub(crate) fn count_computed(&mut self, services: &[Service], copies: u64) {
         for service in services {
             let Some(station) = self.at(service.location) else {
                 continue;
             };
-            station.tally.count_wait(service.begins, service.begins);
-            station.tally.count_busy(service.begins, service.ends);
+            station.count_demand(ServiceKind::ReplicaRead, service.begins, copies);
+            station.count_wait(service.begins, service.begins, copies);
+            station.count_service(service.begins, service.ends, copies);
             self.may_have_queued |= station.add_load(service.begins, service.ends);
         }
     }
@@ -417,9 +530,11 @@ impl<'a> Stations<'a> {
         Some(QueueOverflow {
             trial: trial.number,
             case: trial.case_suffix(),
-            at: context.now(),
             location: trial.case.locations[location].name.clone(),
-            most: trial.case.max_waiting,
+            cause: Overload::TooManyWaiting {
+                at: context.now(),
+                most: trial.case.max_waiting,
+            },
         })
     }
 
@@ -427,6 +542,15 @@ impl<'a> Stations<'a> {
         (0..self.by_location.len())
             .map(LocationIx::from_position)
             .max_by_key(|&at| self.get(at).map(|station| station.waiting.len()))
+    }
+
+    /// Removes and returns the demand that each location has measured.
+    pub(crate) fn take_demands(&mut self) -> impl Iterator<Item = (LocationIx, SiteDemand)> {
+        let stations = self.by_location.iter_mut().enumerate();
+        stations.filter_map(|(position, station)| {
+            let demand = std::mem::take(&mut station.as_mut()?.demand);
+            Some((LocationIx::from_position(position), demand))
+        })
     }
 
     /// The measurements of each location.

@@ -158,7 +158,7 @@ impl World<'_> {
     #[inline]
     pub(super) fn ask_replicas(&mut self, operation: &Operation, kind: ExchangeKind) {
         let requester = Requester::Operation(self.clients.keep(*operation));
-        self.request(requester, kind, operation.request());
+        self.request(requester, kind, self.request_of_client(operation));
     }
 
     /// Fetches a key for a read whose session token requires a version. Fetches in progress and

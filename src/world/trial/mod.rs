@@ -1,6 +1,9 @@
 //! The constant data of a trial: its case, random streams and network. All simulations of the trial
 //! share it.
 
+pub(crate) mod congestion;
+pub(crate) mod demand;
+pub(crate) mod full_load;
 pub(crate) mod initial_entries;
 pub(crate) mod key_choice;
 mod read_together;
@@ -13,6 +16,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
+use crate::trial::full_load::FullLoad;
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
@@ -59,6 +63,8 @@ pub(crate) struct Trial<'a> {
     pub(crate) weight_without_sample: u64,
     /// How each population chooses among the keys of the sample; empty without one.
     pub(crate) sampled_keys: Vec<SampledKeys>,
+    /// `None` unless it is sampled, and its keys share servers, links or quotas.
+    pub(crate) full_load: Option<FullLoad>,
     /// The keys whose reads some population thins.
     hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
     /// By namespace.
@@ -98,6 +104,11 @@ impl<'a> Trial<'a> {
             }
         }
 
+        let phase_times = case.phase_times(&faults).map(Arc::new);
+        let full_load = sample
+            .as_ref()
+            .and_then(|sample| FullLoad::new(case, sample, phase_times.as_deref()));
+
         Trial {
             case,
             number,
@@ -110,7 +121,8 @@ impl<'a> Trial<'a> {
             sampled_keys,
             hot_keys,
             read_rates: ReadRates::of_case(case),
-            phase_times: case.phase_times(&faults).map(Arc::new),
+            phase_times,
+            full_load,
             faults,
             freeing: Freeing::Never,
             on_progress,

@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use crate::trial::Trial;
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use edgelag_core::base::{KeyId, NamespaceIx, RngStream, Span, Time};
-use edgelag_core::case::{Band, Case, Item, ItemStrata, Ranking, Sample};
+use edgelag_core::case::{Band, Case, Item, ItemStrata, Ranking, Sample, SampledPeriod};
 
 /// The sample of one trial.
 pub(crate) struct DrawnSample<'a> {
@@ -86,6 +86,28 @@ impl<'a> DrawnSample<'a> {
                 let first = item.0 * sampled.keys_per_item;
                 (first..first + sampled.keys_per_item).map(KeyId)
             })
+    }
+
+    /// The periods, each with its stretch.
+    pub(super) fn periods(&self) -> impl Iterator<Item = (&SampledPeriod, Range<Time>)> {
+        let stretches = self.stretches.iter().map(|stretch| stretch.times.clone());
+        self.plan.periods.iter().zip(stretches)
+    }
+
+    /// The time that a simulated time stands for: a stretch is spread over its whole period, and so
+    /// is each further length of a stretch in its margins.
+    pub(super) fn represented(&self, at: Time) -> Time {
+        let begun = self.plan.periods.partition_point(|it| it.times.start <= at);
+        let position = begun.saturating_sub(1);
+        let period = &self.plan.periods[position];
+        if period.weight == 1 {
+            return at;
+        }
+
+        let since = at.signed_nanos() - self.stretches[position].times.start.signed_nanos();
+        let length = period.stretch_length().as_nanos().max(1);
+        let offset = since.rem_euclid(length.cast_signed()).cast_unsigned();
+        period.times.start + Span::from_nanos(offset * period.weight)
     }
 
     fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {

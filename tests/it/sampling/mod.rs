@@ -4,4 +4,5 @@ mod laws;
 mod memory;
 mod observers;
 mod plans;
+mod servers;
 mod weights;

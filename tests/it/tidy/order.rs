@@ -62,6 +62,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             // The executions of a trial.
             "finish",
             "direct",
+            "full_load",
             "runs",
             "live",
             "inspect",
