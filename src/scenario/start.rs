@@ -257,7 +257,7 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
 
 /// Estimates how many requests it takes to see `entries` different keys, out of `key_count` keys in
 /// all.
-fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
+pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
     /// The search stops at this share of all keys, because the rarest keys may take extremely long
     /// to appear.
     const MAX_SHARE_OF_KEYS: f64 = 0.9;

@@ -454,7 +454,7 @@ fn more_memory_than_is_allowed() {
         run.stderr(),
         str![[r#"
 error: the run needs more memory than its limit of 1 MiB
-  = help: use fewer --threads, reduce trials, keys or the horizon, or raise the limit: [limits] memory = "…GiB"
+  = help: use fewer --threads, reduce trials, `sample` or the horizon, or raise the limit: [limits] memory = "…GiB"
 interrupted[..]
 ...
 "#]],

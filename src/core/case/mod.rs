@@ -6,6 +6,7 @@
 //! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `uncertainty.rs`.
 
 mod change_stream;
+mod dependence;
 mod figure;
 mod flow;
 mod goals;

@@ -5,6 +5,10 @@
 //! without `..`: a new field does not compile until it is classified. Either use it to add a need,
 //! or bind it to `_` under a comment that says why it couples nothing. If in doubt, add the need:
 //! that only costs time.
+//!
+//! The same holds for samples. A field is a [`Dependence`] unless it stays true when most other
+//! keys are absent, when hits of hot keys are thinned, and when only stretches of time are
+//! simulated. A comment that speaks only of single operations or of one key says that, too.
 
 use std::ops::BitOrAssign;
 
@@ -12,12 +16,15 @@ use self::Need::{
     AllAnswerEvents, AnswerEvents, KeysTogether, KeysTogetherInCaches, Observation,
     SharedConfirmations, TimeOrder, TimeOrderPerKey,
 };
+use super::dependence::{Dependence, Omission};
 use super::{
-    Case, ChangeStream, Namespace, Population, Site, Stream, Token, Trace, UpperTier, UserSessions,
+    Case, ChangeStream, Namespace, Population, PopulationKeys, Site, Stream, Token, TokenScope,
+    Trace, UpperTier, UserSessions,
 };
 use crate::base::{LocationIx, NamespaceIx};
-use crate::model::cache::{PurgeBy, PurgeSpec, TierSpec};
+use crate::model::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, TierSpec};
 use crate::model::conflicts::{ConflictsSpec, Retries};
+use crate::model::faults::{Fault, Schedule};
 use crate::model::quota::QuotaSpec;
 use crate::model::replication::{Capabilities, Coupling, Policy, ReadPath};
 use crate::model::workload::{ArrivalProcess, OpKind};
@@ -92,6 +99,8 @@ pub(super) struct Needs {
     /// One bit for each [`Need`].
     bits: u32,
     obstacle: Option<ObstacleKind>,
+    /// One bit for each [`Dependence`].
+    dependences: u64,
 }
 
 impl Needs {
@@ -102,6 +111,17 @@ impl Needs {
     /// The first reason why reads at the replicas need events, if there is any.
     pub(super) fn obstacle(self) -> Option<ObstacleKind> {
         self.obstacle
+    }
+
+    /// The features that can rule out an omission of a sample.
+    pub(super) fn against(self, omission: Omission) -> impl Iterator<Item = Dependence> {
+        Dependence::ALL.into_iter().filter(move |&dependence| {
+            self.dependences & (1 << dependence as u32) != 0 && dependence.rules_out(omission)
+        })
+    }
+
+    fn depend_on(&mut self, dependence: Dependence) {
+        self.dependences |= 1 << dependence as u32;
     }
 
     fn add(&mut self, needs: &[Need]) {
@@ -120,6 +140,7 @@ impl Needs {
 impl BitOrAssign for Needs {
     fn bitor_assign(&mut self, other: Needs) {
         self.bits |= other.bits;
+        self.dependences |= other.dependences;
         if let Some(kind) = other.obstacle {
             self.add_obstacle(kind);
         }
@@ -129,14 +150,25 @@ impl BitOrAssign for Needs {
 // The case and its locations.
 impl Needs {
     pub(super) fn of_case(case: &Case) -> Needs {
+        let mut needs = Needs::of_surroundings(case);
+        for namespace in &case.namespaces {
+            needs |= Needs::of_namespace(case, namespace);
+        }
+        for population in &case.populations {
+            needs |= Needs::of_population(population);
+        }
+        needs
+    }
+
+    /// The needs of all but the namespaces and the clients.
+    pub(super) fn of_surroundings(case: &Case) -> Needs {
         let Case {
-            namespaces,
-            populations,
             sites,
             capacities,
-            // Each namespace knows whether they affect it (`has_faults`, `may_fail`). Only the loss
-            // of writes concerns the whole case; see below.
-            faults: _,
+            faults,
+            // `of_case` adds the needs of each.
+            namespaces,
+            populations: _,
             // The population of each step has their needs.
             flows: _,
             // It decides which operations arrive; see below.
@@ -163,11 +195,11 @@ impl Needs {
         } = case;
 
         let mut needs = Needs::of_sites(sites);
-        for namespace in namespaces {
-            needs |= Needs::of_namespace(case, namespace);
+        for capacity in capacities.iter().flatten() {
+            needs |= Needs::of_capacity(*capacity);
         }
-        for population in populations {
-            needs |= Needs::of_population(population);
+        for fault in faults {
+            needs |= Needs::of_fault(fault);
         }
 
         // The write of an update begins when its read has returned, and can then delay the writes
@@ -202,6 +234,29 @@ impl Needs {
         needs
     }
 
+    /// Each namespace knows whether a fault affects it (`has_faults`, `may_fail`).
+    fn of_fault(fault: &Fault) -> Needs {
+        let Fault {
+            effect,
+            schedule,
+            // A sample simulates the time of a fault in full, and that of the recovery.
+            detection_delay: _,
+            // They are not simulated.
+            name: _,
+            location: _,
+            kind: _,
+        } = fault;
+
+        let mut needs = Needs::default();
+        if matches!(schedule, Schedule::Drawn { .. }) {
+            needs.depend_on(Dependence::RandomFaults);
+        }
+        if effect.loses_disk() {
+            needs.depend_on(Dependence::LostDisks);
+        }
+        needs
+    }
+
     fn of_sites(sites: &[Option<Site>]) -> Needs {
         let mut needs = Needs::default();
         // Reads and writes wait in the same queues.
@@ -230,7 +285,7 @@ impl Needs {
 
 // A namespace and its replicas.
 impl Needs {
-    fn of_namespace(case: &Case, namespace: &Namespace) -> Needs {
+    pub(super) fn of_namespace(case: &Case, namespace: &Namespace) -> Needs {
         let Namespace {
             placement,
             policy,
@@ -244,16 +299,17 @@ impl Needs {
             timeout,
             has_faults,
             may_fail,
+            catalogue,
             // They act only on lists and on updates, which `of_population` classifies.
             list_ttl: _,
             updates: _,
             // It makes writes fail, which `may_fail` covers; observers only read.
             write_timeout: _,
-            // It acts only after faults, which `has_faults` and `may_fail` cover.
+            // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
+            // writes of a sampled key count with its weight.
             catch_up: _,
-            // They are fixed before the first operation.
+            // It is fixed before the first operation.
             begins: _,
-            catalogue: _,
             // They only find the namespaces and populations that name this one.
             receivers: _,
             populations: _,
@@ -267,7 +323,7 @@ impl Needs {
             price: _,
         } = namespace;
 
-        let mut needs = Needs::of_policy(policy);
+        let mut needs = Needs::of_policy(policy, *has_faults);
         needs |= Needs::of_capabilities(capabilities, *has_faults);
         needs |= Needs::of_conflicts(conflicts);
         if let Some(local) = local {
@@ -286,6 +342,9 @@ impl Needs {
             needs |= Needs::of_quota(quota);
         }
 
+        if catalogue.popularity().changes_with_time() {
+            needs.depend_on(Dependence::LatestKeys);
+        }
         if *may_fail {
             needs.add(&[TimeOrder]);
         }
@@ -300,12 +359,23 @@ impl Needs {
     }
 
     /// The needs that [`Capabilities`] does not express.
-    fn of_policy(policy: &Policy) -> Needs {
+    fn of_policy(policy: &Policy, has_faults: bool) -> Needs {
         let mut needs = Needs::default();
         if policy.forgets_deletes() {
             needs.add(&[TimeOrder]);
+            needs.depend_on(Dependence::ForgottenDeletes);
         }
-        // All keys share the measured latencies, and the rate at which hints are delivered.
+        if policy.lacks_writes_until_used(has_faults) {
+            needs.depend_on(Dependence::LastingGaps);
+        }
+        if policy.hedges_by_quantile() {
+            needs.depend_on(Dependence::MeasuredHedges);
+        }
+        if policy.paces_hints() {
+            needs.depend_on(Dependence::PacedHints);
+        }
+        // All keys share the measured latencies, and the rate at which hints are delivered. The
+        // latencies of a sample count with their weights.
         if policy.hedges_by_quantile() || policy.paces_hints() {
             needs.add(&[KeysTogether]);
         }
@@ -350,6 +420,15 @@ impl Needs {
             }
         }
 
+        if let Some(coupling) = coupled {
+            needs.depend_on(match coupling {
+                Coupling::Repairs => Dependence::ReadRepair,
+                Coupling::SharedConfirmations => Dependence::SharedConfirmations,
+                Coupling::Ordered => Dependence::ReadsInLog,
+                Coupling::Waits | Coupling::Past => Dependence::LogPositions,
+            });
+        }
+
         match reads {
             ReadPath::Local | ReadPath::Collected => {}
             ReadPath::AfterStep | ReadPath::OtherVersion => {
@@ -363,6 +442,7 @@ impl Needs {
 
         if keeps_message_order {
             needs.add(&[KeysTogether]);
+            needs.depend_on(Dependence::MessageOrder);
         }
         // A replica that returns receives the missed writes of all keys together.
         if has_faults && resends_missed {
@@ -378,14 +458,19 @@ impl Needs {
         let mut needs = Needs::default();
         match conflicts {
             ConflictsSpec::Arrival => {}
-            // Even a strict quorum misses a write that a wrong clock discards.
+            // Even a strict quorum misses a write that a wrong clock discards. A sample keeps the
+            // last two writes of each gap for that.
             ConflictsSpec::Clock(_) => needs.add(&[TimeOrder, Observation]),
             // The writes of all keys advance the same clocks.
-            ConflictsSpec::HybridClock(_) => needs.add(&[TimeOrder, KeysTogether, Observation]),
-            // Merged states are numbered across all keys.
+            ConflictsSpec::HybridClock(_) => {
+                needs.add(&[TimeOrder, KeysTogether, Observation]);
+                needs.depend_on(Dependence::HybridClocks);
+            }
+            // Merged states are numbered across all keys, but do not depend on one another.
             ConflictsSpec::Siblings | ConflictsSpec::Counter | ConflictsSpec::Set => {
                 needs.add(&[TimeOrder, KeysTogether, Observation]);
                 needs.add_obstacle(ObstacleKind::Merging);
+                needs.depend_on(Dependence::Merging);
             }
         }
         needs
@@ -394,7 +479,8 @@ impl Needs {
     fn of_change_stream(change_stream: &ChangeStream) -> Needs {
         let ChangeStream {
             overwrites,
-            // They only decide which changes arrive when.
+            // They only decide which changes arrive when. The lag and the batches are functions of
+            // time, whichever keys are written.
             source: _,
             lag: _,
             batch: _,
@@ -435,6 +521,26 @@ impl Needs {
 
 // Caches.
 impl Needs {
+    fn of_capacity(capacity: Capacity) -> Needs {
+        let Capacity {
+            eviction,
+            // The entry of a sampled key takes the room of its whole stratum.
+            limit: _,
+            // Each entry is admitted on its own.
+            admission: _,
+        } = capacity;
+
+        let mut needs = Needs::default();
+        match eviction {
+            // Only later requests decide when an entry leaves, and a margin has all of them.
+            EvictionSpec::Fifo | EvictionSpec::Lru => {}
+            EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => {
+                needs.depend_on(Dependence::EvictionHistory);
+            }
+        }
+        needs
+    }
+
     fn of_upper_tier(case: &Case, upper: &UpperTier) -> Needs {
         let UpperTier {
             rules,
@@ -452,7 +558,8 @@ impl Needs {
             purge,
             entries,
             refresh_every,
-            // They decide what becomes of the entry of one key, and no write depends on that.
+            // They decide what becomes of the entry of one key, and no write depends on that. The
+            // margins of a sample outlast the entries, and its hits keep them from becoming idle.
             ttl: _,
             sliding_ttl: _,
             ttl_capped: _,
@@ -506,7 +613,10 @@ impl Needs {
         let mut needs = Needs::default();
         match by {
             PurgeBy::Key => {}
-            PurgeBy::Tags(_) => needs.add(&[KeysTogetherInCaches]),
+            PurgeBy::Tags(_) => {
+                needs.add(&[KeysTogetherInCaches]);
+                needs.depend_on(Dependence::Tags);
+            }
         }
         if purge.may_arrive() && namespaces_share_capacity(case) {
             needs.add(&[TimeOrder]);
@@ -528,13 +638,12 @@ impl Needs {
             retries,
             timeout,
             hedge,
+            read_keys,
+            write_keys,
+            access_delay,
             // They act only on lists and on updates, which `mix` covers.
             keys_per_list: _,
             think: _,
-            // Each operation draws them from a stream of its own.
-            read_keys: _,
-            write_keys: _,
-            access_delay: _,
             // The time of an expiry belongs to the version, so it needs no message.
             expires: _,
             // They say who the clients are, not what they do.
@@ -560,16 +669,49 @@ impl Needs {
             needs |= Needs::of_retries(retries);
         }
 
+        // Each operation draws its key and its delay from a stream of its own.
+        for keys in read_keys.iter().chain(write_keys) {
+            needs |= Needs::of_keys(keys);
+        }
+        if access_delay.is_some() {
+            needs.depend_on(Dependence::AccessDelay);
+        }
+
         // The write of an update follows the read of the same key.
         if mix.share(OpKind::Update) > 0.0 {
             needs.add(&[TimeOrderPerKey]);
         }
         if mix.share(OpKind::List) > 0.0 {
             needs.add(&[TimeOrder, KeysTogether]);
+            needs.depend_on(Dependence::Lists);
+        }
+        if hedge.is_some() {
+            needs.depend_on(Dependence::HedgedReads);
+        }
+        if step.is_some() {
+            needs.depend_on(Dependence::Steps);
         }
         // An answer stops a timer, or ends the step of a flow.
         if timeout.is_some() || hedge.is_some() || step.is_some() {
             needs.add(REACTS_TO_LATENCY);
+        }
+        needs
+    }
+
+    fn of_keys(keys: &PopulationKeys) -> Needs {
+        let PopulationKeys {
+            popularity,
+            order,
+            // Each location has strata of its own.
+            home: _,
+        } = keys;
+
+        let mut needs = Needs::default();
+        if popularity.changes_with_time() {
+            needs.depend_on(Dependence::LatestKeys);
+        }
+        if order.is_some() {
+            needs.depend_on(Dependence::ShuffledItems);
         }
         needs
     }
@@ -587,8 +729,19 @@ impl Needs {
         } = stream;
 
         let mut needs = Needs::default();
-        if matches!(process, ArrivalProcess::Closed { .. }) {
-            needs.add(REACTS_TO_LATENCY);
+        match process {
+            ArrivalProcess::Closed { .. } => {
+                needs.add(REACTS_TO_LATENCY);
+                needs.depend_on(Dependence::ClosedLoop);
+            }
+            ArrivalProcess::Every(_) | ArrivalProcess::Pulses { .. } => {
+                needs.depend_on(Dependence::UnevenArrivals);
+            }
+            // A sample has several stretches of a day, and the whole of a peak.
+            ArrivalProcess::Steady(_)
+            | ArrivalProcess::Daily { .. }
+            | ArrivalProcess::Peak { .. }
+            | ArrivalProcess::Replayed(_) => {}
         }
         needs
     }
@@ -596,6 +749,7 @@ impl Needs {
     fn of_trace(trace: &Trace) -> Needs {
         let mut needs = Needs::default();
         needs.add(&[KeysTogether]);
+        needs.depend_on(Dependence::Trace);
         if trace.coupling().is_some() {
             needs.add(&[TimeOrder]);
         }
@@ -609,19 +763,24 @@ impl Needs {
     fn of_sessions(sessions: &UserSessions) -> Needs {
         let UserSessions {
             primary_after_write,
-            // They decide where an operation enters, which depends on no answer.
+            route_change,
+            sticky,
+            // Each operation draws its user, which depends on no answer.
             users: _,
-            route_change: _,
-            sticky: _,
         } = sessions;
 
         let mut needs = Needs::default();
         // A user reads and writes many keys, one after the other.
         needs.add(&[TimeOrder, KeysTogether]);
+        needs.depend_on(Dependence::Sessions);
+        if *sticky && route_change.as_f64() > 0.0 {
+            needs.depend_on(Dependence::StickyRoutes);
+        }
 
         // The way of a read depends on the answers that its user has when it reaches its location.
         if primary_after_write.is_some() {
             needs.add(&[AnswerEvents]);
+            needs.depend_on(Dependence::PrimaryAfterWrite);
         }
         needs
     }
@@ -631,13 +790,16 @@ impl Needs {
             // They act only if the replica is behind. Such a read always gets events.
             when_behind: _,
             timeout: _,
-            // A read with a position is never computed ahead, because it takes over a new one.
-            covers: _,
+            covers,
         } = token;
 
         let mut needs = Needs::default();
         // Each answer can change the token of its user.
         needs.add(&[KeysTogether, AnswerEvents]);
+        // A read with a position is never computed ahead, because it takes over a new one.
+        if *covers == TokenScope::Log {
+            needs.depend_on(Dependence::LogToken);
+        }
         needs
     }
 
@@ -657,6 +819,7 @@ impl Needs {
         // All operations of a location share the budget.
         if budget.is_some() {
             needs.add(REACTS_TO_LATENCY);
+            needs.depend_on(Dependence::RetryBudget);
         }
         needs
     }

@@ -4,6 +4,12 @@ use super::Case;
 use crate::model::workload::Peak;
 
 impl Case {
+    /// The greatest factor by which a peak multiplies rates; 1 without peaks.
+    pub fn highest_factor(&self) -> f64 {
+        let factors = self.peaks.iter().map(|peak| peak.factor);
+        factors.fold(1.0, f64::max)
+    }
+
     /// The peak with the largest factor, if there are any.
     pub fn highest_peak(&self) -> Option<&Peak> {
         self.peaks

@@ -105,7 +105,14 @@ const MIN_READS: u64 = 100;
 /// a coordinator, has a separate histogram of the reads that it has measured.
 #[derive(Debug)]
 pub struct LatencyQuantiles<Measurer> {
-    latencies: FxHashMap<Measurer, Histogram>,
+    latencies: FxHashMap<Measurer, Measured>,
+}
+
+#[derive(Debug)]
+struct Measured {
+    /// Without weights.
+    reads: u64,
+    latencies: Histogram,
 }
 
 // A derived implementation would require a default `Measurer`.
@@ -118,12 +125,14 @@ impl<Measurer> Default for LatencyQuantiles<Measurer> {
 }
 
 impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
-    /// Adds the latency of a read.
-    pub fn record(&mut self, measurer: Measurer, latency: Span) {
-        self.latencies
-            .entry(measurer)
-            .or_insert_with(|| Histogram::new(Resolution::Coarse))
-            .record(latency.as_nanos());
+    /// Adds the latency of a read that stands for `weight` reads.
+    pub fn record(&mut self, measurer: Measurer, latency: Span, weight: u64) {
+        let measured = self.latencies.entry(measurer).or_insert_with(|| Measured {
+            reads: 0,
+            latencies: Histogram::new(Resolution::Coarse),
+        });
+        measured.reads += 1;
+        measured.latencies.record_times(latency.as_nanos(), weight);
     }
 
     /// The current hedging delay; `None` if too few reads have been measured.
@@ -133,8 +142,8 @@ impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
             HedgeAfter::Quantile(share) => share,
         };
 
-        let latencies = self.latencies.get(&measurer)?;
-        if latencies.count() < MIN_READS {
+        let Measured { reads, latencies } = self.latencies.get(&measurer)?;
+        if *reads < MIN_READS {
             return None;
         }
         latencies.quantile(share.as_f64()).map(Span::from_nanos)

@@ -2,7 +2,7 @@
 
 use super::scope_table::{ScopeTable, per_second};
 use crate::trials::per_trial;
-use edgelag_core::case::{Measure, MetricName, Stat};
+use edgelag_core::case::{Case, Measure, MetricName, Stat};
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
@@ -118,6 +118,7 @@ pub(super) fn add_purges(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
 /// Adds the metrics of caches with a limited capacity at one location, or at all for `None`.
 pub(super) fn add_capacity(
     table: &mut ScopeTable,
+    case: &Case,
     tallies: &[&NamespaceTally],
     location: Option<usize>,
 ) {
@@ -134,6 +135,9 @@ pub(super) fn add_capacity(
 
         let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
         table.add_share(Measure::rate(OpKind::Read, metrics.byte_hit_ratio), &hits);
+        if !case.measures_cache_contents() {
+            continue;
+        }
 
         let evictions = per_trial(&caches, |cache| cache.evictions);
         table.add_per_second(

@@ -163,7 +163,7 @@ impl<'a> NamespaceTrials<'a> {
         caches::add_hits(table, tallies);
         routing::add_routing(table, NamespaceIx::from_position(self.index), tallies);
         sessions::add_violations(table, tallies);
-        caches::add_capacity(table, &self.tallies, location);
+        caches::add_capacity(table, self.outcome.case, &self.tallies, location);
     }
 
     fn add_stale_for(

@@ -143,7 +143,7 @@ impl WhyError {
                 "set `conflicts = \"arrival\"` or a clock for this namespace"
             }
             WhyError::TooLarge { .. } => {
-                "reduce the horizon or the rates, or raise the limit: [limits] memory = \"…GiB\""
+                "shorten the horizon, or raise the limit: [limits] memory = \"…GiB\""
             }
             WhyError::UnknownTrial { .. }
             | WhyError::UnknownKey { .. }

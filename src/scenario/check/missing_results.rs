@@ -296,6 +296,16 @@ fn missing_feature(case: &Case, index: NamespaceIx, metric: MetricName) -> Optio
             edge.is_some_and(|edge| edge.purge.is_some()),
             "no purges of its edge caches",
         ),
+        MetricName::Evictions
+        | MetricName::CacheEntries
+        | MetricName::CacheBytes
+        | MetricName::UpperEvictions
+        | MetricName::UpperCacheEntries
+        | MetricName::UpperCacheBytes
+            if !case.measures_cache_contents() =>
+        {
+            (false, "a sample that is too short to fill its caches")
+        }
         MetricName::UpperByteHitRatio
         | MetricName::UpperEvictions
         | MetricName::UpperCacheEntries
@@ -386,6 +396,14 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
     }
 
     let operations = counted_operations(rows);
+    let spans_keys = matches!(
+        rows.metric.id,
+        MetricName::MonotonicWritesViolations | MetricName::WritesFollowReadsViolations
+    );
+    if spans_keys && case.sample.is_some() && !operations.contains(&OpLabel::WRITE) {
+        return Some("reads violate it across keys, which a sample cannot judge".to_owned());
+    }
+
     let counts_any_of = |mix: &Mix| {
         OpKind::ALL
             .into_iter()

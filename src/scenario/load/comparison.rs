@@ -15,12 +15,13 @@ use super::sweep::combinations::paths_of_chosen_replicas;
 use super::system_values::values_of_case;
 use super::{
     COMPARE, CaseCount, ContentHash, SWEEP, Scenario, VARIANTS, Variant, check_operations,
-    complete_errors, finish_cases, uncertain,
+    complete_errors, finish_cases, position_of_largest, uncertain,
 };
 use crate::check::size_limits::check_counts;
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::workload::omitted_writes;
 use crate::resolve::{CommonInputs, resolve};
+use crate::sampling::advice::size_warning;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError, Table};
 
@@ -72,8 +73,11 @@ pub(super) fn resolve_variants(
     let first = &variants[0];
     let limits = first.file.limits;
     finish_cases(&mut cases);
-    check_operations(&cases, limits.operations, &first.document)
-        .map_err(|error| first.document.failure(error))?;
+    let largest = position_of_largest(&cases);
+    let ParsedVariant { file, document, .. } = &variants[largest];
+    check_operations(&cases, limits.operations, document)
+        .map_err(|error| document.failure(error))?;
+    warnings.extend(size_warning(&cases[largest], file, document));
 
     let title = shared_value(variants.iter().map(|variant| variant.file.title.clone()));
     let question = shared_value(variants.iter().map(|variant| variant.document.question()));

@@ -37,6 +37,7 @@ use edgelag_core::base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
 use edgelag_core::case::{Case, SweepAxis};
 use edgelag_core::model::replication::CustomPolicies;
 use indexmap::IndexSet;
+use itertools::Itertools;
 
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::check::warnings::flows::flow_warnings;
@@ -45,6 +46,7 @@ use crate::check::warnings::workload::omitted_writes;
 use crate::offered_load::set_mean_busy;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
+use crate::sampling::advice::{explain_size, size_warning};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, Files, LoadError};
 use base::parse_with_bases;
@@ -289,6 +291,7 @@ fn load_sweep(
     let mut system_values = Vec::new();
     let mut title = String::new();
     let mut warnings = IndexSet::new();
+    let mut too_large = None;
     for point in &sweep.points {
         let at_point = point.apply_to(document)?;
         system_values.push(values_of_case(&at_point));
@@ -299,6 +302,7 @@ fn load_sweep(
         }
         warnings.extend(omitted_writes(&file, &case));
         warnings.extend(flow_warnings(&file, &case));
+        too_large = too_large.or_else(|| size_warning(&case, &file, document));
         cases.push(case);
 
         // Two cases may read a trace with different settings and still get the same rows. Share
@@ -327,7 +331,7 @@ fn load_sweep(
         content,
         play: Vec::new(),
         notes: Vec::new(),
-        setting_warnings: warnings.into_iter().collect(),
+        setting_warnings: too_large.into_iter().chain(warnings).collect(),
         max_memory: limits.memory,
     })
 }
@@ -388,7 +392,16 @@ fn finish_cases(cases: &mut [Case]) {
     }
 }
 
-/// Rejects runs with more than `limit` expected operations, over all cases and trials.
+/// The position of the first case with the most work in a trial.
+fn position_of_largest(cases: &[Case]) -> usize {
+    let operations = cases.iter().map(Case::simulated_operations);
+    operations
+        .position_min_by(|a, b| b.total_cmp(a))
+        .unwrap_or_default()
+}
+
+/// Rejects runs with more than `limit` simulated operations, over all cases and trials. `document`
+/// is that of the largest case.
 fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(), Diagnostic> {
     let limit = limit as f64;
     let operations: f64 = cases
@@ -403,13 +416,16 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
 
     let message =
         format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
-    let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: \
-                [limits] operations = …";
-    Err(Diagnostic::new_with_help(
-        message,
-        document.place_of("horizon"),
-        help,
-    ))
+    let error = Diagnostic::unlabelled(message, document.place_of("horizon"));
+    let largest = &cases[position_of_largest(cases)];
+    Err(explain_size(error, largest, document)
+        .with_help(
+            "shorten the horizon, or reduce trials or isolated writes; this widens the intervals, \
+             whereas lower rates would change hits and stale reads",
+        )
+        .with_help(
+            "or raise the limit, and spread the trials with --shard: [limits] operations = …",
+        ))
 }
 
 /// Rejects a case whose sample would stand for more operations than its counts can hold.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use edgelag_core::case::Case;
 
+use crate::sampling::advice::refusal;
 use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, plan};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document, Node};
@@ -37,8 +38,7 @@ pub(super) fn set_sample(
         ));
     }
     if let Some(obstacle) = case.sampling_obstacle() {
-        let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
-        return Err(Diagnostic::unlabelled(message, wanted.span()));
+        return Err(refusal(&obstacle, wanted.span(), document));
     }
 
     case.sample = plan(case, file.start, operations as f64).map(Arc::new);

@@ -5,6 +5,8 @@
 //! variance. So time gets as much as the coarsest sample of keys can afford with half of the
 //! operations, and further keys use up the rest.
 
+pub(crate) mod advice;
+mod capacities;
 mod demand;
 mod periods;
 mod strata;
@@ -14,6 +16,7 @@ use edgelag_core::case::{Case, Sample};
 use edgelag_core::model::workload::ArrivalProcess;
 
 use crate::spec::file::StartSpec;
+use capacities::Capacities;
 use demand::Demands;
 use periods::Calendar;
 use strata::Allocation;
@@ -33,12 +36,13 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
     }
 
     let demands = Demands::of(case);
+    let capacities = Capacities::of(case);
     let calendar = Calendar::of(case, start);
 
     let mut stretch = calendar.longest_stretch();
     let (schedule, allocation) = loop {
         let schedule = calendar.with_stretches_of(stretch);
-        let allocation = Allocation::new(case, &demands, &schedule, operations);
+        let allocation = Allocation::new(case, &demands, &capacities, &schedule, operations);
         if allocation.least_work() <= operations / 2.0 || stretch == calendar.shortest_stretch() {
             break (schedule, allocation);
         }
@@ -53,7 +57,9 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
         return None;
     }
 
+    let has_gaps = schedule.periods.iter().any(|period| period.weight > 1);
     Some(Sample {
+        fills_caches: !has_gaps || capacities.fill_within(calendar.margin),
         items: allocation.strata_at(density),
         namespaces: allocation.into_namespaces(),
         periods: schedule.periods,

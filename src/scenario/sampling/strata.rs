@@ -11,6 +11,7 @@ use std::ops::Range;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Band, Case, Chooser, ItemStrata, Ranking, SampledNamespace};
 
+use super::capacities::Capacities;
 use super::demand::{Demands, Rates};
 use super::periods::Schedule;
 
@@ -76,6 +77,7 @@ impl Allocation {
     pub(super) fn new(
         case: &Case,
         demands: &Demands,
+        capacities: &Capacities,
         schedule: &Schedule,
         operations: f64,
     ) -> Allocation {
@@ -95,9 +97,9 @@ impl Allocation {
             let index = NamespaceIx::from_position(position);
             let items = demands.group_of[index];
             let item_count = demands.groups[items].item_count;
-            widest[items] = widest[items].min(widest_stratum(case, index, item_count));
+            widest[items] = widest[items].min(widest_stratum(capacities, index, item_count));
 
-            let least = least_reads_per_second(case, index);
+            let least = least_reads_per_second(case, capacities, index);
             namespaces.push(SampledNamespace {
                 items,
                 keys_per_item: case.namespaces[index].catalogue.count() as u32 / item_count,
@@ -233,7 +235,7 @@ impl ItemCost {
         let last_writes: f64 = time
             .gaps
             .iter()
-            .map(|gap| (gap * rates.writes).min(1.0))
+            .map(|gap| (gap * rates.writes).min(2.0))
             .sum();
         let writes = rates.writes * time.simulated_seconds + last_writes;
         self.work += work_of_reads * time.simulated_seconds + writes * store.work_of_a_write;
@@ -306,15 +308,14 @@ impl Store {
 }
 
 /// The greatest number of items for which one may stand in a namespace.
-fn widest_stratum(_case: &Case, _namespace: NamespaceIx, item_count: u32) -> u32 {
-    (item_count / MIN_STRATA).max(1)
+fn widest_stratum(capacities: &Capacities, namespace: NamespaceIx, item_count: u32) -> u32 {
+    (item_count / MIN_STRATA).clamp(1, capacities.widest_stratum(namespace))
 }
 
 /// See [`SampledNamespace::least_reads_of_a_cache`].
-fn least_reads_per_second(case: &Case, namespace: NamespaceIx) -> f64 {
+fn least_reads_per_second(case: &Case, capacities: &Capacities, namespace: NamespaceIx) -> f64 {
     let rules = case.namespaces[namespace].first_rules();
-    match rules.and_then(|rules| rules.sliding_ttl) {
-        Some(sliding_ttl) => READS_TO_STAY_CACHED / sliding_ttl.as_secs_f64(),
-        None => 0.0,
-    }
+    let sliding_ttl = rules.and_then(|rules| rules.sliding_ttl);
+    let until_idle = sliding_ttl.map_or(f64::INFINITY, Span::as_secs_f64);
+    READS_TO_STAY_CACHED / until_idle.min(capacities.seconds_to_use(namespace))
 }

@@ -165,7 +165,7 @@ impl NamespaceState<'_> {
             None => self.within_reach(context, source),
         };
         let missed = self.not_received_from(replica, &sources);
-        let writes = self.count_writes(replica, &missed);
+        let writes = self.count_writes(context, replica, &missed);
         let transfer = self.spec.catch_up.transfer_time(writes);
 
         let now = context.now();
@@ -180,10 +180,11 @@ impl NamespaceState<'_> {
 
     /// The number of writes that must be transferred to a replica. A log contains every write of a
     /// key; otherwise only the newest one is sent.
-    fn count_writes(&self, replica: ReplicaIx, missed: &[MissedWrite]) -> u64 {
+    fn count_writes(&self, context: &Context, replica: ReplicaIx, missed: &[MissedWrite]) -> u64 {
+        let weight = |write: &MissedWrite| context.trial.key_weight(self.index, write.key);
         let replays_log = self.spec.capabilities.orders_writes && self.clocks.is_none();
         if !replays_log {
-            return missed.len() as u64;
+            return missed.iter().map(weight).sum();
         }
 
         let unapplied = self.unapplied.newest(&[replica]);
@@ -191,7 +192,7 @@ impl NamespaceState<'_> {
         for newest in missed {
             let held = self.replicas.latest_version(replica, newest.key);
             let received = unapplied.get(&newest.key).map_or(held, |&v| v.max(held));
-            count += u64::from(newest.version.number() - received.number());
+            count += weight(newest) * u64::from(newest.version.number() - received.number());
         }
         count
     }

@@ -343,6 +343,9 @@ impl World<'_> {
         }
 
         let access_delay = self.clients.hot_reads.access_delays[source.population];
+        // The retry of a read that has waited in vain can start a fetch.
+        let clients = &self.context.trial.case.populations[source.population];
+        let may_retry = clients.retries.is_some() && state.spec.may_fail;
         let is_fetching = cache.joinable_fetch(key).is_some();
         let expires = cache.entry(key).map_or(now, |entry| entry.expires);
         let until = match cache.look_up(key, now, rules) {
@@ -350,7 +353,7 @@ impl World<'_> {
             // A read on its way could arrive after the fetch has failed.
             _ if !is_fetching || access_delay > Span::ZERO => return now,
             Lookup::HitRefresh(_) | Lookup::Revalidate(_) => expires + rules.stale_while_revalidate,
-            Lookup::Miss if shares_answers(rules) => Time::NEVER,
+            Lookup::Miss if shares_answers(rules) && !may_retry => Time::NEVER,
             Lookup::Miss => now,
         };
         until.earlier_by(access_delay)

@@ -1,7 +1,8 @@
-//! The last write of each key in each gap of a sample.
+//! The last writes of each key in each gap of a sample.
 //!
 //! A write has effects that outlast any margin: the key exists or is deleted, its value expires, a
-//! replica has missed it. With its last write, a key enters the next stretch as it would after all.
+//! replica has missed it, it has lost against the write before it. With its last two writes, a key
+//! enters the next stretch as it would after all.
 
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedIndex;
@@ -17,6 +18,9 @@ use edgelag_core::base::{PopulationIx, Span};
 use edgelag_core::case::Stream;
 use edgelag_core::dist::standard_exponential;
 use edgelag_core::model::workload::OpKind;
+
+/// Three writes that are all concurrent are rare for a key that has none in a margin.
+const WRITES_OF_A_GAP: u64 = 2;
 
 impl World<'_> {
     /// Schedules the selected last writes of all populations.
@@ -84,26 +88,29 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
 
         for gap in &gaps {
             // Seen backwards from the end of the gap, writes are a Poisson process, too.
-            let seconds_before = standard_exponential(&mut rng) / rate;
-            if seconds_before >= gap.end.since(gap.start).as_secs_f64() {
-                continue;
-            }
+            let mut seconds_before = 0.0;
+            for nth in 0..WRITES_OF_A_GAP {
+                seconds_before += standard_exponential(&mut rng) / rate;
+                if seconds_before >= gap.end.since(gap.start).as_secs_f64() {
+                    break;
+                }
 
-            let at = gap
-                .end
-                .earlier_by(Span::from_nanos_f64(seconds_before * 1e9));
-            let rng_stream = of_key.substream(gap.end.label());
-            writes.push(NextArrival {
-                arrival: Arrival {
-                    at,
-                    rng_stream,
-                    key,
-                    sub_cache: sub_cache(namespace, rng_stream),
-                    kind: kinds.sample(&mut rng),
-                },
-                population,
-                location: streams[by_rate.sample(&mut rng)].location,
-            });
+                let at = gap
+                    .end
+                    .earlier_by(Span::from_nanos_f64(seconds_before * 1e9));
+                let rng_stream = of_key.substream(gap.end.label()).substream(nth);
+                writes.push(NextArrival {
+                    arrival: Arrival {
+                        at,
+                        rng_stream,
+                        key,
+                        sub_cache: sub_cache(namespace, rng_stream),
+                        kind: kinds.sample(&mut rng),
+                    },
+                    population,
+                    location: streams[by_rate.sample(&mut rng)].location,
+                });
+            }
         }
     }
     writes

@@ -90,7 +90,9 @@ impl ClientTimers {
             && matches!(hedge.after, HedgeAfter::Quantile(_))
         {
             let latency = context.now().since(read.invoked);
-            self.latencies.record((population, read.location), latency);
+            let weight = context.trial.key_weight(read.namespace, read.key);
+            self.latencies
+                .record((population, read.location), latency, weight);
         }
     }
 }

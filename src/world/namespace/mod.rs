@@ -1,5 +1,6 @@
 //! The state of one namespace in one trial.
 
+pub(crate) mod absent_messages;
 pub(crate) mod blame;
 pub(crate) mod caches;
 pub(crate) mod channels;
@@ -28,6 +29,7 @@ use rustc_hash::FxHashMap;
 use crate::event::{ExchangeId, WaitingPurgeId};
 use crate::faults::wrong_clocks;
 use crate::id_slab::IdSlab;
+use crate::namespace::absent_messages::AbsentMessages;
 use crate::namespace::caches::{NOT_SIMULATED, TierCaches, caches_without_locations};
 use crate::namespace::channels::Channels;
 use crate::namespace::confirmations::Confirmations;
@@ -102,6 +104,7 @@ pub(crate) struct NamespaceState<'a> {
     /// Whether there is one tier of caches, behind which reads are never stale.
     only_cache_is_to_blame: bool,
     pub(crate) channels: Channels,
+    absent: AbsentMessages,
     lags: Lags,
     pub(crate) unapplied: UnappliedWrites,
     /// The clocks that order writes; `None` if writes are ordered by arrival.
@@ -232,6 +235,7 @@ impl<'a> NamespaceState<'a> {
             caches: caches_without_locations(spec),
             only_cache_is_to_blame: spec.tiers().count() == 1 && has_fresh_replicas(spec),
             channels: Channels::default(),
+            absent: AbsentMessages::default(),
             lags: Lags::default(),
             unapplied: UnappliedWrites::default(),
             clocks: clocks(trial, spec),

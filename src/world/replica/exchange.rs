@@ -419,7 +419,11 @@ impl World<'_> {
         let state = &mut self.namespaces[subject.namespace];
         if has_read && state.spec.policy.hedges_by_quantile() {
             let latency = self.context.now().since(running.exchange.begun);
-            state.read_latencies.record(ends.from, latency);
+            let weight = self
+                .context
+                .trial
+                .key_weight(subject.namespace, subject.key);
+            state.read_latencies.record(ends.from, latency, weight);
         }
         if state.confirming_entry(kind, running.from) == Some(EntryPoint::Leader) {
             self.end_confirmation(id);

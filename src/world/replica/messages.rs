@@ -2,6 +2,7 @@
 
 use crate::event::{Event, ExchangeId};
 use crate::faults::Dropped;
+use crate::namespace::absent_messages::OrderedMessage;
 use crate::namespace::channels::Channel;
 use crate::network::{OutgoingMessage, Transit};
 use crate::replica::exchange::RunningExchange;
@@ -45,7 +46,12 @@ impl World<'_> {
         let Some(wait) = state.wait_at_sender(&self.context, outgoing, wait, transit.held) else {
             return;
         };
+        let earliest = match self.context.trial.sample {
+            Some(_) => self.wait_for_absent(namespace, outgoing, wait, transit.delay),
+            None => Time::MIN,
+        };
         let arrival = self.enter_channel(namespace, outgoing, wait, transit.delay);
+        let arrival = arrival.max(earliest);
 
         self.schedule_message(id, outgoing, arrival);
 
@@ -84,6 +90,43 @@ impl World<'_> {
             delay: transit.delay + transfer,
             held: transit.held + transfer,
         })
+    }
+
+    /// Makes up for the messages of the keys that a sample lacks. Returns the earliest arrival of
+    /// this one, beyond what its channel demands.
+    fn wait_for_absent(
+        &mut self,
+        namespace: NamespaceIx,
+        outgoing: OutgoingMessage,
+        wait: Span,
+        delay: Span,
+    ) -> Time {
+        let OutgoingMessage {
+            coordinator,
+            trip,
+            delivery,
+            rng_stream,
+        } = outgoing;
+        let names_commits = matches!(trip.message, Message::ReadIndexReply(_));
+        if delivery != Delivery::InOrder && !names_commits {
+            return Time::MIN;
+        }
+
+        let state = &mut self.namespaces[namespace];
+        let trial = self.context.trial;
+        let added = delay - trial.member_delay(state.spec, coordinator, trip, rng_stream);
+        if names_commits {
+            // The log of a sample lacks most of the commits for which the follower must wait.
+            return state.knows_commits_at(&self.context, coordinator, added);
+        }
+
+        let message = OrderedMessage {
+            coordinator,
+            trip,
+            wait: wait + added,
+        };
+        state.send_absent_before(&self.context, message);
+        Time::MIN
     }
 
     /// Queues a message behind the earlier ones of its channel, as far as its kind of delivery

@@ -45,7 +45,7 @@ pub(crate) fn count_session_violations(
         } else {
             &mut sessions.reads
         };
-        for &guarantee in judged_guarantees(history, record) {
+        for &guarantee in judged_guarantees(case, history, record) {
             // A violation always counts, in whichever order the operations of one instant are.
             if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
                 counts.count(guarantee, violated, weight_of(record));
@@ -71,8 +71,11 @@ fn is_counted(case: &Case, record: &Record) -> bool {
     record.measured && record.status() == Status::Done && clients.sessions.is_some()
 }
 
-fn judged_guarantees(history: &History, record: &Record) -> &'static [Guarantee] {
-    if history.is_ordered(record.namespace) {
+fn judged_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
+    // A read violates the other two because of reads of other keys, which a sample lacks.
+    if case.sample.is_some() && !record.writes() {
+        &[Guarantee::ReadYourWrites, Guarantee::MonotonicReads]
+    } else if history.is_ordered(record.namespace) {
         &Guarantee::ALL
     } else {
         &BY_INCLUSION

@@ -74,6 +74,8 @@ struct StoredEntry {
     /// Whether storing it also counts as a use: true for a write, false for a fetch, whose request
     /// was counted before.
     is_use: bool,
+    /// For how many keys its key stands in a sample; otherwise 1.
+    copies: u64,
     /// The stream for the admission decision.
     rng_stream: RngStream,
 }
@@ -245,6 +247,7 @@ impl World<'_> {
             key: fetch.key,
             was_live,
             is_use: false,
+            copies: self.context.trial.key_weight(fetch.namespace, fetch.key),
             rng_stream: fetch.rng_stream,
         };
         self.admit(place, entry);
@@ -266,6 +269,10 @@ impl World<'_> {
             key: write.key,
             was_live,
             is_use: true,
+            copies: self
+                .context
+                .trial
+                .key_weight(write.cache.namespace, write.key),
             rng_stream,
         };
         self.admit(place, entry);
@@ -355,7 +362,7 @@ impl NamespaceState<'_> {
             // The successor of an expired entry must be admitted like a new object.
             bounded.remove(object);
             let draw = Purpose::Admission.of(entry.rng_stream).bits();
-            let is_admitted = bounded.store(object, size, draw, evicted);
+            let is_admitted = bounded.store(object, size, entry.copies, draw, evicted);
             if !is_admitted {
                 cache.evict(entry.key);
             }

@@ -285,7 +285,7 @@ pub(crate) struct MemberMessage {
 impl MemberMessage {
     /// The kind of trip, which selects the distribution of the delay.
     #[inline]
-    fn leg(self) -> Leg {
+    pub(crate) fn leg(self) -> Leg {
         match self.message {
             Message::Store
             | Message::Relay

@@ -49,7 +49,7 @@ fn follows_its_own_account(
         assert_eq!(is_held, held.contains_key(&name(asked)), "{policy}");
         if is_held {
             room.record_use(asked);
-        } else if room.store(asked, Bytes::new(size), rng.random(), &mut evicted) {
+        } else if room.store(asked, Bytes::new(size), 1, rng.random(), &mut evicted) {
             held.insert(name(asked), size);
         }
         for gone in evicted.drain(..) {
@@ -173,11 +173,11 @@ fn objects_larger_than_the_cache_evict_nothing() {
         let mut room = room(policy, 10);
         let mut evicted = Vec::new();
         for key in 1..=10 {
-            assert!(room.store(object(key), Bytes::new(1), 0, &mut evicted));
+            assert!(room.store(object(key), Bytes::new(1), 1, 0, &mut evicted));
         }
-        assert!(!room.store(object(11), Bytes::new(11), 0, &mut evicted));
+        assert!(!room.store(object(11), Bytes::new(11), 1, 0, &mut evicted));
         assert!(evicted.is_empty() && room.objects().count() == 10);
-        assert!(room.store(object(12), Bytes::new(10), 0, &mut evicted));
+        assert!(room.store(object(12), Bytes::new(10), 1, 0, &mut evicted));
         assert_eq!((evicted.len(), room.used()), (10, 10), "{policy}");
     }
 }
@@ -195,7 +195,8 @@ fn a_probability_admits_its_share() {
     };
     let mut room = BoundedCache::new(capacity);
     let mut rng = RngStream::of_trial(3, 0).rng();
-    let stores = |&key: &u32| room.store(object(key), Bytes::new(1), rng.random(), &mut Vec::new());
+    let stores =
+        |&key: &u32| room.store(object(key), Bytes::new(1), 1, rng.random(), &mut Vec::new());
     let stored = (1..=10_000).filter(stores).count();
     assert_eq!(stored, room.objects().count());
     // Four standard deviations of a binomial count: 4 √(10,000 · 0.3 · 0.7) = 183.

@@ -48,7 +48,7 @@ fn ask(room: &mut BoundedCache, (key, size): (u32, u64)) -> bool {
     if hit {
         room.record_use(object);
     } else {
-        room.store(object, Bytes::new(size), 0, &mut Vec::new());
+        room.store(object, Bytes::new(size), 1, 0, &mut Vec::new());
     }
     hit
 }

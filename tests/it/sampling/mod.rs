@@ -1,6 +1,7 @@
 //! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
 
 mod laws;
+mod couplings;
 mod memory;
 mod observers;
 mod plans;

@@ -35,6 +35,9 @@ pub struct Sample {
     /// How long traffic runs before and after each stretch without being counted, so that caches,
     /// replicas and flows are as in a long run.
     pub margin: Span,
+    /// Whether limited caches become as full as with all the time. If not, their hits are still
+    /// true, but their evictions and their contents are not known.
+    pub fills_caches: bool,
     /// The approximate work of a trial, in operations.
     pub operations: f64,
 }
@@ -154,6 +157,12 @@ impl SampledPeriod {
 }
 
 impl Case {
+    /// Whether trials measure the evictions and the contents of limited caches.
+    pub fn measures_cache_contents(&self) -> bool {
+        let sample = self.sample.as_ref();
+        sample.is_none_or(|sample| sample.fills_caches)
+    }
+
     /// The approximate work of a trial, in operations: [`Case::operations`], or fewer if it is
     /// sampled.
     pub fn simulated_operations(&self) -> f64 {

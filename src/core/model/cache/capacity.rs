@@ -126,11 +126,13 @@ impl BoundedCache {
     /// refuses the object, or if the object is larger than the whole cache.
     ///
     /// Objects that are evicted to make room are appended to `evicted`. `random_bits` must be
-    /// uniformly distributed; only admission by probability uses them.
+    /// uniformly distributed; only admission by probability uses them. In a sample, the object
+    /// stands for `copies` equal ones, and takes the room of all.
     pub fn store(
         &mut self,
         object: Object,
         size: Bytes,
+        copies: u64,
         random_bits: u64,
         evicted: &mut Vec<Object>,
     ) -> bool {
@@ -141,7 +143,7 @@ impl BoundedCache {
         {
             return false;
         }
-        let weight = self.capacity.limit.weight(size);
+        let weight = self.capacity.limit.weight(size).saturating_mul(copies);
         if weight > self.capacity.limit.amount() {
             return false;
         }

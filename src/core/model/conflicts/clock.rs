@@ -22,6 +22,20 @@ pub struct ClockSpec {
     pub whose: StampClock,
 }
 
+impl ClockSpec {
+    /// The difference that two clocks exceed within this time in about 3 of 1,000 trials.
+    pub fn usual_greatest_difference(&self, elapsed: Span) -> Span {
+        // Three standard deviations of the difference of two normal numbers.
+        const DEVIATIONS: f64 = 3.0 * std::f64::consts::SQRT_2;
+
+        let by_skew = match self.skew {
+            Skew::Normal(deviation) => DEVIATIONS * nanos(deviation),
+            Skew::Uniform(max) => 2.0 * nanos(max),
+        };
+        Span::from_nanos_f64(by_skew + DEVIATIONS * self.drift_ppm.0 * PPM * nanos(elapsed))
+    }
+}
+
 /// Distribution of the clock offsets.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]

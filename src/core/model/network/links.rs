@@ -199,6 +199,15 @@ impl Network {
         Span::from_nanos(longest)
     }
 
+    /// Identifies the delay that a route sets for a message from its sender to its receiver, if any.
+    pub fn route_of_message(&self, leg: Leg, from: LocationIx, to: LocationIx) -> Option<usize> {
+        if leg.is_back() {
+            self.route_delay_index(leg, to, from)
+        } else {
+            self.route_delay_index(leg, from, to)
+        }
+    }
+
     /// The delay that a route sets for a leg between the initiator and the responder, if any.
     #[inline]
     pub fn route_delay(
@@ -259,7 +268,8 @@ impl Network {
             + self.median_delay(response, initiator, responder)
     }
 
-    fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
+    /// The typical travel time of one leg, as in [`Network::median_round_trip`].
+    pub fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
         match self.route_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
             None => self.base_delay_of_leg(leg, initiator, responder),
@@ -319,6 +329,12 @@ impl LinkDelay<'_> {
     /// The fixed part of the travel time; no message is faster.
     pub fn base(&self) -> Span {
         self.base
+    }
+
+    /// What each message takes in addition to [`LinkDelay::base`].
+    pub fn random_part(&self) -> Dist<Span> {
+        let random = self.random.cloned();
+        random.unwrap_or_else(|| Dist::constant(Span::ZERO))
     }
 
     /// Draws the travel time of one message.

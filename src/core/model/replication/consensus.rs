@@ -312,6 +312,14 @@ impl Consensus {
         self.spec.bounds
     }
 
+    pub(super) fn commit_notice(&self) -> Span {
+        self.spec.commit_notice
+    }
+
+    pub(super) fn synchronises_followers(&self) -> bool {
+        self.spec.reads == ConsensusRead::Follower
+    }
+
     pub(super) fn age_of_reads(&self) -> Option<Span> {
         match self.spec.reads {
             ConsensusRead::Past(age) => Some(age),

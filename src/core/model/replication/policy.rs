@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::asker::{Asker, Destination};
-use super::bounds::WhoWaits;
+use super::bounds::{Bounds, WhoWaits};
 use super::capabilities::Capabilities;
 use super::config::ConfigError;
 use super::consensus::{Consensus, ConsensusSpec};
@@ -352,13 +352,41 @@ impl Policy {
         }
     }
 
-    /// Whether a follower that exceeds its bounds sends reads to the leader.
-    pub fn redirects_reads(&self) -> bool {
-        let bounds = match self {
+    /// Whether a follower answers a read after it has applied all that the leader had committed.
+    pub fn reads_at_synchronised_followers(&self) -> bool {
+        matches!(self, Policy::Consensus(consensus) if consensus.synchronises_followers())
+    }
+
+    /// The time from a commit until the leader sends the notice of it.
+    pub fn commit_notice(&self) -> Span {
+        match self {
+            Policy::Consensus(consensus) => consensus.commit_notice(),
+            _ => Span::ZERO,
+        }
+    }
+
+    /// Whether a replica can lack a write for as long as nobody reads or writes its key, so that
+    /// its state depends on more than the last writes.
+    pub fn lacks_writes_until_used(&self, has_faults: bool) -> bool {
+        match self {
+            Policy::Quorum(quorum) => quorum.lacks_writes_until_used(has_faults),
+            Policy::Stores(stores) => stores.relies_on_reads(),
+            _ => false,
+        }
+    }
+
+    /// How far followers that answer reads may be behind, if that is limited.
+    pub fn bounds(&self) -> Option<Bounds> {
+        match self {
             Policy::PrimaryBackup(policy) => policy.bounds(),
             Policy::Consensus(consensus) => consensus.bounds(),
             _ => None,
-        };
+        }
+    }
+
+    /// Whether a follower that exceeds its bounds sends reads to the leader.
+    pub fn redirects_reads(&self) -> bool {
+        let bounds = self.bounds();
 
         bounds.is_some_and(|bounds| bounds.waits == WhoWaits::Nobody)
     }

@@ -175,6 +175,12 @@ impl Stores {
         self.needed_acks
     }
 
+    /// Whether reads, and no queue, usually repair the writes that a store has missed.
+    pub(super) fn relies_on_reads(&self) -> bool {
+        let repair = self.repair.as_ref();
+        repair.is_some_and(|repair| repair.by_reads && repair.after.is_none())
+    }
+
     fn repairs_by_reads(&self) -> bool {
         self.repair.as_ref().is_some_and(|repair| repair.by_reads)
     }

@@ -177,6 +177,12 @@ impl Keys {
         self.mean_size
     }
 
+    /// The mean size in bytes of the value to which a random byte belongs, approximately. It is at
+    /// least [`Keys::mean_size`].
+    pub fn size_of_a_byte(&self) -> f64 {
+        self.size.length_biased_mean(MAX_VALUE_SIZE)
+    }
+
     /// An estimate of the largest value size: the maximum over the first 1,000 keys. Their sizes
     /// are drawn from a fixed stream, so the estimate is the same for all trials.
     pub fn largest_size(&self) -> Bytes {

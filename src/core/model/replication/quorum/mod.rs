@@ -188,6 +188,11 @@ impl Quorum {
         !self.is_strict() && !repairs
     }
 
+    pub(super) fn lacks_writes_until_used(&self, has_faults: bool) -> bool {
+        let relies_on_reads = self.read_repair != ReadRepair::None && self.hints.is_none();
+        self.writes_to != WritesTo::All || (has_faults && relies_on_reads)
+    }
+
     pub(super) fn forgets_deletes(&self) -> bool {
         self.anti_entropy
             .as_ref()

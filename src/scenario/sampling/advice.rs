@@ -1,0 +1,190 @@
+//! Why the trials of a case have far more work than a sample should, and the ways on.
+
+use std::cmp::Reverse;
+
+use edgelag_core::base::NamespaceIx;
+use edgelag_core::base::words::quoted;
+use edgelag_core::case::{Case, Population, SamplingObstacle};
+
+use super::capacities::Capacities;
+use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE};
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, Document, Node, SourceRange};
+
+/// A sample is far larger than asked for from this factor on.
+const FAR_LARGER: f64 = 10.0;
+/// A trial of this many operations takes about a minute. Nobody needs advice on shorter ones.
+const LONG_TRIAL: f64 = 1e8;
+/// The caches are to blame if the keys that they need are this share of the work. Each has some
+/// operations, too.
+const SHARE_OF_MANY_KEYS: f64 = 0.01;
+
+/// The ways on that change no rate, key or cache.
+const SHORTER_OR_SPLIT: &str = "a shorter `horizon` keeps hits and stale reads, but widens the \
+                                intervals; `--shard` spreads the trials over machines";
+
+/// Why a case simulates as much as it does.
+struct Excess {
+    /// A clause that ends where the reason can follow.
+    what: &'static str,
+    obstacle: SamplingObstacle,
+}
+
+/// The error for a scenario that asks for a sample at `place`, although it has an obstacle.
+pub(crate) fn refusal(
+    obstacle: &SamplingObstacle,
+    place: SourceRange,
+    document: &Document,
+) -> Diagnostic {
+    let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
+    with_place_of(Diagnostic::unlabelled(message, place), obstacle, document)
+        .with_help(&obstacle.remedy)
+        .with_help("or simulate all operations: sample = \"off\"")
+        .with_help(SHORTER_OR_SPLIT)
+}
+
+/// Adds to the error about a run with too many operations why `case`, its largest, has so many.
+pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) -> Diagnostic {
+    if case.simulated_operations() <= SAMPLED_ABOVE {
+        return error;
+    }
+    if is_off(document) && case.sampling_obstacle().is_none() {
+        return error.with_help("remove `sample = \"off\"`, so that trials simulate a sample");
+    }
+
+    let Some(Excess { what, obstacle }) = excess_of(case) else {
+        return error;
+    };
+    with_place_of(error, &obstacle, document)
+        .with_help(format!("{what}: {}", obstacle.reason))
+        .with_help(obstacle.remedy)
+}
+
+/// The warning about a case whose trials take long although the scenario allows a sample.
+pub(crate) fn size_warning(
+    case: &Case,
+    file: &ScenarioFile,
+    document: &Document,
+) -> Option<String> {
+    let limit = match (&file.sample, &case.sample) {
+        (Some(wanted), _) => FAR_LARGER * *wanted.get_ref() as f64,
+        (None, Some(_)) => FAR_LARGER * DEFAULT_OPERATIONS,
+        (None, None) => LONG_TRIAL,
+    };
+    let operations = case.simulated_operations();
+    if operations <= limit || is_off(document) {
+        return None;
+    }
+
+    let Excess { what, obstacle } = excess_of(case)?;
+    let key = written_key(&obstacle, document);
+    let key = key.map(|key| format!(" (`{key}`)")).unwrap_or_default();
+    Some(format!(
+        "each trial simulates {operations:.0e} operations, because {what}: {}{key}; {}; otherwise \
+         {SHORTER_OR_SPLIT}",
+        obstacle.reason, obstacle.remedy
+    ))
+}
+
+fn is_off(document: &Document) -> bool {
+    document.get("sample").is_some_and(Node::is_off)
+}
+
+/// The likely reason why a case has much work; `None` if it is not that of its clients.
+fn excess_of(case: &Case) -> Option<Excess> {
+    let excess = |what, obstacle| Some(Excess { what, obstacle });
+    let rate = |clients: &&Population| clients.operations_per_second();
+    let busiest = case
+        .populations
+        .iter()
+        .max_by(|a, b| rate(a).total_cmp(&rate(b)))?;
+    if rate(&busiest) * case.simulated_span().as_secs_f64() < case.operations() / 1e3 {
+        return None;
+    }
+
+    if let Some(obstacle) = case.sampling_obstacle() {
+        return excess("the traffic cannot be sampled", obstacle);
+    }
+    if let Some(obstacle) = small_caches(case) {
+        return excess("a sample needs many keys", obstacle);
+    }
+    if let Some(obstacle) = case.obstacle_to_stretches() {
+        return excess("a sample needs the whole horizon", obstacle);
+    }
+    if let Some(obstacle) = case.obstacle_to_thinning(busiest) {
+        return excess("a sample needs all reads of the hottest keys", obstacle);
+    }
+
+    let obstacle = SamplingObstacle {
+        reason: "it has all writes and fetches of the hottest keys, during the warm-up, faults \
+                 and peaks, and for some TTLs"
+            .to_owned(),
+        key: String::new(),
+        remedy: "shorten the warm-up, faults and peaks if they outlast some TTLs; their share of \
+                 the whole run then falls"
+            .to_owned(),
+    };
+    excess("no true sample is smaller", obstacle)
+}
+
+/// The obstacle of caches that are so small that few keys can stand for many.
+fn small_caches(case: &Case) -> Option<SamplingObstacle> {
+    let capacities = Capacities::of(case);
+    for (position, namespace) in case.namespaces.iter().enumerate() {
+        let widest = capacities.widest_stratum(NamespaceIx::from_position(position));
+        let least_keys = namespace.catalogue.count() as f64 / f64::from(widest);
+        if least_keys >= SHARE_OF_MANY_KEYS * case.simulated_operations() {
+            let key = if case.limits_caches() {
+                "site.*.cache"
+            } else {
+                "namespace.*.cache.local.entries"
+            };
+            return Some(SamplingObstacle {
+                reason: format!(
+                    "the caches of namespace `{}` are so small that one key can stand for at most \
+                     {widest}",
+                    namespace.name
+                ),
+                key: key.to_owned(),
+                remedy: "remove their limit; more reads then hit, and more are stale".to_owned(),
+            });
+        }
+    }
+    None
+}
+
+fn with_place_of(
+    error: Diagnostic,
+    obstacle: &SamplingObstacle,
+    document: &Document,
+) -> Diagnostic {
+    match written_key(obstacle, document) {
+        Some(key) => error.with_secondary(document.place_of(&key), "the obstacle"),
+        None => error,
+    }
+}
+
+/// The longest beginning of the key of an obstacle that the scenario has. Short forms and defaults
+/// can stand for the rest.
+fn written_key(obstacle: &SamplingObstacle, document: &Document) -> Option<String> {
+    let written = |mut key: String| {
+        while document.get(&key).is_none() {
+            key.truncate(key.rfind('.')?);
+        }
+        Some(key)
+    };
+
+    let Some((table, rest)) = obstacle.key.split_once(".*") else {
+        return written(obstacle.key.clone());
+    };
+    let entries = document.entries(table);
+    let keys = entries.filter_map(|entry| {
+        let name = quoted(&entry.key);
+        let key = written(format!("{table}.{name}{rest}"))?;
+        Some((key.matches('.').count(), key))
+    });
+    let deepest = keys.min_by_key(|&(depth, _)| Reverse(depth));
+    deepest
+        .map(|(_, key)| key)
+        .or_else(|| written(table.to_owned()))
+}

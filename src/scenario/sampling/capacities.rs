@@ -1,0 +1,225 @@
+//! What caches of limited capacity demand of a sample.
+//!
+//! The entry of a sampled key takes the room of all keys of its stratum (SHARDS: C. A. Waldspurger,
+//! N. Park, A. Garthwaite, I. Ahmad, Efficient MRC construction with SHARDS, FAST 2015; here with
+//! unequal rates of sampling). A cache then behaves as with all keys if many such entries fit into
+//! it, and if thinned hits still keep the hot ones there.
+
+use edgelag_core::base::{LocationIx, NamespaceIx, Span};
+use edgelag_core::case::{CacheGroup, Case, KeyMix, LimitedCaches, Namespace};
+use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit, Tier};
+
+use crate::start::{TURNOVERS, requests_to_fill};
+
+/// At least this many entries of the widest strata fit into each queue of a cache. So less than
+/// 1 % of its room stays unused, and the time until an eviction varies little.
+const ENTRIES_OF_A_QUEUE: f64 = 100.0;
+/// S3-FIFO keeps new entries in a queue with this share of the capacity.
+const SMALL_QUEUE: f64 = 0.1;
+
+/// The limited caches that the keys of each namespace pass.
+pub(super) struct Capacities<'a> {
+    case: &'a Case,
+    by_namespace: Vec<Vec<LimitedCache>>,
+}
+
+/// One of the equal sub-caches of a tier at a location, as one namespace uses it.
+struct LimitedCache {
+    tier: Tier,
+    capacity: Capacity,
+    /// How many entries of mean size fit; at most the number of keys that share it.
+    entries: f64,
+    /// Operations per second at the locations that it serves, divided among the sub-caches: those
+    /// of all namespaces that share it, and the gets of this one.
+    all_requests: f64,
+    own_gets: f64,
+}
+
+impl<'a> Capacities<'a> {
+    pub(super) fn of(case: &'a Case) -> Capacities<'a> {
+        let mut by_namespace: Vec<Vec<LimitedCache>> = Vec::new();
+        by_namespace.resize_with(case.namespaces.len(), Vec::new);
+        let limits_local_caches = case.namespaces.iter().any(|it| local_limit(it).is_some());
+        if !case.limits_caches() && !limits_local_caches {
+            return Capacities { case, by_namespace };
+        }
+
+        let traffic = Traffic::of(case);
+        for at in (0..case.locations.len()).map(LocationIx::from_position) {
+            for (tier, shared) in [
+                (Tier::Local, None),
+                (Tier::Edge, case.limited_edge(at)),
+                (Tier::Upper, case.limited_upper(at)),
+            ] {
+                let served = |position: usize| traffic.served_by(case, position, tier, at);
+                let positions = 0..case.namespaces.len();
+                let of_all: f64 = positions.map(|it| served(it).operations).sum();
+
+                for (position, namespace) in case.namespaces.iter().enumerate() {
+                    let own = served(position);
+                    let (limited, operations) = match tier {
+                        Tier::Local => (local_limit(namespace), own.operations),
+                        Tier::Edge | Tier::Upper => (shared, of_all),
+                    };
+                    if let Some(limited) = limited.filter(|_| own.operations > 0.0) {
+                        by_namespace[position].push(LimitedCache {
+                            tier,
+                            capacity: limited.capacity,
+                            entries: limited.entries,
+                            all_requests: operations / f64::from(limited.count),
+                            own_gets: own.gets / f64::from(limited.count),
+                        });
+                    }
+                }
+            }
+        }
+        Capacities { case, by_namespace }
+    }
+
+    /// The greatest number of keys of a namespace for which one may stand in its caches; at least
+    /// 1, and `u32::MAX` if they have no limit.
+    pub(super) fn widest_stratum(&self, namespace: NamespaceIx) -> u32 {
+        let caches = &self.by_namespace[namespace];
+        if caches.is_empty() {
+            return u32::MAX;
+        }
+
+        // Large values take most of the room, so they count most.
+        let size = self.case.namespaces[namespace].catalogue.size_of_a_byte();
+        let mut widest = f64::INFINITY;
+        for cache in caches {
+            let entries = match cache.capacity.limit {
+                Limit::Entries(entries) => entries as f64,
+                Limit::Bytes(bytes) => bytes as f64 / size.max(1.0),
+            };
+            widest = widest.min(entries * cache.shortest_queue() / ENTRIES_OF_A_QUEUE);
+        }
+        (widest as u32).max(1)
+    }
+
+    /// The shortest time in seconds within which a hit must follow the last one, so that a cache of
+    /// the first tier does not evict the entry before it expires; infinite if hits do not matter.
+    pub(super) fn seconds_to_use(&self, index: NamespaceIx) -> f64 {
+        let namespace = &self.case.namespaces[index];
+        let Some(rules) = namespace.first_rules() else {
+            return f64::INFINITY;
+        };
+        let lifetime = rules.max_serving_time() + rules.stale_if_error;
+
+        let mut shortest = f64::INFINITY;
+        for cache in &self.by_namespace[index] {
+            if cache.tier != namespace.first_tier() {
+                continue;
+            }
+
+            // At worst, each request brings a new entry.
+            let requests = cache.all_requests * self.case.highest_factor();
+            let in_queue = cache.entries * cache.shortest_queue() / requests;
+            let seconds = match cache.capacity.eviction {
+                EvictionSpec::Fifo => f64::INFINITY,
+                EvictionSpec::Lru if in_queue > lifetime.as_secs_f64() => f64::INFINITY,
+                EvictionSpec::Lru | EvictionSpec::S3Fifo => in_queue,
+                // The next miss can evict a new entry.
+                EvictionSpec::Sieve | EvictionSpec::Lfu => 0.0,
+            };
+            shortest = shortest.min(seconds);
+        }
+        shortest
+    }
+
+    /// Whether the edge caches and upper caches replace their contents within this time, so that
+    /// they are as full as in a long run.
+    pub(super) fn fill_within(&self, time: Span) -> bool {
+        for (position, caches) in self.by_namespace.iter().enumerate() {
+            let index = NamespaceIx::from_position(position);
+            let key_count = self.case.namespaces[index].catalogue.count() as f64;
+            let shared = caches.iter().filter(|cache| cache.tier != Tier::Local);
+            let Some(entries) = shared.clone().map(|it| it.entries).reduce(f64::max) else {
+                continue;
+            };
+
+            let keys = KeyMix::of_reads(self.case, index);
+            let requests = TURNOVERS * requests_to_fill(entries, &keys, key_count);
+            let slowest = shared.map(LimitedCache::admitted_gets);
+            if slowest.fold(f64::INFINITY, f64::min) * time.as_secs_f64() < requests {
+                return false;
+            }
+        }
+        true
+    }
+}
+
+impl LimitedCache {
+    /// The share of the capacity that a new entry passes before it can be evicted.
+    fn shortest_queue(&self) -> f64 {
+        match self.capacity.eviction {
+            EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => SMALL_QUEUE,
+            EvictionSpec::Fifo | EvictionSpec::Lru => 1.0,
+        }
+    }
+
+    /// The gets per second that would bring a new entry if they missed.
+    fn admitted_gets(&self) -> f64 {
+        match self.capacity.admission {
+            Some(AdmissionSpec::Probability(share)) => self.own_gets * share.as_f64(),
+            Some(AdmissionSpec::SizeLimit(_)) | None => self.own_gets,
+        }
+    }
+}
+
+/// Mean rates per second, by namespace and location.
+struct Traffic(Vec<Vec<Rates>>);
+
+#[derive(Clone, Copy, Default)]
+struct Rates {
+    operations: f64,
+    gets: f64,
+}
+
+impl Traffic {
+    fn of(case: &Case) -> Traffic {
+        let mut rates = vec![vec![Rates::default(); case.locations.len()]; case.namespaces.len()];
+        for clients in &case.populations {
+            for stream in &clients.streams {
+                let rates = &mut rates[clients.namespace][stream.location];
+                rates.operations += stream.per_second;
+                rates.gets += stream.gets_per_second();
+            }
+        }
+        Traffic(rates)
+    }
+
+    /// The traffic of the namespace at this position that can reach its caches of a tier at `at`.
+    fn served_by(&self, case: &Case, position: usize, tier: Tier, at: LocationIx) -> Rates {
+        let namespace = &case.namespaces[position];
+        let Some(caches) = CacheGroup::at(namespace, tier, at) else {
+            return Rates::default();
+        };
+        if tier != Tier::Upper {
+            return self.0[position][at];
+        }
+
+        let mut sum = Rates::default();
+        for (location, rates) in self.0[position].iter().enumerate() {
+            if caches.serves(namespace, LocationIx::from_position(location)) {
+                sum.operations += rates.operations;
+                sum.gets += rates.gets;
+            }
+        }
+        sum
+    }
+}
+
+fn local_limit(namespace: &Namespace) -> Option<LimitedCaches> {
+    let rules = namespace.local.as_ref()?;
+    let entries = rules.entries?;
+    Some(LimitedCaches {
+        count: rules.sub_caches,
+        capacity: Capacity {
+            limit: Limit::Entries(u64::from(entries)),
+            eviction: EvictionSpec::Lru,
+            admission: None,
+        },
+        entries: f64::from(entries),
+    })
+}

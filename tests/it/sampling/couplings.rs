@@ -1,0 +1,295 @@
+//! Features that couple keys: a sample makes up for the absent ones, or is refused with the reason.
+
+use edgelag_core::base::{RngStream, Span};
+use edgelag_core::dist::{Dist, Stragglers};
+use edgelag_core::stats::Estimate;
+
+use crate::lab::{Finding, load, run, standard_error, try_load};
+
+/// The shift of a percentile by one bucket of its histogram, and the share of a cache that wide
+/// strata leave unused.
+const SLACK: f64 = 0.01;
+
+/// Runs a scenario in full, and with a sample of this size.
+fn full_and_sampled(text: &str, sample: u32) -> [Finding; 2] {
+    let sampled = format!("sample = {sample}\n{text}");
+    assert!(load(&sampled).cases[0].sample.is_some(), "{sampled}");
+    [run(&format!("sample = \"off\"\n{text}")), run(&sampled)]
+}
+
+/// Whether two estimates agree within four standard errors of their difference, and [`SLACK`].
+fn agree(what: &str, [full, sampled]: [Estimate; 2]) -> bool {
+    let error = standard_error(&full).hypot(standard_error(&sampled));
+    println!(
+        "{what}: {:.5} in full, {:.5} sampled, standard error {error:.5}",
+        full.value, sampled.value
+    );
+    (full.value - sampled.value).abs() <= 4.0 * error + SLACK * full.value
+}
+
+/// Delays are exponential with the mean m. Of messages that leave at the rate λ during w,
+/// λ m (1 − e^(−w/m)) e^(−x/m) are expected later than x after the end. The median of the last
+/// arrival is where that equals ln 2. The median of 20,000 draws has an error of 0.01 m, and so has
+/// the table at the highest rate.
+#[test]
+fn the_last_of_many_messages_follows_the_formula() {
+    let spec = r#"{ "exponential": { "mean": "1ms" } }"#;
+    let delays: Dist<Span> = serde_json::from_str(spec).expect("it is valid");
+    let stream = RngStream::of_trial(1, 0);
+    let stragglers = Stragglers::new(&delays, stream);
+
+    for (expected, millis) in [(200.0, 100.0), (2_000.0, 100.0), (50.0, 1.0), (20.0, 0.001)] {
+        let window = Span::from_millis_f64(millis);
+        let draw = |nth| stragglers.last_arrival(expected, window, stream.substream(nth));
+        let mut arrivals: Vec<Option<Span>> = (0..20_000).map(draw).collect();
+        arrivals.sort_unstable();
+
+        let median = arrivals[10_000].expect("messages leave").as_secs_f64() * 1e3 - millis;
+        let in_flight = expected / millis * (1.0 - f64::exp(-millis));
+        let by_formula = (in_flight / std::f64::consts::LN_2).ln();
+        assert!((median - by_formula).abs() < 0.06, "{median} {by_formula}");
+    }
+}
+
+fn log(replication: &str) -> String {
+    format!(
+        r#"
+trials = 20
+horizon = "3s"
+warmup = "0.5s"
+network = {{ rtt.geo.profile = "backbone", jitter.exponential.mean = "2ms" }}
+[namespace.kv]
+keys.count = 10_000
+replicas = ["FRA", "AMS", "LHR"]
+replication.{replication}
+[client.users]
+namespace = "kv"
+at = ["FRA", "AMS"]
+reads = "2000/s"
+writes = "8000/s"
+"#
+    )
+}
+
+/// With 8,000 writes a second, each waits for the slowest of about 16 before it: 6.5 ms instead of
+/// the 2 ms of its own jitter. The sample alone has too few writes for that.
+#[test]
+#[ignore = "slow: four logs in full"]
+fn writes_wait_for_those_of_absent_keys() {
+    let mut agrees = true;
+    for replication in [
+        r#"primary-backup = { primary = "FRA", fan_out = "log", mode = "synchronous" }"#,
+        r#"consensus = { leader = "FRA", reads = "local" }"#,
+        r#"consensus = { leader = "FRA", reads = "follower" }"#,
+        r#"consensus = { leader = "FRA", reads = "log" }"#,
+    ] {
+        let runs = full_and_sampled(&log(replication), 6_000);
+        for op in ["write", "read"] {
+            let means = runs.each_ref().map(|it| it.figure(op, "latency", "mean"));
+            agrees &= agree(&format!("{replication}: {op}"), means);
+        }
+    }
+    assert!(agrees);
+}
+
+fn limited(cache: &str) -> String {
+    format!(
+        r#"
+trials = 20
+horizon = "20s"
+network.rtt.geo.profile = "backbone"
+[namespace.kv]
+keys = {{ count = 200_000, popularity.zipf = 0.9, size.exponential.mean = "1kB" }}
+replicas = ["FRA"]
+replication.single = {{}}
+cache.edge.ttl = "10s"
+[client.users]
+namespace = "kv"
+at = ["AMS"]
+reads = "8000/s"
+[site.edge]
+at = ["AMS"]
+cache = {{ {cache} }}
+"#
+    )
+}
+
+/// A sample whose entries took only their own room would hit as often as a cache without a limit.
+fn assert_same_hits(caches: &[&str]) {
+    let mut agrees = true;
+    for cache in caches {
+        let runs = full_and_sampled(&limited(cache), 100_000);
+        agrees &= agree(
+            cache,
+            runs.each_ref().map(|it| it.read("hit_ratio", "rate")),
+        );
+    }
+    assert!(agrees);
+}
+
+#[test]
+#[ignore = "slow: three caches in full"]
+fn limited_queues_are_scaled_with_the_sample() {
+    assert_same_hits(&[
+        "entries = 10_000",
+        r#"bytes = "10MB", admission.probability = 0.5"#,
+        r#"entries = 10_000, eviction = "fifo""#,
+    ]);
+}
+
+#[test]
+#[ignore = "slow: three caches in full"]
+fn caches_that_count_uses_are_scaled_with_the_sample() {
+    assert_same_hits(&[
+        r#"entries = 10_000, eviction = "s3-fifo""#,
+        r#"entries = 10_000, eviction = "sieve""#,
+        r#"entries = 10_000, eviction = "lfu""#,
+    ]);
+}
+
+/// A million operations a second, with further lines for the namespace and the clients.
+fn large(top: &str, namespace: &str, clients: &str) -> String {
+    format!(
+        r#"{top}
+trials = 2
+network.rtt.geo.profile = "backbone"
+[namespace.kv]
+keys = {{ count = 1_000_000, popularity.zipf = 0.9 }}
+replicas = ["FRA", "AMS", "LHR"]
+{namespace}
+[client.users]
+namespace = "kv"
+at = ["FRA", "AMS"]
+reads = "999000/s"
+writes = "1000/s"
+{clients}
+"#
+    )
+}
+
+const QUORUM: &str = "replication.quorum = { r = 1, w = 2 }";
+const LEADER: &str = r#"replication.consensus = { leader = "FRA", reads = "local" }"#;
+const ETCD: &str = r#"replication.consensus = { leader = "FRA", reads = "read-index" }"#;
+const ASKED: &str = "horizon = \"1h\"\nsample = 100_000";
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+}
+
+fn error_of(text: &str) -> String {
+    try_load(text, "").err().expect("it is refused")
+}
+
+#[test]
+fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_way_on() {
+    assert_has(
+        &error_of(&large(ASKED, ETCD, "")),
+        &[
+            "cannot be sampled: namespace `kv` lets the reads of all keys share confirmations",
+            "------------ the obstacle",
+            "help: set `reads = \"lease\"`; reads stay fresh, but save one to two round trips",
+        ],
+    );
+}
+
+/// Each pair differs only in what makes the feature depend on other keys.
+#[test]
+fn only_features_that_matter_are_obstacles() {
+    let past =
+        |age| format!(r#"replication.consensus = {{ leader = "FRA", reads.past = "{age}" }}"#);
+    let hybrid = |skew| format!("{QUORUM}\nconflicts.hybrid-clock.skew.normal = \"{skew}\"");
+    let purge = |by| format!("{QUORUM}\ncache.edge = {{ ttl = \"1s\", purge.by = {by} }}");
+    let token = |covers| {
+        format!("sessions.users = 9\ntoken = {{ when_behind = \"wait\", covers = \"{covers}\" }}")
+    };
+    let moving =
+        |sticky| format!("sessions = {{ users = 9, route_change = 0.1, sticky = {sticky} }}");
+
+    let top = "horizon = \"1min\"\nsample = 100_000";
+    let namespace = |lines: String| large(top, &lines, "");
+    let clients = |lines: String| large(top, LEADER, &lines);
+    for (allowed, refused, reason) in [
+        (
+            namespace(past("5s")),
+            namespace(past("5ms")),
+            "how far a replica is behind",
+        ),
+        (
+            namespace(hybrid("0.1ms")),
+            namespace(hybrid("50ms")),
+            "hybrid clocks",
+        ),
+        (
+            namespace(purge("\"key\"")),
+            namespace(purge("{ tags = 9 }")),
+            "purges by tags",
+        ),
+        (
+            clients(token("key")),
+            clients(token("log")),
+            "position in the log",
+        ),
+        (
+            clients(moving(false)),
+            clients(moving(true)),
+            "users who stay",
+        ),
+    ] {
+        assert!(load(&allowed).cases[0].sample.is_some(), "{allowed}");
+        assert_has(&error_of(&refused), &[reason, "the obstacle"]);
+    }
+}
+
+#[test]
+fn a_long_run_says_why_it_is_not_sampled() {
+    let warnings = |top| load(&large(top, ETCD, "")).warnings().join("\n");
+    assert_has(
+        &warnings("horizon = \"10min\""),
+        &[
+            "each trial simulates 6e8 operations, because the traffic cannot be sampled",
+            "(`namespace.kv.replication.consensus.reads`)",
+            "a shorter `horizon` keeps hits and stale reads",
+        ],
+    );
+    assert!(!warnings("horizon = \"10s\"").contains("sampled"));
+    assert!(!warnings("horizon = \"10min\"\nsample = \"off\"").contains("sampled"));
+
+    assert_has(
+        &error_of(&large("horizon = \"24h\"", ETCD, "")),
+        &[
+            "the run would have 1.7e11 operations",
+            "the obstacle",
+            "help: the traffic cannot be sampled: namespace `kv`",
+            "lower rates would change hits and stale reads",
+        ],
+    );
+    assert_has(
+        &error_of(&large("horizon = \"24h\"\nsample = \"off\"", QUORUM, "")),
+        &["remove `sample = \"off\"`"],
+    );
+}
+
+#[test]
+fn a_sample_that_is_far_too_large_says_why() {
+    let small_cache = format!("{QUORUM}\ncache.local = {{ ttl = \"1s\", entries = 100 }}");
+    for (namespace, clients, reason) in [
+        (
+            QUORUM,
+            "sessions.users = 9",
+            "needs the whole horizon: client `users` has sessions",
+        ),
+        (
+            small_cache.as_str(),
+            "",
+            "so small that one key can stand for at most 1 ",
+        ),
+    ] {
+        let warnings = load(&large(ASKED, namespace, clients)).warnings();
+        assert_has(&warnings.join("\n"), &[reason]);
+    }
+    let plain = load(&large(ASKED, QUORUM, "")).warnings();
+    assert!(!plain.join("\n").contains("each trial simulates"));
+}
