@@ -42,6 +42,10 @@ pub struct ResultsDocument<'a> {
     notes: &'a [String],
     /// Whether trials are missing: the run was interrupted, or `report` did not get all shards.
     partial: bool,
+    /// What each trial has simulated, in words; only if that is a weighted sample of the traffic.
+    /// All estimates are those of the whole traffic.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sample: Option<String>,
     /// Seed of the random numbers; only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     seed: Option<u64>,
@@ -81,6 +85,7 @@ impl<'a> ResultsDocument<'a> {
             scenario: report.scenario,
             title: report.title,
             verdict: answer.verdict.iter().map(Statement::to_sentence).collect(),
+            sample: answer.sample().map(str::to_owned),
             warnings: answer.warnings,
             outcome: decision.outcome,
             chosen: decision.verdict.chosen().iter().map(label).collect(),

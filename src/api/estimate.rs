@@ -39,7 +39,8 @@ pub struct Estimate {
     pub ci_hi: Option<f64>,
     /// Number of trials behind it.
     pub trials: u32,
-    /// Number of operations, writes or other items behind it.
+    /// Number of operations, writes or other items behind it; in a sampled run, those that the
+    /// sample stands for.
     pub n: u64,
     /// `*` for the whole run; `before`, `during` or `after` for all faults and peaks together;
     /// `during:NAME` and the like for one of several.

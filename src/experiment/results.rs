@@ -219,11 +219,11 @@ impl Results {
         trial.explain(scenario, self.operations(scenario))
     }
 
-    /// The expected number of operations in all finished trials.
+    /// The expected number of simulated operations in all finished trials.
     fn operations(&self, scenario: &Scenario) -> f64 {
         let mut operations = 0.0;
         for (run, case) in self.runs_with_cases(&scenario.cases) {
-            operations += case.operations() * f64::from(run.trials);
+            operations += case.simulated_operations() * f64::from(run.trials);
         }
         operations
     }

@@ -4,7 +4,9 @@ use serde::Serialize;
 
 use crate::summary::{CaseSummary, FailureMetrics};
 use crate::trials::{CaseTrials, per_trial};
+use edgelag_core::base::NamespaceIx;
 use edgelag_core::base::math::hypot;
+use edgelag_core::case::OpLabel;
 use edgelag_core::case::{Metric, MetricName, MetricUnit};
 use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
@@ -140,11 +142,21 @@ fn is_bounded(estimate: &Estimate) -> bool {
 pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
     let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
 
-    move |measured| match PercentileKey::parse(&measured.stat) {
-        Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
-            latency_percentile(outcome, measured, share)
+    let weights = outcome.case.typical_weights(NamespaceIx(0));
+
+    move |measured| {
+        let mut estimate = match PercentileKey::parse(&measured.stat) {
+            Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
+                latency_percentile(outcome, measured, share)
+            }
+            _ => from_summary(&summary, measured),
+        }?;
+
+        // The interval is as wide as that of the simulated operations, whatever they stand for.
+        if outcome.case.sample.is_some() {
+            estimate.n = weights.simulated_writes(estimate.n as f64).ceil() as u64;
         }
-        _ => from_summary(&summary, measured),
+        Some(estimate)
     }
 }
 
@@ -184,7 +196,11 @@ fn latency_percentile(
     };
 
     let latencies = per_trial(&tallies, |tally| &tally.op(op).latency);
-    let nanos = case.pooling().quantiles(&latencies, &[share]).pop()?;
+    let weight = case.typical_weights(NamespaceIx(0)).of(OpLabel::Op(op));
+    let nanos = case
+        .pooling()
+        .weighted_quantiles(&latencies, weight, &[share])
+        .pop()?;
 
     // If too few operations were simulated, the percentile neither agrees nor differs. Only a
     // single trial is taken as it is, as for all other metrics.

@@ -26,7 +26,7 @@ pub(super) struct Overview {
     /// The requested trials of each case.
     trials: u32,
     cases: usize,
-    /// Expected number of operations of one trial of each case.
+    /// Expected number of simulated operations of one trial of each case.
     operations: f64,
     controls: Vec<Control>,
 }
@@ -82,7 +82,7 @@ fn overview(scenario: &Scenario, text: &str) -> Overview {
         warnings: [scenario.warnings(), scenario.notes.clone()].concat(),
         trials,
         cases: scenario.cases.len(),
-        operations: scenario.cases.iter().map(Case::operations).sum(),
+        operations: scenario.cases.iter().map(Case::simulated_operations).sum(),
         controls: all_controls(scenario, text),
     }
 }

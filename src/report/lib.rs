@@ -15,6 +15,7 @@ mod verification;
 pub mod why;
 
 pub use answer::live_figures::live_figures;
+pub use answer::sample::sample_in_words;
 pub use answer::{
     Answer, Extent, Fact, Leaders, Mark, Statement, Table, TableCell, TableColumn, TableRow,
 };

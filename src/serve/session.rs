@@ -201,6 +201,8 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         .map(str::to_owned)
         .into();
     settings.push(format!("horizon={horizon}s"));
+    // An operation from outside can name any key at any time.
+    settings.push("sample=off".to_owned());
     if case.objective.is_some() {
         // Like a goal, it may name clients that the session does not have. This removes `maximise`,
         // too.

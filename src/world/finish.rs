@@ -16,7 +16,7 @@ impl World<'_> {
     /// Returns the recorded operations, if any.
     pub(crate) fn take_history(&mut self) -> History {
         let mut history = match self.recorder.take() {
-            Some(recorder) => recorder.into_history(),
+            Some(recorder) => recorder.into_history(self.context.trial),
             None => History::default(),
         };
         history.unordered = self

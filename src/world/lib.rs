@@ -213,6 +213,10 @@ impl<'a> World<'a> {
     /// The share of the simulated time that has passed, at most 1.
     fn progress(&self) -> f64 {
         let case = self.context.trial.case;
+        if let Some(sample) = &self.context.trial.sample {
+            return sample.share_of_traffic(case.begins(), self.context.now());
+        }
+
         let elapsed = self.context.now().since(case.begins());
         (elapsed.as_secs_f64() / case.simulated_span().as_secs_f64()).min(1.0)
     }

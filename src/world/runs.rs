@@ -11,9 +11,9 @@ use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::{World, direct, polls};
 use edgelag_core::base::{Freeing, KeyId, NamespaceIx, Time};
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, WeightMeans};
 use edgelag_core::model::price::CostItem;
-use edgelag_core::observe::{FaultPeriod, Observations};
+use edgelag_core::observe::{FaultPeriod, Observations, ThinTraffic};
 
 /// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
 /// cannot influence writes, or keys one another; otherwise only the current thread is used.
@@ -91,6 +91,7 @@ fn complete(
     observations: &mut Observations,
     on_progress: &OnProgress,
 ) -> Result<(), TrialError> {
+    conclude_thin_traffic(trial, observations);
     observations.conclude();
     even_out_periods(trial, observations);
     measure_storage(trial, observations);
@@ -99,6 +100,30 @@ fn complete(
         return Err(TrialError::Cancelled);
     }
     Ok(())
+}
+
+/// Finds the longest times without an answer in a sampled trial.
+fn conclude_thin_traffic(trial: &Trial, observations: &mut Observations) {
+    let Some(sample) = &trial.sample else {
+        return;
+    };
+
+    let cuts = sample.cuts();
+    let traffic = |means: WeightMeans| ThinTraffic {
+        cuts: &cuts,
+        measured: sample.plan.measured_span(),
+        weight: means.of_simulated,
+    };
+    for (tally, weights) in observations.namespaces.iter_mut().zip(&sample.plan.weights) {
+        if let Some(incidents) = &mut tally.incidents {
+            incidents
+                .unanswered_reads
+                .conclude(Some(traffic(weights.reads)));
+            incidents
+                .unanswered_writes
+                .conclude(Some(traffic(weights.writes)));
+        }
+    }
 }
 
 /// Spreads what a sample has counted in the stretch of each period over the whole period.
@@ -200,9 +225,7 @@ fn traced_world<'a>(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) ->
 impl TracedKey {
     fn of(mut world: World, namespace: NamespaceIx, key: KeyId) -> TracedKey {
         let mut history = world.take_history();
-        history
-            .records
-            .retain(|record| record.namespace == namespace && record.key == key);
+        history.retain_key(namespace, key);
 
         TracedKey {
             history,

@@ -12,6 +12,7 @@ use indicatif::HumanDuration;
 
 use edgelag_core::base::format_memory;
 use edgelag_core::case::{Case, Population};
+use edgelag_report::sample_in_words;
 use edgelag_scenario::Scenario;
 
 use crate::args::{CheckArgs, ExecutionArgs};
@@ -39,6 +40,7 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         lines.push(scenario.title.clone());
     }
     lines.push(size_of_run(&scenario.cases));
+    lines.extend(size_of_sample(&scenario.cases));
     lines.push(needs_of_run(&scenario, &args.execution_args));
 
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
@@ -57,6 +59,11 @@ fn size_of_run(cases: &[Case]) -> String {
         count_locations(cases),
         format_range(cases.iter().map(operations_per_second)),
     )
+}
+
+fn size_of_sample(cases: &[Case]) -> Option<String> {
+    let sample = sample_in_words(&Vec::from_iter(cases))?;
+    Some(format!("each trial simulates a weighted sample: {sample}"))
 }
 
 fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> String {

@@ -18,6 +18,13 @@ pub(crate) fn record<'a>(
     args: &TrialArgs,
 ) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
+    if case.in_trial(args.trial).sample.is_some() {
+        return Err(CliError::user(
+            "a history needs all operations, but the trials of this scenario simulate a weighted \
+             sample\n  = help: simulate all of them for a shorter time: --set sample=off --set \
+             horizon=TIME",
+        ));
+    }
     check_recordable(scenario, case, args.trial)?;
 
     let (_, trial) = record_trial(case, args.trial).map_err(CliError::user)?;

@@ -52,6 +52,7 @@ pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, 
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use sample::{
     Band, Chooser, ItemStrata, Ranking, Sample, SampledNamespace, SampledPeriod, SamplingObstacle,
+    TypicalWeights, WeightMeans,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use shortcuts::{Obstacle, Shortcuts};

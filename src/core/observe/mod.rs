@@ -56,7 +56,7 @@ pub use sessions::{GuaranteeTally, SessionTally};
 pub use site::{SitePhase, SiteSlice, SiteTally};
 pub use spread::{SpreadSample, SpreadWrite};
 pub use timeline::{LocationSlice, NamespaceSlice, SLICES, TimedSlice, Timeline, slice_width};
-pub use unanswered::{UnansweredTally, UnansweredTime};
+pub use unanswered::{ThinTraffic, UnansweredTally, UnansweredTime};
 pub use visibility::{StaleTimes, Thresholds, WeightSums};
 
 /// All measurements of one trial.

@@ -167,8 +167,8 @@ impl IncidentTally {
 
     /// Ends the trial, after all its parts have been merged.
     pub(super) fn conclude(&mut self) {
-        self.unanswered_reads.conclude();
-        self.unanswered_writes.conclude();
+        self.unanswered_reads.conclude(None);
+        self.unanswered_writes.conclude(None);
     }
 
     /// Whether `other` has the same groups, so that both tallies can be combined.

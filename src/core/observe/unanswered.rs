@@ -44,6 +44,28 @@ pub(super) struct Wait {
     pub(super) ended: Time,
 }
 
+/// How a sample has thinned the operations of a tally.
+#[derive(Clone, Copy, Debug)]
+pub struct ThinTraffic<'a> {
+    /// The instants at which the measured time is interrupted.
+    pub cuts: &'a [Time],
+    /// The length of the measured time.
+    pub measured: Span,
+    /// The mean weight of an operation within that time.
+    pub weight: f64,
+}
+
+impl ThinTraffic<'_> {
+    /// The seconds below which a time without an answer may only be due to the operations that the
+    /// sample lacks, if simulated ones with this mean `weight` arrive every `pause` seconds.
+    pub fn blind_seconds(pause: f64, weight: f64) -> f64 {
+        /// If every second operation fails, one in a million is the first of so many failures.
+        const UNLUCKY_OPERATIONS: f64 = 20.0;
+
+        UNLUCKY_OPERATIONS * (pause - pause / weight)
+    }
+}
+
 /// How an operation ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Outcome {
@@ -98,22 +120,52 @@ impl UnansweredTally {
 
         let index = self.checkpoints.partition_point(|&time| time <= wait.ended);
         let window = &mut windows[index];
+        window.operations += 1;
         match outcome {
             Outcome::Answered => Extremes::add(&mut window.answered, Extremes::of(wait)),
             Outcome::Failed => Extremes::add(&mut window.failed, Extremes::of(wait)),
         }
     }
 
-    /// Sets `longest`, and frees the windows.
-    pub(super) fn conclude(&mut self) {
+    /// Sets `longest`, and frees the windows. Without further operations, another call changes
+    /// nothing.
+    pub fn conclude(&mut self, thin: Option<ThinTraffic>) {
         // A single location shows that it is cut off. All locations together have more operations,
         // so they show more exactly when a general outage begins and ends.
         let mut together = Vec::new();
         for windows in std::mem::take(&mut self.windows) {
-            self.longest = self.longest.max(longest_time(&windows, self.cutoff));
             together.merge(&windows);
+            self.longest = self.longest.max(self.longest_in(windows, thin));
         }
-        self.longest = self.longest.max(longest_time(&together, self.cutoff));
+        self.longest = self.longest.max(self.longest_in(together, thin));
+    }
+
+    fn longest_in(
+        &self,
+        mut windows: Vec<Window>,
+        thin: Option<ThinTraffic>,
+    ) -> Option<UnansweredTime> {
+        let Some(thin) = thin.filter(|_| !windows.is_empty()) else {
+            return longest_time(&windows, self.cutoff);
+        };
+
+        // Only calm time is left out, and operations would have been answered in it.
+        for &cut in thin.cuts {
+            let index = self.checkpoints.partition_point(|&time| time <= cut);
+            let answer = Wait {
+                began: cut,
+                ended: cut,
+            };
+            Extremes::add(&mut windows[index].answered, Extremes::of(answer));
+        }
+
+        let operations: u64 = windows.iter().map(|window| window.operations).sum();
+        let pause = thin.measured.as_secs_f64() / operations as f64;
+        let mut longest = longest_time(&windows, self.cutoff)?;
+        if longest.length.as_secs_f64() < ThinTraffic::blind_seconds(pause, thin.weight) {
+            longest.length = Span::ZERO;
+        }
+        Some(longest)
     }
 }
 
@@ -150,10 +202,13 @@ fn checkpoints(times: &PhaseTimes) -> Vec<Time> {
 struct Window {
     answered: Option<Extremes>,
     failed: Option<Extremes>,
+    /// The number of simulated ones.
+    operations: u64,
 }
 
 impl Merge for Window {
     fn merge(&mut self, other: &Window) {
+        self.operations += other.operations;
         if let Some(answered) = other.answered {
             Extremes::add(&mut self.answered, answered);
         }
@@ -276,7 +331,7 @@ fn longest_time(windows: &[Window], cutoff: Option<Time>) -> Option<UnansweredTi
             began: Time::MIN,
             ended: Time::MIN,
         })),
-        failed: None,
+        ..Window::default()
     };
     for window in windows.iter().rev().chain([&before_first]) {
         let failures_in_window = window.failed.into_iter().flat_map(Extremes::waits);
@@ -309,6 +364,8 @@ fn longest_time(windows: &[Window], cutoff: Option<Time>) -> Option<UnansweredTi
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
     use super::Outcome::{Answered, Failed};
     use super::*;
 
@@ -330,10 +387,55 @@ mod tests {
             };
             tally.count(LocationIx(0), wait, outcome);
         }
-        tally.conclude();
+        tally.conclude(None);
 
         let longest = tally.longest.unwrap();
         (longest.length.as_secs_f64(), longest.is_open)
+    }
+
+    /// The longest time of a sample with one operation in each of these seconds.
+    fn longest_of_sample(seconds: &[u64], failing: Range<u64>, thin: ThinTraffic) -> f64 {
+        let times = PhaseTimes::new(Vec::new(), Vec::new(), second(0)..second(100));
+        let mut tally = UnansweredTally::new(&times);
+        for &at in seconds {
+            let outcome = if failing.contains(&at) {
+                Failed
+            } else {
+                Answered
+            };
+            let wait = Wait {
+                began: second(at),
+                ended: second(at),
+            };
+            tally.count(LocationIx(0), wait, outcome);
+        }
+
+        tally.conclude(Some(thin));
+        tally.longest.unwrap().length.as_secs_f64()
+    }
+
+    /// Failures at 9 s and at 90 s have no answer between them only because nothing was simulated.
+    #[test]
+    fn the_gap_of_a_sample_is_no_time_without_an_answer() {
+        let thin = ThinTraffic {
+            cuts: &[second(10), second(89)],
+            measured: second(21).since(second(0)),
+            weight: 1.0,
+        };
+        assert_eq!(longest_of_sample(&[7, 8, 9, 90, 91], 8..91, thin), 1.0);
+    }
+
+    /// Three of a hundred operations in a row can fail by chance, fifty cannot.
+    #[test]
+    fn thin_traffic_shows_only_long_times() {
+        let seconds: Vec<u64> = (0..100).collect();
+        let thin = ThinTraffic {
+            cuts: &[],
+            measured: second(100).since(second(0)),
+            weight: 1_000.0,
+        };
+        assert_eq!(longest_of_sample(&seconds, 20..23, thin), 0.0);
+        assert_eq!(longest_of_sample(&seconds, 20..70, thin), 49.0);
     }
 
     #[test]

@@ -13,7 +13,8 @@ pub struct Estimate {
     pub interval: Option<(f64, f64)>,
     /// The number of trials on which the estimate rests.
     pub trials: u32,
-    /// The number of operations, writes or other items in all these trials, at most `u64::MAX`.
+    /// The number of operations, writes or other items in all these trials, at most `u64::MAX`. In a
+    /// weighted sample, it is the number that the sample stands for, and so no measure of evidence.
     pub n: u64,
 }
 

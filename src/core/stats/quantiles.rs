@@ -25,6 +25,17 @@ impl Pooling {
     /// Each quantile is a value that occurs, up to that resolution. It has a [`QuantileInterval`],
     /// unless too few values lie beyond it, or nearly all of these come from one or two trials.
     pub fn quantiles(self, trials: &[&Histogram], shares: &[f64]) -> Vec<SampledEstimate> {
+        self.weighted_quantiles(trials, 1.0, shares)
+    }
+
+    /// [`Pooling::quantiles`] for histograms in which a typical value was counted `weight` times.
+    /// Such copies are no further evidence.
+    pub fn weighted_quantiles(
+        self,
+        trials: &[&Histogram],
+        weight: f64,
+        shares: &[f64],
+    ) -> Vec<SampledEstimate> {
         debug_assert!(shares.is_sorted());
         let Some(distribution) = PooledDistribution::new(trials, self) else {
             return Vec::new();
@@ -49,7 +60,7 @@ impl Pooling {
 
             let mut estimate =
                 Estimate::without_interval(position.value(), trials.len(), distribution.count());
-            let variation = self.variation(&distribution, share, &residuals);
+            let variation = self.variation(&distribution, weight, share, &residuals);
             if let Some(interval) = &variation.quantile {
                 estimate.interval = interval.ends_at(CONFIDENCE);
             }
@@ -65,6 +76,7 @@ impl Pooling {
     fn variation(
         self,
         distribution: &PooledDistribution,
+        weight: f64,
         share: f64,
         residuals: &[f64],
     ) -> TrialVariation {
@@ -76,14 +88,14 @@ impl Pooling {
             return TrialVariation::default();
         };
         let tail = share.min(1.0 - share);
-        if tail * (distribution.count() as f64) < MIN_TAIL_VALUES - ROUNDING {
+        if tail * (distribution.count() as f64) / weight < MIN_TAIL_VALUES - ROUNDING {
             return TrialVariation::default();
         }
 
         // A count of n independent values has a relative variance of 1/n. If the tail comes from
         // few trials, further trials may lie beyond all of them. Realisations are stratified,
         // however, and already span the range of each uncertain input.
-        let variance = variance_of_share(&distribution.trials, residuals);
+        let variance = variance_of_share(&distribution.trials, weight, residuals);
         let independent_tail_values = tail * tail / variance;
         if self == Pooling::ByValue && independent_tail_values < MIN_INDEPENDENT_TAIL_VALUES {
             return TrialVariation::default();
@@ -110,10 +122,10 @@ fn effective_trials(trials: &[WeightedTrial]) -> usize {
 ///
 /// A heavy trial pulls the quantile towards itself, which shrinks its residual. The divisor undoes
 /// this (Bell and McCaffrey, Survey Methodology 28, 2002); for n equal trials it is (n − 1) / n.
-fn variance_of_share(trials: &[WeightedTrial], residuals: &[f64]) -> f64 {
+fn variance_of_share(trials: &[WeightedTrial], weight: f64, residuals: &[f64]) -> f64 {
     let mut variance = 0.0;
     for (trial, residual) in zip(trials, residuals) {
-        let step = trial.weight_of_a_value();
+        let step = weight * trial.weight_of_a_value();
         variance += residual * residual / (1.0 - trial.weight);
         variance += VARIANCE_OF_ROUNDING * step * step;
     }

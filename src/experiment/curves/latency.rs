@@ -3,9 +3,9 @@
 use std::iter::zip;
 
 use super::CurvePoint;
-use crate::trials::per_trial;
+use crate::trials::{EffectiveSample, per_trial};
 use edgelag_core::base::math::{log10, pow};
-use edgelag_core::case::Stat;
+use edgelag_core::case::{OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::LocationTally;
 use edgelag_core::stats::Pooling;
@@ -13,25 +13,28 @@ use edgelag_core::stats::Pooling;
 /// The curve of each operation that was answered, over all locations.
 pub(super) fn everywhere(
     tallies: &[&LocationTally],
+    sample: &EffectiveSample,
     pooling: Pooling,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     const POINTS_PER_NINE: f64 = 25.0;
 
-    by_operation(tallies, pooling, POINTS_PER_NINE)
+    by_operation(tallies, sample, pooling, POINTS_PER_NINE)
 }
 
 /// The same for one location, with fewer points.
 pub(super) fn of_location(
     tallies: &[&LocationTally],
+    sample: &EffectiveSample,
     pooling: Pooling,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     const POINTS_PER_NINE: f64 = 4.0;
 
-    by_operation(tallies, pooling, POINTS_PER_NINE)
+    by_operation(tallies, sample, pooling, POINTS_PER_NINE)
 }
 
 fn by_operation(
     tallies: &[&LocationTally],
+    sample: &EffectiveSample,
     pooling: Pooling,
     points_per_nine: f64,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
@@ -43,13 +46,17 @@ fn by_operation(
             continue;
         }
 
-        let shares = shares_of_points(count, points_per_nine);
-        let points = zip(&shares, pooling.quantiles(&latencies, &shares))
-            .map(|(&share, nanos)| CurvePoint {
-                at: share,
-                estimate: nanos.estimate.in_unit(1e9),
-            })
-            .collect();
+        let weight = sample.of_op(OpLabel::Op(op)).weight();
+        let shares = shares_of_points(count as f64 / weight, points_per_nine);
+        let points = zip(
+            &shares,
+            pooling.weighted_quantiles(&latencies, weight, &shares),
+        )
+        .map(|(&share, nanos)| CurvePoint {
+            at: share,
+            estimate: nanos.estimate.in_unit(1e9),
+        })
+        .collect();
         curves.push((op, points));
     }
     curves
@@ -57,17 +64,17 @@ fn by_operation(
 
 /// Ascending shares that are evenly spaced in nines (90 %, 99 %, …), and those of the summary's
 /// percentiles. They end where ten of `count` values remain, but not before the median.
-fn shares_of_points(count: u64, points_per_nine: f64) -> Vec<f64> {
+fn shares_of_points(count: f64, points_per_nine: f64) -> Vec<f64> {
     const TAIL_VALUES: f64 = 10.0;
     /// A share that is this near to a percentile of the summary is that percentile.
     const ROUNDING: f64 = 1e-12;
 
-    let last = (1.0 - TAIL_VALUES / count as f64).max(0.5) + ROUNDING;
+    let last = (1.0 - TAIL_VALUES / count).max(0.5) + ROUNDING;
     let mut shares: Vec<f64> = Stat::ALL.into_iter().filter_map(Stat::quantile).collect();
     shares.retain(|&share| share <= last);
     let percentiles = shares.clone();
 
-    let nines = log10(count as f64 / TAIL_VALUES).max(log10(2.0));
+    let nines = log10(count / TAIL_VALUES).max(log10(2.0));
     for step in 0..=(nines * points_per_nine) as u32 {
         let share = 1.0 - pow(10.0, -f64::from(step) / points_per_nine);
         if percentiles

@@ -2,7 +2,7 @@
 
 use super::{TimelineMetric, TimelinePoint};
 use crate::trials::{EffectiveSample, per_trial};
-use edgelag_core::case::MetricName;
+use edgelag_core::case::{MetricName, OpLabel};
 use edgelag_core::observe::{
     LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
 };
@@ -117,7 +117,9 @@ impl IntervalPoints<'_> {
         pooling: Pooling,
     ) {
         let latencies = per_trial(slices, |slice| &slice.latency);
-        let p99 = pooling.quantiles(&latencies, &[0.99]).pop();
+        let p99 = pooling
+            .weighted_quantiles(&latencies, self.sample.weight(), &[0.99])
+            .pop();
         self.add(
             TimelineMetric::ReadLatencyP99,
             p99.map(|nanos| nanos.estimate.in_unit(NANOS_PER_SECOND)),
@@ -144,7 +146,10 @@ impl IntervalPoints<'_> {
         // Failures depend on the same independent events as their complement, the availability.
         let of_reads = self.sample.share(MetricName::Availability, &failed_reads);
         self.add(TimelineMetric::FailedReads, of_reads);
-        let of_writes = self.sample.share(MetricName::Availability, &failed_writes);
+        let of_writes = self
+            .sample
+            .of_op(OpLabel::AllWrites)
+            .share(MetricName::Availability, &failed_writes);
         self.add(TimelineMetric::FailedWrites, of_writes);
     }
 

@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::figures::{FigureValue, Figures, Lack, Missing};
 use super::untested::{is_about_observations, lack, may_miss_stale_read, time_needed};
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Figure, Goal, Operator, Period};
+use edgelag_core::case::{Case, Cities, Figure, Goal, Operator, Period};
 use edgelag_core::stats::additional_trials_needed;
 
 /// If a time outlasts the run, a horizon of this many times the length is suggested.
@@ -198,6 +198,9 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
         }
         return Err(outlasts_run(figures.case(), Span::ZERO));
     }
+    if !is_allowed && may_be_luck_of_city(goal, value, figures) {
+        return Err(Doubt::TooFewSamples { trials: None });
+    }
     if !is_allowed {
         return Ok(Status::Misses);
     }
@@ -224,6 +227,17 @@ fn judge(goal: &Goal, value: &FigureValue, figures: &Figures) -> Result<Status, 
     Err(Doubt::TooFewSamples {
         trials: additional.map(|additional| additional.saturating_add(so_far)),
     })
+}
+
+/// Whether a value may be beyond its limit only because it is the worst of the cities of a sample.
+fn may_be_luck_of_city(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
+    let cities = &goal.selection.cities;
+    if figures.case().sample.is_none() || *cities != Cities::Each || is_about_observations(goal) {
+        return false;
+    }
+
+    let (low, high) = figures.among_cities(value.clone(), cities).range();
+    goal.allows(low) || goal.allows(high)
 }
 
 fn outlasts_run(case: &Case, needed: Span) -> Doubt {

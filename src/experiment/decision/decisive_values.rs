@@ -99,8 +99,9 @@ impl Staleness {
     fn of(case: &Case, profile: &Profile, stat: Stat, value: &FigureValue) -> Staleness {
         let of_writes = if stat == Stat::Max {
             let latency = profile.value(Figure::WRITE_P50);
-            let writes = latency.map_or(0, |latency| latency.estimate.n).max(2);
-            1.0 - 1.0 / writes as f64
+            let writes = latency.map_or(0, |latency| latency.estimate.n) as f64;
+            let simulated = case.greatest_typical_weights().simulated_writes(writes);
+            1.0 - 1.0 / simulated.max(2.0)
         } else {
             stat.quantile().unwrap_or(MEDIAN)
         };

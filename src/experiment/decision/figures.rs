@@ -12,7 +12,7 @@ use edgelag_core::case::{
     Selection, Stage, Stat,
 };
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::{Estimate, SampledEstimate, TrialVariation};
+use edgelag_core::stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
 
 /// A time is shown as a lower bound if more than this share of it may have passed unseen.
 const NOTABLE_SHARE: f64 = 0.2;
@@ -297,7 +297,9 @@ impl<'a> Figures<'a> {
 
         match (worst, missing) {
             // Only a goal makes a claim about the incidents that no operation met.
-            (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => Ok(worst),
+            (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => {
+                Ok(self.among_cities(worst, &selection.cities))
+            }
             (_, missing) => Err(missing.unwrap_or(Missing::NotSimulated)),
         }
     }
@@ -314,9 +316,26 @@ impl<'a> Figures<'a> {
         let mut values = Vec::new();
         for location in &self.case.locations {
             let city = Cities::One(location.name.clone());
-            values.extend(self.get(selection.clone().in_cities(city)));
+            let value = self.get(selection.clone().in_cities(city));
+            values.extend(value.map(|value| self.among_cities(value, &Cities::Each)));
         }
         values
+    }
+
+    /// Widens the interval of a city of a sample, so that it holds even if the city was picked for
+    /// its value. Each of many cities has few simulated operations, so one of them is far off.
+    pub(super) fn among_cities(&self, mut value: FigureValue, cities: &Cities) -> FigureValue {
+        if self.case.sample.is_none() || *cities != Cities::Each || value.is_at_least {
+            return value;
+        }
+
+        let looks = value.variation.analyses.count() * self.case.locations.len() as u32;
+        let widened = value
+            .sampled()
+            .with_interim_interval(InterimAnalyses::new(looks));
+        value.estimate = widened.estimate;
+        value.variation = widened.variation;
+        value
     }
 
     /// The figure in each selected namespace, city and phase; at least one part. Those to which the
@@ -497,7 +516,7 @@ impl<'a> Figures<'a> {
             if let Ok(time) = part
                 && !time.is_at_least
             {
-                time.unseen = unseen_seconds(self.case, index, measure, time.estimate.trials);
+                time.unseen = unseen_seconds(self.case, index, measure, &time.estimate);
                 time.is_at_least = time.unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * time.value());
             }
         }

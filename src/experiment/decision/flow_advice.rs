@@ -292,6 +292,8 @@ impl FlowAdvice {
             Some(0) if !has_met_change => return vec![FlowDoubt::NoChanges],
             changes => changes.unwrap_or(0),
         };
+        let weights = case.typical_weights_of_flow(counts.flow);
+        let changes = weights.simulated_writes(changes as f64) as u64;
 
         let mut doubts = Vec::new();
         let mut times = self.times.iter();

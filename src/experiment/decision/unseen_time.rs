@@ -4,6 +4,8 @@
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
 use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::ThinTraffic;
+use edgelag_core::stats::Estimate;
 
 /// −ln 0.05, for a confidence of 95 %.
 const LOG_OF_RISK: f64 = 3.0;
@@ -17,12 +19,24 @@ pub(super) fn unseen_seconds(
     case: &Case,
     namespace: NamespaceIx,
     measure: Measure,
-    trials: u32,
+    time: &Estimate,
 ) -> f64 {
     // For a maximum, it is enough that one trial sees the whole time.
-    let chances = if measure.stat == Stat::Max { trials } else { 1 };
+    let chances = if measure.stat == Stat::Max {
+        time.trials
+    } else {
+        1
+    };
     let exponent = LOG_OF_RISK / f64::from(chances.max(1));
     let pauses = exponent + (2.0 * exponent).sqrt();
+
+    let weights = case.typical_weights(namespace);
+    let means = if measure.op == OpLabel::READ {
+        weights.reads
+    } else {
+        weights.writes
+    };
+    let weight = means.of_simulated;
 
     let mut unseen: f64 = 0.0;
     for incident in case.incidents() {
@@ -36,7 +50,11 @@ pub(super) fn unseen_seconds(
         }
 
         if rate > 0.0 {
-            unseen = unseen.max((pauses / rate).min(longest_seconds(case, &incident)));
+            // A sample has fewer operations, and ignores the times that this alone can cause.
+            let simulated = rate / weight;
+            let ignored = ThinTraffic::blind_seconds(1.0 / simulated, weight) - time.value;
+            let seconds = (pauses / simulated).max(ignored);
+            unseen = unseen.max(seconds.min(longest_seconds(case, &incident)));
         }
     }
     unseen

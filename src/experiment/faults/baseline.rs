@@ -7,8 +7,9 @@
 
 use rustc_hash::FxHashSet;
 
+use crate::trials::unless_luck;
 use edgelag_core::base::{NamespaceIx, Time};
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, TypicalWeights};
 use edgelag_core::observe::{FaultPeriod, FineSlice, FineTimeline, Fraction, Merge, Observations};
 use edgelag_core::stats::CensoredDuration;
 
@@ -78,9 +79,10 @@ pub(super) fn fault_recoveries(
     periods.retain(|period| affecting.contains(&usize::from(period.fault)));
 
     let adjacent = AdjacentFaults::new(&periods);
+    let weights = case.typical_weights(namespace);
     periods
         .iter()
-        .filter_map(|period| recovery_from(period, &adjacent, &slices, case))
+        .filter_map(|period| recovery_from(period, &adjacent, &slices, case, weights))
         .collect()
 }
 
@@ -89,6 +91,7 @@ fn recovery_from(
     adjacent: &AdjacentFaults,
     slices: &[StartedSlice],
     case: &Case,
+    weights: TypicalWeights,
 ) -> Option<FaultRecovery> {
     let previous_end = adjacent.previous_end(period.from).unwrap_or(0);
     let next_start = adjacent.next_start(period.until).unwrap_or(u64::MAX);
@@ -104,9 +107,9 @@ fn recovery_from(
 
     Some(FaultRecovery {
         fault: usize::from(period.fault),
-        failures: time_to_baseline(after, &baseline, failed_share),
-        stale: time_to_baseline(after, &baseline, stale_share),
-        origin_peaks: origin_peaks(before, after),
+        failures: time_to_baseline(after, &baseline, weights, failed_share),
+        stale: time_to_baseline(after, &baseline, weights, stale_share),
+        origin_peaks: origin_peaks(before, after, weights),
     })
 }
 
@@ -148,41 +151,55 @@ fn stale_share(counts: &FineSlice) -> Fraction {
 fn time_to_baseline(
     after: &[StartedSlice],
     baseline: &FineSlice,
+    weights: TypicalWeights,
     share: fn(&FineSlice) -> Fraction,
 ) -> CensoredDuration {
     let mut seconds = 0.0;
     for window in after.windows(WINDOW) {
         seconds = window[0].start.since(after[0].start).as_secs_f64();
-        if is_at_baseline(share(&sum(window)), share(baseline)) {
+        if is_at_baseline(share(&sum(window)), share(baseline), weights) {
             return CensoredDuration::Complete(seconds);
         }
     }
     CensoredDuration::Censored(seconds)
 }
 
-fn is_at_baseline(current: Fraction, baseline: Fraction) -> bool {
+fn is_at_baseline(current: Fraction, baseline: Fraction, weights: TypicalWeights) -> bool {
     if current.of == 0 {
         return baseline.of == 0;
     }
 
     let expected = baseline.hits as f64 / baseline.of.max(1) as f64;
-    let standard_error = (expected * (1.0 - expected) / current.of as f64).sqrt();
+    // A sample has no gaps in the time after a fault.
+    let operations = current.of as f64 / weights.without_gaps().of_read();
+    let standard_error = (expected * (1.0 - expected) / operations).sqrt();
     current.hits as f64 / current.of as f64 <= expected + STANDARD_ERRORS * standard_error
 }
 
-fn origin_peaks(before: &[StartedSlice], after: &[StartedSlice]) -> Option<OriginPeaks> {
+fn origin_peaks(
+    before: &[StartedSlice],
+    after: &[StartedSlice],
+    weights: TypicalWeights,
+) -> Option<OriginPeaks> {
     // Both periods get the same length, because a maximum grows with the number of windows.
     let length = before.len().min(after.len());
 
     Some(OriginPeaks {
-        before: origin_peak(&before[before.len() - length..])?,
-        after: origin_peak(&after[..length])?,
+        before: origin_peak(&before[before.len() - length..], weights)?,
+        after: origin_peak(&after[..length], weights)?,
     })
 }
 
-fn origin_peak(slices: &[StartedSlice]) -> Option<u64> {
+fn origin_peak(slices: &[StartedSlice], weights: TypicalWeights) -> Option<u64> {
     let requests = slices.windows(WINDOW).map(|window| sum(window).origin);
-    requests.max()
+    let greatest = requests.max()?;
+
+    let mean = sum(slices).origin as f64 * WINDOW as f64 / slices.len() as f64;
+    Some(unless_luck(
+        greatest,
+        mean.round() as u64,
+        weights.without_gaps().of_read(),
+    ))
 }
 
 /// Finds the previous and the next fault of a trial in logarithmic time. Times are in nanoseconds.

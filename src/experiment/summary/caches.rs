@@ -1,8 +1,8 @@
 //! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
 
 use super::scope_table::{ScopeTable, per_second};
-use crate::trials::per_trial;
-use edgelag_core::case::{Case, Measure, MetricName, Stat};
+use crate::trials::{peaks, per_trial};
+use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::cache::Tier;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
@@ -80,14 +80,13 @@ pub(super) fn add_origin_peak(table: &mut ScopeTable, tallies: &[&NamespaceTally
     let slice_seconds = first.timeline.width().as_secs_f64();
     let warmup = table.case().warmup.as_secs_f64();
 
-    let mut peaks = Vec::new();
-    for tally in tallies {
+    let slices: Vec<Vec<u64>> = per_trial(tallies, |tally| {
         let measured = tally.timeline.iter().filter(|slice| slice.from >= warmup);
-        let Some(peak) = measured.map(|slice| slice.counts.origin).max() else {
-            return;
-        };
-        peaks.push(peak);
-    }
+        measured.map(|slice| slice.counts.origin).collect()
+    });
+    let Some(peaks) = peaks(&slices, table.weight_of(OpLabel::READ)) else {
+        return;
+    };
 
     table.add(
         Measure::rate(OpKind::Read, MetricName::OriginPeak),

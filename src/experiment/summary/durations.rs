@@ -84,7 +84,18 @@ pub(super) fn add_percentiles(
     metric: MetricName,
     trials: &[&Histogram],
 ) {
-    for Percentile { stat, nanos } in percentiles(table, metric, trials) {
+    add_weighted_percentiles(table, op, metric, trials, table.weight_of(op));
+}
+
+/// The same for values that are not those of operations, with their typical `weight`.
+pub(super) fn add_weighted_percentiles(
+    table: &mut ScopeTable,
+    op: OpLabel,
+    metric: MetricName,
+    trials: &[&Histogram],
+    weight: f64,
+) {
+    for Percentile { stat, nanos } in percentiles(table, weight, metric, trials) {
         table.add(
             Measure { op, metric, stat },
             Some(nanos.in_unit(NANOS_PER_SECOND)),
@@ -117,9 +128,10 @@ pub(super) fn add_maximum(
 }
 
 /// The percentiles that a metric has in the scope of a table, the lowest first; none without
-/// values.
+/// values. A typical value was counted `weight` times.
 pub(super) fn percentiles(
     table: &ScopeTable,
+    weight: f64,
     metric: MetricName,
     trials: &[&Histogram],
 ) -> Vec<Percentile> {
@@ -134,7 +146,8 @@ pub(super) fn percentiles(
         }
     }
 
-    let estimates = table.case().pooling().quantiles(trials, &quantiles);
+    let pooling = table.case().pooling();
+    let estimates = pooling.weighted_quantiles(trials, weight, &quantiles);
     zip(stats, estimates)
         .map(|(stat, nanos)| Percentile { stat, nanos })
         .collect()

@@ -128,7 +128,7 @@ impl<'a> FlowTrials<'a> {
             }
             let seconds: f64 = lengths.iter().map(|length| length.as_secs_f64()).sum();
 
-            let sample = self.sample.during(seconds / measured);
+            let sample = self.sample.during(seconds / measured).in_stage(phase.stage);
             let mut table = ScopeTable::new(case, self.scope().in_phase(phase), sample);
             self.add_broken(&mut table, &outcomes);
             rows.extend(table.into_rows());

@@ -77,8 +77,11 @@ pub(super) fn phase_rows(
             .collect();
         let seconds: f64 = trials.iter().map(|trial| trial.length.as_secs_f64()).sum();
 
+        let sample = sample
+            .during(seconds / measured_seconds)
+            .in_stage(phase.stage);
         let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase);
-        let mut table = ScopeTable::new(case, scope, sample.during(seconds / measured_seconds));
+        let mut table = ScopeTable::new(case, scope, sample);
         for op in OpKind::ALL {
             add_operations(&mut table, op, &trials, reported);
         }

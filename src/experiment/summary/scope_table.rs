@@ -3,7 +3,7 @@
 use super::row::Row;
 use crate::scope::Scope;
 use crate::trials::{EffectiveSample, per_trial};
-use edgelag_core::case::{Case, Measure, MetricName, Stat};
+use edgelag_core::case::{Case, Measure, MetricName, OpLabel, Stat};
 use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
 
 /// Trials count time in nanoseconds; rows have seconds.
@@ -43,6 +43,11 @@ impl<'a> ScopeTable<'a> {
         self.case.horizon.since(self.case.warmup).as_secs_f64()
     }
 
+    /// The weight of a typical operation of this kind; 1 without a sample.
+    pub(super) fn weight_of(&self, op: OpLabel) -> f64 {
+        self.sample.of_op(op).weight()
+    }
+
     /// The statistics that the table of metrics declares for a metric in this scope.
     pub(super) fn stats_of(&self, metric: MetricName) -> &'static [Stat] {
         let definition = metric.definition();
@@ -71,7 +76,8 @@ impl<'a> ScopeTable<'a> {
 
     /// Adds a share, from the hits and the total.
     pub(super) fn add_share<N: Copy + Into<u128>>(&mut self, measure: Measure, counts: &[(N, N)]) {
-        self.add(measure, self.sample.sampled_share(measure.metric, counts));
+        let sample = self.sample.of_op(measure.op);
+        self.add(measure, sample.sampled_share(measure.metric, counts));
     }
 
     /// Adds a mean, from the sum and the number of the values.
@@ -82,7 +88,8 @@ impl<'a> ScopeTable<'a> {
     /// Adds the mean number of events per operation, from the numbers of both. Unlike
     /// [`ScopeTable::add_mean`], it gives an upper bound for events that never occurred.
     pub(super) fn add_per_operation(&mut self, measure: Measure, counts: &[(u64, u64)]) {
-        self.add(measure, self.sample.sampled_mean(measure.metric, counts));
+        let sample = self.sample.of_op(measure.op);
+        self.add(measure, sample.sampled_mean(measure.metric, counts));
     }
 
     /// Adds a rate, from the counts of the whole measured time.

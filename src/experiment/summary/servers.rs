@@ -29,7 +29,7 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
         let Some(site) = site else { continue };
         let tallies = outcome.site_tallies(location);
         let scope = Scope::ALL.at(&case.locations[location].name);
-        let mut table = ScopeTable::new(case, scope, EffectiveSample::of_site(&tallies));
+        let mut table = ScopeTable::new(case, scope, EffectiveSample::of_site(case, &tallies));
 
         if let Some(station) = &site.station {
             let servers = utilisation::server_trials(outcome, location);

@@ -6,7 +6,7 @@ use crate::trials::{LongestStale, per_trial};
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_core::observe::{LocationTally, NamespaceTally, WeightSums};
 use edgelag_core::stats::{Estimate, Histogram, Redistribution, Resolution};
 use edgelag_scenario::serves_expired_values;
 
@@ -46,7 +46,13 @@ pub(super) fn add_stale_for(
     let histograms = distribution.histograms(resolution);
     let times: Vec<&Histogram> = histograms.iter().collect();
     durations::add_mean(table, OpLabel::READ, MetricName::StaleFor, &times);
-    durations::add_percentiles(table, OpLabel::READ, MetricName::StaleFor, &times);
+    durations::add_weighted_percentiles(
+        table,
+        OpLabel::READ,
+        MetricName::StaleFor,
+        &times,
+        longest.weight,
+    );
 }
 
 /// The number of reads, probes and followed writes that could have shown an old value.
@@ -79,8 +85,8 @@ fn add_partly_hidden(
         mean.in_unit(NANOS_PER_SECOND).into_lower_bound(),
     );
 
-    let least = percentiles(table, &as_seen);
-    let most = percentiles(table, &far_longer);
+    let least = percentiles(table, longest.weight, &as_seen);
+    let most = percentiles(table, longest.weight, &far_longer);
     for (least, most) in least.into_iter().zip(most) {
         let measure = stale_for(least.stat);
         let estimate = least.nanos.estimate;
@@ -95,9 +101,9 @@ fn add_partly_hidden(
     }
 }
 
-fn percentiles(table: &ScopeTable, trials: &[Histogram]) -> Vec<Percentile> {
+fn percentiles(table: &ScopeTable, weight: f64, trials: &[Histogram]) -> Vec<Percentile> {
     let trials: Vec<&Histogram> = trials.iter().collect();
-    durations::percentiles(table, MetricName::StaleFor, &trials)
+    durations::percentiles(table, weight, MetricName::StaleFor, &trials)
 }
 
 fn stale_for(stat: Stat) -> Measure {
@@ -120,10 +126,12 @@ pub(super) fn add_visibility(table: &mut ScopeTable, tallies: &[&NamespaceTally]
 
     // Writes that are visible immediately count as zeros, because their share varies between
     // trials.
+    let weight = WeightSums::typical(tallies.iter().map(|tally| tally.followed_weights));
     let with_zeros = per_trial(&thresholds, |trial| trial.all());
     let times: Vec<&Histogram> = with_zeros.iter().collect();
 
-    for Percentile { stat, nanos } in durations::percentiles(table, MetricName::TVisibility, &times)
+    for Percentile { stat, nanos } in
+        durations::percentiles(table, weight, MetricName::TVisibility, &times)
     {
         let measure = Measure::new(OpKind::Read, MetricName::TVisibility, stat);
 

@@ -1,10 +1,11 @@
 //! The number of independent observations behind a share. All shares in summaries, curves and goals
 //! get their intervals here. Operations that depend on a common event are not counted as
 //! independent, because the bound for an event that never occurred would otherwise be too tight.
+//! For the same reason, an operation of a weighted sample does not count with its weight here.
 
 use super::case_trials::{CaseTrials, per_trial};
 use edgelag_core::base::{NamespaceIx, Span, Time};
-use edgelag_core::case::{Case, Flow, Independent, MetricName};
+use edgelag_core::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
 use edgelag_core::dist::{Dist, LagCycles};
 use edgelag_core::model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_core::observe::{LocationTally, SiteTally};
@@ -28,6 +29,9 @@ pub(crate) struct EffectiveSample {
     /// The share of requests that find a free server, at the location where it is lowest. Such a
     /// request starts a new busy period; all requests that queue behind it depend on it.
     idle_share: f64,
+    weights: TypicalWeights,
+    /// The operations that shares and percentiles are taken of.
+    op: OpLabel,
 }
 
 impl EffectiveSample {
@@ -42,6 +46,7 @@ impl EffectiveSample {
         let has_writers = case
             .clients(index)
             .any(|clients| clients.writes_per_second() > 0.0);
+        let weights = case.typical_weights(index);
         let commits = if has_writers || commits > 0 {
             commits as f64
         } else {
@@ -56,6 +61,8 @@ impl EffectiveSample {
             bursts: burst_windows(case, index) * trials,
             episodes: f64::INFINITY,
             idle_share: lowest_idle_share(outcome),
+            weights,
+            op: OpLabel::READ,
         }
     }
 
@@ -77,6 +84,7 @@ impl EffectiveSample {
                 .map(|fewest| fewest * trials as f64),
             episodes: lag_windows(case, flow) * trials as f64,
             idle_share: lowest_idle_share(outcome),
+            weights: case.typical_weights_of_flow(flow),
             ..EffectiveSample::of_trials(trials)
         }
     }
@@ -91,12 +99,15 @@ impl EffectiveSample {
             bursts: 0.0,
             episodes: f64::INFINITY,
             idle_share: 1.0,
+            weights: TypicalWeights::ONE,
+            op: OpLabel::READ,
         }
     }
 
     /// For the servers of one location.
-    pub(crate) fn of_site(tallies: &[&SiteTally]) -> EffectiveSample {
+    pub(crate) fn of_site(case: &Case, tallies: &[&SiteTally]) -> EffectiveSample {
         EffectiveSample {
+            weights: case.greatest_typical_weights(),
             idle_share: idle_share(tallies).unwrap_or(1.0),
             ..EffectiveSample::of_trials(tallies.len())
         }
@@ -115,6 +126,7 @@ impl EffectiveSample {
         EffectiveSample {
             commits: per_trial as f64 * self.trials,
             faults: None,
+            weights: TypicalWeights::ONE,
             ..self
         }
     }
@@ -128,6 +140,27 @@ impl EffectiveSample {
             faults: self.faults.map(|faults| faults * fraction),
             ..self
         }
+    }
+
+    /// The same for the time of an incident, which a sample simulates without gaps.
+    pub(crate) fn in_stage(self, stage: Stage) -> EffectiveSample {
+        if stage != Stage::During {
+            return self;
+        }
+        EffectiveSample {
+            weights: self.weights.without_gaps(),
+            ..self
+        }
+    }
+
+    /// The same for other operations than reads.
+    pub(crate) fn of_op(self, op: OpLabel) -> EffectiveSample {
+        EffectiveSample { op, ..self }
+    }
+
+    /// The weight of a typical operation; 1 without a sample.
+    pub(crate) fn weight(&self) -> f64 {
+        self.weights.of(self.op)
     }
 
     /// Estimates the share of a metric from the hits and the total of each trial.
@@ -174,13 +207,15 @@ impl EffectiveSample {
     /// If anything was tested, the count is at least the number of trials, which are independent.
     fn count(&self, independent: Independent, operations: f64) -> f64 {
         let fault_windows = self.faults.unwrap_or(f64::INFINITY);
+        let effective = operations / self.weight();
+
         let count = match independent {
             Independent::Trials => self.trials,
-            Independent::Operations => (operations * self.idle_share).min(fault_windows),
-            Independent::Fetches => self.fetches.min(fault_windows),
+            Independent::Operations => (effective * self.idle_share).min(fault_windows),
+            Independent::Fetches => (self.fetches / self.weights.of_write()).min(fault_windows),
             // Replicas may lack what a fault has blocked until the trial ends.
             Independent::Writes if self.faults.is_some() && self.commits.is_finite() => self.trials,
-            Independent::Writes => self.commits,
+            Independent::Writes => self.weights.simulated_writes(self.commits),
             Independent::Bursts => operations.min(self.bursts).min(fault_windows),
             // Trials without any change say nothing about changes.
             Independent::Changes if self.commits == 0.0 => return 1.0,
@@ -192,7 +227,7 @@ impl EffectiveSample {
                 writes.min(self.count(Independent::Operations, operations))
             }
         };
-        count.max(self.trials)
+        count.min(effective).max(self.trials)
     }
 }
 

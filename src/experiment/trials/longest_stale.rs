@@ -18,7 +18,7 @@ pub(crate) struct LongestStale {
     /// the times of the followed writes are still a fair sample.
     is_cut_short: bool,
     /// How often a typical followed write was counted; 1 without a sample.
-    weight: f64,
+    pub(crate) weight: f64,
 }
 
 impl LongestStale {

@@ -840,14 +840,21 @@ impl CandidateList<'_> {
 
 /// See [`CandidateList::lag`].
 fn observed_lag(history: &History, namespace: NamespaceIx) -> Option<Span> {
-    let mut ages: Vec<Span> = history
-        .records
-        .iter()
-        .filter(|read| read.namespace == namespace && read.cause == Some(Cause::ReplicaBehind))
-        .filter_map(overdue)
-        .collect();
+    let mut ages = Vec::new();
+    for (position, read) in history.records.iter().enumerate() {
+        if read.namespace == namespace && read.cause == Some(Cause::ReplicaBehind) {
+            ages.extend(overdue(read).map(|age| (age, history.weight(position))));
+        }
+    }
     ages.sort_unstable();
-    ages.get(ages.len() * 99 / 100).copied()
+
+    let all: u64 = ages.iter().map(|&(_, weight)| weight).sum();
+    let younger = all - all.div_ceil(100);
+    let mut passed = 0;
+    ages.into_iter().find_map(|(age, weight)| {
+        passed += weight;
+        (passed > younger).then_some(age)
+    })
 }
 
 /// Useful sizes above `size` for a quorum, if the other quorum has the size `other`.

@@ -91,6 +91,15 @@ pub enum WhyError {
         /// The number of the trial.
         trial: u32,
     },
+    /// The query names a key that the sample of the trial does not contain.
+    #[error("the weighted sample of trial {trial} has no read{criteria}")]
+    NotInSample {
+        /// The criteria in words, such as ` of key 3 in FRA`.
+        criteria: String,
+        /// The number of the trial.
+        trial: u32,
+    },
+
     /// Replicas merge concurrent versions, so there is no first missed write.
     #[error(
         "a history needs a total order of the versions of a key, but the replicas of namespace \
@@ -138,6 +147,10 @@ impl WhyError {
             } => "or write it as in the trace",
             WhyError::NoMatchingRead { .. } => {
                 "omit --location, --key or --namespace, or select another --trial"
+            }
+            WhyError::NotInSample { .. } => {
+                "select a more popular key, or simulate all operations for a shorter time: --set \
+                 sample=off --set horizon=TIME"
             }
             WhyError::UnorderedVersions { .. } => {
                 "set `conflicts = \"arrival\"` or a clock for this namespace"

@@ -9,6 +9,10 @@ use edgelag_core::truth::Cause;
 use edgelag_scenario::SingleCase;
 use edgelag_world::{History, HypotheticalRead, Question, Record, ask, trace_key};
 
+/// Remedies need dozens of trials, and only their large effects matter. So their samples have at
+/// most this many operations.
+const SAMPLE_OF_REMEDIES: u64 = 200_000;
+
 /// Opens a file that the scenario names; callable from any thread.
 pub type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a;
 
@@ -26,10 +30,22 @@ pub struct TrialContext<'a> {
 }
 
 impl TrialContext<'_> {
+    /// The operations that a trial with a remedy simulates; `None` if the case is not sampled.
+    fn sample_of_remedies(&self) -> Option<u64> {
+        let wanted: Option<u64> = self.single_case.read("sample");
+        let operations = wanted.unwrap_or(u64::MAX).min(SAMPLE_OF_REMEDIES);
+        self.case.sample.is_some().then_some(operations)
+    }
+
     /// Loads the case with further settings; `None` if they make it invalid.
     pub(super) fn load_with(&self, settings: &[String]) -> Option<Case> {
         let files = |name: &str| (self.files)(name);
-        let case = self.single_case.load_with(settings, &files).ok()?;
+        let mut settings = settings.to_vec();
+        if let Some(operations) = self.sample_of_remedies() {
+            settings.push(format!("sample={operations}"));
+        }
+
+        let case = self.single_case.load_with(&settings, &files).ok()?;
         Some(case.with_start_times_of(self.case))
     }
 }

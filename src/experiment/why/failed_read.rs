@@ -12,10 +12,10 @@ pub struct FailedRead {
     pub read: Record,
     /// Whether it began at the time that was asked for.
     pub is_requested: bool,
-    /// The number of selected reads that failed.
-    pub failed: usize,
+    /// The number of selected reads that failed; of a sample, those that it stands for.
+    pub failed: u64,
     /// The number of selected reads, answered or not.
-    pub reads: usize,
+    pub reads: u64,
     /// The faults that were active while it waited.
     pub faults: Vec<ActiveFault>,
     /// The start of the next answered read of the key at the same location, if there is one.
@@ -41,11 +41,24 @@ impl FailedRead {
         selector: &ReadSelector,
         faults: &[FaultPeriod],
     ) -> Option<FailedRead> {
-        let (failed, answered): (Vec<&Record>, Vec<&Record>) = history
-            .records
-            .iter()
-            .filter(|record| selector.covers(record))
-            .partition(|read| read.failure.is_some());
+        let mut failed = Vec::new();
+        let mut answered = Vec::new();
+        let mut all_failed = 0;
+        let mut reads = 0;
+        for (position, read) in history.records.iter().enumerate() {
+            let weight = history.weight(position);
+            if weight == 0 || !selector.covers(read) {
+                continue;
+            }
+
+            reads += weight;
+            if read.failure.is_some() {
+                failed.push(read);
+                all_failed += weight;
+            } else {
+                answered.push(read);
+            }
+        }
 
         let middle = failed.get(failed.len() / 2)?;
         let time = selector.at.unwrap_or(middle.begun);
@@ -62,8 +75,8 @@ impl FailedRead {
         Some(FailedRead {
             read: *read,
             is_requested: selector.at.is_some() && distance(read) <= TIME_TOLERANCE,
-            failed: failed.len(),
-            reads: failed.len() + answered.len(),
+            failed: all_failed,
+            reads,
             faults: active_during(read, faults),
             next_answered,
         })

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::selection::{ReadSelector, overdue};
+use super::selection::{ReadSelector, overdue, weighted_median};
 use edgelag_core::base::{FlowIx, Span};
 use edgelag_core::observe::{Break, FlowTally};
 use edgelag_world::BrokenFlow;
@@ -14,8 +14,8 @@ pub struct SelectedFlow {
     pub record: BrokenFlow,
     /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
     pub is_nearest: bool,
-    /// The number of flows that it was selected from.
-    pub among: usize,
+    /// The number of flows that it was selected from; of a sample, those that it stands for.
+    pub among: u64,
 }
 
 /// The client with the greatest share of broken flows; `None` if none broke.
@@ -41,7 +41,7 @@ pub(super) fn pick_flows(
     selector: &ReadSelector,
 ) -> Vec<SelectedFlow> {
     let mut matching: Vec<&BrokenFlow> = broken.iter().collect();
-    matching.retain(|flow| flow.flow == client && is_covered(flow, selector));
+    matching.retain(|flow| flow.flow == client && flow.weight > 0 && is_covered(flow, selector));
 
     if let Some(time) = selector.at {
         let nearest = matching.iter().min_by_key(|flow| {
@@ -51,7 +51,7 @@ pub(super) fn pick_flows(
         return Vec::from_iter(nearest.map(|&flow| SelectedFlow {
             record: flow.clone(),
             is_nearest: true,
-            among: matching.len(),
+            among: matching.iter().map(|flow| flow.weight).sum(),
         }));
     }
 
@@ -61,10 +61,11 @@ pub(super) fn pick_flows(
         let mut with_cause = matching.clone();
         with_cause.retain(|flow| flow.cause == cause);
         if !with_cause.is_empty() {
+            let weights = with_cause.iter().map(|flow| flow.weight);
             picks.push(SelectedFlow {
-                record: with_cause[(with_cause.len() - 1) / 2].clone(),
+                record: with_cause[weighted_median(weights.clone())].clone(),
                 is_nearest: false,
-                among: with_cause.len(),
+                among: weights.sum(),
             });
         }
     }

@@ -3,6 +3,7 @@
 use super::explanation::TrialContext;
 use crate::trials::TimeLimit;
 use edgelag_core::base::{FlowIx, Span};
+use edgelag_core::case::OpLabel;
 use edgelag_core::observe::{Break, FlowTally, Merge, StepTally};
 use edgelag_core::stats::Histogram;
 use edgelag_world::{Execution, run_trial};
@@ -18,6 +19,8 @@ pub(super) struct Pilot {
     wait_limits: Vec<TimeLimit>,
     /// For each step, the limit of `keep`.
     keep_limits: Vec<TimeLimit>,
+    /// How often a typical flow was counted.
+    weight: f64,
 }
 
 impl Pilot {
@@ -40,6 +43,7 @@ impl Pilot {
         let steps = 0..flow.steps.len();
         Some(Pilot {
             steps: sum.steps,
+            weight: case.typical_weights_of_flow(flow).of(OpLabel::All),
             wait_limits: steps
                 .clone()
                 .map(|it| TimeLimit::of_wait(&case, flow, it))
@@ -66,7 +70,7 @@ impl Pilot {
     pub(super) fn time_to_wait(&self) -> Option<Span> {
         let steps = self.steps.iter().zip(&self.wait_limits);
         steps
-            .filter_map(|(step, &limit)| time_to_cover(&step.wait_needed, limit))
+            .filter_map(|(step, &limit)| time_to_cover(&step.wait_needed, self.weight, limit))
             .max()
     }
 
@@ -74,7 +78,7 @@ impl Pilot {
     pub(super) fn time_to_keep(&self) -> Option<Span> {
         let steps = self.steps.iter().zip(&self.keep_limits);
         let longest = steps
-            .filter_map(|(step, &limit)| time_to_cover(&step.keep_needed, limit))
+            .filter_map(|(step, &limit)| time_to_cover(&step.keep_needed, self.weight, limit))
             .max();
         if self.has(&[Break::TooNew]) {
             longest
@@ -89,12 +93,12 @@ impl Pilot {
 /// Otherwise the longest time, with a margin for the flows of other trials. If the density of the
 /// times falls linearly to a bound, the greatest of n lies more than x/√n of the bound below it with
 /// probability exp(−x²): 2 % for x = 2.
-fn time_to_cover(times: &Histogram, limit: TimeLimit) -> Option<Span> {
+fn time_to_cover(times: &Histogram, weight: f64, limit: TimeLimit) -> Option<Span> {
     let enough = limit.cover(Span::from_nanos(times.max()?));
     if let Some(enough) = enough.filter(|it| it.is_limit) {
         return Some(enough.time);
     }
 
-    let margin = 2.0 / (times.count() as f64).sqrt();
+    let margin = 2.0 / (times.count() as f64 / weight).max(1.0).sqrt();
     Some(Span::from_nanos_f64(times.max()? as f64 * (1.0 + margin)))
 }

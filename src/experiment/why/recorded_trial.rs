@@ -59,7 +59,7 @@ pub enum Finding {
     Failed,
     /// No selected read is stale.
     NoneStale {
-        /// The number of selected reads that were answered.
+        /// The number of selected reads that were simulated and answered.
         reads: usize,
     },
 }
@@ -100,10 +100,11 @@ impl<'a> RecordedTrial<'a> {
 
         let criteria = query.criteria();
         if matches!(recorded.finding, Finding::NoneStale { reads: 0 }) && !criteria.is_empty() {
-            return Err(WhyError::NoMatchingRead {
-                criteria,
-                trial: query.trial,
-            });
+            let trial = query.trial;
+            if recorded.case.sample.is_some() && query.key.is_some() {
+                return Err(WhyError::NotInSample { criteria, trial });
+            }
+            return Err(WhyError::NoMatchingRead { criteria, trial });
         }
         Ok(recorded)
     }
@@ -233,11 +234,11 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
         });
     }
 
-    let needed = (case.operations() * BYTES_PER_OPERATION) as u64;
+    let needed = (case.simulated_operations() * BYTES_PER_OPERATION) as u64;
     let limit = scenario.max_memory.as_u64();
     if needed > limit {
         return Err(WhyError::TooLarge {
-            operations: case.operations() as u64,
+            operations: case.simulated_operations() as u64,
             needed,
             limit,
         });

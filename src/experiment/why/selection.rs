@@ -49,8 +49,8 @@ pub struct SelectedRead {
     pub record: usize,
     /// The reason for the selection.
     pub reason: Reason,
-    /// The number of stale reads that it was selected from.
-    pub among: usize,
+    /// The number of stale reads that it was selected from; of a sample, those that it stands for.
+    pub among: u64,
     /// Whether these are only the reads of a location, a namespace or a key.
     pub is_part: bool,
 }
@@ -74,7 +74,7 @@ impl ReadSelector {
         SelectedRead {
             record,
             reason,
-            among: among.len(),
+            among: total_weight(among),
             is_part: self.namespace.is_some() || self.location.is_some() || self.key.is_some(),
         }
     }
@@ -82,7 +82,9 @@ impl ReadSelector {
     /// The answered reads that it covers, with their positions in the history.
     fn matching<'h>(&self, history: &'h History) -> impl Iterator<Item = (usize, &'h Record)> {
         let records = history.records.iter().enumerate();
-        records.filter(|(_, record)| self.covers(record) && record.failure.is_none())
+        records.filter(|&(position, record)| {
+            self.covers(record) && record.failure.is_none() && history.weight(position) > 0
+        })
     }
 
     /// How far from a time a read began; zero within the resolution after it.
@@ -135,6 +137,7 @@ struct StaleRecord {
     overdue: Span,
     /// The position in the history.
     record: usize,
+    weight: u64,
 }
 
 /// Selects the reads to explain from a history.
@@ -144,7 +147,12 @@ pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
     for (record, read) in selector.matching(history) {
         reads += 1;
         if let Some(overdue) = overdue(read) {
-            stale.push(StaleRecord { overdue, record });
+            let weight = history.weight(record);
+            stale.push(StaleRecord {
+                overdue,
+                record,
+                weight,
+            });
         }
     }
     stale.sort_unstable();
@@ -228,14 +236,19 @@ fn select_stale(
         if median(stale) != worst {
             picks.push(selector.selected(median(stale), Reason::Typical, stale));
         }
+
+        // A sample hardly ever has the most overdue of all reads.
+        if history.is_weighted() {
+            picks.reverse();
+        }
     }
 
     let mut causes = Cause::ALL;
     if selector.each_cause {
         // The first read decides which remedies are tested first, and how they are ranked.
         causes.sort_by_cached_key(|&cause| {
-            let reads = stale.iter().map(|read| &history.records[read.record]);
-            Reverse(reads.filter(|read| read.cause == Some(cause)).count())
+            let has_cause = |read: &&StaleRecord| history.records[read.record].cause == Some(cause);
+            Reverse(total_weight(stale.iter().filter(has_cause)))
         });
     }
 
@@ -257,7 +270,23 @@ fn select_stale(
 
 /// The position in the history of the lower median of sorted reads.
 fn median(reads: &[StaleRecord]) -> usize {
-    reads[(reads.len() - 1) / 2].record
+    let position = weighted_median(reads.iter().map(|read| read.weight));
+    reads[position].record
+}
+
+fn total_weight<'a>(reads: impl IntoIterator<Item = &'a StaleRecord>) -> u64 {
+    reads.into_iter().map(|read| read.weight).sum()
+}
+
+/// The position of the lower median of sorted items with these weights; 0 without any.
+pub(super) fn weighted_median(mut weights: impl Iterator<Item = u64> + Clone) -> usize {
+    let half = weights.clone().sum::<u64>().div_ceil(2);
+    let mut sum = 0;
+    let reaches_half = |weight| {
+        sum += weight;
+        sum >= half
+    };
+    weights.position(reaches_half).unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -346,6 +375,26 @@ mod tests {
         assert_eq!(
             picked(&each),
             [(1, Reason::OfCause(Cause::EdgeCache)), replica]
+        );
+    }
+
+    /// The reads that are 5, 30 and 50 ms overdue weigh 100, 1 and 1; the other one lies in a margin.
+    #[test]
+    fn the_typical_read_of_a_sample_is_the_median_by_weight_and_comes_first() {
+        let sample = History {
+            weights: vec![1, 0, 1, 1, 100],
+            ..history()
+        };
+        let Selection::Stale(picks) = pick(&sample, &ReadSelector::default()) else {
+            panic!("reads are stale");
+        };
+
+        let picks = picks
+            .iter()
+            .map(|pick| (pick.record, pick.reason, pick.among));
+        assert_eq!(
+            picks.collect::<Vec<_>>(),
+            [(4, Reason::Typical, 102), (3, Reason::Worst, 102)]
         );
     }
 

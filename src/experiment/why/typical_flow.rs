@@ -67,7 +67,9 @@ impl BreakingTrial {
         let case = scenario.cases[position].in_trial(self.trial);
 
         let part = (operations * MAX_SHARE).max(MIN_OPERATIONS) / (RUNS * case.operations());
-        let until = if part < 1.0 {
+
+        // The beginning of a sampled trial may have no measured flows.
+        let until = if part < 1.0 && case.sample.is_none() {
             let nanos = case.simulated_span().as_nanos() as f64 * part;
             case.begins() + Span::from_nanos_f64(nanos)
         } else {

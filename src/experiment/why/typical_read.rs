@@ -3,7 +3,7 @@
 
 use super::explanation::Explanation;
 use super::facts::ReadHistory;
-use super::selection::pick_typical;
+use super::selection::{pick_typical, weighted_median};
 use crate::trials::CaseTrials;
 use edgelag_core::base::{KeyId, NamespaceIx, Time};
 use edgelag_core::case::Case;
@@ -76,7 +76,10 @@ impl StaleKey {
         let with_most = writes
             .iter()
             .max_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
-        let write = first_with_enough.or(with_most)?;
+        let write = match case.sample {
+            Some(_) => typical_by_weight(&writes)?,
+            None => first_with_enough.or(with_most)?,
+        };
 
         Some(StaleKey {
             case: case.label.clone(),
@@ -140,6 +143,16 @@ struct FollowedWrite {
     complete_by: Time,
 }
 
+/// The write that the median stale read has missed, if writes are ordered by the stale reads that
+/// each causes. A sample has chosen them by their weights, so they stand for all writes alike.
+fn typical_by_weight(writes: &[FollowedWrite]) -> Option<&FollowedWrite> {
+    let mut writes: Vec<&FollowedWrite> = writes.iter().collect();
+    writes.sort_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
+
+    let reads = writes.iter().map(|write| write.stale_reads.round() as u64);
+    writes.get(weighted_median(reads)).copied()
+}
+
 /// The expected number of reads of the key between the commit of a write and the time at which
 /// their location serves it.
 fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
@@ -170,6 +183,11 @@ fn is_complete(facts: &ReadHistory) -> bool {
 /// Whether an explanation takes little time compared with a run with this many operations. It
 /// simulates the trial until the given time.
 fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
+    // The trials of a sample are short, but the work until a given time differs between them.
+    if case.sample.is_some() {
+        return case.keys_are_independent();
+    }
+
     let of_reads = if case.keys_are_independent() {
         COST_OF_ONE_KEY
     } else {

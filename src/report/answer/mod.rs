@@ -14,6 +14,7 @@ pub(crate) mod live_figures;
 mod markdown;
 mod names;
 mod one_case;
+pub(crate) mod sample;
 pub(crate) mod setting_grid;
 mod several_cases;
 mod simulated;
@@ -152,6 +153,13 @@ impl Answer {
             accuracy: simulated::accuracy(&cases),
             suggests_why: matches!(&decision.profiles[..], [only] if is_explainable(only)),
         }
+    }
+
+    /// The part of the traffic that the trials have simulated; `None` if they had all of it.
+    pub fn sample(&self) -> Option<&str> {
+        let mut facts = self.simulated.iter();
+        let fact = facts.find(|fact| fact.label == simulated::SAMPLE)?;
+        Some(&fact.text)
     }
 }
 

@@ -22,6 +22,7 @@ use super::names::{
     CaseKind, arriving_clients, clients, key_of_step, place, quoted, regular_rate,
     replica_locations,
 };
+use super::sample::sample_of_run;
 use super::tables::Extent;
 use super::text::list;
 use super::wording::Wording;
@@ -39,6 +40,9 @@ const MAX_FLOWS: usize = 4;
 const MAX_NAMESPACES: usize = 3;
 /// Lower rates are given per hour.
 const LEAST_PER_SECOND: f64 = 0.1;
+
+/// The label of the line about a weighted sample.
+pub(super) const SAMPLE: &str = "Sample";
 
 /// One line about the run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -87,6 +91,11 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
     facts.push(Fact::new("Peak", in_all_cases(cases, peaks)));
     facts.push(Fact::new("Cost", unpriced_traffic(wording, cases)));
     facts.push(Fact::new("Run", trials(wording, cases)));
+
+    let profiles = wording.decision.profiles.iter();
+    let fewest_trials = profiles.map(|case| case.assessment.trials).min();
+    let sample = sample_of_run(cases, fewest_trials.unwrap_or(0));
+    facts.extend(sample.map(|text| Fact::new(SAMPLE, text)));
     facts.retain(|fact| !fact.text.is_empty());
     facts
 }
@@ -319,13 +328,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
 }
 
 fn keys(case: &Case) -> String {
-    // A namespace with a source has the keys of that source.
-    let own = case
-        .namespaces
-        .iter()
-        .filter(|namespace| namespace.change_stream.is_none());
-    let counts = own.map(|namespace| namespace.catalogue.count());
-    let count: f64 = counts.map(|count| count as f64).sum();
+    let count = case.declared_keys() as f64;
     let plural = if count == 1.0 { "" } else { "s" };
     format!("{} key{plural}", with_separators(count))
 }

@@ -120,6 +120,14 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
         entry["message_by_message"] = obstacles.into();
     }
 
+    if let Some(sample) = &case.sample {
+        entry["sample"] = json!({
+            "keys": case.simulated_keys(),
+            "measured_s": sample.measured_span().as_secs_f64(),
+            "operations": sample.operations.round() as u64,
+        });
+    }
+
     let traces: Vec<Value> = case.populations.iter().filter_map(trace_json).collect();
     if !traces.is_empty() {
         entry["traces"] = traces.into();

@@ -83,7 +83,8 @@ const CI_HI: Columns = &column(
 const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
 const N: Columns = &column(
     "n",
-    "Number of operations, writes or other items behind the estimate",
+    "Number of operations, writes or other items behind the estimate; in a sampled run, those that \
+     the sample stands for",
 );
 const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
 const TRIALS_NEEDED: Columns = &column(

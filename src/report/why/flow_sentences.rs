@@ -20,6 +20,7 @@ pub(super) fn heading(context: &FlowContext) -> String {
         _ if pick.is_nearest => {
             format!("The broken flow of {client} nearest to the requested time")
         }
+        _ if context.case.sample.is_some() => format!("A typical broken flow of {client}"),
         1 => format!("The only broken flow of {client} with this cause"),
         count => format!("A typical broken flow of {client} (1 of {count} with this cause)"),
     };

@@ -2,6 +2,7 @@
 
 use super::detour::served_elsewhere;
 use super::read_context::{ReadContext, format_duration, format_time, format_version_count};
+use edgelag_core::case::Case;
 use edgelag_experiment::why::{Reason, SelectedRead};
 
 /// The heading: identifies the read and says how stale it was.
@@ -21,7 +22,7 @@ pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {
     format!(
         "{}: {}{served_in} at {}, key {}{namespace}: {} instead of {newest}, {} behind, overdue by \
          {} ({})",
-        which_read(pick),
+        which_read(context.case, pick),
         context.client_location(),
         format_time(facts.read.begun),
         context.key_name(),
@@ -32,9 +33,15 @@ pub(super) fn heading(context: &ReadContext, pick: SelectedRead) -> String {
     )
 }
 
-fn which_read(pick: SelectedRead) -> String {
+fn which_read(case: &Case, pick: SelectedRead) -> String {
     let selected = if pick.is_part { "selected " } else { "" };
+    let is_sampled = case.sample.is_some();
     match (pick.reason, pick.among) {
+        (Reason::Worst, _) if is_sampled => {
+            format!("The most overdue {selected}stale read of the sample")
+        }
+        (Reason::Typical, _) if is_sampled => format!("A typical {selected}stale read"),
+        (Reason::OfCause(_), _) if is_sampled => "A typical stale read with this cause".to_owned(),
         (Reason::Worst, 1) => format!("The only {selected}stale read"),
         (Reason::Worst, count) => format!("The most overdue of {count} {selected}stale reads"),
         (Reason::Typical, count) => format!("A typical {selected}stale read (1 of {count})"),

@@ -2,6 +2,7 @@
 //! that did not break.
 
 use super::read_context::format_time;
+use crate::text::numbers::percent;
 use edgelag_core::base::Failure;
 use edgelag_core::case::{Case, Namespace};
 use edgelag_experiment::fault_label;
@@ -32,11 +33,16 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
     let location = location_of(case, read);
 
     let reason = failure_reason(read.failure.unwrap_or(Failure::TimedOut));
+    let how_many = match case.sample {
+        Some(_) => format!(
+            "About {} of the",
+            percent(failed.failed as f64 / failed.reads as f64)
+        ),
+        None => format!("{} of {}", failed.failed, failed.reads),
+    };
     let mut text = format!(
-        "{} of {} reads failed. The read of key {} in {location} that began at {} failed at {}: \
+        "{how_many} reads failed. The read of key {} in {location} that began at {} failed at {}: \
          {reason}.\n",
-        failed.failed,
-        failed.reads,
         key_of(case, read),
         format_time(read.begun),
         format_time(read.ended)
@@ -101,6 +107,7 @@ pub fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let flows = trial.flows.iter().map(|tally| tally.outcomes().count());
     match flows.sum::<u64>() {
         0 => format!("No flow began in the measured time of {in_trial}.\n\n"),
+        _ if case.sample.is_some() => format!("No flow broke in the sample of {in_trial}.\n\n"),
         count => format!("No flow broke in {in_trial}: {count} of {count} succeeded.\n\n"),
     }
 }
@@ -130,6 +137,9 @@ fn fresh_read(case: &Case, read: &Record, ahead: Option<&Record>) -> String {
 
 fn none_stale(scenario: &Scenario, query: &WhyQuery, case: &Case, reads: usize) -> String {
     let mut trial = trial_name(case, query.trial);
+    if case.sample.is_some() {
+        trial = format!("the sample of {trial}");
+    }
     let cases = scenario.cases.len();
     if query.case.is_none() && cases > 1 {
         trial += &format!(" (the last of {cases} cases; none has stale reads)");

@@ -3,6 +3,7 @@
 
 use super::not_stale::{failed_read, trial_name};
 use super::{Why, remedies};
+use crate::answer::sample::sample_in_words;
 use crate::shell_quote;
 use edgelag_experiment::why::{Ranking, RecordedTrial};
 use edgelag_scenario::text::escape;
@@ -89,6 +90,10 @@ impl Why<'_> {
             text += &format!("{}\n", escape(title));
         }
         text += &format!("seed {} · {}\n", case.seed, trial_name(case, context.trial));
+
+        if let Some(sample) = sample_in_words(&[case]) {
+            text += &format!("A weighted sample: {sample}\n");
+        }
 
         let mut traces = case.populations.iter().filter_map(|one| one.trace.as_ref());
         let dated = traces.find_map(|trace| Some((trace.describe_start()?, &trace.file)));

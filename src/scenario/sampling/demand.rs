@@ -155,6 +155,27 @@ impl<'a> Group<'a> {
         ranks
     }
 
+    /// The rates of the item with this rank, for each demand that has this order.
+    pub(super) fn own_rates_at(
+        &self,
+        order: Option<Chooser>,
+        rank: u32,
+    ) -> impl Iterator<Item = (NamespaceIx, Rates)> {
+        let own = self
+            .demands
+            .iter()
+            .filter(move |it| it.shuffled_by == order);
+        own.map(move |demand| {
+            let share = demand.share_of(rank);
+            let rates = Rates {
+                thinnable_reads: share * demand.rates.thinnable_reads,
+                other_reads: share * demand.rates.other_reads,
+                writes: share * demand.rates.writes,
+            };
+            (demand.namespace, rates)
+        })
+    }
+
     /// The rates of the item with this rank in an order, in each namespace that has any. Its ranks
     /// in other orders are unknown, so it has the mean popularity there.
     pub(super) fn rates_at(

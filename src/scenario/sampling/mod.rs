@@ -10,6 +10,7 @@ mod capacities;
 mod demand;
 mod periods;
 mod strata;
+mod weights;
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Sample};
@@ -58,14 +59,17 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
     }
 
     let has_gaps = schedule.periods.iter().any(|period| period.weight > 1);
-    Some(Sample {
+    let mut sample = Sample {
         fills_caches: !has_gaps || capacities.fill_within(calendar.margin),
         items: allocation.strata_at(density),
         namespaces: allocation.into_namespaces(),
         periods: schedule.periods,
         margin: calendar.margin,
         operations: work,
-    })
+        weights: Vec::new(),
+    };
+    sample.weights = weights::typical_weights(&demands, &sample);
+    Some(sample)
 }
 
 /// The operations that every trial has in full: isolated writes, and periodic arrivals, all of

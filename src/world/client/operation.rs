@@ -90,6 +90,12 @@ impl World<'_> {
     pub(super) fn enter_thinned(&mut self, mut next: NextArrival, thinning: u64) {
         let id = self.create_request(&mut next);
         self.clients.requests[id].thinning = thinning;
+        if let Some(recorder) = &mut self.recorder
+            && let Some(index) = self.clients.requests[id].current.history
+        {
+            recorder.thinned(index, thinning);
+        }
+
         if !self.compute(next, Some(id)) {
             self.begin_request(next, Some(id));
         }

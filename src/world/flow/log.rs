@@ -145,8 +145,13 @@ impl World<'_> {
         let mut broken = Vec::new();
         for logged in log.broken {
             let culprit = logged.culprit;
+            let first = &records[logged.attempts[0][0].0 as usize];
             broken.push(BrokenFlow {
                 flow: logged.flow,
+                weight: self
+                    .context
+                    .trial
+                    .weight(first.namespace, first.key, first.begun),
                 cause: culprit.cause,
                 attempts: logged.attempts.iter().map(records_of).collect(),
                 keep_needed: culprit.keep_needed,

@@ -21,6 +21,8 @@ pub struct History {
     pub orders: Vec<WriteOrder>,
     /// The measured flows that broke, in the order of their end. The history of one key has none.
     pub broken_flows: Vec<BrokenFlow>,
+    /// For each record of a sampled trial, see [`History::weight`]; empty for other trials.
+    pub weights: Vec<u64>,
 }
 
 /// One operation of a client. An update has two records: a read, and a write that begins after the
@@ -131,6 +133,8 @@ pub struct BrokenFlow {
     pub flow: FlowIx,
     /// Why it broke.
     pub cause: Break,
+    /// For how many flows it stands; 1 unless the trial is sampled.
+    pub weight: u64,
     /// The attempts at each step, up to the step that broke. No list is empty. If the client has
     /// repeated an operation within an attempt, this is the last one.
     pub attempts: Vec<Vec<Record>>,
@@ -178,6 +182,25 @@ impl BrokenFlow {
 }
 
 impl History {
+    /// Whether it is that of a weighted sample.
+    pub fn is_weighted(&self) -> bool {
+        !self.weights.is_empty()
+    }
+
+    /// For how many operations of the whole traffic the record at this position stands; 0 outside
+    /// of the time that a sample measures.
+    pub fn weight(&self, position: usize) -> u64 {
+        self.weights.get(position).copied().unwrap_or(1)
+    }
+
+    /// Drops all operations on other keys.
+    pub(crate) fn retain_key(&mut self, namespace: NamespaceIx, key: KeyId) {
+        let is_kept = |record: &Record| record.namespace == namespace && record.key == key;
+        let mut records = self.records.iter();
+        self.weights.retain(|_| records.next().is_some_and(is_kept));
+        self.records.retain(is_kept);
+    }
+
     /// All operations on a key.
     pub fn of_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
         let records = self.records.iter();

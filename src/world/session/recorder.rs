@@ -5,10 +5,12 @@ use crate::request_record::{HistoryIx, RequestRecords};
 use crate::requests::{Arrival, JudgedRead, Operation, Phase, first_phase};
 use crate::session::history::{History, Outcome, Record};
 use crate::session::users::{UserAt, Users};
+use crate::trial::Trial;
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx, PopulationIx, Time, Version};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Cause, Verdict};
+use rustc_hash::FxHashMap;
 
 /// The outcome of a write until it commits.
 const UNCOMMITTED: Outcome = Outcome::Write {
@@ -27,6 +29,8 @@ pub(crate) struct Recorder {
     /// For each population.
     scopes: Vec<RecordingScope>,
     records: Vec<Record>,
+    /// The records of reads that stand for several; see `RequestRecord::thinning`.
+    thinnings: FxHashMap<u32, u64>,
     pub(crate) users: Users,
 }
 
@@ -85,6 +89,7 @@ impl Recorder {
         Box::new(Recorder {
             scopes: case.populations.iter().map(scope_of).collect(),
             records: Vec::new(),
+            thinnings: FxHashMap::default(),
             users: Users::new(case),
         })
     }
@@ -94,9 +99,23 @@ impl Recorder {
         &self.records
     }
 
-    pub(crate) fn into_history(self) -> History {
+    /// Notes that a read stands for this many reads of its key.
+    pub(crate) fn thinned(&mut self, index: HistoryIx, thinning: u64) {
+        self.thinnings.insert(index.0, thinning);
+    }
+
+    pub(crate) fn into_history(self, trial: &Trial) -> History {
+        let mut weights = Vec::new();
+        if trial.sample.is_some() {
+            for (index, record) in (0..).zip(&self.records) {
+                let thinning = self.thinnings.get(&index).unwrap_or(&1);
+                weights.push(thinning * trial.weight(record.namespace, record.key, record.begun));
+            }
+        }
+
         History {
             records: self.records,
+            weights,
             ..History::default()
         }
     }
@@ -187,6 +206,10 @@ impl Recorder {
 
     /// Adds a record for a retry. The failure of the previous attempt must not be recorded yet.
     pub(crate) fn begin_retry(&mut self, previous: HistoryIx, retry: &Operation) -> HistoryIx {
+        if let Some(&thinning) = self.thinnings.get(&previous.0) {
+            self.thinnings.insert(self.records.len() as u32, thinning);
+        }
+
         let previous = *self.record(previous);
         let (kind, outcome) = match retry.phase {
             Phase::Reading => (OpKind::Read, UNJUDGED),

@@ -110,6 +110,26 @@ impl<'a> DrawnSample<'a> {
         period.times.start + Span::from_nanos(offset * period.weight)
     }
 
+    /// The share of the time with traffic that has passed at `now`, if clients start at `begins`.
+    pub(crate) fn share_of_traffic(&self, begins: Time, now: Time) -> f64 {
+        let mut passed = Span::ZERO;
+        let mut all = Span::ZERO;
+        for traffic in &self.traffic {
+            let Range { start, end } = traffic.times_from(begins);
+            passed += now.min(end).since(start);
+            all += end.since(start);
+        }
+        passed.as_secs_f64() / all.as_secs_f64()
+    }
+
+    /// The starts and ends of the stretches that stand for a longer time.
+    pub(crate) fn cuts(&self) -> Vec<Time> {
+        let weighted = self.stretches.iter().filter(|stretch| stretch.weight > 1);
+        weighted
+            .flat_map(|it| [it.times.start, it.times.end])
+            .collect()
+    }
+
     fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         let sampled = &self.plan.namespaces[namespace];
         let item = Item(key.0 / sampled.keys_per_item);

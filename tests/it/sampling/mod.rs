@@ -1,5 +1,6 @@
 //! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
 
+mod evidence;
 mod laws;
 mod couplings;
 mod memory;

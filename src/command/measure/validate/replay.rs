@@ -75,6 +75,7 @@ impl Replay<'_> {
         edits.set.extend([
             self.client_setting(file),
             "warmup=0s".to_owned(),
+            "sample=off".to_owned(),
             format!("horizon={}s", self.horizon_in_seconds(history)),
         ]);
         // With a single trial, uncertain numbers have their middle values.

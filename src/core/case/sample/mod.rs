@@ -14,6 +14,7 @@
 //! without replacement from a finite universe, JASA 47, 1952).
 
 mod permission;
+mod typical_weights;
 
 use std::ops::Range;
 
@@ -22,6 +23,7 @@ use crate::base::{PopulationIx, Span, Time};
 use crate::model::workload::OpKind;
 
 pub use permission::SamplingObstacle;
+pub use typical_weights::{TypicalWeights, WeightMeans};
 
 /// What each trial of a case simulates. The trials draw their keys and stretches themselves.
 #[derive(Clone, Debug)]
@@ -40,6 +42,8 @@ pub struct Sample {
     pub fills_caches: bool,
     /// The approximate work of a trial, in operations.
     pub operations: f64,
+    /// The weights that follow from all this, in the order of the namespaces.
+    pub weights: Vec<TypicalWeights>,
 }
 
 impl Sample {
@@ -170,5 +174,31 @@ impl Case {
             Some(sample) => sample.operations,
             None => self.operations(),
         }
+    }
+
+    /// The number of keys in all namespaces. One with a source has the keys of that source.
+    pub fn declared_keys(&self) -> u64 {
+        let own = self
+            .namespaces
+            .iter()
+            .filter(|it| it.change_stream.is_none());
+        own.map(|namespace| namespace.catalogue.count() as u64)
+            .sum()
+    }
+
+    /// About how many of [`Case::declared_keys`] a trial simulates.
+    pub fn simulated_keys(&self) -> u64 {
+        let Some(sample) = &self.sample else {
+            return self.declared_keys();
+        };
+
+        let mut keys = 0;
+        for (namespace, sampled) in self.namespaces.iter().zip(&sample.namespaces) {
+            if namespace.change_stream.is_none() {
+                keys +=
+                    sample.items[sampled.items].drawn_count() * u64::from(sampled.keys_per_item);
+            }
+        }
+        keys
     }
 }

@@ -163,6 +163,11 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
             exact_time(seconds)
         );
     }
+    let mut samples = of_cases.iter().filter_map(|case| case.sample.as_deref());
+    if samples.any(|sample| sample.periods.iter().any(|period| period.weight > 1)) {
+        text += " Calm times are sampled, and drawn as their mean.";
+    }
+
     if cases.len() < all {
         text += &format!(
             " {} of {} are shown.",
