@@ -719,12 +719,12 @@ impl Needs {
     fn of_stream(stream: &Stream) -> Needs {
         let Stream {
             process,
+            crowd,
             // It is the mix of the population, except that flash crowds only read.
             mix: _,
             // They say where and how often operations arrive, whatever became of earlier ones.
             location: _,
             per_second: _,
-            crowd: _,
             peak: _,
         } = stream;
 
@@ -734,6 +734,8 @@ impl Needs {
                 needs.add(REACTS_TO_LATENCY);
                 needs.depend_on(Dependence::ClosedLoop);
             }
+            // A flash crowd is an incident, so a sample has the whole of it.
+            ArrivalProcess::Pulses { .. } if crowd.is_some() => {}
             ArrivalProcess::Every(_) | ArrivalProcess::Pulses { .. } => {
                 needs.depend_on(Dependence::UnevenArrivals);
             }
