@@ -93,7 +93,10 @@ impl Propagation {
                 }
             }
 
-            if let Some(estimate) = sample.share(MetricName::FreshAtCommit, &counts) {
+            if let Some(estimate) = sample
+                .of_followed()
+                .share(MetricName::FreshAtCommit, &counts)
+            {
                 let at = nanos as f64 / 1e9;
                 points.push(CurvePoint { at, estimate });
             }

@@ -52,7 +52,7 @@ fn from_probes(
                 Some(by_origin) => counts(by_origin[origin as usize]),
                 None => (0, 0),
             });
-            let Some(fresh) = sample.share(MetricName::FreshAtCommit, &probes) else {
+            let Some(fresh) = sample.of_probes().share(MetricName::FreshAtCommit, &probes) else {
                 continue;
             };
 
@@ -103,7 +103,7 @@ fn from_thresholds(
 ) -> Vec<VisibilityPoint> {
     let thresholds = per_trial(tallies, |tally| &tally.thresholds);
     let sample = match namespace.visibility.isolated_writes {
-        0 => *sample,
+        0 => sample.of_followed(),
         isolated => sample.of_isolated_writes(isolated),
     };
 

@@ -84,7 +84,13 @@ pub(super) fn add_percentiles(
     metric: MetricName,
     trials: &[&Histogram],
 ) {
-    add_weighted_percentiles(table, op, metric, trials, table.weight_of(op));
+    add_weighted_percentiles(
+        table,
+        op,
+        metric,
+        trials,
+        table.weight_of_values(op, metric),
+    );
 }
 
 /// The same for values that are not those of operations, with their typical `weight`.

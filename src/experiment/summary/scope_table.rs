@@ -48,6 +48,11 @@ impl<'a> ScopeTable<'a> {
         self.sample.of_op(op).weight()
     }
 
+    /// The weight of a typical value of a metric; 1 without a sample.
+    pub(super) fn weight_of_values(&self, op: OpLabel, metric: MetricName) -> f64 {
+        self.sample.of_metric(op, metric).weight()
+    }
+
     /// The statistics that the table of metrics declares for a metric in this scope.
     pub(super) fn stats_of(&self, metric: MetricName) -> &'static [Stat] {
         let definition = metric.definition();
@@ -76,7 +81,7 @@ impl<'a> ScopeTable<'a> {
 
     /// Adds a share, from the hits and the total.
     pub(super) fn add_share<N: Copy + Into<u128>>(&mut self, measure: Measure, counts: &[(N, N)]) {
-        let sample = self.sample.of_op(measure.op);
+        let sample = self.sample.of_metric(measure.op, measure.metric);
         self.add(measure, sample.sampled_share(measure.metric, counts));
     }
 
@@ -88,7 +93,7 @@ impl<'a> ScopeTable<'a> {
     /// Adds the mean number of events per operation, from the numbers of both. Unlike
     /// [`ScopeTable::add_mean`], it gives an upper bound for events that never occurred.
     pub(super) fn add_per_operation(&mut self, measure: Measure, counts: &[(u64, u64)]) {
-        let sample = self.sample.of_op(measure.op);
+        let sample = self.sample.of_metric(measure.op, measure.metric);
         self.add(measure, sample.sampled_mean(measure.metric, counts));
     }
 

@@ -8,7 +8,7 @@ use edgelag_core::base::{NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
 use edgelag_core::dist::{Dist, LagCycles};
 use edgelag_core::model::faults::{FaultEffect, LinkImpairment, Schedule};
-use edgelag_core::observe::{LocationTally, SiteTally};
+use edgelag_core::observe::{LocationTally, SiteTally, WeightSums};
 use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
 
 /// The counts of independent events over all trials.
@@ -32,6 +32,11 @@ pub(crate) struct EffectiveSample {
     weights: TypicalWeights,
     /// The operations that shares and percentiles are taken of.
     op: OpLabel,
+    /// Observers choose their writes by weight, and so have typical weights of their own.
+    followed_weight: f64,
+    probe_weight: f64,
+    /// One of these two, if shares and percentiles are taken of observations instead of `op`.
+    observed_weight: Option<f64>,
 }
 
 impl EffectiveSample {
@@ -63,6 +68,9 @@ impl EffectiveSample {
             idle_share: lowest_idle_share(outcome),
             weights,
             op: OpLabel::READ,
+            followed_weight: WeightSums::typical(tallies.iter().map(|it| it.followed_weights)),
+            probe_weight: WeightSums::typical(tallies.iter().map(|it| it.probe_weights)),
+            observed_weight: None,
         }
     }
 
@@ -101,6 +109,9 @@ impl EffectiveSample {
             idle_share: 1.0,
             weights: TypicalWeights::ONE,
             op: OpLabel::READ,
+            followed_weight: 1.0,
+            probe_weight: 1.0,
+            observed_weight: None,
         }
     }
 
@@ -158,9 +169,36 @@ impl EffectiveSample {
         EffectiveSample { op, ..self }
     }
 
+    /// The same for followed writes, and the thresholds that are drawn from them.
+    pub(crate) fn of_followed(self) -> EffectiveSample {
+        EffectiveSample {
+            observed_weight: Some(self.followed_weight),
+            ..self
+        }
+    }
+
+    /// The same for probes.
+    pub(crate) fn of_probes(self) -> EffectiveSample {
+        EffectiveSample {
+            observed_weight: Some(self.probe_weight),
+            ..self
+        }
+    }
+
+    /// The same for what a metric of these operations is counted from.
+    pub(crate) fn of_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
+        match metric {
+            MetricName::StaleFor | MetricName::TVisibility | MetricName::FreshAtCommit => {
+                self.of_followed()
+            }
+            _ => self.of_op(op),
+        }
+    }
+
     /// The weight of a typical operation; 1 without a sample.
     pub(crate) fn weight(&self) -> f64 {
-        self.weights.of(self.op)
+        self.observed_weight
+            .unwrap_or_else(|| self.weights.of(self.op))
     }
 
     /// Estimates the share of a metric from the hits and the total of each trial.

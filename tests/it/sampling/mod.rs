@@ -1,8 +1,8 @@
 //! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
 
+mod couplings;
 mod evidence;
 mod laws;
-mod couplings;
 mod memory;
 mod observers;
 mod plans;
