@@ -2,6 +2,8 @@
 
 mod couplings;
 mod evidence;
+mod beside_full;
+mod coverage;
 mod laws;
 mod memory;
 mod observers;

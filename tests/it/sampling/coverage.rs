@@ -1,0 +1,127 @@
+//! Coverage of the 95 % intervals of sampled runs: of 500 runs with five trials, at least 92 % must
+//! contain the true stale reads, 99th percentile of reads, and origin load. That is three standard
+//! deviations of the binomial distribution below 95 %.
+
+use edgelag_core::case::{Case, Figure};
+use edgelag_core::stats::Estimate;
+use edgelag_experiment::{self as experiment, Figures};
+use edgelag_world::Execution;
+
+use crate::lab::load_with;
+
+const RUNS: u32 = 500;
+const FIGURES: [Figure; 3] = [Figure::Stale, Figure::READ_P99, Figure::Origin];
+
+fn figures_of(case: &Case) -> [Estimate; 3] {
+    let cases = std::slice::from_ref(case);
+    let outcomes = experiment::run(cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let summary = experiment::summarise_overall(&outcomes);
+    let figures = Figures::new(case, &summary.cases()[0]);
+    FIGURES.map(|figure| figures.get(figure).expect("it is measured").estimate)
+}
+
+#[track_caller]
+fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
+    let settings = ["trials=5".to_owned(), format!("sample={sample}")];
+    let mut case = load_with(text, &settings).cases.remove(0);
+    let plan = case.sample.as_ref().expect("it is sampled");
+    assert!(plan.periods.iter().any(|period| period.weight > 1));
+    println!(
+        "{:.0} of {:.0} operations",
+        plan.operations,
+        case.operations()
+    );
+
+    let mut held = [0; 3];
+    let mut sums = [0.0; 3];
+    for seed in 1..=RUNS {
+        case.seed = u64::from(seed);
+        for (at, estimate) in figures_of(&case).iter().enumerate() {
+            // A run without an interval counts as a miss.
+            let holds = |(low, high)| low <= truth[at] && truth[at] <= high;
+            held[at] += u32::from(estimate.interval.is_some_and(holds));
+            sums[at] += estimate.value;
+        }
+    }
+
+    let means = sums.map(|sum| sum / f64::from(RUNS));
+    println!("{held:?} held; means {means:.5?} for {truth:.5?}");
+    assert!(held.iter().all(|&held| 100 * held >= 92 * RUNS), "{held:?}");
+}
+
+/// A cache whose key is read at the rate l and written at the rate m goes through cycles: a wait of
+/// 1 / l, a fetch of mean d, and the TTL T. A cycle has 1 + l (d + T) reads and one origin request.
+/// Of these reads, l (T − (1 − e^(−m T)) / m) are stale, and 1 + l d wait for the fetch. That wait
+/// is exponential also for those who join it, so if they are the share s of all reads, the 99th
+/// percentile is d ln(100 s).
+#[test]
+#[ignore = "slow: 2,500 trials"]
+fn intervals_contain_the_values_of_the_formula() {
+    const KEYS: u32 = 100_000;
+    const TTL: f64 = 10.0;
+    const FETCH: f64 = 0.01;
+    const READS_OF_A_CITY: f64 = 50.0;
+    const WRITES: f64 = 2.0;
+    let text = r#"
+        horizon = "24h"
+        locations.own = { east = {}, west = {}, origin = {} }
+        network.rtt.constant = "0ms"
+        network.legs.request = "0ms"
+        network.legs.read_request.exponential.mean = "10ms"
+        [namespace.kv]
+        keys = { count = 100_000, popularity.zipf = 1 }
+        replicas = ["origin"]
+        replication.quorum = { r = 1, w = 1 }
+        cache.edge.ttl = "10s"
+        visibility.writes = 0
+        [client.readers]
+        namespace = "kv"
+        at = ["east", "west"]
+        arrivals.poisson = "50/s"
+        [client.writers]
+        namespace = "kv"
+        at = "origin"
+        writes = "2/s"
+    "#;
+
+    let harmonic: f64 = (1..=KEYS).map(|rank| 1.0 / f64::from(rank)).sum();
+    let (mut stale, mut waiting, mut fetches) = (0.0, 0.0, 0.0);
+    for rank in 1..=KEYS {
+        let share = 1.0 / (f64::from(rank) * harmonic);
+        let (reads, writes) = (share * READS_OF_A_CITY, share * WRITES);
+        let cycles = 1.0 / (1.0 / reads + FETCH + TTL);
+
+        stale += cycles * reads * (TTL + (-writes * TTL).exp_m1() / writes);
+        waiting += cycles * (1.0 + reads * FETCH);
+        fetches += cycles;
+    }
+
+    let p99 = FETCH * (100.0 * waiting / READS_OF_A_CITY).ln();
+    assert_covered(text, 5_000, [stale / READS_OF_A_CITY, p99, 2.0 * fetches]);
+}
+
+/// The truth is that of 40 full trials. They have over a hundred times the operations of a sampled
+/// run, so their error is a small part of its interval.
+#[test]
+#[ignore = "slow: 2,500 trials"]
+fn intervals_contain_the_values_of_full_trials() {
+    let text = r#"
+        horizon = "30min"
+        network.jitter.exponential.mean = "10ms"
+        [namespace.kv]
+        keys = { count = 10_000, popularity.zipf = 1.1 }
+        replicas = ["IAD", "FRA", "SIN"]
+        replication.quorum = { r = 1, w = 2 }
+        cache.edge.ttl = "5s"
+        cache.upper = { ttl = "5s", at = ["FRA"] }
+        visibility.writes = 0
+        [client.users]
+        namespace = "kv"
+        at = ["LHR", "MAD"]
+        reads = "50/s"
+        writes = "2/s"
+    "#;
+    let settings = ["trials=40", "seed=0", "sample=\"off\""].map(str::to_owned);
+    let truth = figures_of(&load_with(text, &settings).cases[0]);
+    assert_covered(text, 5_000, truth.map(|estimate| estimate.value));
+}
