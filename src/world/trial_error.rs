@@ -58,7 +58,7 @@ impl fmt::Display for QueueOverflow {
                 f,
                 " at {} s of simulated time: more than {most} requests waited for servers, most of \
                  them at {location}, whose load exceeds its capacity\n  = help: add `servers`, \
-                 limit the `queue`, reduce the load, or raise the limit: [limits] waiting = …",
+                 limit the `queue`, or raise the limit: [limits] waiting = …",
                 at.as_nanos() / 1_000_000_000
             ),
             Overload::Unsettled(what) => write!(

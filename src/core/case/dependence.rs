@@ -33,6 +33,7 @@ crate::named! {
         ReadsInLog = "replication.*.reads",
         LogPositions = "replication.*",
         MessageOrder = "replication",
+        GroupedMessages = "replication",
         PacedHints = "replication.quorum.hints.rate",
         HybridClocks = "conflicts.hybrid-clock",
         UseCounts = "site.*.cache.eviction",
@@ -82,6 +83,7 @@ impl Dependence {
             | D::SharedConfirmations
             | D::LogPositions
             | D::MessageOrder
+            | D::GroupedMessages
             | D::PacedHints
             | D::HybridClocks
             | D::UseCounts => &[Keys],
@@ -168,6 +170,11 @@ impl Dependence {
             Dependence::MessageOrder => (
                 "sends writes in order over a lossy link, where a lost write holds up all keys",
                 "replace the loss by a fault that slows the link; delays then do not vary",
+            ),
+            Dependence::GroupedMessages => (
+                "passes on writes in order, over links whose jitter is large beside their delay",
+                "set `network.jitter` to a constant, such as the p99 of the jitter; writes then no \
+                 longer wait for slow ones before them",
             ),
             Dependence::PacedHints => (
                 "delivers the hints of all keys at a limited rate",

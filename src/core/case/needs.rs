@@ -389,6 +389,8 @@ impl Needs {
             coupled,
             keeps_message_order,
             resends_missed,
+            relays,
+            election,
             // Reads that use these say so in `coupled`.
             uses_log: _,
             max_age: _,
@@ -396,11 +398,9 @@ impl Needs {
             reaches_all: _,
             orders_writes: _,
             leader: _,
-            relays: _,
             // It only permits the `conflicts` that merge.
             merges: _,
             // They act only after faults.
-            election: _,
             fence_after: _,
             wipes_backups: _,
             survives_lost_disks: _,
@@ -443,6 +443,10 @@ impl Needs {
         if keeps_message_order {
             needs.add(&[KeysTogether]);
             needs.depend_on(Dependence::MessageOrder);
+            // Votes and forwarded writes leave when a message in order has arrived.
+            if relays || election.is_some_and(|election| !election.is_promotion()) {
+                needs.depend_on(Dependence::GroupedMessages);
+            }
         }
         // A replica that returns receives the missed writes of all keys together.
         if has_faults && resends_missed {
@@ -534,9 +538,10 @@ impl Needs {
         match eviction {
             // Only later requests decide when an entry leaves, and a margin has all of them.
             EvictionSpec::Fifo | EvictionSpec::Lru => {}
-            EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => {
-                needs.depend_on(Dependence::EvictionHistory);
-            }
+            EvictionSpec::S3Fifo => needs.depend_on(Dependence::EvictionHistory),
+            // Once used entries fill the cache, a new one stays only if it is used before the next
+            // miss. A sample has far fewer misses.
+            EvictionSpec::Sieve | EvictionSpec::Lfu => needs.depend_on(Dependence::UseCounts),
         }
         needs
     }

@@ -119,7 +119,7 @@ impl<'a> Capacities<'a> {
                 EvictionSpec::Fifo => f64::INFINITY,
                 EvictionSpec::Lru if in_queue > lifetime.as_secs_f64() => f64::INFINITY,
                 EvictionSpec::Lru | EvictionSpec::S3Fifo => in_queue,
-                // The next miss can evict a new entry.
+                // The next miss can evict a new entry. Such a case is not sampled.
                 EvictionSpec::Sieve | EvictionSpec::Lfu => 0.0,
             };
             shortest = shortest.min(seconds);

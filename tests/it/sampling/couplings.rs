@@ -57,10 +57,10 @@ fn log(replication: &str) -> String {
 trials = 20
 horizon = "3s"
 warmup = "0.5s"
-network = {{ rtt.geo.profile = "backbone", jitter.exponential.mean = "2ms" }}
+network = {{ rtt.geo.profile = "backbone", jitter.exponential.mean = "1ms" }}
 [namespace.kv]
 keys.count = 10_000
-replicas = ["FRA", "AMS", "LHR"]
+replicas = ["FRA", "IAD", "SIN"]
 replication.{replication}
 [client.users]
 namespace = "kv"
@@ -71,14 +71,15 @@ writes = "8000/s"
     )
 }
 
-/// With 8,000 writes a second, each waits for the slowest of about 16 before it: 6.5 ms instead of
-/// the 2 ms of its own jitter. The sample alone has too few writes for that.
+/// With 8,000 writes a second, each message waits for the slowest of about 8 before it: 2.7 ms
+/// instead of the 1 ms of its own jitter. The sample alone has too few writes for that.
+/// Two legs make that 3 % of a write to a majority.
 #[test]
 #[ignore = "slow: four logs in full"]
 fn writes_wait_for_those_of_absent_keys() {
     let mut agrees = true;
     for replication in [
-        r#"primary-backup = { primary = "FRA", fan_out = "log", mode = "synchronous" }"#,
+        r#"primary-backup = { primary = "FRA", fan_out = "log", mode.semi-synchronous = 1 }"#,
         r#"consensus = { leader = "FRA", reads = "local" }"#,
         r#"consensus = { leader = "FRA", reads = "follower" }"#,
         r#"consensus = { leader = "FRA", reads = "log" }"#,
@@ -138,13 +139,27 @@ fn limited_queues_are_scaled_with_the_sample() {
 }
 
 #[test]
-#[ignore = "slow: three caches in full"]
-fn caches_that_count_uses_are_scaled_with_the_sample() {
-    assert_same_hits(&[
-        r#"entries = 10_000, eviction = "s3-fifo""#,
-        r#"entries = 10_000, eviction = "sieve""#,
-        r#"entries = 10_000, eviction = "lfu""#,
-    ]);
+#[ignore = "slow: a cache in full"]
+fn s3_fifo_is_scaled_with_the_sample() {
+    assert_same_hits(&[r#"entries = 10_000, eviction = "s3-fifo""#]);
+}
+
+#[test]
+fn caches_that_depend_on_the_next_miss_are_refused() {
+    for eviction in ["lfu", "sieve"] {
+        let cache = format!("entries = 10_000, eviction = \"{eviction}\"");
+        let error = error_of(&format!("sample = 100_000\n{}", limited(&cache)));
+        assert_has(&error, &["the very next miss of any key", "the obstacle"]);
+    }
+}
+
+/// Between near replicas, the groups in which acknowledgements leave add 2 % to a write.
+#[test]
+fn consensus_with_much_jitter_beside_its_delays_is_refused() {
+    let far = log(r#"consensus.leader = "FRA""#);
+    let near = far.replace(r#""IAD", "SIN""#, r#""AMS", "LHR""#);
+    let error = error_of(&format!("sample = 6_000\n{near}"));
+    assert_has(&error, &["jitter is large beside their delay"]);
 }
 
 /// A million operations a second, with further lines for the namespace and the clients.
@@ -180,7 +195,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 fn error_of(text: &str) -> String {
-    try_load(text, "").err().expect("it is refused")
+    try_load(text, "").expect_err("it is refused")
 }
 
 #[test]

@@ -1,9 +1,9 @@
 //! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
 
-mod couplings;
-mod evidence;
 mod beside_full;
+mod couplings;
 mod coverage;
+mod evidence;
 mod laws;
 mod memory;
 mod observers;

@@ -91,9 +91,7 @@ fn work_that_no_sample_saves_is_counted() {
 
 #[test]
 fn a_tiny_sample_is_refused() {
-    let error = try_load(&format!("sample = 16\n{PLANET}"), "")
-        .err()
-        .unwrap();
+    let error = try_load(&format!("sample = 16\n{PLANET}"), "").unwrap_err();
     assert!(
         error.contains("`sample` is 16; it must be at least 1000"),
         "{error}"

@@ -4,14 +4,14 @@
 //! together with others, or at some values; that is decided here.
 
 use crate::base::words::quoted;
-use crate::base::{NamespaceIx, Span, Time};
+use crate::base::{NamespaceIx, ReplicaIx, Span, Time};
 use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
 use crate::case::{Case, Namespace, Population};
 use crate::model::conflicts::ConflictsSpec;
 use crate::model::faults::{FaultEffect, LinkImpairment};
 use crate::model::network::Leg;
-use crate::model::replication::ReplicaLags;
+use crate::model::replication::{Coupling, ReplicaLags};
 
 /// A lag beyond this quantile is too rare to change a figure.
 const COVERED_LAGS: f64 = 0.9999;
@@ -155,6 +155,7 @@ impl Case {
                     }
                 )
             }),
+            Dependence::GroupedMessages => self.depends_on_groups(index),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
             Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key(),
@@ -164,6 +165,44 @@ impl Case {
             Dependence::ReadRepair => first_rules.is_none(),
             _ => true,
         }
+    }
+
+    /// Whether it changes latencies that messages which have waited for the same slow one are
+    /// answered or forwarded together. The simulation takes absent ones to leave independently.
+    fn depends_on_groups(&self, index: NamespaceIx) -> bool {
+        /// The p99 of a delay above its least value is its *spread*. Beside full runs, the error
+        /// was this share of it for writes, and twice as much for reads in the log.
+        const ERROR_OF_WRITES: f64 = 0.07;
+        const NEGLIGIBLE_SHARE: f64 = 0.01;
+
+        let namespace = &self.namespaces[index];
+        let (rate_of, error): (fn(&Population) -> f64, f64) = match namespace.capabilities.coupled {
+            Some(Coupling::Ordered) => (Population::operations_per_second, 2.0 * ERROR_OF_WRITES),
+            _ => (Population::writes_per_second, ERROR_OF_WRITES),
+        };
+        let rate = self.clients(index).map(rate_of).sum::<f64>() * self.highest_factor();
+        let spread = self.network.rare_extra_delay(100.0).as_secs_f64();
+        if rate * spread < 1.0 {
+            return false;
+        }
+
+        // A write is passed on, or waits for the votes of a majority. Each leg then takes about the
+        // spread longer.
+        let placement = &namespace.placement;
+        let leader = namespace.capabilities.leader.unwrap_or(ReplicaIx(0));
+        let from = placement.at[leader];
+        let rank = if namespace.capabilities.relays {
+            1
+        } else {
+            let election = namespace.capabilities.election;
+            election.map_or(1, |election| election.majority() - 1)
+        };
+        let Some(&awaited) = placement.nearest[from].get(rank).filter(|_| rank > 0) else {
+            return false;
+        };
+        let to = placement.at[awaited];
+        let trip = self.network.median_delay(Leg::WriteRequest, from, to);
+        error * spread > NEGLIGIBLE_SHARE * 2.0 * (trip.as_secs_f64() + spread)
     }
 
     /// Whether the writes of other keys can decide when or where a read of a namespace is answered.
