@@ -112,7 +112,7 @@ fn json_and_markdown_have_the_published_answer() {
 
 /// All other published scenarios with several cases.
 #[test]
-#[ignore = "slow: 170 s"]
+#[ignore = "slow: 230 s"]
 fn before_release_json_and_markdown_have_all_published_answers() {
     assert_formats_have_the_answer("flash-crowd");
     assert_formats_have_the_answer("policies-side-by-side");
@@ -122,6 +122,7 @@ fn before_release_json_and_markdown_have_all_published_answers() {
     assert_formats_have_the_answer("quorum-n-r-w");
     assert_formats_have_the_answer("capacity-plan");
     assert_formats_have_the_answer("capacity-plan-cheapest");
+    assert_formats_have_the_answer("large-service");
 }
 
 #[test]
@@ -194,6 +195,12 @@ fn capacity_plan() {
 #[ignore = "slow: 27 s"]
 fn capacity_plan_cheapest() {
     assert_reproduced("capacity-plan-cheapest");
+}
+
+#[test]
+#[ignore = "slow: 30 s"]
+fn large_service() {
+    assert_reproduced("large-service");
 }
 
 /// The README shows the exact verdict of its first command.

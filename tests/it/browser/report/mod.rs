@@ -81,6 +81,7 @@ fn shortening(name: &str) -> &'static str {
         "capacity-plan" | "global-kv" => "--set warmup=10s --set horizon=30s",
         "capacity-plan-cheapest" | "policies-side-by-side" => "--set warmup=30s --set horizon=2min",
         "edge-cache-ttl" | "pbs" => "--set horizon=20min",
+        "large-service" => "--set horizon=2h",
         _ => "",
     }
 }
