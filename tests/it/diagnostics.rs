@@ -447,6 +447,8 @@ fn more_memory_than_is_allowed() {
     let run = folder
         .edgelag("run small.toml -o out")
         .set("limits.memory=1MiB")
+        .set("namespace.kv.keys.count=1000000")
+        .set("client.users.arrivals.poisson=20000/s")
         .run()
         .exits(2);
     // Whether a trial ends before the limit is reached depends on the threads.

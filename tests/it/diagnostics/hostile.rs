@@ -262,6 +262,7 @@ const BAD: &[Bad] = &[
                 "[client.fast]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"1e9/s\"\n#",
             ),
             ("\"20/s\"", "\"1e-9/s\""),
+            ("seed = 7", "seed = 7\nsample = \"off\""),
         ],
     ),
     (

@@ -1,7 +1,7 @@
 //! Features that couple keys: a sample makes up for the absent ones, or is refused with the reason.
 
 use edgelag_core::base::{RngStream, Span};
-use edgelag_core::dist::{Dist, Stragglers};
+use edgelag_core::dist::{Dist, DistSpec, Stragglers};
 use edgelag_core::stats::Estimate;
 
 use crate::lab::{Finding, load, run, standard_error, try_load};
@@ -33,8 +33,8 @@ fn agree(what: &str, [full, sampled]: [Estimate; 2]) -> bool {
 /// the table at the highest rate.
 #[test]
 fn the_last_of_many_messages_follows_the_formula() {
-    let spec = r#"{ "exponential": { "mean": "1ms" } }"#;
-    let delays: Dist<Span> = serde_json::from_str(spec).expect("it is valid");
+    let mean = Span::from_millis_f64(1.0);
+    let delays = Dist::new(DistSpec::Exponential { mean }).expect("it is valid");
     let stream = RngStream::of_trial(1, 0);
     let stragglers = Stragglers::new(&delays, stream);
 

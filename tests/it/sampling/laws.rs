@@ -13,7 +13,6 @@ fn read_heavy() -> Scenarios {
             "read = 0.99, write = 0.01",
             "read = 0.99, write = 0.005, update = 0.003, delete = 0.002",
         ])
-        .rates(200..=400)
         .sometimes(Feature::Caches, 80)
         .allow(&[
             Feature::UpperTiers,
@@ -33,7 +32,7 @@ fn read_heavy() -> Scenarios {
 fn full_and_sampled(scenario: &Sample) -> Option<[Sample; 2]> {
     let horizon = scenario.pick(&["12s", "40s"]);
     let full = scenario.with(&format!("horizon = '{horizon}'"));
-    let sampled = full.with("sample = 1500");
+    let sampled = full.with("sample = 1000");
     (sampled.is_valid() && sampled.case().sample.is_some()).then_some([full, sampled])
 }
 
@@ -41,7 +40,7 @@ fn full_and_sampled(scenario: &Sample) -> Option<[Sample; 2]> {
 #[test]
 fn executions_and_threads_do_not_change_a_sampled_trial() {
     let mut compared = 0;
-    let cases = read_heavy().check(60, |scenario| {
+    let cases = read_heavy().rates(600..=1000).check(60, |scenario| {
         let Some([_, sampled]) = full_and_sampled(scenario) else {
             return;
         };
@@ -111,7 +110,7 @@ impl Mean {
 #[ignore = "slow: full runs of many scenarios"]
 fn weighted_counts_have_the_expectation_of_full_counts() {
     let mut compared = 0;
-    let cases = read_heavy().check(40, |scenario| {
+    let cases = read_heavy().rates(200..=400).check(40, |scenario| {
         let Some([full, sampled]) = full_and_sampled(scenario) else {
             return;
         };

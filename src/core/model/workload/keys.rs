@@ -233,6 +233,7 @@ mod tests {
 
     use super::*;
     use crate::base::Span;
+    use crate::dist::DistSpec;
 
     const DRAWS: u32 = 200_000;
 
@@ -407,8 +408,12 @@ mod tests {
     #[test]
     fn the_expected_size_of_many_keys_continues_the_sum() {
         for count in [1_000_000, 1_000_001, 100_000_000] {
-            let size = "size.exponential.mean = '2kB'";
-            let keys = parse(&format!("count = {count}\nexisting = 0.5\n{size}"));
+            let mean = Bytes::new(2_000);
+            let spec = KeysSpec {
+                size: Dist::new(DistSpec::Exponential { mean }).unwrap(),
+                ..toml::from_str(&format!("count = {count}\nexisting = 0.5")).unwrap()
+            };
+            let keys = Keys::try_from(spec).unwrap();
             let per_key = keys.initial_bytes(RngStream::of_trial(3, 0)) as f64 / f64::from(count);
             assert!((per_key - 1_000.0).abs() < 7.0, "{per_key} for {count}");
         }
