@@ -12,8 +12,17 @@ const RISK: f64 = 0.05;
 /// of so many trials; 0 without a sample, and infinite if the scenario sets no limit.
 pub(super) fn unseen_staleness(case: &Case, index: NamespaceIx, seen: f64, trials: u32) -> f64 {
     let namespace = &case.namespaces[index];
+    if case.sample.is_none() {
+        return 0.0;
+    }
+
+    // A write that a clock discards, or a fault loses, is missed until its key is written again.
+    // The rarely used keys wait longest, and a sample has few of them.
+    if namespace.conflicts.uses_clocks() || case.loses_writes() {
+        return f64::INFINITY;
+    }
     let reads_own_replicas = !namespace.has_caches() && namespace.change_stream.is_none();
-    if case.sample.is_none() || (reads_own_replicas && namespace.capabilities.reads_are_fresh) {
+    if reads_own_replicas && namespace.capabilities.reads_are_fresh {
         return 0.0;
     }
 

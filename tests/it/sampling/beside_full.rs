@@ -16,6 +16,8 @@ const FULL_TRIALS: u32 = 6;
 const SAMPLED_TRIALS: u32 = 20;
 /// The size of a sample, as a share of all operations.
 const SAMPLED_SHARE: f64 = 0.1;
+/// A plan adds up to half of its size to the coarsest sample, for the rarely used keys.
+const MOST_EXCESS: f64 = 1.5;
 /// A difference of so many joint margins is no chance: it has over five standard errors.
 const GROSS: f64 = 2.5;
 /// About so many figures miss together, such as the hits of a run, of a phase and of a city.
@@ -157,7 +159,7 @@ impl Findings {
             sample.operations,
             full.operations()
         );
-        if kept != keeps || sample.operations > size {
+        if kept != keeps || sample.operations > MOST_EXCESS * size {
             self.faults.push(format!(
                 "{name} keeps {kept:?}, with {:.0} operations",
                 sample.operations

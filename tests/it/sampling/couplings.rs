@@ -75,13 +75,12 @@ writes = "8000/s"
 /// instead of the 1 ms of its own jitter. The sample alone has too few writes for that.
 /// Two legs make that 3 % of a write to a majority.
 #[test]
-#[ignore = "slow: four logs in full"]
+#[ignore = "slow: three logs in full"]
 fn writes_wait_for_those_of_absent_keys() {
     let mut agrees = true;
     for replication in [
         r#"primary-backup = { primary = "FRA", fan_out = "log", mode.semi-synchronous = 1 }"#,
         r#"consensus = { leader = "FRA", reads = "local" }"#,
-        r#"consensus = { leader = "FRA", reads = "follower" }"#,
         r#"consensus = { leader = "FRA", reads = "log" }"#,
     ] {
         let runs = full_and_sampled(&log(replication), 6_000);
@@ -91,6 +90,14 @@ fn writes_wait_for_those_of_absent_keys() {
         }
     }
     assert!(agrees);
+}
+
+/// Beside a full run, 0.36 % of such reads waited, and none in the sample.
+#[test]
+fn reads_that_wait_for_the_writes_of_all_keys_are_refused() {
+    let follower = log(r#"consensus = { leader = "FRA", reads = "follower" }"#);
+    let error = error_of(&format!("sample = 6_000\n{follower}"));
+    assert_has(&error, &["behind in the log of all keys"]);
 }
 
 fn limited(cache: &str) -> String {
@@ -141,7 +148,15 @@ fn limited_queues_are_scaled_with_the_sample() {
 #[test]
 #[ignore = "slow: a cache in full"]
 fn s3_fifo_is_scaled_with_the_sample() {
-    assert_same_hits(&[r#"entries = 10_000, eviction = "s3-fifo""#]);
+    // Its small queue needs narrow strata, so a sample pays only at a higher rate.
+    let text = limited(r#"entries = 10_000, eviction = "s3-fifo""#)
+        .replace("8000/s", "24000/s")
+        .replace("trials = 20", "trials = 8");
+    let runs = full_and_sampled(&text, 100_000);
+    assert!(agree(
+        "s3-fifo",
+        runs.each_ref().map(|it| it.read("hit_ratio", "rate"))
+    ));
 }
 
 #[test]

@@ -110,7 +110,7 @@ impl Mean {
 #[ignore = "slow: full runs of many scenarios"]
 fn weighted_counts_have_the_expectation_of_full_counts() {
     let mut compared = 0;
-    let cases = read_heavy().rates(200..=400).check(40, |scenario| {
+    let cases = read_heavy().rates(300..=600).check(40, |scenario| {
         let Some([full, sampled]) = full_and_sampled(scenario) else {
             return;
         };

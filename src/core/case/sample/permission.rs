@@ -210,10 +210,9 @@ impl Case {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
 
-        // Such a read waits for all earlier commits. The simulation makes up for the absent ones
-        // until they have arrived, but not until they are replayed.
+        // Such a read waits for all earlier commits. In a sample, hardly any would wait.
         if policy.reads_at_synchronised_followers() {
-            return policy.lags().is_some_and(ReplicaLags::delays_any_replay);
+            return true;
         }
 
         // Otherwise positions matter only to a replica that is further behind than a limit.
