@@ -86,7 +86,7 @@ error: unknown key `about`
 20 | about = "as it is"
    | ^^^^^ not a key of the scenario
    |
-   = help: available keys: title, seed, trials, start, warmup, horizon, locations, network, namespace, client, peak, skip_bad_rows, fault, site, require, minimise, maximise, limits
+   = help: available keys: title, seed, trials, start, warmup, horizon, sample, locations, network, namespace, client, peak, skip_bad_rows, fault, site, require, minimise, maximise, limits
    = help: this error is in the variant `a`
 
 "#]],
