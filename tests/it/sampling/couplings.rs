@@ -149,9 +149,7 @@ fn limited_queues_are_scaled_with_the_sample() {
 #[ignore = "slow: a cache in full"]
 fn s3_fifo_is_scaled_with_the_sample() {
     // Its small queue needs narrow strata, so a sample pays only at a higher rate.
-    let text = limited(r#"entries = 10_000, eviction = "s3-fifo""#)
-        .replace("8000/s", "24000/s")
-        .replace("trials = 20", "trials = 8");
+    let text = limited(r#"entries = 10_000, eviction = "s3-fifo""#).replace("8000/s", "24000/s");
     let runs = full_and_sampled(&text, 100_000);
     assert!(agree(
         "s3-fifo",

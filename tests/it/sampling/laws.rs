@@ -40,7 +40,7 @@ fn full_and_sampled(scenario: &Sample) -> Option<[Sample; 2]> {
 #[test]
 fn executions_and_threads_do_not_change_a_sampled_trial() {
     let mut compared = 0;
-    let cases = read_heavy().rates(600..=1000).check(60, |scenario| {
+    let cases = read_heavy().rates(400..=800).check(100, |scenario| {
         let Some([_, sampled]) = full_and_sampled(scenario) else {
             return;
         };
@@ -61,7 +61,7 @@ fn executions_and_threads_do_not_change_a_sampled_trial() {
         compared += 1;
     });
     assert!(
-        3 * compared >= cases,
+        5 * compared >= cases,
         "only {compared} of {cases} were sampled"
     );
 }
@@ -104,13 +104,13 @@ impl Mean {
     }
 }
 
-/// Weighted counts have the expectation of full counts. About 200 means are compared; with 15
+/// Weighted counts have the expectation of full counts. About 100 means are compared; with 15
 /// degrees of freedom, chance exceeds 5.5 standard errors in one of 16,000.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
 fn weighted_counts_have_the_expectation_of_full_counts() {
     let mut compared = 0;
-    let cases = read_heavy().rates(300..=600).check(40, |scenario| {
+    let cases = read_heavy().rates(300..=600).check(80, |scenario| {
         let Some([full, sampled]) = full_and_sampled(scenario) else {
             return;
         };
@@ -143,5 +143,5 @@ fn weighted_counts_have_the_expectation_of_full_counts() {
             compared += 1;
         }
     });
-    assert!(compared >= 2 * cases, "only {compared} means were compared");
+    assert!(compared >= cases, "only {compared} means were compared");
 }

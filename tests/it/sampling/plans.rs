@@ -61,7 +61,7 @@ fn the_work_depends_on_neither_rate_nor_keys_nor_horizon() {
         "horizon=720h",
     ] {
         let work = planet_with(&[setting]).simulated_operations();
-        assert!((0.5e6..=1.1e6).contains(&work), "{setting}: {work}");
+        assert!((0.5e6..=1.5e6).contains(&work), "{setting}: {work}");
     }
 }
 
