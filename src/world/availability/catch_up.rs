@@ -181,7 +181,7 @@ impl NamespaceState<'_> {
     /// The number of writes that must be transferred to a replica. A log contains every write of a
     /// key; otherwise only the newest one is sent.
     fn count_writes(&self, context: &Context, replica: ReplicaIx, missed: &[MissedWrite]) -> u64 {
-        let weight = |write: &MissedWrite| context.trial.key_weight(self.index, write.key);
+        let weight = |write: &MissedWrite| context.trial.stratum_size(self.index, write.key);
         let replays_log = self.spec.capabilities.orders_writes && self.clocks.is_none();
         if !replays_log {
             return missed.iter().map(weight).sum();

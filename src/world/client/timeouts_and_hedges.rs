@@ -90,7 +90,7 @@ impl ClientTimers {
             && matches!(hedge.after, HedgeAfter::Quantile(_))
         {
             let latency = context.now().since(read.invoked);
-            let weight = context.trial.key_weight(read.namespace, read.key);
+            let weight = context.trial.stratum_size(read.namespace, read.key);
             self.latencies
                 .record((population, read.location), latency, weight);
         }

@@ -422,7 +422,7 @@ impl World<'_> {
             let weight = self
                 .context
                 .trial
-                .key_weight(subject.namespace, subject.key);
+                .stratum_size(subject.namespace, subject.key);
             state.read_latencies.record(ends.from, latency, weight);
         }
         if state.confirming_entry(kind, running.from) == Some(EntryPoint::Leader) {

@@ -247,7 +247,7 @@ impl World<'_> {
             key: fetch.key,
             was_live,
             is_use: false,
-            copies: self.context.trial.key_weight(fetch.namespace, fetch.key),
+            copies: self.context.trial.stratum_size(fetch.namespace, fetch.key),
             rng_stream: fetch.rng_stream,
         };
         self.admit(place, entry);
@@ -272,7 +272,7 @@ impl World<'_> {
             copies: self
                 .context
                 .trial
-                .key_weight(write.cache.namespace, write.key),
+                .stratum_size(write.cache.namespace, write.key),
             rng_stream,
         };
         self.admit(place, entry);

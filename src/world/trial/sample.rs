@@ -178,6 +178,16 @@ impl Trial<'_> {
         }
     }
 
+    /// For how many keys a key takes room or time, where a model makes up for the absent ones. It
+    /// is its weight, except that a weight which a test forces changes only counts.
+    #[inline]
+    pub(crate) fn stratum_size(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+        match &self.sample {
+            Some(sample) => sample.key_weight(namespace, key),
+            None => 1,
+        }
+    }
+
     /// For how many instants an instant stands; 0 if it is not measured.
     #[inline]
     pub(crate) fn time_weight(&self, at: Time) -> u64 {
