@@ -406,12 +406,13 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
     let limit = limit as f64;
     let operations: f64 = cases
         .iter()
-        .map(|case| case.simulated_operations() * f64::from(case.trials))
+        .map(|case| sum_over_trials(case, Case::simulated_operations))
         .sum();
     if operations <= limit {
-        return cases
-            .iter()
-            .try_for_each(|case| check_countable(case, document));
+        for case in cases {
+            check_countable(case, document)?;
+        }
+        return Ok(());
     }
 
     let message =
@@ -428,29 +429,38 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
         ))
 }
 
+/// The sum of a quantity over the trials of a case, each of which may have a future of its own.
+fn sum_over_trials(case: &Case, quantity: fn(&Case) -> f64) -> f64 {
+    let futures = &case.uncertainty.realisations;
+    if futures.is_empty() {
+        return quantity(case) * f64::from(case.trials);
+    }
+    futures.iter().map(quantity).sum()
+}
+
 /// Rejects a case whose sample would stand for more operations than its counts can hold.
 fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
-    let in_trial = case.operations();
-    let in_case = in_trial * f64::from(case.trials);
-
-    let (what, operations, most, help) = if in_trial > COUNTED_IN_TRIAL {
-        ("a trial", in_trial, COUNTED_IN_TRIAL, "shorten the horizon")
-    } else if in_case > COUNTED_IN_CASE {
-        (
-            "the trials of a case",
-            in_case,
-            COUNTED_IN_CASE,
-            "run fewer trials, or shorten the horizon",
-        )
-    } else {
-        return Ok(());
+    let refusal = |what: &str, operations: f64, most: f64, help: &str| {
+        let message = format!(
+            "{what} would stand for {operations:.1e} operations; at most {most:.0e} can be counted"
+        );
+        Err(Diagnostic::new_with_help(
+            message,
+            document.place_of("horizon"),
+            help,
+        ))
     };
 
-    Err(Diagnostic::new_with_help(
-        format!(
-            "{what} would stand for {operations:.1e} operations; at most {most:.0e} can be counted"
-        ),
-        document.place_of("horizon"),
-        help,
-    ))
+    let in_futures = case.uncertainty.realisations.iter().map(Case::operations);
+    let in_trial = in_futures.fold(case.operations(), f64::max);
+    if in_trial > COUNTED_IN_TRIAL {
+        return refusal("a trial", in_trial, COUNTED_IN_TRIAL, "shorten the horizon");
+    }
+
+    let in_case = sum_over_trials(case, Case::operations);
+    if in_case > COUNTED_IN_CASE {
+        let help = "run fewer trials, or shorten the horizon";
+        return refusal("the trials of a case", in_case, COUNTED_IN_CASE, help);
+    }
+    Ok(())
 }

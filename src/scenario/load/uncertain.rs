@@ -267,6 +267,11 @@ pub(super) fn resolve_trials(
                 "an uncertain number changes which locations, servers or faults the scenario has";
             return Err(Diagnostic::unlabelled(message, first.place.clone()).into());
         }
+
+        // Only the case says whether results are those of a sample, and how much they prove.
+        if case.sample.is_none() {
+            trial_case.sample = None;
+        }
         set_mean_busy(&mut trial_case);
         cases.push(trial_case);
     }
