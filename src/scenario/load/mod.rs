@@ -293,16 +293,16 @@ fn load_sweep(
     let mut warnings = IndexSet::new();
     let mut too_large = None;
     for point in &sweep.points {
-        let at_point = point.apply_to(document)?;
+        let mut at_point = point.apply_to(document)?;
         system_values.push(values_of_case(&at_point));
 
-        let (case, file) = resolve_point(at_point, point, count, &mut common)?;
+        let (case, file) = resolve_point(&mut at_point, point, count, &mut common)?;
         if let Some(first) = cases.first() {
             goal_keys::check_same_objective(&case, first, document)?;
         }
         warnings.extend(omitted_writes(&file, &case));
         warnings.extend(flow_warnings(&file, &case));
-        too_large = too_large.or_else(|| size_warning(&case, &file, document));
+        too_large = too_large.or_else(|| size_warning(&case, &file, &at_point));
         cases.push(case);
 
         // Two cases may read a trace with different settings and still get the same rows. Share
@@ -339,24 +339,24 @@ fn load_sweep(
 /// The case at one point of a sweep, and the file from which it was resolved. `document` has
 /// the values of that point.
 fn resolve_point(
-    mut document: Document,
+    document: &mut Document,
     point: &SweepPoint,
     count: CaseCount,
     common: &mut CommonInputs,
 ) -> Result<(Case, ScenarioFile), Diagnostics> {
-    let uncertain = uncertain::replace_with_medians(&mut document)?;
+    let uncertain = uncertain::replace_with_medians(document)?;
     let file: ScenarioFile = document
         .deserialize()
-        .map_err(|errors| complete_errors(errors, &document))?;
+        .map_err(|errors| complete_errors(errors, document))?;
 
-    let mut case = resolve(&file, &document, &point.label, common).map_err(|errors| {
-        let mut errors = add_point_help(complete_errors(errors, &document), point);
+    let mut case = resolve(&file, document, &point.label, common).map_err(|errors| {
+        let mut errors = add_point_help(complete_errors(errors, document), point);
         if point.is_combination {
-            errors = combinations::add_help_for_roles(errors, &document);
+            errors = combinations::add_help_for_roles(errors, document);
         }
         errors
     })?;
-    case.uncertainty = uncertain::resolve_trials(&uncertain, &mut document, &case, count, common)?;
+    case.uncertainty = uncertain::resolve_trials(&uncertain, document, &case, count, common)?;
     Ok((case, file))
 }
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use edgelag_core::case::Case;
 
 use crate::sampling::advice::refusal;
-use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, plan};
+use crate::sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, plan};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, Node};
+use crate::text::{Diagnostic, Document};
 
 /// With fewer operations, the margins and the hottest keys alone would exceed the sample.
 const MIN_OPERATIONS: u64 = 1_000;
@@ -22,8 +22,8 @@ pub(super) fn set_sample(
     document: &Document,
 ) -> Result<(), Diagnostic> {
     let Some(wanted) = &file.sample else {
-        let is_off = document.get("sample").is_some_and(Node::is_off);
-        if !is_off && case.operations() > SAMPLED_ABOVE && case.sampling_obstacle().is_none() {
+        let is_large = case.operations() > SAMPLED_ABOVE;
+        if is_large && !is_off(document) && case.sampling_obstacle().is_none() {
             case.sample = plan(case, file.start, DEFAULT_OPERATIONS).map(Arc::new);
         }
         return Ok(());

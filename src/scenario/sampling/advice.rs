@@ -7,9 +7,9 @@ use edgelag_core::base::words::quoted;
 use edgelag_core::case::{Case, Population, SamplingObstacle};
 
 use super::capacities::Capacities;
-use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE};
+use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, Node, SourceRange};
+use crate::text::{Diagnostic, Document, SourceRange};
 
 /// A sample is far larger than asked for from this factor on.
 const FAR_LARGER: f64 = 10.0;
@@ -84,10 +84,6 @@ pub(crate) fn size_warning(
          {SHORTER_OR_SPLIT}",
         obstacle.reason, obstacle.remedy
     ))
-}
-
-fn is_off(document: &Document) -> bool {
-    document.get("sample").is_some_and(Node::is_off)
 }
 
 /// The likely reason why a case has much work; `None` if it is not that of its clients.

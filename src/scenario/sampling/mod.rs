@@ -17,6 +17,7 @@ use edgelag_core::case::{Case, Sample};
 use edgelag_core::model::workload::ArrivalProcess;
 
 use crate::spec::file::StartSpec;
+use crate::text::{Document, Node};
 use capacities::Capacities;
 use demand::Demands;
 use periods::Calendar;
@@ -26,6 +27,11 @@ use strata::Allocation;
 pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
 /// The default work of a sampled trial. Five such trials give shares within about one point.
 pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
+
+/// Whether the scenario has `sample = "off"`. In a `ScenarioFile`, that looks like a missing key.
+pub(crate) fn is_off(document: &Document) -> bool {
+    document.get("sample").is_some_and(Node::is_off)
+}
 
 /// The sample with which a trial does the work of about `operations`, or the smallest true one if
 /// that is larger. `None` if it would save less than half of the work.

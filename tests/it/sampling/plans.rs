@@ -109,6 +109,16 @@ fn work_that_no_sample_saves_is_counted() {
 }
 
 #[test]
+fn a_point_of_a_sweep_that_turns_the_sample_off_gets_no_warning() {
+    let text = PLANET.replace("24h", "10min");
+    let scenario = load(&format!("{text}[sweep]\nsample = [1_000_000, \"off\"]\n"));
+
+    assert!(scenario.cases[1].sample.is_none());
+    let warnings = scenario.warnings().join("\n");
+    assert!(!warnings.contains("each trial simulates"), "{warnings}");
+}
+
+#[test]
 fn a_tiny_sample_is_refused() {
     let error = try_load(&format!("sample = 16\n{PLANET}"), "").unwrap_err();
     assert!(
