@@ -229,10 +229,10 @@ impl Source {
             let start = start.max(now);
             let passive_until = self.passive_until.clamp(start, end.max(start));
 
-            // `as` saturates, and turns NaN into 0.
-            let thinning = (process.rate_at(start) * self.share / self.thinned_rate) as u64;
+            // `as` turns NaN into 0, and saturates at the most that a `Request` can stand for.
+            let thinning = (process.rate_at(start) * self.share / self.thinned_rate) as u32;
             for (times, thinning) in [
-                (start..passive_until, thinning.max(1)),
+                (start..passive_until, u64::from(thinning.max(1))),
                 (passive_until..end, 1),
             ] {
                 rng_stream = rng_stream.substream(0);

@@ -325,6 +325,24 @@ fn counts_hold_a_thousand_million_million_operations() {
     assert!(found.is_compatible_with(&found, 0));
 }
 
+/// A peak leaves no time out, so the plan would let a read stand for 2e12, which exceeds 32 bits.
+/// Each read keeps a server busy for 1 ns.
+#[test]
+fn servers_get_the_whole_weight_of_the_heaviest_read() {
+    let huge = HOT_KEY
+        .replace("100000/s", "10000000000/s")
+        .replace("60s", "24h")
+        .replace("20_000", "1_000");
+    let found = trial(&format!(
+        "{huge}[peak.all]\nat = '1s'\nfor = '23h'\nfactor = 1.1\n\
+         [site.store]\nat = 'IAD'\nservers = 1_000\nservice.replica_read.constant = '1ns'\n"
+    ));
+
+    let reads = found.namespaces[0].all.op(OpKind::Read).started();
+    let busy: u128 = found.sites.iter().flatten().map(|site| site.busy).sum();
+    assert_near("busy nanoseconds", busy as u64, reads as f64);
+}
+
 #[test]
 fn more_operations_than_counts_hold_are_refused() {
     let huge = HOT_KEY.replace("100000/s", "10000000000/s");
