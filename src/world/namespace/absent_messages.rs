@@ -17,7 +17,7 @@ use crate::trial::{MemberMessage, Trial};
 use edgelag_core::base::{LocationIx, PopulationIx, Span, Time};
 use edgelag_core::dist::Stragglers;
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Coupling, Message, Participant};
+use edgelag_core::model::replication::{Coupling, Message};
 use edgelag_core::model::workload::OpKind;
 
 /// For this long, rates count as constant. The wait grows only slowly with the rate.
@@ -93,38 +93,6 @@ impl NamespaceState<'_> {
             write.wait = message.wait - self.spec.policy.commit_notice();
             self.send_absent_before(context, write);
         }
-    }
-
-    /// When the follower at a location has the notices of all commits up to now, including absent
-    /// ones. Faults add `added` to their delay.
-    pub(crate) fn knows_commits_at(
-        &mut self,
-        context: &Context,
-        location: LocationIx,
-        added: Span,
-    ) -> Time {
-        let (Some(leader), Some(follower)) = (self.leader(), self.placement.replica_at(location))
-        else {
-            return Time::MIN;
-        };
-        if leader == follower {
-            return Time::MIN;
-        }
-
-        let coordinator = self.placement.at[leader];
-        let lag = self.lag_of_log(context, coordinator, follower);
-        let notice = OrderedMessage {
-            coordinator,
-            trip: MemberMessage {
-                from: Participant::Coordinator,
-                to: Participant::Replica(follower),
-                message: Message::Apply,
-            },
-            wait: self.spec.policy.commit_notice() + lag + added,
-        };
-        self.send_absent_before(context, notice);
-        self.channels
-            .last_notice(Channel::of(notice.trip, coordinator))
     }
 
     /// The last arrival of the absent messages since the last draw; `None` if there were none.
@@ -228,18 +196,15 @@ impl NamespaceState<'_> {
         let logs_reads = self.spec.capabilities.coupled == Some(Coupling::Ordered);
 
         let mut shares = Vec::new();
-        for (position, clients) in trial.case.populations.iter().enumerate() {
-            if clients.namespace != self.index {
-                continue;
-            }
+        for &population in &self.spec.populations {
             let absent = |kind| {
-                let choice = trial.keys[position].of(kind);
+                let choice = trial.keys[population].of(kind);
                 let keys = sample.keys(self.index);
                 (1.0 - keys.map(|key| choice.mean_share(key)).sum::<f64>()).max(0.0)
             };
 
             shares.push(AbsentShare {
-                population: PopulationIx::from_position(position),
+                population,
                 of_reads: if logs_reads {
                     absent(OpKind::Read)
                 } else {

@@ -71,11 +71,6 @@ impl Channels {
         *last
     }
 
-    /// The arrival time of the last commit notice.
-    pub(crate) fn last_notice(&self, channel: Channel) -> Time {
-        self.last_notice.get(&channel).copied().unwrap_or(Time::MIN)
-    }
-
     /// Registers a paced message that is ready at `at`. Returns when it leaves: at least `gap`
     /// after the previous one.
     pub(crate) fn send_paced(&mut self, channel: Channel, at: Time, gap: Span) -> Time {

@@ -46,12 +46,10 @@ impl World<'_> {
         let Some(wait) = state.wait_at_sender(&self.context, outgoing, wait, transit.held) else {
             return;
         };
-        let earliest = match self.context.trial.sample {
-            Some(_) => self.wait_for_absent(namespace, outgoing, wait, transit.delay),
-            None => Time::MIN,
-        };
+        if self.context.trial.sample.is_some() && outgoing.delivery == Delivery::InOrder {
+            self.send_absent_before(namespace, outgoing, wait, transit.delay);
+        }
         let arrival = self.enter_channel(namespace, outgoing, wait, transit.delay);
-        let arrival = arrival.max(earliest);
 
         self.schedule_message(id, outgoing, arrival);
 
@@ -92,41 +90,30 @@ impl World<'_> {
         })
     }
 
-    /// Makes up for the messages of the keys that a sample lacks. Returns the earliest arrival of
-    /// this one, beyond what its channel demands.
-    fn wait_for_absent(
+    /// Lets the messages of the keys that a sample lacks enter the channel before this one.
+    fn send_absent_before(
         &mut self,
         namespace: NamespaceIx,
         outgoing: OutgoingMessage,
         wait: Span,
         delay: Span,
-    ) -> Time {
+    ) {
         let OutgoingMessage {
             coordinator,
             trip,
-            delivery,
             rng_stream,
+            ..
         } = outgoing;
-        let names_commits = matches!(trip.message, Message::ReadIndexReply(_));
-        if delivery != Delivery::InOrder && !names_commits {
-            return Time::MIN;
-        }
-
         let state = &mut self.namespaces[namespace];
         let trial = self.context.trial;
-        let added = delay - trial.member_delay(state.spec, coordinator, trip, rng_stream);
-        if names_commits {
-            // The log of a sample lacks most of the commits for which the follower must wait.
-            return state.knows_commits_at(&self.context, coordinator, added);
-        }
+        let by_faults = delay - trial.member_delay(state.spec, coordinator, trip, rng_stream);
 
         let message = OrderedMessage {
             coordinator,
             trip,
-            wait: wait + added,
+            wait: wait + by_faults,
         };
         state.send_absent_before(&self.context, message);
-        Time::MIN
     }
 
     /// Queues a message behind the earlier ones of its channel, as far as its kind of delivery

@@ -118,7 +118,7 @@ impl Placement {
     }
 
     /// The first replica at a location, if it has any.
-    pub fn replica_at(&self, location: LocationIx) -> Option<ReplicaIx> {
+    pub(super) fn replica_at(&self, location: LocationIx) -> Option<ReplicaIx> {
         self.replicas()
             .find(|&replica| self.at[replica] == location)
     }
