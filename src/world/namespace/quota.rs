@@ -21,12 +21,9 @@ impl NamespaceState<'_> {
             return true;
         };
         let key = request.key;
-        let Some(full_load) = trial
-            .full_load
-            .as_ref()
-            .filter(|_| spec.limits_partitions())
-        else {
-            return quota.try_charge(key, charge, now);
+        let grid = match &trial.full_load {
+            Some(full_load) if spec.limits_partitions() => &full_load.grid,
+            _ => return quota.try_charge(key, charge, now),
         };
 
         // A write that the limit of its key rejects takes nothing from its partition.
@@ -34,36 +31,48 @@ impl NamespaceState<'_> {
             return false;
         }
         let demand = self.quota_demand.entry(key).or_default();
-        demand.count(
-            &full_load.grid,
-            now,
-            charge as usize,
-            request.thinning.into(),
-        );
+        demand.count(grid, now, charge as usize, request.thinning.into());
 
-        let mut is_congested = false;
-        for limit in PartitionLimit::ALL {
-            let resource = Resource::Quota {
-                namespace: request.namespace,
-                partition: spec.partition_of(key),
-                limit,
-            };
-            let Some(course) = trial.course_of(resource) else {
-                continue;
-            };
-
-            is_congested = true;
-            let rng_stream = request.rng_stream.named(limit.name());
-            if limit.applies_to(charge) && trial.draw_turn(course, now, rng_stream).is_none() {
-                return false;
-            }
-        }
-
-        // Otherwise the limits see all requests of the partition, or have room for them all.
-        if is_congested {
-            quota.try_charge_key(key, charge, now)
-        } else {
-            quota.try_charge(key, charge, now)
+        let partition = spec.partition_of(key);
+        match draw_admission(trial, request, partition, charge, now) {
+            Admission::Uncongested => quota.try_charge(key, charge, now),
+            Admission::Admitted => quota.try_charge_key(key, charge, now),
+            Admission::Rejected => false,
         }
     }
+}
+
+/// What the limits of a partition do with a sampled request under the full load.
+enum Admission {
+    /// They have room for all requests, or the sample has all requests of the partition.
+    Uncongested,
+    Admitted,
+    Rejected,
+}
+
+fn draw_admission(
+    trial: &Trial,
+    request: Request,
+    partition: u32,
+    charge: QuotaRequest,
+    now: Time,
+) -> Admission {
+    let mut admission = Admission::Uncongested;
+    for limit in PartitionLimit::ALL {
+        let resource = Resource::Quota {
+            namespace: request.namespace,
+            partition,
+            limit,
+        };
+        let Some(course) = trial.course_of(resource) else {
+            continue;
+        };
+
+        let rng_stream = request.rng_stream.named(limit.name());
+        if limit.applies_to(charge) && trial.draw_turn(course, now, rng_stream).is_none() {
+            return Admission::Rejected;
+        }
+        admission = Admission::Admitted;
+    }
+    admission
 }

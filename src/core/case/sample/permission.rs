@@ -9,7 +9,7 @@ use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
 use crate::case::{Case, Namespace, Population};
 use crate::model::conflicts::ConflictsSpec;
-use crate::model::faults::{FaultEffect, LinkImpairment};
+use crate::model::faults::{Fault, FaultEffect, LinkImpairment};
 use crate::model::network::Leg;
 use crate::model::replication::{Coupling, ReplicaLags};
 
@@ -80,16 +80,19 @@ impl Case {
     }
 
     fn first_obstacle(&self, omission: Omission) -> Option<SamplingObstacle> {
-        let mut populations = self.populations.iter();
-        let mut namespaces = (0..self.namespaces.len()).map(NamespaceIx::from_position);
+        for clients in &self.populations {
+            if let Some(obstacle) = self.obstacle_of_clients(clients, omission) {
+                return Some(obstacle);
+            }
+        }
+        for index in (0..self.namespaces.len()).map(NamespaceIx::from_position) {
+            if let Some(obstacle) = self.obstacle_of_namespace(index, omission) {
+                return Some(obstacle);
+            }
+        }
 
-        populations
-            .find_map(|clients| self.obstacle_of_clients(clients, omission))
-            .or_else(|| namespaces.find_map(|index| self.obstacle_of_namespace(index, omission)))
-            .or_else(|| {
-                let dependence = Needs::of_surroundings(self).against(omission).next()?;
-                Some(SamplingObstacle::in_scenario(dependence))
-            })
+        let dependence = Needs::of_surroundings(self).against(omission).next()?;
+        Some(SamplingObstacle::in_scenario(dependence))
     }
 
     fn obstacle_of_clients(
@@ -97,17 +100,20 @@ impl Case {
         clients: &Population,
         omission: Omission,
     ) -> Option<SamplingObstacle> {
-        let mut dependences = Needs::of_population(clients).against(omission);
-        let found = dependences.find(|&it| self.matters(it, clients.namespace, omission));
-        let dependence = found.or_else(|| {
-            let has_several_keys = self.step_of(clients).is_some_and(|step| step.keys > 1);
-            (has_several_keys && omission == Omission::Keys).then_some(Dependence::SeveralKeys)
-        })?;
-        Some(SamplingObstacle::in_table(
-            "client",
-            &clients.name,
-            dependence,
-        ))
+        let obstacle = |dependence| SamplingObstacle::in_table("client", &clients.name, dependence);
+
+        for dependence in Needs::of_population(clients).against(omission) {
+            if self.matters(dependence, clients.namespace, omission) {
+                return Some(obstacle(dependence));
+            }
+        }
+
+        // The number of keys belongs to the step, so the needs of the population lack it.
+        let has_several_keys = self.step_of(clients).is_some_and(|step| step.keys > 1);
+        if has_several_keys && Dependence::SeveralKeys.rules_out(omission) {
+            return Some(obstacle(Dependence::SeveralKeys));
+        }
+        None
     }
 
     fn obstacle_of_namespace(
@@ -118,21 +124,16 @@ impl Case {
         let namespace = &self.namespaces[index];
         let mut dependences = Needs::of_namespace(self, namespace).against(omission);
         let dependence = dependences.find(|&it| self.matters(it, index, omission))?;
-        Some(SamplingObstacle::in_table(
-            "namespace",
-            &namespace.name,
-            dependence,
-        ))
+        let name = &namespace.name;
+        Some(SamplingObstacle::in_table("namespace", name, dependence))
     }
 
     /// Whether a feature of a namespace, or of its clients, does rule out an omission.
     fn matters(&self, dependence: Dependence, index: NamespaceIx, omission: Omission) -> bool {
         let namespace = &self.namespaces[index];
         let first_rules = namespace.first_rules();
-        let latency_depends_on_key = || {
-            let placement = &namespace.placement;
-            namespace.policy.copies_per_key(placement) < placement.count()
-        };
+        let placement = &namespace.placement;
+        let latency_depends_on_key = namespace.policy.copies_per_key(placement) < placement.count();
 
         match dependence {
             // Strata are drawn from items, but a shuffle orders single keys.
@@ -146,29 +147,40 @@ impl Case {
             Dependence::ReadsInLog => omission == Omission::HotReads || namespace.has_caches(),
             Dependence::LogPositions => self.depends_on_positions(index),
             // Otherwise the simulation makes up for the absent messages.
-            Dependence::MessageOrder => self.faults.iter().any(|fault| {
-                matches!(
-                    fault.effect,
-                    FaultEffect::Link {
-                        impairment: LinkImpairment::Lossy(_),
-                        ..
-                    }
-                )
-            }),
+            Dependence::MessageOrder => self.faults.iter().any(loses_messages),
             Dependence::GroupedMessages => self.depends_on_groups(index),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
-            Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key(),
-            Dependence::MeasuredHedges => first_rules.is_none() && latency_depends_on_key(),
+            Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,
+            Dependence::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
             Dependence::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
             // Behind a cache, only fetches repair.
             Dependence::ReadRepair => first_rules.is_none(),
-            _ => true,
+            Dependence::Trace
+            | Dependence::ClosedLoop
+            | Dependence::Lists
+            | Dependence::SeveralKeys
+            | Dependence::LatestKeys
+            | Dependence::StickyRoutes
+            | Dependence::PrimaryAfterWrite
+            | Dependence::Tags
+            | Dependence::SharedConfirmations
+            | Dependence::PacedHints
+            | Dependence::UseCounts
+            | Dependence::Sessions
+            | Dependence::Steps
+            | Dependence::UnevenArrivals
+            | Dependence::Merging
+            | Dependence::LastingGaps
+            | Dependence::ForgottenDeletes
+            | Dependence::RandomFaults
+            | Dependence::LostDisks
+            | Dependence::EvictionHistory => true,
         }
     }
 
-    /// Whether it changes latencies that messages which have waited for the same slow one are
-    /// answered or forwarded together. The simulation takes absent ones to leave independently.
+    /// Messages that have waited for the same slow one are answered or forwarded together, but the
+    /// simulation lets absent ones leave independently. Returns whether that changes latencies.
     fn depends_on_groups(&self, index: NamespaceIx) -> bool {
         /// The p99 of a delay above its least value is its *spread*. Beside full runs, the error
         /// was this share of it for writes, and twice as much for reads in the log.
@@ -176,33 +188,49 @@ impl Case {
         const NEGLIGIBLE_SHARE: f64 = 0.01;
 
         let namespace = &self.namespaces[index];
-        let (rate_of, error): (fn(&Population) -> f64, f64) = match namespace.capabilities.coupled {
-            Some(Coupling::Ordered) => (Population::operations_per_second, 2.0 * ERROR_OF_WRITES),
-            _ => (Population::writes_per_second, ERROR_OF_WRITES),
+        let clients = self.clients(index);
+        let logs_reads = namespace.capabilities.coupled == Some(Coupling::Ordered);
+        let mean_rate: f64 = if logs_reads {
+            clients.map(Population::operations_per_second).sum()
+        } else {
+            clients.map(Population::writes_per_second).sum()
         };
-        let rate = self.clients(index).map(rate_of).sum::<f64>() * self.highest_factor();
+
+        // With less than one message in a spread, hardly any waits for another.
         let spread = self.network.rare_extra_delay(100.0).as_secs_f64();
-        if rate * spread < 1.0 {
+        if mean_rate * self.highest_factor() * spread < 1.0 {
             return false;
         }
-
-        // A write is passed on, or waits for the votes of a majority. Each leg then takes about the
-        // spread longer.
-        let placement = &namespace.placement;
-        let leader = namespace.capabilities.leader.unwrap_or(ReplicaIx(0));
-        let from = placement.at[leader];
-        let rank = if namespace.capabilities.relays {
-            1
-        } else {
-            let election = namespace.capabilities.election;
-            election.map_or(1, |election| election.majority() - 1)
-        };
-        let Some(&awaited) = placement.nearest[from].get(rank).filter(|_| rank > 0) else {
+        let Some(trip) = self.awaited_trip(namespace) else {
             return false;
         };
-        let to = placement.at[awaited];
-        let trip = self.network.median_delay(Leg::WriteRequest, from, to);
-        error * spread > NEGLIGIBLE_SHARE * 2.0 * (trip.as_secs_f64() + spread)
+
+        // Each leg takes about the spread longer.
+        let round_trip = 2.0 * (trip.as_secs_f64() + spread);
+        let error = if logs_reads {
+            2.0 * ERROR_OF_WRITES
+        } else {
+            ERROR_OF_WRITES
+        };
+        error * spread > NEGLIGIBLE_SHARE * round_trip
+    }
+
+    /// The typical time from the leader to the nearest replica that forwards a write, or to the one
+    /// whose vote completes a majority; `None` if the leader waits for no other replica.
+    fn awaited_trip(&self, namespace: &Namespace) -> Option<Span> {
+        let capabilities = &namespace.capabilities;
+        let rank = match capabilities.election {
+            Some(election) if !capabilities.relays => election.majority() - 1,
+            _ => 1,
+        };
+        if rank == 0 {
+            return None;
+        }
+
+        let placement = &namespace.placement;
+        let from = placement.at[capabilities.leader.unwrap_or(ReplicaIx(0))];
+        let to = placement.at[*placement.nearest[from].get(rank)?];
+        Some(self.network.median_delay(Leg::WriteRequest, from, to))
     }
 
     /// Whether the writes of other keys can decide when or where a read of a namespace is answered.
@@ -265,12 +293,14 @@ impl Case {
             return false;
         };
 
+        let sets_clock = |fault: &Fault| matches!(fault.effect, FaultEffect::Clock { .. });
+        if self.faults.iter().any(sets_clock) {
+            return true;
+        }
+
         let difference = clocks.usual_greatest_difference(self.horizon.since(Time::ZERO));
-        let mut faults = self.faults.iter();
-        faults.any(|fault| matches!(fault.effect, FaultEffect::Clock { .. }))
-            || self
-                .trips_between_replicas(namespace)
-                .any(|trip| trip < difference)
+        let mut trips = self.trips_between_replicas(namespace);
+        trips.any(|trip| trip < difference)
     }
 
     /// The typical time in which a write travels from each replica to each other one.
@@ -281,4 +311,11 @@ impl Case {
             others.map(move |&to| self.network.median_delay(Leg::WriteRequest, from, to))
         })
     }
+}
+
+fn loses_messages(fault: &Fault) -> bool {
+    let FaultEffect::Link { impairment, .. } = &fault.effect else {
+        return false;
+    };
+    matches!(impairment, LinkImpairment::Lossy(_))
 }

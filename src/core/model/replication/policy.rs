@@ -371,7 +371,12 @@ impl Policy {
         match self {
             Policy::Quorum(quorum) => quorum.lacks_writes_until_used(has_faults),
             Policy::Stores(stores) => stores.relies_on_reads(),
-            _ => false,
+            Policy::PrimaryBackup(_)
+            | Policy::MultiPrimary(_)
+            | Policy::Consensus(_)
+            | Policy::Gossip(_)
+            | Policy::Single(_)
+            | Policy::Custom(_) => false,
         }
     }
 
@@ -387,7 +392,6 @@ impl Policy {
     /// Whether a follower that exceeds its bounds sends reads to the leader.
     pub fn redirects_reads(&self) -> bool {
         let bounds = self.bounds();
-
         bounds.is_some_and(|bounds| bounds.waits == WhoWaits::Nobody)
     }
 
