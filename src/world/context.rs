@@ -73,6 +73,12 @@ impl<'a> Context<'a> {
         self.pending.schedule_after(delay, priority, event);
     }
 
+    /// For how many events of the full traffic an event of a key counts that happens now.
+    #[inline]
+    pub(crate) fn weight_now(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+        self.trial.weight(namespace, key, self.now())
+    }
+
     /// Announces that the entry of a key in a cache changes now, or its fetch ends. In a sample,
     /// that decides which reads of a hot key arrive.
     #[inline]

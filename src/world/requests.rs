@@ -206,7 +206,7 @@ impl Request {
         }
     }
 
-    /// The same request, standing for so many reads.
+    /// The same request, standing for this many reads.
     #[inline]
     pub(crate) fn thinned(self, thinning: u64) -> Request {
         Request {

@@ -116,12 +116,10 @@ fn conclude_thin_traffic(trial: &Trial, observations: &mut Observations) {
     };
     for (tally, weights) in observations.namespaces.iter_mut().zip(&sample.plan.weights) {
         if let Some(incidents) = &mut tally.incidents {
-            incidents
-                .unanswered_reads
-                .conclude(Some(traffic(weights.reads)));
-            incidents
-                .unanswered_writes
-                .conclude(Some(traffic(weights.writes)));
+            let of_reads = Some(traffic(weights.reads));
+            let of_writes = Some(traffic(weights.writes));
+            incidents.unanswered_reads.conclude(of_reads);
+            incidents.unanswered_writes.conclude(of_writes);
         }
     }
 }

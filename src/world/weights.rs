@@ -23,8 +23,8 @@ impl World<'_> {
             * self.thinning(operation.request_id)
     }
 
-    /// How many requests to the replicas that of a requester stands for, if it is counted `at` that
-    /// time.
+    /// The weight of the request that a requester sends to the replicas. That of a fetch or a change
+    /// depends on the time `at` which it is counted.
     #[inline]
     pub(crate) fn weight_of_requester(&self, requester: Requester, at: Time) -> u64 {
         let (namespace, key) = match requester {

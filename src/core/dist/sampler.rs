@@ -196,7 +196,7 @@ impl<Q: Quantity> Dist<Q> {
         (Q::from_base(least), Q::from_base(most))
     }
 
-    /// A value that at most one in so many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
+    /// A value that at most one of this many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
     /// far into the tail, and errs on the high side.
     pub fn rare(&self, draws: f64) -> Q {
         Q::from_base(self.sampler.rare(ln(draws.max(2.0))))

@@ -139,13 +139,12 @@ impl Quota {
     /// exceeds a limit. Rejected requests do not count against the quota.
     pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
         let partition = self.spec.partition_of(key);
-        let [of_all, of_kind] = [PartitionLimit::Requests, request.own_limit()].map(|limit| {
-            (
-                RateLimit::OfPartition(limit, partition),
-                self.spec.rate_of(limit),
-            )
-        });
-        self.try_charge_all(&[of_all, of_kind, self.limit_of_key(key, request)], now)
+        let limits = [
+            self.limit_of_partition(partition, PartitionLimit::Requests),
+            self.limit_of_partition(partition, request.own_limit()),
+            self.limit_of_key(key, request),
+        ];
+        self.try_charge_all(&limits, now)
     }
 
     /// As [`Quota::try_charge`], but without the limits of the partition.
@@ -159,10 +158,23 @@ impl Quota {
         rate.is_none_or(|rate| self.has_room(limit, service_time(rate), now))
     }
 
+    fn limit_of_partition(
+        &self,
+        partition: u32,
+        limit: PartitionLimit,
+    ) -> (RateLimit, Option<Rate>) {
+        (
+            RateLimit::OfPartition(limit, partition),
+            self.spec.rate_of(limit),
+        )
+    }
+
     fn limit_of_key(&self, key: KeyId, request: QuotaRequest) -> (RateLimit, Option<Rate>) {
-        let rate = self.spec.writes_per_key;
-        let is_write = request == QuotaRequest::Write;
-        (RateLimit::WritesPerKey(key), rate.filter(|_| is_write))
+        let rate = match request {
+            QuotaRequest::Read => None,
+            QuotaRequest::Write => self.spec.writes_per_key,
+        };
+        (RateLimit::WritesPerKey(key), rate)
     }
 
     /// Counts a request against every limit that has a rate, and returns `true`. If the request

@@ -76,7 +76,7 @@ impl StationSpec {
     }
 }
 
-/// The servers with which requests practically never wait, if so many are busy on average.
+/// The servers with which requests practically never wait, if this many are busy on average.
 ///
 /// With unlimited servers, the number of busy servers has a Poisson distribution, so its standard
 /// deviation σ is the square root of its mean. The six spare servers cover small means, for which

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::even::{Divisible, even_out};
 use super::timeline::{SLICES, slice_width, with_times};
-use super::{ByStage, PhaseTimes, TimedSlice, merge_fields};
+use super::{ByStage, PhaseTimes, TimedSlice, merge_fields, weighted};
 use crate::base::{Span, Time, nanos};
 use crate::stats::{Histogram, Portion, Resolution};
 
@@ -154,7 +154,7 @@ impl SiteTally {
         self.add_busy(from, to, |nanos| nanos * u128::from(servers));
     }
 
-    /// Counts the square of a service time so many times; see [`SiteTally::busy_squares`].
+    /// Counts the square of a service time several times; see [`SiteTally::busy_squares`].
     pub fn count_square(&mut self, from: Time, to: Time, times: u128) {
         const NANOS_PER_MICRO: u64 = 1_000;
 
@@ -171,7 +171,7 @@ impl SiteTally {
         self.add_queued(time.start, time.end, most_queued, times(queued));
     }
 
-    /// `busy_in` gives the busy time of all servers in so many nanoseconds.
+    /// `busy_in` gives the busy time of all servers in a number of nanoseconds.
     #[inline]
     fn add_busy(&mut self, from: Time, to: Time, busy_in: impl Fn(u128) -> u128) {
         self.add_to_slices(from, to, |slice, overlap| slice.busy += busy_in(overlap));
@@ -204,7 +204,7 @@ impl SiteTally {
         self.add_queued(from, to, requests, |nanos| u128::from(requests) * nanos);
     }
 
-    /// `queued_in` gives the integral of the queue length over so many nanoseconds.
+    /// `queued_in` gives the integral of the queue length over a number of nanoseconds.
     fn add_queued(&mut self, from: Time, to: Time, most: u64, queued_in: impl Fn(u128) -> u128) {
         let measured = self.measured_nanos(from, to);
         if measured > 0 {
@@ -235,14 +235,14 @@ impl SiteTally {
     /// Counts the bytes of a value that is sent `weight` times at this time.
     pub fn count_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
         if self.is_measured(sent) {
-            self.egress += u128::from(bytes) * u128::from(weight);
+            self.egress += weighted(bytes, weight);
         }
     }
 
     /// Undoes [`SiteTally::count_egress`] for a value that was counted in advance, but not sent.
     pub fn retract_egress(&mut self, bytes: u64, sent: Time, weight: u64) {
         if self.is_measured(sent) {
-            self.egress -= u128::from(bytes) * u128::from(weight);
+            self.egress -= weighted(bytes, weight);
         }
     }
 

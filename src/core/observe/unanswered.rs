@@ -59,7 +59,7 @@ impl ThinTraffic<'_> {
     /// The seconds below which a time without an answer may only be due to the operations that the
     /// sample lacks, if simulated ones with this mean `weight` arrive every `pause` seconds.
     pub fn blind_seconds(pause: f64, weight: f64) -> f64 {
-        /// If every second operation fails, one in a million is the first of so many failures.
+        /// If every second operation fails, one in a million begins a run of this many failures.
         const UNLUCKY_OPERATIONS: f64 = 20.0;
 
         UNLUCKY_OPERATIONS * (pause - pause / weight)

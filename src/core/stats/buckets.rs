@@ -215,9 +215,9 @@ impl Buckets {
     pub(super) fn merge(&mut self, other: &Buckets) {
         assert_eq!(self.resolution, other.resolution, "buckets differ");
 
-        other
-            .counts()
-            .for_each(|(index, count)| self.add_to_bucket(index, count));
+        for (index, count) in other.counts() {
+            self.add_to_bucket(index, count);
+        }
     }
 
     pub(super) fn resolution(&self) -> Resolution {

@@ -23,7 +23,7 @@ struct Bucket {
 }
 
 impl SparseHistogram {
-    /// Counts `value` so many times.
+    /// Counts `value` several times.
     pub fn record_times(&mut self, value: u64, times: u64) {
         if times == 0 {
             return;

@@ -56,9 +56,8 @@ use crate::resolve::traces::CaseTraces;
 use crate::spec::file::ScenarioFile;
 use crate::start::set_start;
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
-use edgelag_core::base::NamespaceIx;
-use edgelag_core::base::PopulationIx;
 use edgelag_core::base::limits::TRIALS;
+use edgelag_core::base::{NamespaceIx, PopulationIx};
 use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::CustomPolicies;
@@ -289,7 +288,7 @@ fn group_by_namespace(populations: &[Population], count: usize) -> Vec<Vec<Popul
     groups
 }
 
-/// Tells each namespace who refers to it, so that nothing has to search the whole case for that.
+/// Gives each namespace its populations and receivers, so that nothing has to search for them.
 fn link_namespaces(namespaces: &mut [Namespace], populations: &[Population]) {
     let groups = group_by_namespace(populations, namespaces.len());
     for (position, group) in groups.into_iter().enumerate() {

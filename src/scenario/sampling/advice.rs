@@ -1,4 +1,4 @@
-//! Why the trials of a case have far more work than a sample should, and the ways on.
+//! Why the trials of a case have far more work than a sample should, and what users can do.
 
 use std::cmp::Reverse;
 
@@ -18,8 +18,10 @@ const LONG_TRIAL: f64 = 1e8;
 /// The caches are to blame if the keys that they need are this share of the work. Each has some
 /// operations, too.
 const SHARE_OF_MANY_KEYS: f64 = 0.01;
+/// If the busiest clients have less than this share of the operations, isolated writes cause them.
+const SHARE_OF_BUSY_CLIENTS: f64 = 0.001;
 
-/// The ways on that change no rate, key or cache.
+/// The remedies that change no rate, key or cache.
 const SHORTER_OR_SPLIT: &str = "a shorter `horizon` keeps hits and stale reads, but widens the \
                                 intervals; `--shard` spreads the trials over machines";
 
@@ -43,7 +45,7 @@ pub(crate) fn refusal(
         .with_help(SHORTER_OR_SPLIT)
 }
 
-/// Adds to the error about a run with too many operations why `case`, its largest, has so many.
+/// Adds the reason to the error about a run with too many operations. `case` is its largest.
 pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) -> Diagnostic {
     if case.simulated_operations() <= SAMPLED_ABOVE {
         return error;
@@ -89,12 +91,11 @@ pub(crate) fn size_warning(
 /// The likely reason why a case has much work; `None` if it is not that of its clients.
 fn excess_of(case: &Case) -> Option<Excess> {
     let excess = |what, obstacle| Some(Excess { what, obstacle });
-    let rate = |clients: &&Population| clients.operations_per_second();
-    let busiest = case
-        .populations
-        .iter()
-        .max_by(|a, b| rate(a).total_cmp(&rate(b)))?;
-    if rate(&busiest) * case.simulated_span().as_secs_f64() < case.operations() / 1e3 {
+    let rate = Population::operations_per_second;
+    let populations = case.populations.iter();
+    let busiest = populations.max_by(|a, b| rate(a).total_cmp(&rate(b)))?;
+    let of_busiest = rate(busiest) * case.simulated_span().as_secs_f64();
+    if of_busiest < SHARE_OF_BUSY_CLIENTS * case.operations() {
         return None;
     }
 
@@ -163,24 +164,25 @@ fn with_place_of(
 /// The longest beginning of the key of an obstacle that the scenario has. Short forms and defaults
 /// can stand for the rest.
 fn written_key(obstacle: &SamplingObstacle, document: &Document) -> Option<String> {
-    let written = |mut key: String| {
-        while document.get(&key).is_none() {
-            key.truncate(key.rfind('.')?);
-        }
-        Some(key)
+    let Some((table, rest)) = obstacle.key.split_once(".*") else {
+        return written_prefix(obstacle.key.clone(), document);
     };
 
-    let Some((table, rest)) = obstacle.key.split_once(".*") else {
-        return written(obstacle.key.clone());
-    };
-    let entries = document.entries(table);
-    let keys = entries.filter_map(|entry| {
-        let name = quoted(&entry.key);
-        let key = written(format!("{table}.{name}{rest}"))?;
-        Some((key.matches('.').count(), key))
-    });
-    let deepest = keys.min_by_key(|&(depth, _)| Reverse(depth));
-    deepest
-        .map(|(_, key)| key)
-        .or_else(|| written(table.to_owned()))
+    let mut keys = Vec::new();
+    for entry in document.entries(table) {
+        let key = format!("{table}.{}{rest}", quoted(&entry.key));
+        keys.extend(written_prefix(key, document));
+    }
+
+    // Unlike `max_by_key`, this takes the first of equally deep keys.
+    let depth = |key: &String| key.matches('.').count();
+    let deepest = keys.into_iter().min_by_key(|key| Reverse(depth(key)));
+    deepest.or_else(|| written_prefix(table.to_owned(), document))
+}
+
+fn written_prefix(mut key: String, document: &Document) -> Option<String> {
+    while document.get(&key).is_none() {
+        key.truncate(key.rfind('.')?);
+    }
+    Some(key)
 }

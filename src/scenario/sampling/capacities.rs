@@ -24,6 +24,7 @@ pub(super) struct Capacities<'a> {
 }
 
 /// One of the equal sub-caches of a tier at a location, as one namespace uses it.
+#[derive(Clone)]
 struct LimitedCache {
     tier: Tier,
     capacity: Capacity,
@@ -37,43 +38,54 @@ struct LimitedCache {
 
 impl<'a> Capacities<'a> {
     pub(super) fn of(case: &'a Case) -> Capacities<'a> {
-        let mut by_namespace: Vec<Vec<LimitedCache>> = Vec::new();
-        by_namespace.resize_with(case.namespaces.len(), Vec::new);
+        let mut capacities = Capacities {
+            case,
+            by_namespace: vec![Vec::new(); case.namespaces.len()],
+        };
         let limits_local_caches = case.namespaces.iter().any(|it| local_limit(it).is_some());
         if !case.limits_caches() && !limits_local_caches {
-            return Capacities { case, by_namespace };
+            return capacities;
         }
 
-        let traffic = Traffic::of(case);
+        let loads = Loads::of(case);
         for at in (0..case.locations.len()).map(LocationIx::from_position) {
-            for (tier, shared) in [
-                (Tier::Local, None),
-                (Tier::Edge, case.limited_edge(at)),
-                (Tier::Upper, case.limited_upper(at)),
-            ] {
-                let served = |position: usize| traffic.served_by(case, position, tier, at);
-                let positions = 0..case.namespaces.len();
-                let of_all: f64 = positions.map(|it| served(it).operations).sum();
-
-                for (position, namespace) in case.namespaces.iter().enumerate() {
-                    let own = served(position);
-                    let (limited, operations) = match tier {
-                        Tier::Local => (local_limit(namespace), own.operations),
-                        Tier::Edge | Tier::Upper => (shared, of_all),
-                    };
-                    if let Some(limited) = limited.filter(|_| own.operations > 0.0) {
-                        by_namespace[position].push(LimitedCache {
-                            tier,
-                            capacity: limited.capacity,
-                            entries: limited.entries,
-                            all_requests: operations / f64::from(limited.count),
-                            own_gets: own.gets / f64::from(limited.count),
-                        });
-                    }
-                }
+            for tier in [Tier::Local, Tier::Edge, Tier::Upper] {
+                capacities.add_caches(&loads, tier, at);
             }
         }
-        Capacities { case, by_namespace }
+        capacities
+    }
+
+    /// Adds the caches of a tier at a location to each namespace that uses them, if they are limited.
+    fn add_caches(&mut self, loads: &Loads, tier: Tier, at: LocationIx) {
+        let case = self.case;
+        let served: Vec<Load> = (0..case.namespaces.len())
+            .map(|position| loads.served_by(case, position, tier, at))
+            .collect();
+        let of_all: f64 = served.iter().map(|load| load.operations).sum();
+        let shared = match tier {
+            Tier::Local => None,
+            Tier::Edge => case.limited_edge(at),
+            Tier::Upper => case.limited_upper(at),
+        };
+
+        for (position, own) in served.into_iter().enumerate() {
+            let (limited, operations) = match tier {
+                Tier::Local => (local_limit(&case.namespaces[position]), own.operations),
+                Tier::Edge | Tier::Upper => (shared, of_all),
+            };
+            if own.operations > 0.0
+                && let Some(limited) = limited
+            {
+                self.by_namespace[position].push(LimitedCache {
+                    tier,
+                    capacity: limited.capacity,
+                    entries: limited.entries,
+                    all_requests: operations / f64::from(limited.count),
+                    own_gets: own.gets / f64::from(limited.count),
+                });
+            }
+        }
     }
 
     /// The greatest number of keys of a namespace for which one may stand in its caches; at least
@@ -167,18 +179,19 @@ impl LimitedCache {
     }
 }
 
-/// Mean rates per second, by namespace and location.
-struct Traffic(Vec<Vec<Rates>>);
+/// By namespace and location.
+struct Loads(Vec<Vec<Load>>);
 
+/// Mean rates per second.
 #[derive(Clone, Copy, Default)]
-struct Rates {
+struct Load {
     operations: f64,
     gets: f64,
 }
 
-impl Traffic {
-    fn of(case: &Case) -> Traffic {
-        let mut rates = vec![vec![Rates::default(); case.locations.len()]; case.namespaces.len()];
+impl Loads {
+    fn of(case: &Case) -> Loads {
+        let mut rates = vec![vec![Load::default(); case.locations.len()]; case.namespaces.len()];
         for clients in &case.populations {
             for stream in &clients.streams {
                 let rates = &mut rates[clients.namespace][stream.location];
@@ -186,20 +199,20 @@ impl Traffic {
                 rates.gets += stream.gets_per_second();
             }
         }
-        Traffic(rates)
+        Loads(rates)
     }
 
     /// The traffic of the namespace at this position that can reach its caches of a tier at `at`.
-    fn served_by(&self, case: &Case, position: usize, tier: Tier, at: LocationIx) -> Rates {
+    fn served_by(&self, case: &Case, position: usize, tier: Tier, at: LocationIx) -> Load {
         let namespace = &case.namespaces[position];
         let Some(caches) = CacheGroup::at(namespace, tier, at) else {
-            return Rates::default();
+            return Load::default();
         };
         if tier != Tier::Upper {
             return self.0[position][at];
         }
 
-        let mut sum = Rates::default();
+        let mut sum = Load::default();
         for (location, rates) in self.0[position].iter().enumerate() {
             if caches.serves(namespace, LocationIx::from_position(location)) {
                 sum.operations += rates.operations;

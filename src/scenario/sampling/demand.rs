@@ -165,15 +165,7 @@ impl<'a> Group<'a> {
             .demands
             .iter()
             .filter(move |it| it.shuffled_by == order);
-        own.map(move |demand| {
-            let share = demand.share_of(rank);
-            let rates = Rates {
-                thinnable_reads: share * demand.rates.thinnable_reads,
-                other_reads: share * demand.rates.other_reads,
-                writes: share * demand.rates.writes,
-            };
-            (demand.namespace, rates)
-        })
+        own.map(move |demand| (demand.namespace, demand.rates.times(demand.share_of(rank))))
     }
 
     /// The rates of the item with this rank in an order, in each namespace that has any. Its ranks
@@ -192,9 +184,7 @@ impl<'a> Group<'a> {
             };
 
             let rates = by_namespace.entry(demand.namespace).or_default();
-            rates.thinnable_reads += share * demand.rates.thinnable_reads;
-            rates.other_reads += share * demand.rates.other_reads;
-            rates.writes += share * demand.rates.writes;
+            rates.add(demand.rates.times(share));
         }
         by_namespace
     }
@@ -220,6 +210,20 @@ impl Rates {
 
     pub(super) fn total(self) -> f64 {
         self.reads() + self.writes
+    }
+
+    fn times(self, share: f64) -> Rates {
+        Rates {
+            thinnable_reads: share * self.thinnable_reads,
+            other_reads: share * self.other_reads,
+            writes: share * self.writes,
+        }
+    }
+
+    fn add(&mut self, other: Rates) {
+        self.thinnable_reads += other.thinnable_reads;
+        self.other_reads += other.other_reads;
+        self.writes += other.writes;
     }
 }
 

@@ -23,7 +23,7 @@ use demand::Demands;
 use periods::Calendar;
 use strata::Allocation;
 
-/// By default, trials with more operations are sampled. So many take some seconds.
+/// By default, trials with more operations are sampled. This many take some seconds.
 pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
 /// The default work of a sampled trial. Five such trials give shares within about one point.
 pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;

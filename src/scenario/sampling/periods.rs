@@ -17,7 +17,7 @@ const COVERED_WAITS: f64 = 0.999;
 /// After an incident, at least this many margins are simulated in full. Caches that were refilled
 /// together need some lifetimes to fall out of step.
 const MARGINS_TO_RECOVER: u64 = 3;
-/// If the rate follows the day, no period is longer than two hours.
+/// If the rate follows the day, no period is longer than two hours, or than one slice.
 const LONGEST_DAILY_PERIOD: Span = Span::from_nanos(2 * 3_600_000_000_000);
 
 /// Which parts of the horizon of a case are calm.
@@ -26,11 +26,11 @@ pub(super) struct Calendar {
     pub(super) margin: Span,
     /// When the first clients begin.
     begins: Time,
-    parts: Vec<Part>,
+    periods: Vec<UnweightedPeriod>,
 }
 
 /// A period whose weight is not decided yet.
-struct Part {
+struct UnweightedPeriod {
     slices: Range<usize>,
     times: Range<Time>,
     is_calm: bool,
@@ -58,20 +58,20 @@ impl Calendar {
         let mut streams = case.populations.iter().flat_map(|it| &it.streams);
         let follows_day = streams.any(|stream| stream.process.follows_day());
 
-        let mut parts: Vec<Part> = Vec::new();
+        let mut periods: Vec<UnweightedPeriod> = Vec::new();
         for slice in 0..SLICES {
             let times = start_of(slice)..start_of(slice + 1);
             let overlaps = |other: &Range<Time>| other.start < times.end && times.start < other.end;
             let is_calm = !eventful.iter().any(overlaps);
 
-            if let Some(last) = parts.last_mut()
+            if let Some(last) = periods.last_mut()
                 && last.is_calm == is_calm
                 && !(follows_day && times.end.since(last.times.start) > LONGEST_DAILY_PERIOD)
             {
                 last.slices.end = slice + 1;
                 last.times.end = times.end;
             } else {
-                parts.push(Part {
+                periods.push(UnweightedPeriod {
                     slices: slice..slice + 1,
                     times,
                     is_calm,
@@ -82,7 +82,7 @@ impl Calendar {
         Calendar {
             margin,
             begins: case.begins(),
-            parts,
+            periods,
         }
     }
 
@@ -93,7 +93,7 @@ impl Calendar {
 
     /// With a stretch of this length, all time is measured.
     pub(super) fn longest_stretch(&self) -> Span {
-        let lengths = self.parts.iter().map(Part::length);
+        let lengths = self.periods.iter().map(UnweightedPeriod::length);
         lengths.fold(self.shortest_stretch(), Span::max)
     }
 
@@ -102,20 +102,20 @@ impl Calendar {
         let mut periods = Vec::new();
         let mut simulated = Span::ZERO;
         let mut gaps = Vec::new();
-        for part in &self.parts {
+        for unweighted in &self.periods {
             let mut period = SampledPeriod {
-                slices: part.slices.clone(),
-                times: part.times.clone(),
-                weight: (part.length().as_nanos() / stretch.as_nanos()).max(1),
+                slices: unweighted.slices.clone(),
+                times: unweighted.times.clone(),
+                weight: (unweighted.length().as_nanos() / stretch.as_nanos()).max(1),
             };
 
             let with_margins = period.stretch_length() + self.margin + self.margin;
-            if part.is_calm && with_margins < part.length() {
+            if unweighted.is_calm && with_margins < unweighted.length() {
                 simulated += with_margins;
-                gaps.push((part.length() - with_margins).as_secs_f64());
+                gaps.push((unweighted.length() - with_margins).as_secs_f64());
             } else {
                 period.weight = 1;
-                simulated += part.length();
+                simulated += unweighted.length();
             }
             periods.push(period);
         }
@@ -131,7 +131,7 @@ impl Calendar {
     }
 }
 
-impl Part {
+impl UnweightedPeriod {
     fn length(&self) -> Span {
         self.times.end.since(self.times.start)
     }

@@ -9,16 +9,18 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
-use edgelag_core::case::{Band, Case, Chooser, ItemStrata, Ranking, SampledNamespace};
+use edgelag_core::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, SampledNamespace};
 
 use super::capacities::Capacities;
-use super::demand::{Demands, Rates};
+use super::demand::{Demands, Group, Rates};
 use super::periods::Schedule;
 
 /// Even equally popular items differ, for example in size. So at least this many are drawn.
 const MIN_STRATA: u32 = 64;
 /// The thinned reads of a hot key take this share of the operations of a trial.
 const SHARE_OF_A_HOT_KEY: f64 = 1.0 / 200.0;
+/// If there are few keys, their thinned reads take this share together.
+const SHARE_OF_ALL_KEYS: f64 = 0.5;
 /// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
 /// simulated anyway.
 const READS_OF_AN_ENTRY: f64 = 2.0;
@@ -83,12 +85,8 @@ impl Allocation {
     ) -> Allocation {
         let stores = Store::of_case(case, schedule);
 
-        let item_count: f64 = demands
-            .groups
-            .iter()
-            .map(|it| f64::from(it.item_count))
-            .sum();
-        let share_of_a_key = SHARE_OF_A_HOT_KEY.max(0.5 / item_count);
+        let item_counts = demands.groups.iter().map(|it| f64::from(it.item_count));
+        let share_of_a_key = SHARE_OF_A_HOT_KEY.max(SHARE_OF_ALL_KEYS / item_counts.sum::<f64>());
         let affordable_reads = share_of_a_key * operations / schedule.simulated_seconds;
 
         let mut namespaces = Vec::new();
@@ -108,30 +106,16 @@ impl Allocation {
             });
         }
 
+        let cost_of_item = |group: &Group, order, rank| {
+            let mut cost = ItemCost::DRAWING;
+            for (index, rates) in group.rates_at(order, rank) {
+                cost.add(&stores[index], &namespaces[index], rates, schedule);
+            }
+            cost
+        };
         let mut groups = Vec::new();
         for (group, widest) in demands.groups.iter().zip(widest) {
-            let mut rankings = Vec::new();
-            for shuffled_by in group.orders() {
-                let mut bands = Vec::new();
-                for ends in group.steps_of_popularity(shuffled_by).windows(2) {
-                    let middle = u32::midpoint(ends[0], ends[1] - 1);
-                    let mut item = ItemCost::DRAWING;
-                    for (index, rates) in group.rates_at(shuffled_by, middle) {
-                        item.add(&stores[index], &namespaces[index], rates, schedule);
-                    }
-                    bands.push(RatedBand {
-                        ranks: ends[0]..ends[1],
-                        widest: widest.min(ends[1] - ends[0]),
-                        work: item.work,
-                        merit: (item.variance / item.work).sqrt(),
-                    });
-                }
-                rankings.push(RatedRanking { shuffled_by, bands });
-            }
-            groups.push(RatedGroup {
-                item_count: group.item_count,
-                rankings,
-            });
+            groups.push(RatedGroup::new(group, widest, cost_of_item));
         }
         Allocation { namespaces, groups }
     }
@@ -190,6 +174,35 @@ impl Allocation {
     }
 }
 
+impl RatedGroup {
+    /// Rates each band by the item in its middle. No stratum has more than `widest` items.
+    fn new(
+        group: &Group,
+        widest: u32,
+        cost_of_item: impl Fn(&Group, Option<Chooser>, u32) -> ItemCost,
+    ) -> RatedGroup {
+        let mut rankings = Vec::new();
+        for shuffled_by in group.orders() {
+            let mut bands = Vec::new();
+            for &[start, end] in group.steps_of_popularity(shuffled_by).array_windows() {
+                let cost = cost_of_item(group, shuffled_by, u32::midpoint(start, end - 1));
+                bands.push(RatedBand {
+                    ranks: start..end,
+                    widest: widest.min(end - start),
+                    work: cost.work,
+                    merit: (cost.variance / cost.work).sqrt(),
+                });
+            }
+            rankings.push(RatedRanking { shuffled_by, bands });
+        }
+
+        RatedGroup {
+            item_count: group.item_count,
+            rankings,
+        }
+    }
+}
+
 impl RatedBand {
     fn at(&self, density: f64) -> Band {
         // `as` saturates, so a chance of 0 gives the widest strata.
@@ -232,11 +245,8 @@ impl ItemCost {
             WORK_OF_A_FETCH * reads
         };
 
-        let last_writes: f64 = time
-            .gaps
-            .iter()
-            .map(|gap| (gap * rates.writes).min(2.0))
-            .sum();
+        let of_gap = |seconds: &f64| (seconds * rates.writes).min(Sample::WRITES_OF_A_GAP as f64);
+        let last_writes: f64 = time.gaps.iter().map(of_gap).sum();
         let writes = rates.writes * time.simulated_seconds + last_writes;
         self.work += work_of_reads * time.simulated_seconds + writes * store.work_of_a_write;
 

@@ -273,29 +273,21 @@ impl ArrivalStream {
         let mut periods = Vec::new();
         let mut sampled_mix = None;
         if let Some(sample) = &trial.sample {
-            let part = SampledPart::of(trial, population, stream);
-            sampled_mix = part.mix;
+            let SampledPart { process, mix } = SampledPart::of(trial, population, stream);
+            sampled_mix = mix;
             for (number, traffic) in (0..).zip(&sample.traffic) {
                 let rng_stream = rng_stream.named("sample").substream(number);
-                periods.push(ArrivalTimes::new(
-                    &part.process,
-                    rng_stream,
-                    traffic.times_from(begins),
-                ));
+                let times = traffic.times_from(begins);
+                periods.push(ArrivalTimes::new(&process, rng_stream, times));
             }
         } else {
+            let process = &stream.process;
             if begins < Time::ZERO {
-                periods.push(ArrivalTimes::new(
-                    &stream.process,
-                    rng_stream.named("before"),
-                    begins..Time::ZERO,
-                ));
+                let before = rng_stream.named("before");
+                periods.push(ArrivalTimes::new(process, before, begins..Time::ZERO));
             }
-            periods.push(ArrivalTimes::new(
-                &stream.process,
-                rng_stream,
-                Time::ZERO..case.horizon,
-            ));
+            let times = Time::ZERO..case.horizon;
+            periods.push(ArrivalTimes::new(process, rng_stream, times));
         }
         periods.reverse();
 
@@ -498,10 +490,10 @@ impl SampledPart {
             return scaled_by(1.0, None);
         }
         if stream.key().is_some() {
-            let is_thinned = trial
-                .case
-                .may_thin_reads_of(&trial.case.populations[population]);
-            return scaled_by(f64::from(!is_thinned), None);
+            // A flash crowd reads one key. If that is thinned, `HotReads` has all its reads.
+            let clients = &trial.case.populations[population];
+            let is_thinned = trial.case.may_thin_reads_of(clients);
+            return scaled_by(if is_thinned { 0.0 } else { 1.0 }, None);
         }
 
         let keys = &trial.sampled_keys[population];

@@ -174,23 +174,11 @@ struct StreamOfKey {
 /// appears once for the usual arrivals, and once for all that incidents add.
 fn streams_by_key(trial: &Trial, population: PopulationIx) -> Vec<(KeyId, Vec<StreamOfKey>)> {
     let clients = &trial.case.populations[population];
-    let of_key = |wanted: &dyn Fn(&Stream) -> Option<f64>| {
-        let mut streams = Vec::new();
-        for (position, stream) in clients.streams.iter().enumerate() {
-            if stream.process.is_poisson()
-                && let Some(share) = wanted(stream)
-            {
-                let share = share * stream.mix.share(OpKind::Read);
-                streams.push(StreamOfKey { position, share });
-            }
-        }
-        streams
-    };
 
     let mut all = Vec::new();
     for hot in &trial.sampled_keys[population].hot {
         for is_regular in [true, false] {
-            let streams = of_key(&|stream| {
+            let streams = reading_streams(clients, |stream| {
                 let is_wanted = stream.key().is_none() && stream.is_regular() == is_regular;
                 is_wanted.then(|| hot.share.at(stream.location))
             });
@@ -198,12 +186,28 @@ fn streams_by_key(trial: &Trial, population: PopulationIx) -> Vec<(KeyId, Vec<St
         }
     }
     for key in keys_of_crowds(clients) {
-        all.push((
-            key,
-            of_key(&|stream| (stream.key() == Some(key)).then_some(1.0)),
-        ));
+        let of_crowd = |stream: &Stream| (stream.key() == Some(key)).then_some(1.0);
+        all.push((key, reading_streams(clients, of_crowd)));
     }
     all
+}
+
+/// The Poisson streams of a population for which `share_of_key` gives the share of a key among
+/// their reads.
+fn reading_streams(
+    clients: &Population,
+    share_of_key: impl Fn(&Stream) -> Option<f64>,
+) -> Vec<StreamOfKey> {
+    let mut streams = Vec::new();
+    for (position, stream) in clients.streams.iter().enumerate() {
+        if stream.process.is_poisson()
+            && let Some(share) = share_of_key(stream)
+        {
+            let share = share * stream.mix.share(OpKind::Read);
+            streams.push(StreamOfKey { position, share });
+        }
+    }
+    streams
 }
 
 fn keys_of_crowds(clients: &Population) -> Vec<KeyId> {
@@ -216,8 +220,8 @@ fn keys_of_crowds(clients: &Population) -> Vec<KeyId> {
 impl Source {
     /// Draws the first read from `now` on, if reads are passive until `self.passive_until`.
     fn draw(&self, trial: &Trial, now: Time) -> Option<NextRead> {
-        let process =
-            &trial.case.populations[self.population].streams[self.stream as usize].process;
+        let clients = &trial.case.populations[self.population];
+        let process = &clients.streams[self.stream as usize].process;
         let begins = trial.case.namespaces[self.entry.namespace].begins;
         let mut rng_stream = self.stream_of_draw();
 

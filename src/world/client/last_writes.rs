@@ -15,12 +15,9 @@ use crate::trial::Trial;
 use crate::trial::sample::DrawnSample;
 use crate::{World, priority};
 use edgelag_core::base::{PopulationIx, Span};
-use edgelag_core::case::Stream;
+use edgelag_core::case::{Sample, Stream};
 use edgelag_core::dist::standard_exponential;
 use edgelag_core::model::workload::OpKind;
-
-/// Three writes that are all concurrent are rare for a key that has none in a margin.
-const WRITES_OF_A_GAP: u64 = 2;
 
 impl World<'_> {
     /// Schedules the selected last writes of all populations.
@@ -56,14 +53,9 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
     let namespace = &trial.case.namespaces[clients.namespace];
     let mut writes = Vec::new();
 
-    let mut gaps = Vec::new();
-    let mut paused = namespace.begins;
-    for traffic in &sample.traffic {
-        let times = traffic.times_from(namespace.begins);
-        if paused < times.start {
-            gaps.push(paused..times.start);
-        }
-        paused = times.end;
+    let gaps = sample.gaps(namespace.begins);
+    if gaps.is_empty() || clients.follows_a_step() {
+        return writes;
     }
 
     let has_arrivals = |stream: &&Stream| stream.is_regular() && stream.process.is_poisson();
@@ -75,9 +67,6 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
     let (Ok(by_rate), Some(kinds)) = (WeightedIndex::new(rates), kinds) else {
         return writes;
     };
-    if gaps.is_empty() || clients.follows_a_step() {
-        return writes;
-    }
 
     let of_population = trial.rng_stream.named("last writes").named(&clients.name);
     let choice = trial.keys[population].of(OpKind::Write);
@@ -89,7 +78,7 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
         for gap in &gaps {
             // Seen backwards from the end of the gap, writes are a Poisson process, too.
             let mut seconds_before = 0.0;
-            for nth in 0..WRITES_OF_A_GAP {
+            for nth in 0..Sample::WRITES_OF_A_GAP {
                 seconds_before += standard_exponential(&mut rng) / rate;
                 if seconds_before >= gap.end.since(gap.start).as_secs_f64() {
                     break;

@@ -146,12 +146,10 @@ impl World<'_> {
         for logged in log.broken {
             let culprit = logged.culprit;
             let first = &records[logged.attempts[0][0].0 as usize];
+            let trial = self.context.trial;
             broken.push(BrokenFlow {
                 flow: logged.flow,
-                weight: self
-                    .context
-                    .trial
-                    .weight(first.namespace, first.key, first.begun),
+                weight: trial.weight(first.namespace, first.key, first.begun),
                 cause: culprit.cause,
                 attempts: logged.attempts.iter().map(records_of).collect(),
                 keep_needed: culprit.keep_needed,

@@ -13,8 +13,8 @@ pub(super) struct Observed {
 }
 
 impl Observed {
-    /// Decides by 64 random `bits` whether a write that stands for so many `writes` is observed
-    /// from `now` on, if that is wanted of a `share` of all writes.
+    /// Decides by 64 random `bits` whether a write is observed from `now` on. It stands for this
+    /// many `writes`, of which a `share` is to be observed.
     ///
     /// Its weight is their product, rounded up or down at random so that the mean is right. So a
     /// sample counts as many writes as the full traffic would, and observes no more.

@@ -264,10 +264,7 @@ impl World<'_> {
     /// Counts the request of a cache to the cache behind it.
     #[inline]
     fn count_request(&mut self, cache: CacheId, key: KeyId, outcome: TierOutcome) {
-        let weight = self
-            .context
-            .trial
-            .weight(cache.namespace, key, self.context.now());
+        let weight = self.context.weight_now(cache.namespace, key);
         let tally = self.namespaces[cache.namespace]
             .tally
             .location(cache.location);
@@ -446,10 +443,7 @@ impl World<'_> {
     fn count_local_refresh(&mut self, fetch: &Fetch) {
         let is_refresh = fetch.tier == Tier::Local && fetch.renews && !fetch.is_poll;
         if is_refresh && fetch.is_measured && fetch.snapshot.failure.is_none() {
-            let weight = self
-                .context
-                .trial
-                .weight(fetch.namespace, fetch.key, self.context.now());
+            let weight = self.context.weight_now(fetch.namespace, fetch.key);
             self.namespaces[fetch.namespace].tally.local_fetches += weight;
         }
     }

@@ -57,7 +57,7 @@ impl World<'_> {
 
         // One fetch at a time suffices.
         if !is_fetching {
-            let is_measured = (trial.case.warmup..trial.case.horizon).contains(&now);
+            let is_measured = trial.case.measures(now);
             if is_measured {
                 state.tally.polls += u128::from(trial.weight(id.namespace, key, now));
             }

@@ -50,7 +50,7 @@ pub(crate) struct Stage {
 /// How long accepted requests wait, in seconds, if no fault slows the servers.
 #[derive(Debug)]
 pub(crate) enum Waits {
-    /// So many of the observed requests were served at once; the others waited for these times, in
+    /// This many of the observed requests were served at once; the others waited for these times, in
     /// ascending order.
     Observed { at_once: usize, sorted: Vec<f32> },
     /// A backlog grows or shrinks evenly from the first wait to the last.

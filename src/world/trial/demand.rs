@@ -13,9 +13,9 @@ pub(crate) const KINDS: usize = ServiceKind::ALL.len();
 /// A value for each kind of request.
 pub(crate) type ByKind<T> = [T; KINDS];
 
-/// The time that is simulated without gaps is cut into so many equal bins.
+/// The time that is simulated without gaps is cut into this many equal bins.
 const EVEN_BINS: u64 = 1_024;
-/// After so many starts and ends of incidents, shorter bins follow the first burst.
+/// After this many starts and ends of incidents, shorter bins follow the first burst.
 const FOLLOWED_CHANGES: usize = 16;
 /// The length of the first of them. Each further one ends half as much later again.
 const FIRST_BIN: Span = Span::from_nanos(10_000_000);

@@ -79,13 +79,11 @@ impl<'a> DrawnSample<'a> {
     /// The drawn keys of a namespace.
     pub(crate) fn keys(&self, namespace: NamespaceIx) -> impl Iterator<Item = KeyId> {
         let sampled = self.plan.namespaces[namespace];
-        self.items[sampled.items]
-            .in_order
-            .iter()
-            .flat_map(move |item| {
-                let first = item.0 * sampled.keys_per_item;
-                (first..first + sampled.keys_per_item).map(KeyId)
-            })
+        let items = self.items[sampled.items].in_order.iter();
+        items.flat_map(move |item| {
+            let first = item.0 * sampled.keys_per_item;
+            (first..first + sampled.keys_per_item).map(KeyId)
+        })
     }
 
     /// The periods, each with its stretch.
@@ -120,6 +118,20 @@ impl<'a> DrawnSample<'a> {
             all += end.since(start);
         }
         passed.as_secs_f64() / all.as_secs_f64()
+    }
+
+    /// The times without arrivals before each traffic, if clients start at `begins`.
+    pub(crate) fn gaps(&self, begins: Time) -> Vec<Range<Time>> {
+        let mut gaps = Vec::new();
+        let mut paused = begins;
+        for traffic in &self.traffic {
+            let times = traffic.times_from(begins);
+            if paused < times.start {
+                gaps.push(paused..times.start);
+            }
+            paused = times.end;
+        }
+        gaps
     }
 
     /// The starts and ends of the stretches that stand for a longer time.
@@ -197,7 +209,7 @@ impl Trial<'_> {
         }
     }
 
-    /// When the arrivals that go on at `at` pause or end. In a gap, that lies in the past.
+    /// The end of the traffic that runs at `at`. In a gap, that lies in the past.
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
             Some(sample) => sample.traffic_at(at).times.end,
@@ -262,10 +274,10 @@ impl<'a> Order<'a> {
     }
 
     fn item_at(&self, rank: u32) -> Item {
-        Item(
-            self.shuffled_by
-                .map_or(rank, |choice| choice.key_at(rank).0),
-        )
+        match self.shuffled_by {
+            Some(choice) => Item(choice.key_at(rank).0),
+            None => Item(rank),
+        }
     }
 
     fn width_at(&self, item: Item) -> u32 {

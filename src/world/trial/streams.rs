@@ -87,10 +87,10 @@ pub(crate) enum Purpose {
     StoreError = 49,
     /// Service time at a server.
     Service = 50,
-    /// The wait or refusal that the full load gives a sampled request.
-    Turn = 52,
     /// A hedged read.
     Hedge = 51,
+    /// The wait or refusal that the full load gives a sampled request.
+    Turn = 52,
     /// The location of an operation, if its trace row has none or its step has several.
     Placed = 60,
     /// Whether a cache of limited capacity admits an object.

@@ -47,6 +47,10 @@ pub struct Sample {
 }
 
 impl Sample {
+    /// Each key gets this many last writes in each gap. Three writes that are all concurrent are
+    /// rare for a key that has none in a margin.
+    pub const WRITES_OF_A_GAP: u64 = 2;
+
     /// The time that is measured in a trial, including the warm-up.
     pub fn measured_span(&self) -> Span {
         let mut span = Span::ZERO;
@@ -111,7 +115,7 @@ impl Ranking {
 /// A population, as it chooses the keys for one kind of operations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Chooser {
-    /// The population.
+    /// Its shuffle is drawn anew in each trial.
     pub population: PopulationIx,
     /// `Read`, or `Write` for all kinds that write.
     pub kind: OpKind,
@@ -178,12 +182,13 @@ impl Case {
 
     /// The number of keys in all namespaces. One with a source has the keys of that source.
     pub fn declared_keys(&self) -> u64 {
-        let own = self
-            .namespaces
-            .iter()
-            .filter(|it| it.change_stream.is_none());
-        own.map(|namespace| namespace.catalogue.count() as u64)
-            .sum()
+        let mut keys = 0;
+        for namespace in &self.namespaces {
+            if namespace.change_stream.is_none() {
+                keys += namespace.catalogue.count() as u64;
+            }
+        }
+        keys
     }
 
     /// About how many of [`Case::declared_keys`] a trial simulates.
@@ -195,8 +200,8 @@ impl Case {
         let mut keys = 0;
         for (namespace, sampled) in self.namespaces.iter().zip(&sample.namespaces) {
             if namespace.change_stream.is_none() {
-                keys +=
-                    sample.items[sampled.items].drawn_count() * u64::from(sampled.keys_per_item);
+                let items = sample.items[sampled.items].drawn_count();
+                keys += items * u64::from(sampled.keys_per_item);
             }
         }
         keys

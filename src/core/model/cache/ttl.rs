@@ -81,7 +81,7 @@ impl Ttl {
         self.random.is_some()
     }
 
-    /// A TTL that at most one in so many `entries` exceeds.
+    /// A TTL that at most one of this many `entries` exceeds.
     pub fn rare(&self, entries: f64) -> Span {
         self.random
             .as_ref()

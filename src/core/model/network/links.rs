@@ -189,7 +189,7 @@ impl Network {
         }
     }
 
-    /// How much longer than the shortest delay of its link all but one in so many `messages` take.
+    /// The delay beyond the shortest of its link that at most one of this many `messages` exceeds.
     pub fn rare_extra_delay(&self, messages: f64) -> Span {
         let mut longest = 0;
         for delay in self.jitter.iter().chain(&self.route_delays) {

@@ -442,7 +442,7 @@ impl Policy {
         self.longest_lag_with(&|lag| lag.ends().1)
     }
 
-    /// The same for all but about one in so many `writes`.
+    /// As [`Policy::longest_lag`], but about one of this many `writes` may take longer.
     pub fn rare_lag(&self, writes: f64) -> Span {
         match self {
             Policy::Quorum(_) if self.capabilities().reaches_all => Span::ZERO,

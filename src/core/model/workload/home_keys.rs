@@ -156,13 +156,9 @@ impl HomeKeys {
     pub fn steps(&self) -> Vec<u32> {
         let mut steps = Vec::new();
         for block in &self.blocks {
-            steps.extend(
-                block
-                    .popularity
-                    .steps()
-                    .iter()
-                    .map(|key| block.first_key + key),
-            );
+            for key in block.popularity.steps() {
+                steps.push(block.first_key + key);
+            }
         }
         steps
     }
