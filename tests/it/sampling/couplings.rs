@@ -2,30 +2,13 @@
 
 use edgelag_core::base::{RngStream, Span};
 use edgelag_core::dist::{Dist, DistSpec, Stragglers};
-use edgelag_core::stats::Estimate;
 
-use crate::lab::{Finding, load, run, standard_error, try_load};
+use super::comparison::Comparison;
+use crate::lab::{load, try_load};
 
 /// The shift of a percentile by one bucket of its histogram, and the share of a cache that wide
 /// strata leave unused.
 const SLACK: f64 = 0.01;
-
-/// Runs a scenario in full, and with a sample of this size.
-fn full_and_sampled(text: &str, sample: u32) -> [Finding; 2] {
-    let sampled = format!("sample = {sample}\n{text}");
-    assert!(load(&sampled).cases[0].sample.is_some(), "{sampled}");
-    [run(&format!("sample = \"off\"\n{text}")), run(&sampled)]
-}
-
-/// Whether two estimates agree within four standard errors of their difference, and [`SLACK`].
-fn agree(what: &str, [full, sampled]: [Estimate; 2]) -> bool {
-    let error = standard_error(&full).hypot(standard_error(&sampled));
-    println!(
-        "{what}: {:.5} in full, {:.5} sampled, standard error {error:.5}",
-        full.value, sampled.value
-    );
-    (full.value - sampled.value).abs() <= 4.0 * error + SLACK * full.value
-}
 
 /// Delays are exponential with the mean m. Of messages that leave at the rate λ during w,
 /// λ m (1 − e^(−w/m)) e^(−x/m) are expected later than x after the end. The median of the last
@@ -77,19 +60,17 @@ writes = "8000/s"
 #[test]
 #[ignore = "slow: three logs in full"]
 fn writes_wait_for_those_of_absent_keys() {
-    let mut agrees = true;
     for replication in [
         r#"primary-backup = { primary = "FRA", fan_out = "log", mode.semi-synchronous = 1 }"#,
         r#"consensus = { leader = "FRA", reads = "local" }"#,
         r#"consensus = { leader = "FRA", reads = "log" }"#,
     ] {
-        let runs = full_and_sampled(&log(replication), 6_000);
+        let runs = Comparison::run(&log(replication), 6_000);
         for op in ["write", "read"] {
-            let means = runs.each_ref().map(|it| it.figure(op, "latency", "mean"));
-            agrees &= agree(&format!("{replication}: {op}"), means);
+            let what = format!("{replication}: {op}");
+            runs.assert_alike(&what, SLACK, |run| run.figure(op, "latency", "mean"));
         }
     }
-    assert!(agrees);
 }
 
 /// Beside a full run, 0.36 % of such reads waited, and none in the sample.
@@ -123,38 +104,30 @@ cache = {{ {cache} }}
 }
 
 /// A sample whose entries took only their own room would hit as often as a cache without a limit.
-fn assert_same_hits(caches: &[&str]) {
-    let mut agrees = true;
-    for cache in caches {
-        let runs = full_and_sampled(&limited(cache), 100_000);
-        agrees &= agree(
-            cache,
-            runs.each_ref().map(|it| it.read("hit_ratio", "rate")),
-        );
-    }
-    assert!(agrees);
+#[track_caller]
+fn assert_same_hits(what: &str, text: &str) {
+    let runs = Comparison::run(text, 100_000);
+    runs.assert_alike(what, SLACK, |run| run.read("hit_ratio", "rate"));
 }
 
 #[test]
 #[ignore = "slow: three caches in full"]
 fn limited_queues_are_scaled_with_the_sample() {
-    assert_same_hits(&[
+    for cache in [
         "entries = 10_000",
         r#"bytes = "10MB", admission.probability = 0.5"#,
         r#"entries = 10_000, eviction = "fifo""#,
-    ]);
+    ] {
+        assert_same_hits(cache, &limited(cache));
+    }
 }
 
 #[test]
 #[ignore = "slow: a cache in full"]
 fn s3_fifo_is_scaled_with_the_sample() {
     // Its small queue needs narrow strata, so a sample pays only at a higher rate.
-    let text = limited(r#"entries = 10_000, eviction = "s3-fifo""#).replace("8000/s", "24000/s");
-    let runs = full_and_sampled(&text, 100_000);
-    assert!(agree(
-        "s3-fifo",
-        runs.each_ref().map(|it| it.read("hit_ratio", "rate"))
-    ));
+    let text = limited(r#"entries = 10_000, eviction = "s3-fifo""#);
+    assert_same_hits("s3-fifo", &text.replace("8000/s", "24000/s"));
 }
 
 #[test]
@@ -212,7 +185,7 @@ fn error_of(text: &str) -> String {
 }
 
 #[test]
-fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_way_on() {
+fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_remedy() {
     assert_has(
         &error_of(&large(ASKED, ETCD, "")),
         &[

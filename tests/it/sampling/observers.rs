@@ -1,20 +1,23 @@
 //! Followed writes, probes and the waits of flows estimate the same in a sample as in a full run.
 
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
 
+use super::comparison::Comparison;
 use crate::flows::figures::check;
-use crate::lab::{self, Finding, standard_error};
+use crate::lab;
+
+const SAMPLE: u32 = 20_000;
+/// The width of a bucket of a histogram.
+const SLACK: f64 = 0.002;
 
 /// Each trial has 100,000 operations, of which a sample simulates about a fifth. Writes to hot keys
 /// meet an entry in every cache, and those to the others mostly none. So unweighted times are far
 /// too long.
-fn scenario(sample: &str, store: &str) -> String {
+fn scenario(store: &str) -> String {
     format!(
         r#"
 trials = 20
 horizon = "1000s"
-sample = {sample}
 network = {{ rtt.constant = "100ms", jitter.exponential.mean = "20ms" }}
 [namespace.kv]
 keys = {{ count = 2000, popularity.zipf = 0.9 }}
@@ -32,28 +35,6 @@ mix = {{ read = 0.9, write = 0.1 }}
 
 const QUORUM: &str = "replication.quorum = { r = 1, w = 1 }";
 
-/// A sampled and a full run.
-fn both(store: &str) -> [Finding; 2] {
-    let texts = ["20_000", "'off'"].map(|sample| scenario(sample, store));
-    assert!(lab::load(&texts[0]).cases[0].sample.is_some());
-    texts.map(|text| lab::run(&text))
-}
-
-/// Within four standard errors of the difference, and the 0.2 % of a histogram's bucket.
-#[track_caller]
-fn assert_alike(runs: &[Finding; 2], what: &str, of: impl Fn(&Finding) -> Estimate) {
-    let [sampled, full] = runs.each_ref().map(of);
-    let error = standard_error(&sampled).hypot(standard_error(&full));
-
-    let comparison = format!("{what}: {} for {} ± {error}", sampled.value, full.value);
-    println!("{comparison}");
-    let tolerance = 4.0 * error + 0.002 * full.value;
-    assert!(
-        (sampled.value - full.value).abs() <= tolerance,
-        "{comparison}"
-    );
-}
-
 #[test]
 #[ignore = "slow: 15 s"]
 fn times_behind_caches_are_those_of_the_full_traffic() {
@@ -62,11 +43,11 @@ fn times_behind_caches_are_those_of_the_full_traffic() {
         "cache = { edge.ttl = '2s', upper = { ttl = '2s', at = ['IAD'] } }",
         "cache.edge = { ttl = '2s', purge.loss = 0.3 }",
     ] {
-        let runs = both(&format!("{QUORUM}\n{caches}"));
+        let runs = Comparison::run(&scenario(&format!("{QUORUM}\n{caches}")), SAMPLE);
         for stat in ["mean", "p50"] {
-            assert_alike(&runs, stat, |run| run.read("stale_for", stat));
+            runs.assert_alike(stat, SLACK, |run| run.read("stale_for", stat));
         }
-        assert_alike(&runs, "probes", |run| {
+        runs.assert_alike("probes", SLACK, |run| {
             run.fresh_at("probe", "elsewhere", 1.0)
         });
     }
@@ -75,13 +56,13 @@ fn times_behind_caches_are_those_of_the_full_traffic() {
 #[test]
 #[ignore = "slow: 10 s"]
 fn times_of_a_quorum_are_those_of_the_full_traffic() {
-    let runs = both(QUORUM);
+    let runs = Comparison::run(&scenario(QUORUM), SAMPLE);
 
-    assert_alike(&runs, "mean", |run| run.read("stale_for", "mean"));
-    assert_alike(&runs, "thresholds", |run| {
+    runs.assert_alike("mean", SLACK, |run| run.read("stale_for", "mean"));
+    runs.assert_alike("thresholds", SLACK, |run| {
         run.read("fresh_at_commit", "rate")
     });
-    assert_alike(&runs, "probes", |run| {
+    runs.assert_alike("probes", SLACK, |run| {
         run.fresh_at("probe", "elsewhere", 0.0)
     });
 }
@@ -126,10 +107,8 @@ steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
 fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
     let of = |goal: &str, store: &str| {
         let store = format!("{store}\ncache.edge.ttl = '2s'");
-        check(
-            goal,
-            &scenario("20_000", &store).replace("trials = 20", "trials = 2"),
-        )
+        let text = scenario(&store).replace("trials = 20", "trials = 2");
+        check(goal, &format!("sample = {SAMPLE}\n{text}"))
     };
     let missing = "replication.stores = { ack = 'first', read = 'nearest', \
                    repair = { missed = 1e-6, crawler = '1min' } }";
