@@ -168,23 +168,38 @@ impl<'a> Group<'a> {
         own.map(move |demand| (demand.namespace, demand.rates.times(demand.share_of(rank))))
     }
 
-    /// The rates of the item with this rank in an order, in each namespace that has any. Its ranks
-    /// in other orders are unknown, so it has the mean popularity there.
-    pub(super) fn rates_at(
-        &self,
-        order: Option<Chooser>,
-        rank: u32,
-    ) -> BTreeMap<NamespaceIx, Rates> {
-        let mut by_namespace: BTreeMap<NamespaceIx, Rates> = BTreeMap::new();
-        for demand in &self.demands {
-            let share = if demand.shuffled_by == order {
-                demand.share_of(rank)
-            } else {
-                1.0 / f64::from(self.item_count)
-            };
+    /// The traffic by the ranks of one order. It reads all demands, so that its ranks need not.
+    pub(super) fn in_order(&self, order: Option<Chooser>) -> OrderedDemands<'_> {
+        let mean_share = 1.0 / f64::from(self.item_count);
 
+        let mut ordered = OrderedDemands::default();
+        for demand in &self.demands {
+            if demand.shuffled_by == order {
+                ordered.own.push(demand);
+            } else {
+                let rates = ordered.of_other_orders.entry(demand.namespace).or_default();
+                rates.add(demand.rates.times(mean_share));
+            }
+        }
+        ordered
+    }
+}
+
+/// The demands of a group, as they look in one order of its items.
+#[derive(Default)]
+pub(super) struct OrderedDemands<'a> {
+    own: Vec<&'a Demand<'a>>,
+    /// The ranks of an item in other orders are unknown, so it has their mean rates.
+    of_other_orders: BTreeMap<NamespaceIx, Rates>,
+}
+
+impl OrderedDemands<'_> {
+    /// The rates of the item with this rank, in each namespace that has any.
+    pub(super) fn rates_at(&self, rank: u32) -> BTreeMap<NamespaceIx, Rates> {
+        let mut by_namespace = self.of_other_orders.clone();
+        for demand in &self.own {
             let rates = by_namespace.entry(demand.namespace).or_default();
-            rates.add(demand.rates.times(share));
+            rates.add(demand.rates.times(demand.share_of(rank)));
         }
         by_namespace
     }

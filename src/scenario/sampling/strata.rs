@@ -12,7 +12,7 @@ use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, SampledNamespace};
 
 use super::capacities::Capacities;
-use super::demand::{Demands, Group, Rates};
+use super::demand::{Demands, Group, OrderedDemands, Rates};
 use super::periods::Schedule;
 
 /// Even equally popular items differ, for example in size. So at least this many are drawn.
@@ -106,9 +106,9 @@ impl Allocation {
             });
         }
 
-        let cost_of_item = |group: &Group, order, rank| {
+        let cost_of_item = |demands: &OrderedDemands, rank| {
             let mut cost = ItemCost::DRAWING;
-            for (index, rates) in group.rates_at(order, rank) {
+            for (index, rates) in demands.rates_at(rank) {
                 cost.add(&stores[index], &namespaces[index], rates, schedule);
             }
             cost
@@ -179,13 +179,14 @@ impl RatedGroup {
     fn new(
         group: &Group,
         widest: u32,
-        cost_of_item: impl Fn(&Group, Option<Chooser>, u32) -> ItemCost,
+        cost_of_item: impl Fn(&OrderedDemands, u32) -> ItemCost,
     ) -> RatedGroup {
         let mut rankings = Vec::new();
         for shuffled_by in group.orders() {
+            let demands = group.in_order(shuffled_by);
             let mut bands = Vec::new();
             for &[start, end] in group.steps_of_popularity(shuffled_by).array_windows() {
-                let cost = cost_of_item(group, shuffled_by, u32::midpoint(start, end - 1));
+                let cost = cost_of_item(&demands, u32::midpoint(start, end - 1));
                 bands.push(RatedBand {
                     ranks: start..end,
                     widest: widest.min(end - start),
