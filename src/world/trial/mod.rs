@@ -91,16 +91,16 @@ impl<'a> Trial<'a> {
             .collect();
 
         let sample = DrawnSample::draw(case, &keys, rng_stream);
-        let mut sampled_keys = Vec::new();
+        let sampled_keys = match &sample {
+            Some(sample) => SampledKeys::of_case(case, &keys, sample),
+            None => Vec::new(),
+        };
+
         let mut hot_keys = FxHashSet::default();
-        if let Some(sample) = &sample {
-            for (clients, keys) in case.populations.iter().zip(&keys) {
-                let sampled = SampledKeys::new(case, clients, keys, sample);
-                let of_crowds = clients.streams.iter().filter_map(Stream::key);
-                for key in sampled.hot.iter().map(|hot| hot.key).chain(of_crowds) {
-                    hot_keys.insert((clients.namespace, key));
-                }
-                sampled_keys.push(sampled);
+        for (clients, sampled) in case.populations.iter().zip(&sampled_keys) {
+            let of_crowds = clients.streams.iter().filter_map(Stream::key);
+            for key in sampled.hot.iter().map(|hot| hot.key).chain(of_crowds) {
+                hot_keys.insert((clients.namespace, key));
             }
         }
 

@@ -2,6 +2,7 @@
 //! has its true rates.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use rand::RngExt;
 use rand_distr::Distribution;
@@ -9,7 +10,7 @@ use rand_distr::weighted::WeightedAliasIndex;
 
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::sample::DrawnSample;
-use edgelag_core::base::{KeyId, LocationIx, Rng, Time};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Rng, Time};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::workload::{KeyShare, OpKind};
 
@@ -20,8 +21,8 @@ const HOT_FACTOR: f64 = 2.0;
 #[derive(Default)]
 pub(crate) struct SampledKeys {
     /// Without the hot keys.
-    reads: SampledChoice,
-    writes: SampledChoice,
+    reads: Arc<SampledChoice>,
+    writes: Arc<SampledChoice>,
     /// The keys whose reads are thinned.
     pub(crate) hot: Vec<HotKey>,
 }
@@ -56,12 +57,31 @@ struct KeyShares {
     shares: Vec<f64>,
 }
 
+/// The keys of a sample with their shares under one popularity, and the choices made of them.
+struct Candidates {
+    shares: Vec<(KeyId, KeyShare)>,
+    /// By the number of hot keys that they lack. Those are always the most popular ones.
+    choices: BTreeMap<usize, Arc<SampledChoice>>,
+}
+
 impl SampledKeys {
-    pub(super) fn new(
+    /// Those of each population. A choice takes memory for every key of the sample, so populations
+    /// with the popularity of their namespace share theirs.
+    pub(super) fn of_case(case: &Case, keys: &[ClientKeys], sample: &DrawnSample) -> Vec<Self> {
+        let mut shared = BTreeMap::new();
+        let mut all = Vec::new();
+        for (clients, keys) in case.populations.iter().zip(keys) {
+            all.push(SampledKeys::new(case, clients, keys, sample, &mut shared));
+        }
+        all
+    }
+
+    fn new(
         case: &Case,
         clients: &Population,
         keys: &ClientKeys,
         sample: &DrawnSample,
+        shared: &mut BTreeMap<NamespaceIx, Candidates>,
     ) -> SampledKeys {
         let mut sampled = SampledKeys::default();
         let streams = clients.streams.iter();
@@ -70,9 +90,16 @@ impl SampledKeys {
             return sampled;
         }
 
-        let with_shares = |kind| shares_of(sample.keys(clients.namespace), *keys.of(kind));
+        let mut split = |kind: OpKind, is_hot: &dyn Fn(KeyShare) -> bool| {
+            let candidates = || Candidates::new(sample.keys(clients.namespace), keys.of(kind));
+            if clients.keys_for(kind).is_some() {
+                return candidates().split(is_hot);
+            }
+            let of_namespace = shared.entry(clients.namespace).or_insert_with(candidates);
+            of_namespace.split(is_hot)
+        };
         if clients.mix.share_of_writes() > 0.0 {
-            sampled.writes = SampledChoice::new(with_shares(OpKind::Write));
+            (_, sampled.writes) = split(OpKind::Write, &|_| false);
         }
         if clients.mix.share(OpKind::Read) == 0.0 {
             return sampled;
@@ -86,20 +113,14 @@ impl SampledKeys {
 
         let may_thin = case.may_thin_reads_of(clients);
         let hot_rate = HOT_FACTOR * sample.plan.namespaces[clients.namespace].thinned_reads;
-        let mut others = Vec::new();
-        for (key, share) in with_shares(OpKind::Read) {
+        let is_hot = |share: KeyShare| {
             let mut rate = all_reads * share.everywhere;
             if let Some(home) = share.at_home {
                 rate += reads_at[home.location] * home.share;
             }
-
-            if may_thin && rate >= hot_rate {
-                sampled.hot.push(HotKey { key, share });
-            } else {
-                others.push((key, share));
-            }
-        }
-        sampled.reads = SampledChoice::new(others);
+            may_thin && rate >= hot_rate
+        };
+        (sampled.hot, sampled.reads) = split(OpKind::Read, &is_hot);
         sampled
     }
 
@@ -113,12 +134,29 @@ impl SampledKeys {
     }
 }
 
-/// Each key with its share of the operations.
-fn shares_of(
-    keys: impl Iterator<Item = KeyId>,
-    choice: KeyChoice,
-) -> impl Iterator<Item = (KeyId, KeyShare)> {
-    keys.map(move |key| (key, choice.share(key, Time::ZERO)))
+impl Candidates {
+    fn new(keys: impl Iterator<Item = KeyId>, choice: &KeyChoice) -> Candidates {
+        let shares = keys.map(|key| (key, choice.share(key, Time::ZERO)));
+        Candidates {
+            shares: shares.collect(),
+            choices: BTreeMap::new(),
+        }
+    }
+
+    /// The hot keys, and the choice among all others.
+    fn split(&mut self, is_hot: &dyn Fn(KeyShare) -> bool) -> (Vec<HotKey>, Arc<SampledChoice>) {
+        let mut hot = Vec::new();
+        for &(key, share) in &self.shares {
+            if is_hot(share) {
+                hot.push(HotKey { key, share });
+            }
+        }
+
+        let others = self.shares.iter().copied().filter(|it| !is_hot(it.1));
+        let choice = self.choices.entry(hot.len());
+        let choice = choice.or_insert_with(|| Arc::new(SampledChoice::new(others)));
+        (hot, Arc::clone(choice))
+    }
 }
 
 impl SampledChoice {

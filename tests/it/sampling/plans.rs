@@ -3,6 +3,7 @@
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Band, Case, Sample};
 
+use crate::edgelag::Folder;
 use crate::lab::{load, load_with, run, try_load};
 
 /// A million operations a second over 300 cities and 100 million keys, for a day.
@@ -94,6 +95,35 @@ fn the_limit_of_operations_counts_each_future() {
     let rates = r#"{ low = "0.1/s", mid = "0.2/s", high = "33000000/s" }"#;
     let error = try_load(&PLANET.replace(r#""3333.333/s""#, rates), "").unwrap_err();
     assert!(error.contains("the run would have"), "{error}");
+}
+
+/// The sample has tens of thousands of keys. Tables of them for each of 200 clients would take over
+/// 200 MB.
+#[test]
+fn clients_with_the_same_popularity_share_their_tables_of_keys() {
+    let mut text = r#"
+trials = 1
+horizon = "1h"
+sample = 100_000
+limits.memory = "100MB"
+[namespace.kv]
+keys = { count = 100_000_000, popularity.zipf = 0.99 }
+replicas = ["IAD"]
+replication.single = {}
+cache.edge.ttl = "10s"
+[client]
+"#
+    .to_owned();
+    for number in 0..200 {
+        let traffic = "reads = '5/s', writes = '0.005/s'";
+        text += &format!("c{number} = {{ at = 'FRA', namespace = 'kv', {traffic} }}\n");
+    }
+
+    let folder = Folder::empty().file("s.toml", &text);
+    folder
+        .edgelag("run s.toml -o out --threads 1")
+        .run()
+        .exits(0);
 }
 
 /// Otherwise `limits.operations` would let endless runs pass.
