@@ -5,11 +5,11 @@ use super::explanation::Explanation;
 use super::facts::ReadHistory;
 use super::selection::{pick_typical, weighted_median};
 use crate::trials::CaseTrials;
-use edgelag_core::base::{KeyId, NamespaceIx, Time};
-use edgelag_core::case::Case;
+use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_core::case::{Case, Population};
 use edgelag_core::observe::SpreadWrite;
 use edgelag_scenario::Scenario;
-use edgelag_world::trace_key_until;
+use edgelag_world::{Record, trace_key_until};
 
 /// A key of a finished trial that probably has stale reads.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -40,6 +40,10 @@ pub struct TypicalRead {
 const MAX_SHARE: f64 = 0.03;
 /// It may always simulate this many operations, which take about a hundredth of a second.
 const MIN_OPERATIONS: f64 = 6_000.0;
+/// The trace ends when it has about this size, so that memory does not grow with the horizon.
+const MAX_TRACE_BYTES: f64 = 16e6;
+/// The size of the steps of an operation on the traced key, which the explanation copies.
+const BYTES_OF_STEPS: f64 = 400.0;
 /// The cost of a trial in which only one key is read, relative to the whole trial.
 const COST_OF_ONE_KEY: f64 = 0.3;
 /// Among writes that probably caused this many stale reads, the first one is explained.
@@ -91,13 +95,17 @@ impl StaleKey {
     }
 
     /// Explains a typical stale read of the key; `None` if it has none, or if this would take too
-    /// long for a run with this many operations.
+    /// long for a run with this many operations, or too much memory.
     pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalRead> {
         let mut cases = scenario.cases.iter();
         let position = cases.position(|case| case.label == self.case)?;
 
-        let explanation = match self.explain_until(scenario, position, self.until, operations) {
+        let limit = self.trace_limit(scenario.cases[position].in_trial(self.trial));
+        let until = self.until.min(limit);
+
+        let explanation = match self.explain_until(scenario, position, until, operations) {
             Some(early) if is_complete(&early.facts) => early,
+            _ if limit != Time::NEVER => return None,
             _ => self.explain_until(scenario, position, Time::NEVER, operations)?,
         };
         Some(TypicalRead {
@@ -105,6 +113,33 @@ impl StaleKey {
             trial: self.trial,
             explanation,
         })
+    }
+
+    /// When the trace reaches [`MAX_TRACE_BYTES`]; [`Time::NEVER`] if the trial ends before, or is
+    /// as short as a sample.
+    fn trace_limit(&self, case: &Case) -> Time {
+        if case.sample.is_some() {
+            return Time::NEVER;
+        }
+
+        let popularity = case.namespaces[self.namespace].catalogue.popularity();
+        let of_namespace = case
+            .clients(self.namespace)
+            .map(Population::operations_per_second);
+        let of_key = of_namespace.sum::<f64>() * popularity.share(self.key, Time::ZERO);
+        let recorded_rate = if case.keys_are_independent() {
+            Population::writes_per_second
+        } else {
+            Population::operations_per_second
+        };
+        let recorded: f64 = case.populations.iter().map(recorded_rate).sum();
+
+        let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
+        let span = Span::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
+        if span >= case.horizon.since(case.warmup) {
+            return Time::NEVER;
+        }
+        case.warmup + span
     }
 
     /// The same for the case at a position, simulated only until a time.
