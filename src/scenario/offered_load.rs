@@ -43,12 +43,17 @@ impl OfferedLoad {
 /// Estimates the mean number of busy servers at each location, and stores it in the case. If the
 /// traffic has peaks, this is the number at the highest one.
 pub(crate) fn set_mean_busy(case: &mut Case) {
+    let has_closed_loop = case.closed_loop_clients().next().is_some();
     let loads = estimate_highest_loads(case);
     for (site, load) in case.sites.iter_mut().zip(loads) {
         if let Some(site) = site
             && let Some(station) = &mut site.station
         {
-            station.mean_busy = load.uncached_work + load.miss_work + load.hit_work;
+            station.mean_busy = if has_closed_loop {
+                f64::INFINITY
+            } else {
+                load.uncached_work + load.miss_work + load.hit_work
+            };
         }
     }
 }

@@ -56,7 +56,7 @@ pub use sample::{
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use shortcuts::{Obstacle, Shortcuts};
-pub use sites::{LimitedCaches, ReplacedTable, Site};
+pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
 pub use uncertainty::{UncertainInput, Uncertainty};
@@ -99,6 +99,8 @@ pub struct Case {
     /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is
     /// limited.
     pub capacities: Vec<Option<Capacity>>,
+    /// The caches that have each of these capacities.
+    pub limited_tiers: Vec<LimitedTiers>,
     /// The `[site]` tables that a later table replaces at some location. They are kept only to warn
     /// the user.
     pub replaced_tables: Vec<ReplacedTable>,

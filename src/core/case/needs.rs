@@ -166,6 +166,8 @@ impl Needs {
             sites,
             capacities,
             faults,
+            // They follow from the capacities.
+            limited_tiers: _,
             // `of_case` adds the needs of each.
             namespaces,
             populations: _,
@@ -834,12 +836,7 @@ impl Needs {
 
 /// Whether requests at a location may have to wait for servers, judged by the mean load.
 fn may_queue(case: &Case, at: LocationIx) -> bool {
-    let Some(station) = case.station(at) else {
-        return false;
-    };
-
-    // The load of closed loops is not known in advance.
-    station.headroom() < 1.0 || case.populations.iter().any(Population::has_closed_loop)
+    case.station(at).is_some_and(|it| it.headroom() < 1.0)
 }
 
 fn has_updates(case: &Case) -> bool {

@@ -1,6 +1,6 @@
 //! The traffic of a case at its peaks, for estimates of load.
 
-use super::Case;
+use super::{Case, Stream};
 use crate::model::workload::Peak;
 
 impl Case {
@@ -17,22 +17,25 @@ impl Case {
             .max_by(|left, right| left.factor.total_cmp(&right.factor))
     }
 
+    /// The operations per second of a stream at the full height of a peak.
+    pub fn rate_at(&self, stream: &Stream, peak: &Peak) -> f64 {
+        match &stream.peak {
+            Some(name) if *name == peak.name => stream.per_second / peak.mean_height(self.horizon),
+            Some(_) => 0.0,
+            None => stream.per_second,
+        }
+    }
+
     /// A copy whose mean rates are those at the full height of one of its peaks.
     ///
     /// Only the rates change, not the arrival processes. So the copy serves for estimates from mean
     /// rates, and must not be simulated.
     #[must_use]
     pub fn with_rates_at(&self, peak: &Peak) -> Case {
-        let mean_height = peak.mean_height(self.horizon);
-
         let mut case = self.clone();
         for population in &mut case.populations {
             for stream in &mut population.streams {
-                match &stream.peak {
-                    Some(name) if *name == peak.name => stream.per_second /= mean_height,
-                    Some(_) => stream.per_second = 0.0,
-                    None => {}
-                }
+                stream.per_second = self.rate_at(stream, peak);
             }
         }
         case

@@ -48,6 +48,13 @@ pub struct LimitedCaches {
     pub entries: f64,
 }
 
+/// The caches of limited capacity at one location.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct LimitedTiers {
+    edge: Option<LimitedCaches>,
+    upper: Option<LimitedCaches>,
+}
+
 impl LimitedCaches {
     /// Divides the capacity of a location among the sub-caches that these namespaces share. `None`
     /// if there are no namespaces.
@@ -136,17 +143,28 @@ impl Case {
 
     /// The edge caches of a location, if it has any and their capacity is limited.
     pub fn limited_edge(&self, location: LocationIx) -> Option<LimitedCaches> {
-        let capacity = self.capacity_at(location)?;
-        LimitedCaches::new(capacity, &self.edges_at(location))
+        self.limited_tiers.get(location.index())?.edge
     }
 
     /// The upper caches of a location, if it has any and their capacity is limited.
     pub fn limited_upper(&self, location: LocationIx) -> Option<LimitedCaches> {
-        let capacity = self.capacity_at(location)?;
-        LimitedCaches::new(capacity, &self.uppers_at(location))
+        self.limited_tiers.get(location.index())?.upper
     }
 
-    fn capacity_at(&self, location: LocationIx) -> Option<Capacity> {
-        self.capacities.get(location.index()).copied().flatten()
+    /// Computes [`Case::limited_tiers`], which reads all namespaces for each location.
+    pub fn divide_capacities(&self) -> Vec<LimitedTiers> {
+        let mut limited = vec![LimitedTiers::default(); self.capacities.len()];
+        for (position, &capacity) in self.capacities.iter().enumerate() {
+            let Some(capacity) = capacity else {
+                continue;
+            };
+
+            let at = LocationIx::from_position(position);
+            limited[position] = LimitedTiers {
+                edge: LimitedCaches::new(capacity, &self.edges_at(at)),
+                upper: LimitedCaches::new(capacity, &self.uppers_at(at)),
+            };
+        }
+        limited
     }
 }

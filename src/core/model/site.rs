@@ -61,7 +61,8 @@ pub struct StationSpec {
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
     /// Maximum number of waiting requests; unlimited if `None`.
     pub queue: Option<u32>,
-    /// Mean number of busy servers, estimated from the request rates of the clients.
+    /// Mean number of busy servers, estimated from the request rates of the clients. Infinite if
+    /// the case has closed loops, whose load is not known in advance.
     ///
     /// The estimate needs the whole case. The field is therefore 0 while a case is being resolved,
     /// and the loader of scenarios sets it afterwards.

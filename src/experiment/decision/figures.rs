@@ -4,12 +4,13 @@ use super::unseen_staleness::unseen_staleness;
 use super::unseen_time::unseen_seconds;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
+use std::borrow::Cow;
 use std::ops::Range;
 
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::{
-    Better, Case, Cities, Figure, Flow, Independent, Measure, MetricName, OpLabel, Period, Phase,
-    Selection, Stage, Stat,
+    Better, Case, Cities, Figure, Flow, Incident, Independent, Measure, MetricName, OpLabel,
+    Period, Phase, Selection, Stage, Stat,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
@@ -228,8 +229,25 @@ pub struct Figures<'a> {
     has_incidents: bool,
     /// The one namespace that they cover, if not all.
     only: Option<NamespaceIx>,
-    /// The [`incident_phases`] of the case, if they are known already.
-    incident_phases: Option<&'a [Phase]>,
+    /// The incidents of the case, if they are known already.
+    incidents: Option<&'a CaseIncidents>,
+}
+
+/// The incidents of a case. Finding them reads all its clients.
+#[derive(Clone, Debug)]
+pub(super) struct CaseIncidents {
+    all: Vec<Incident>,
+    /// See [`incident_phases`].
+    phases: Vec<Phase>,
+}
+
+impl CaseIncidents {
+    pub(super) fn of(case: &Case) -> CaseIncidents {
+        CaseIncidents {
+            all: case.incidents(),
+            phases: incident_phases(case),
+        }
+    }
 }
 
 impl<'a> Figures<'a> {
@@ -240,16 +258,20 @@ impl<'a> Figures<'a> {
             summary,
             has_incidents: !case.fixed_incidents().is_empty(),
             only: None,
-            incident_phases: None,
+            incidents: None,
         }
     }
 
-    /// The figures of one namespace alone, given the [`incident_phases`] of the case. They take no
-    /// longer if the case has many namespaces.
-    pub(super) fn of_namespace(self, index: NamespaceIx, phases: &'a [Phase]) -> Figures<'a> {
+    /// The figures of one namespace alone, given the incidents of the case. They take no longer
+    /// if the case has many namespaces.
+    pub(super) fn of_namespace(
+        self,
+        index: NamespaceIx,
+        incidents: &'a CaseIncidents,
+    ) -> Figures<'a> {
         Figures {
             only: Some(index),
-            incident_phases: Some(phases),
+            incidents: Some(incidents),
             ..self
         }
     }
@@ -398,14 +420,18 @@ impl<'a> Figures<'a> {
             && selection.cities == Cities::Together
     }
 
+    fn incidents(&self) -> Cow<'a, CaseIncidents> {
+        match self.incidents {
+            Some(known) => Cow::Borrowed(known),
+            None => Cow::Owned(CaseIncidents::of(self.case)),
+        }
+    }
+
     /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
     fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
         let mut phases = Vec::new();
         if self.is_taken_during_incidents(selection) {
-            phases = match self.incident_phases {
-                Some(known) => known.to_vec(),
-                None => incident_phases(self.case),
-            };
+            phases.clone_from(&self.incidents().phases);
         }
 
         // An incident that ends in the warm-up has no rows.
@@ -511,12 +537,13 @@ impl<'a> Figures<'a> {
         index: NamespaceIx,
         scope: &Scope,
     ) -> Vec<FigurePart> {
+        let incidents = &self.incidents().all;
         let mut parts = self.values_of_rows(figure, scope);
         for (part, measure) in parts.iter_mut().zip(figure.measures()) {
             if let Ok(time) = part
                 && !time.is_at_least
             {
-                time.unseen = unseen_seconds(self.case, index, measure, &time.estimate);
+                time.unseen = unseen_seconds(self.case, incidents, index, measure, &time.estimate);
                 time.is_at_least = time.unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * time.value());
             }
         }
@@ -711,7 +738,7 @@ impl Figures<'_> {
 }
 
 /// The phase during each incident at fixed times.
-pub(super) fn incident_phases(case: &Case) -> Vec<Phase> {
+fn incident_phases(case: &Case) -> Vec<Phase> {
     let mut phases = Vec::new();
     for name in case.fixed_incidents() {
         // Of very many incidents, only all together have rows.

@@ -2,14 +2,14 @@
 
 use edgelag_core::base::{Failure, NamespaceIx, Span};
 use edgelag_core::case::{
-    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Phase, Selection, Stat, Timing,
+    Case, Cities, Figure, Measure, MetricName, OpLabel, Period, Selection, Stat, Timing,
 };
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Cause;
 use edgelag_scenario::{SystemValue, horizon_to_fill_caches};
 
 use super::assessment::Assessment;
-use super::figures::{FigureValue, Figures, Missing, incident_phases};
+use super::figures::{CaseIncidents, FigureValue, Figures, Missing};
 use super::flow_advice::FlowAdvice;
 use crate::curves::Curves;
 use crate::scope::Scope;
@@ -116,7 +116,7 @@ pub(crate) struct CaseResults<'a> {
 /// What the profiles of a case and of all its namespaces share. Finding it reads the whole case.
 struct WholeCase<'a> {
     figures: Figures<'a>,
-    incident_phases: Vec<Phase>,
+    case_incidents: CaseIncidents,
     incidents: Incidents,
     has_sessions: bool,
     has_closed_loop: bool,
@@ -131,7 +131,7 @@ impl<'a> WholeCase<'a> {
 
         WholeCase {
             figures: Figures::new(case, results.summary),
-            incident_phases: incident_phases(case),
+            case_incidents: CaseIncidents::of(case),
             incidents: Incidents::of(results),
             has_sessions: case.session_clients().next().is_some(),
             has_closed_loop: case.closed_loop_clients().next().is_some(),
@@ -287,7 +287,7 @@ impl Profile {
         let CaseResults { case, summary, .. } = results;
         let namespace = only.map(|index| case.namespaces[index].name.as_str());
         let figures = match only {
-            Some(index) => whole.figures.of_namespace(index, &whole.incident_phases),
+            Some(index) => whole.figures.of_namespace(index, &whole.case_incidents),
             None => whole.figures,
         };
 

@@ -17,6 +17,7 @@ const LOG_OF_RISK: f64 = 3.0;
 /// n and x = c + √(2c), that is below 5 %.
 pub(super) fn unseen_seconds(
     case: &Case,
+    incidents: &[Incident],
     namespace: NamespaceIx,
     measure: Measure,
     time: &Estimate,
@@ -39,7 +40,7 @@ pub(super) fn unseen_seconds(
     let weight = means.of_simulated;
 
     let mut unseen: f64 = 0.0;
-    for incident in case.incidents() {
+    for incident in incidents {
         // A fault may cut off only the clients at its own places.
         let mut rate = operations_per_second(case, namespace, measure.op, None);
         for &place in &incident.places {
@@ -54,7 +55,7 @@ pub(super) fn unseen_seconds(
             let simulated = rate / weight;
             let ignored = ThinTraffic::blind_seconds(1.0 / simulated, weight) - time.value;
             let seconds = (pauses / simulated).max(ignored);
-            unseen = unseen.max(seconds.min(longest_seconds(case, &incident)));
+            unseen = unseen.max(seconds.min(longest_seconds(case, incident)));
         }
     }
     unseen

@@ -52,9 +52,10 @@ pub(super) fn case_rows(
     rows.extend(flows::location_rows(outcome));
     rows.extend(servers::rows(outcome));
 
+    let phases = incidents::phases(outcome.case);
     for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
         let reported = failure_metrics.of_namespace(&namespace.name);
-        rows.extend(incidents::phase_rows(outcome, index, reported));
+        rows.extend(incidents::phase_rows(outcome, index, &phases, reported));
     }
     rows.extend(flows::phase_rows(outcome));
     rows.extend(servers::phase_rows(outcome));

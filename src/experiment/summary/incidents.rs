@@ -52,10 +52,11 @@ fn incident_tallies<'t>(tallies: &[&'t NamespaceTally]) -> Vec<&'t IncidentTally
     incidents.flatten().collect()
 }
 
-/// The rows of the namespace at this position in all phases, over all locations.
+/// The rows of the namespace at this position in all [`phases`], over all locations.
 pub(super) fn phase_rows(
     outcome: &CaseTrials,
     namespace: usize,
+    phases: &[CountedPhase],
     reported: NamespaceFailures,
 ) -> Vec<Row> {
     let case = outcome.case;
@@ -67,11 +68,11 @@ pub(super) fn phase_rows(
     let measured_seconds = case.horizon.since(case.warmup).as_secs_f64() * tallies.len() as f64;
 
     let mut rows = Vec::new();
-    for CountedPhase { phase, group } in phases(case) {
+    for CountedPhase { phase, group } in phases {
         // A trial in which a random fault does not occur says nothing about the time during it.
         let trials: Vec<&PhaseTally> = tallies
             .iter()
-            .filter_map(|tally| tally.groups.get(group))
+            .filter_map(|tally| tally.groups.get(*group))
             .map(|stages| &stages[phase.stage as usize])
             .filter(|trial| trial.length > Span::ZERO)
             .collect();
@@ -80,7 +81,7 @@ pub(super) fn phase_rows(
         let sample = sample
             .during(seconds / measured_seconds)
             .in_stage(phase.stage);
-        let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase);
+        let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase.clone());
         let mut table = ScopeTable::new(case, scope, sample);
         for op in OpKind::ALL {
             add_operations(&mut table, op, &trials, reported);

@@ -68,11 +68,12 @@ fn is_always_written_through(
     tier: &TierSpec,
     reader: LocationIx,
 ) -> bool {
-    let is_written_elsewhere = case.populations.iter().any(|clients| {
-        case.namespaces[clients.namespace].name == namespace.name
-            && clients.writes_per_second() > 0.0
-            && clients.at != [reader]
-    });
+    let mut populations = namespace
+        .populations
+        .iter()
+        .map(|&index| &case.populations[index]);
+    let is_written_elsewhere =
+        populations.any(|clients| clients.writes_per_second() > 0.0 && clients.at != [reader]);
 
     tier.write_through == Probability::ONE
         && tier.sub_caches == 1

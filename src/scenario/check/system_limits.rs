@@ -126,9 +126,14 @@ fn is_offered_bypass(namespace: &Namespace, ttl: Span) -> bool {
 
 /// The writes per second to a namespace at the highest peak, or their mean if there is no peak.
 fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
-    let at_peak = case.highest_peak().map(|peak| case.with_rates_at(peak));
-    let clients = at_peak.as_ref().unwrap_or(case).clients(index);
-    clients.map(Population::writes_per_second).sum()
+    let peak = case.highest_peak();
+
+    let mut writes = 0.0;
+    for stream in case.clients(index).flat_map(|clients| &clients.streams) {
+        let rate = peak.map_or(stream.per_second, |peak| case.rate_at(stream, peak));
+        writes += rate * stream.mix.share_of_writes();
+    }
+    writes
 }
 
 /// Warns of each limit that a namespace exceeds.

@@ -94,7 +94,7 @@ impl TableNames {
         let mut errors = Vec::new();
         for (section, known) in &self.by_section {
             for entry in changed.entries(section.key()) {
-                if !known.contains(&entry.key) && is_misspelt(*section, entry) {
+                if is_misspelt(*section, entry) && !known.contains(&entry.key) {
                     let message = format!("the scenario has no {} `{}`", section.key(), entry.key);
                     let help = suggestion(&entry.key, known, "names");
                     errors.push(Diagnostic::new_with_help(

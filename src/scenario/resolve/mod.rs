@@ -254,7 +254,7 @@ impl<'f> CaseDraft<'f> {
         let mut faults = self.faults.into_faults(self.locations.count());
         faults.extend(outages);
 
-        Ok(Case {
+        let mut case = Case {
             label: label.to_owned(),
             seed: file.seed,
             trials: *file.trials.get_ref(),
@@ -271,11 +271,14 @@ impl<'f> CaseDraft<'f> {
             max_waiting: file.limits.waiting,
             sites: self.sites.by_location,
             capacities: self.sites.capacities,
+            limited_tiers: Vec::new(),
             replaced_tables: self.sites.replaced_tables,
             goals: Vec::new(),
             objective: None,
             uncertainty: Uncertainty::default(),
-        })
+        };
+        case.limited_tiers = case.divide_capacities();
+        Ok(case)
     }
 }
 

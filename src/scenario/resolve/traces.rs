@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::resolve::change_streams::original_source;
 use crate::resolve::checked_traces::{CheckedTrace, TraceCache, TraceRequest};
 use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Files, quoted};
@@ -115,11 +116,11 @@ impl<'a> CaseTraces<'a> {
         errors: &mut Vec<Diagnostic>,
     ) {
         let keys = spec.keys.get_ref();
-        let has_trace = self.file.client.values().any(|clients| {
+        let is_trace = |clients: &ClientSpec| {
             clients.trace.is_some() && clients.namespace.value() == Some(name.get_ref())
-        });
+        };
 
-        if !keys.has_explicit_count() && !has_trace {
+        if !keys.has_explicit_count() && !self.file.client.values().any(is_trace) {
             // The default of `keys` has no place in the text.
             let error = if spec.keys.span().is_empty() {
                 Diagnostic::unlabelled("missing key `keys`", name.span())

@@ -22,7 +22,9 @@ use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
 use crate::trial::sampled_keys::SampledKeys;
 use crate::trial::streams::{Purpose, Streams};
-use edgelag_core::base::{Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span};
+use edgelag_core::base::{
+    Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time,
+};
 use edgelag_core::case::{Case, Namespace, Stream};
 use edgelag_core::model::faults::{Fault, Occurrence};
 use edgelag_core::model::network::{Leg, Network};
@@ -50,6 +52,8 @@ pub(crate) enum Part {
 pub(crate) struct Trial<'a> {
     pub(crate) case: &'a Case,
     pub(crate) number: u32,
+    /// [`Case::begins`], which reads all namespaces.
+    pub(crate) begins: Time,
     /// The root of all random streams of the trial.
     pub(crate) rng_stream: RngStream,
     pub(crate) streams: Streams,
@@ -112,6 +116,7 @@ impl<'a> Trial<'a> {
         Trial {
             case,
             number,
+            begins: case.begins(),
             rng_stream,
             streams: Streams::new(case, rng_stream),
             network: &case.network,
