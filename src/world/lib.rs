@@ -50,6 +50,7 @@ use crate::event::Event;
 use crate::faults::Faults;
 use crate::flow::Flows;
 use crate::namespace::NamespaceState;
+use crate::namespace::retention::RetentionRules;
 use crate::observer::Observers;
 use crate::replica::Exchanges;
 use crate::service::station::Stations;
@@ -118,8 +119,10 @@ impl<'a> World<'a> {
 
     fn with_selection(trial: &'a Trial<'a>, part: Part, selection: Selection) -> World<'a> {
         let case = trial.case;
+        let retention = RetentionRules::of(trial);
         let namespaces = (0..case.namespaces.len())
-            .map(|position| NamespaceState::new(trial, NamespaceIx::from_position(position), part))
+            .map(NamespaceIx::from_position)
+            .map(|index| NamespaceState::new(trial, index, part, retention))
             .collect();
         let mut world = World {
             namespaces,
@@ -175,6 +178,11 @@ impl<'a> World<'a> {
         let mut reported = 0.0;
         loop {
             let batch = self.run_batch();
+            if batch == Batch::Last {
+                for state in &mut self.namespaces {
+                    state.check_final_versions();
+                }
+            }
 
             // The queues of an execution that has given up mean nothing.
             let has_given_up = self.has_given_up();
@@ -212,13 +220,13 @@ impl<'a> World<'a> {
 
     /// The share of the simulated time that has passed, at most 1.
     fn progress(&self) -> f64 {
-        let case = self.context.trial.case;
-        if let Some(sample) = &self.context.trial.sample {
-            return sample.share_of_traffic(case.begins(), self.context.now());
+        let trial = self.context.trial;
+        if let Some(sample) = &trial.sample {
+            return sample.share_of_traffic(trial.begins, self.context.now());
         }
 
-        let elapsed = self.context.now().since(case.begins());
-        (elapsed.as_secs_f64() / case.simulated_span().as_secs_f64()).min(1.0)
+        let seconds_until = |time: Time| time.since(trial.begins).as_secs_f64();
+        (seconds_until(self.context.now()) / seconds_until(trial.case.horizon)).min(1.0)
     }
 
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither

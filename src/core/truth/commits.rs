@@ -50,15 +50,11 @@ impl CommitLog {
         &self.commits
     }
 
-    /// The number of versions before the first one that is pending.
-    pub(super) fn complete(&self) -> usize {
-        self.complete
-    }
-
-    /// Removes the first versions, none of which may be pending. Indices begin after them.
+    /// Removes the first versions. Indices begin after them.
     pub(super) fn remove_first(&mut self, count: usize) {
         self.commits.drain(..count);
-        self.complete -= count;
+        self.complete = self.complete.saturating_sub(count);
+        self.extend_complete_prefix();
     }
 
     /// Adds a pending version after all others.

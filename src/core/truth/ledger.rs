@@ -20,6 +20,15 @@ pub struct Ledger {
     has_freed_too_early: bool,
 }
 
+/// A version that a [`Ledger`] forgets.
+#[derive(Clone, Copy, Debug)]
+pub struct FreedVersion {
+    /// See [`Version::number`].
+    pub number: u32,
+    /// When it committed; `None` if it has not, or if wrong clocks have discarded it.
+    pub committed: Option<Time>,
+}
+
 impl Ledger {
     /// Issues the next version of a key to a new write. `absent` marks a delete.
     pub fn issue(&mut self, key: KeyId, absent: bool) -> Version {
@@ -75,6 +84,13 @@ impl Ledger {
     pub fn commit(&mut self, key: KeyId, version: Version, now: Time) {
         let history = self.histories.get_mut(key).expect("the version was issued");
         let rank = history.rank(&self.order, key, version);
+
+        // Once a freed version has been needed, ranks can lead to the wrong commits.
+        self.has_freed_too_early |= rank == 0 && history.freed > 0;
+        if self.has_freed_too_early {
+            return;
+        }
+
         history.log.commit(rank - 1, now);
 
         if rank > history.newest {
@@ -165,9 +181,7 @@ impl Ledger {
             .iter()
             .take_while(|commit| commit.suffix_min == at)
             .position(|commit| commit.at == at)?;
-        let index = rank + skipped;
-        let place = history.places.get(index);
-        Some(place.map_or(history.freed + index as u32 + 1, |place| place.number))
+        Some(history.number_at(rank + skipped))
     }
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
@@ -191,28 +205,32 @@ impl Ledger {
         judge(commits, newest, returned, invoked, now)
     }
 
-    /// Frees the commits of the versions before `oldest`, as far as none is pending, and calls
-    /// `on_freed` with their numbers. Returns the first commit time of the remaining versions;
-    /// `None` if nothing was freed.
+    /// Frees the versions before `oldest` that a commit has replaced, and calls `on_freed` with
+    /// each. Those that are still pending are taken to have failed. Returns the first commit time
+    /// of the remaining versions; `None` if nothing was freed.
     pub fn free_before(
         &mut self,
         key: KeyId,
         oldest: Version,
-        mut on_freed: impl FnMut(u32),
+        mut on_freed: impl FnMut(FreedVersion),
     ) -> Option<Time> {
         let history = self.histories.get_mut(key)?;
         let rank = history.rank(&self.order, key, oldest);
-        let count = rank.min(history.log.complete()).saturating_sub(1);
+        let count = rank.min(history.newest).saturating_sub(1);
         if count == 0 {
             return None;
         }
 
-        if history.places.is_empty() {
-            (history.freed + 1..).take(count).for_each(on_freed);
-        } else {
-            for place in history.places.drain(..count) {
-                on_freed(place.number);
-            }
+        for (index, commit) in history.log.commits()[..count].iter().enumerate() {
+            let counts = !commit.is_pending() && !history.is_discarded(index);
+            on_freed(FreedVersion {
+                number: history.number_at(index),
+                committed: counts.then_some(commit.at),
+            });
+        }
+
+        if !history.places.is_empty() {
+            history.places.drain(..count);
         }
         history.log.remove_first(count);
         history.newest -= count;
@@ -234,6 +252,12 @@ impl Ledger {
             self.has_freed_too_early |= history.rank(&self.order, key, version) == 0
                 || (!is_newest_kept && invoked < history.first_commit_after(0));
         }
+    }
+
+    /// Whether the version, or one with a greater number, may have been freed.
+    pub fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
+        let history = self.histories.get(key);
+        history.is_some_and(|it| it.freed > 0 && it.rank_of(Place::of(version)) == 0)
     }
 
     /// The number of commits that have been freed.
@@ -286,6 +310,12 @@ impl KeyHistory {
         } else {
             self.places.partition_point(|&other| other <= place)
         }
+    }
+
+    /// The number of the version whose commit has this index.
+    fn number_at(&self, index: usize) -> u32 {
+        let place = self.places.get(index);
+        place.map_or(self.freed + index as u32 + 1, |place| place.number)
     }
 
     /// The earliest commit of a version with a greater rank.
@@ -411,7 +441,7 @@ mod tests {
             for (number, time) in (0..=6).flat_map(|n| (0..14).map(move |t| (n, at(5 * t)))) {
                 let mut freeing = ledger(is_stamped);
                 let mut freed = Vec::new();
-                freeing.free_before(KEY, Version::new(4, false), |number| freed.push(number));
+                freeing.free_before(KEY, Version::new(4, false), |it| freed.push(it.number));
                 assert_eq!(freed, [1, 2, 3]);
 
                 let version = Version::new(number, false);
@@ -423,6 +453,23 @@ mod tests {
                 }
             }
         }
+    }
+
+    /// Of four versions, the first and the third fail. If one commits after all, it is too late.
+    #[test]
+    fn a_write_that_never_commits_is_freed() {
+        let mut ledger = Ledger::default();
+        let versions = [(); 4].map(|()| ledger.issue(KEY, false));
+        ledger.commit(KEY, versions[1], at(10));
+        ledger.commit(KEY, versions[3], at(20));
+
+        let mut commits = Vec::new();
+        ledger.free_before(KEY, versions[3], |freed| commits.push(freed.committed));
+        assert_eq!(commits, [None, Some(at(10)), None]);
+        assert!(!ledger.has_freed_too_early());
+
+        ledger.commit(KEY, versions[2], at(30));
+        assert!(ledger.has_freed_too_early());
     }
 
     #[test]

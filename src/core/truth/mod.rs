@@ -21,7 +21,7 @@ pub use causal::CausalLedger;
 pub use cause::{AnswerSource, Cause, cause};
 pub use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
-pub use ledger::Ledger;
+pub use ledger::{FreedVersion, Ledger};
 pub use loss::Loss;
 pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violations_within};
 pub use updates::{KeptUpdates, LostUpdate, UpdateConflict, Updates};

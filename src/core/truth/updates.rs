@@ -66,11 +66,6 @@ impl Updates {
         let writes = self.writes_by_key.entry(key).or_default();
         let index = writes.partition_point(|write| write.version < version);
 
-        let oldest_needed = base.map_or(version, |base| base.min(version));
-        self.has_freed_too_early |= writes
-            .first()
-            .is_some_and(|first| first.follows_freed && oldest_needed < first.version);
-
         let write = IssuedWrite {
             version,
             location,
@@ -81,6 +76,7 @@ impl Updates {
             freed_ancestors: 0,
             weight: 0,
         };
+        self.has_freed_too_early |= may_have_freed(writes, write.oldest_needed());
         writes.insert(index, write);
     }
 
@@ -98,8 +94,10 @@ impl Updates {
             return conflict;
         };
         let Some(index) = index_of_version(writes, version) else {
+            self.has_freed_too_early |= may_have_freed(writes, version);
             return conflict;
         };
+        self.has_freed_too_early |= may_have_freed(writes, writes[index].oldest_needed());
 
         writes[index].weight = weight;
         writes[index].state = if is_measured {
@@ -136,13 +134,17 @@ impl Updates {
         conflict
     }
 
-    /// Frees the writes before `oldest` that no pending write can overwrite.
+    /// Frees the writes before `oldest` that no pending write can overwrite. Those before `oldest`
+    /// that are still pending are taken to have failed.
     pub fn free_before(&mut self, key: KeyId, oldest: Version) {
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return;
         };
-        let pending = writes.iter().filter(|write| !write.has_committed());
-        let needed = pending.flat_map(|write| [write.version, write.base.unwrap_or(write.version)]);
+        let may_commit = |write: &&IssuedWrite| !write.has_committed() && write.version >= oldest;
+        let needed = writes
+            .iter()
+            .filter(may_commit)
+            .map(IssuedWrite::oldest_needed);
         let oldest = needed.fold(oldest, Version::min);
 
         // The first write that remains has committed, so that the newest value does.
@@ -152,10 +154,12 @@ impl Updates {
         };
 
         // Of a chain that leads into the freed writes, only the number of its updates remains.
+        let first_kept = writes[count].version;
+        let is_final = |write: &IssuedWrite| write.has_committed() || write.version < first_kept;
         let mut chains = Vec::new();
         for index in count..writes.len() {
             if let Some(base) = base_of(writes, index).filter(|&base| base < count) {
-                if !chain(writes, base).all(IssuedWrite::has_committed) {
+                if !chain(writes, base).all(is_final) {
                     return;
                 }
                 chains.push((index, included_updates(writes, base)));
@@ -190,6 +194,12 @@ impl Updates {
         }
         kept
     }
+}
+
+/// Whether a version is older than all writes that have not been freed.
+fn may_have_freed(writes: &[IssuedWrite], version: Version) -> bool {
+    let first = writes.first();
+    first.is_some_and(|first| first.follows_freed && version < first.version)
 }
 
 /// The write at `index`, its base, the base of that, and so on.
@@ -243,6 +253,12 @@ enum WriteState {
 impl IssuedWrite {
     fn has_committed(&self) -> bool {
         self.state != WriteState::Pending
+    }
+
+    /// The oldest version on which its conflicts depend.
+    fn oldest_needed(&self) -> Version {
+        self.base
+            .map_or(self.version, |base| base.min(self.version))
     }
 
     /// How many committed updates it stands for.
@@ -376,6 +392,25 @@ mod tests {
         updates.commit(KEY, version(1), true, 1);
         updates.commit(KEY, version(3), true, 1);
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
+    }
+
+    /// As above, and version 2 is freed with version 1. Its late commit would change the count.
+    #[test]
+    fn an_update_that_never_commits_is_freed() {
+        let mut updates = Updates::default();
+        for number in 1..=3 {
+            updates.issue(KEY, version(number), at(1), Some(version(number - 1)));
+        }
+        updates.commit(KEY, version(1), true, 1);
+        updates.commit(KEY, version(3), true, 1);
+
+        updates.free_before(KEY, version(3));
+        assert_eq!(updates.writes_by_key[&KEY].len(), 1);
+        assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
+        assert!(!updates.has_freed_too_early());
+
+        updates.commit(KEY, version(2), true, 1);
+        assert!(updates.has_freed_too_early());
     }
 
     /// Version 1 commits during the warm-up and is overwritten later, so it is not counted as a

@@ -16,7 +16,7 @@ use crate::trial::{Part, Trial};
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::Applied;
-use edgelag_core::truth::{Ledger, Loss};
+use edgelag_core::truth::{FreedVersion, Ledger, Loss};
 
 /// The lost versions of each key, by their numbers. Only those that commit count as lost writes.
 #[derive(Debug, Default)]
@@ -26,6 +26,8 @@ pub(crate) struct LostWrites {
     /// them is lost or of another term. By key and number: the weight of its commit, or 0 if no
     /// measured one has followed.
     kept: BTreeMap<(u32, u32), u64>,
+    /// Whether the count needs versions that the ledger may have freed.
+    pub(super) needs_freed: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -35,18 +37,23 @@ struct LostVersion {
     /// The number of the newest version that was lost together with it, and would replace it.
     newest: u32,
     loss: Loss,
+    /// When it committed, if the ledger has freed that commit.
+    freed_commit: Option<Time>,
 }
 
 impl LostWrites {
     /// Adds the versions later than `after`, up to and including `up_to`. One that is lost already
     /// keeps its first reason.
     fn add(&mut self, ledger: &Ledger, key: KeyId, (after, up_to): (u32, u32), loss: Loss) {
+        self.needs_freed |= after < up_to && ledger.may_have_freed(key, Version::new(after, false));
+
         let mut number = up_to;
         while number > after {
             let lost = LostVersion {
                 previous: ledger.number_before(key, number),
                 newest: up_to,
                 loss,
+                freed_commit: None,
             };
             let versions = self.by_key.entry(key).or_default();
             versions.entry(number).or_insert(lost);
@@ -60,6 +67,7 @@ impl LostWrites {
                 previous: ledger.number_before(key, number).max(after),
                 newest: up_to,
                 loss,
+                freed_commit: None,
             };
             let versions = self.by_key.entry(key).or_default();
             versions.entry(number).or_insert(lost);
@@ -76,6 +84,15 @@ impl LostWrites {
         if let Some(found) = versions.remove(&version.number()) {
             versions
                 .retain(|&number, lost| number > version.number() || lost.newest != found.newest);
+        }
+    }
+
+    /// Keeps the commit of a version that the ledger frees, if the version is lost.
+    pub(super) fn note_freed(&mut self, key: KeyId, freed: FreedVersion) {
+        if let Some(versions) = self.by_key.get_mut(&key)
+            && let Some(lost) = versions.get_mut(&freed.number)
+        {
+            lost.freed_commit = freed.committed;
         }
     }
 
@@ -99,10 +116,11 @@ impl LostWrites {
     fn count(&self, ledger: &Ledger, weight: impl Fn(KeyId, Time) -> u64) -> u64 {
         let mut count = 0;
         for (&key, versions) in &self.by_key {
-            for &number in versions.keys() {
+            for (&number, lost) in versions {
                 let before = Version::new(number - 1, false);
-                let lost = Version::new(number, false);
-                count += ledger.count_commits(key, before, lost, |at| weight(key, at));
+                let version = Version::new(number, false);
+                count += ledger.count_commits(key, before, version, |at| weight(key, at));
+                count += lost.freed_commit.map_or(0, |at| weight(key, at));
                 count += self.kept.get(&(key.0, number)).unwrap_or(&0);
             }
         }
@@ -237,6 +255,18 @@ impl NamespaceState<'_> {
             is_discarded = false;
         }
         self.tally.outranked.count_times(is_discarded, weight);
+    }
+
+    /// Checks at the end that the ledger still has the versions that
+    /// [`NamespaceState::count_lost_writes`] judges.
+    pub(crate) fn check_final_versions(&mut self) {
+        let Truth::Live(ledger) = &self.truth else {
+            return;
+        };
+        for &key in self.lost_writes.by_key.keys() {
+            let newest = self.replicas.join_of_all(key);
+            self.lost_writes.needs_freed |= ledger.may_have_freed(key, newest);
+        }
     }
 
     /// Counts the measured writes that were lost, and notes those that no later write has replaced.

@@ -15,7 +15,7 @@ pub(crate) mod membership;
 pub(crate) mod merging;
 mod quota;
 pub(crate) mod received_changes;
-mod retention;
+pub(crate) mod retention;
 mod routing;
 pub(crate) mod terms;
 pub(crate) mod unapplied_writes;
@@ -39,7 +39,7 @@ use crate::namespace::log_waiters::LogWaiters;
 use crate::namespace::lost_writes::LostWrites;
 use crate::namespace::membership::Membership;
 use crate::namespace::received_changes::ReceivedChanges;
-use crate::namespace::retention::Retention;
+use crate::namespace::retention::{Retention, RetentionRules};
 use crate::namespace::terms::Terms;
 use crate::namespace::unapplied_writes::UnappliedWrites;
 use crate::namespace::version_waiters::VersionWaiters;
@@ -159,7 +159,12 @@ const KEPT_SIZES: usize = 1024;
 
 impl<'a> NamespaceState<'a> {
     /// Creates the state to simulate all operations at all locations, or only the writes.
-    pub(crate) fn new(trial: &Trial<'a>, index: NamespaceIx, part: Part) -> NamespaceState<'a> {
+    pub(crate) fn new(
+        trial: &Trial<'a>,
+        index: NamespaceIx,
+        part: Part,
+        retention: RetentionRules,
+    ) -> NamespaceState<'a> {
         let spec = &trial.case.namespaces[index];
         let replicas = initial_replicas(trial, index);
         let truth = if spec.conflicts.merges() {
@@ -170,7 +175,7 @@ impl<'a> NamespaceState<'a> {
 
         let mut state = NamespaceState::without_locations(trial, index, replicas, truth);
         if part == Part::Everything {
-            state.retention = Retention::new(trial, spec, &state.replicas);
+            state.retention = Retention::new(retention, spec, &state.replicas);
             let everywhere: Vec<LocationIx> = (0..trial.case.locations.len())
                 .map(LocationIx::from_position)
                 .collect();
@@ -473,7 +478,7 @@ fn clocks(trial: &Trial, spec: &Namespace) -> Option<Clocks> {
     Clocks::new(
         &spec.conflicts,
         streams,
-        case.begins(),
+        trial.begins,
         case.horizon,
         wrong_clocks(case),
     )

@@ -1,16 +1,16 @@
 //! Frees what is recorded about versions that no read will return any more.
 //!
 //! Once all replicas have a version, older ones live on only in caches and in messages. They are
-//! freed when the longest lifetime in the caches has passed, and a margin for messages. No margin
-//! suffices for all delays. So the ledger notices if a freed version is needed after all, and the
-//! trial is then repeated without freeing.
+//! freed when the longest lifetime in the caches has passed, the longest fault, and a margin for
+//! messages. No margin suffices for all delays. So the ledger notices if a freed version is needed
+//! after all, and the trial is then repeated without freeing.
 
 use crate::namespace::{NamespaceState, Truth};
 use crate::trial::Trial;
 use edgelag_core::base::{Freeing, KeyId, KeyMap, Span, Time, Version};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::replication::Replicas;
-use edgelag_core::truth::Updates;
+use edgelag_core::truth::{FreedVersion, Updates};
 
 /// The margin for reads and writes that are on their way.
 const MESSAGE_MARGIN: Span = Span::from_nanos(10_000_000_000);
@@ -38,30 +38,59 @@ struct Checkpoint {
     due: Time,
 }
 
-impl Retention {
-    /// `None` if all versions of the namespace have to be kept.
-    pub(super) fn new(trial: &Trial, spec: &Namespace, replicas: &Replicas) -> Option<Retention> {
+/// What the retention of all namespaces has in common in a trial.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RetentionRules {
+    freeing: Freeing,
+    /// For so long a fault can hold up a message, or keep a cache from renewing its values.
+    longest_fault: Span,
+    loses_disks: bool,
+    simulated_span: Span,
+}
+
+impl RetentionRules {
+    pub(crate) fn of(trial: &Trial) -> RetentionRules {
         let case = trial.case;
 
-        // Faults and logs can bring back versions of any age, flows ask when one was replaced, and
-        // the rows of traces may set any time to live.
+        // Flows ask when a version was replaced, and the rows of traces may set any time to live.
         let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
-        let needs_all = spec.has_faults
-            || replicas.log().is_some()
-            || steps.any(|step| step.requirement.is_some())
-            || case.trace_clients().next().is_some();
-        if needs_all {
+        let needs_all =
+            steps.any(|step| step.requirement.is_some()) || case.trace_clients().next().is_some();
+
+        let lengths = trial.faults.iter().map(|it| it.until.since(it.from));
+        RetentionRules {
+            freeing: if needs_all {
+                Freeing::Never
+            } else {
+                trial.freeing
+            },
+            longest_fault: lengths.max().unwrap_or(Span::ZERO),
+            loses_disks: case.faults.iter().any(|fault| fault.effect.loses_disk()),
+            simulated_span: case.simulated_span(),
+        }
+    }
+}
+
+impl Retention {
+    /// `None` if all versions of the namespace have to be kept.
+    pub(super) fn new(
+        rules: RetentionRules,
+        spec: &Namespace,
+        replicas: &Replicas,
+    ) -> Option<Retention> {
+        // Lost disks and logs can bring back versions of any age.
+        if (spec.has_faults && rules.loses_disks) || replicas.log().is_some() {
             return None;
         }
 
-        let margin = match trial.freeing {
+        let margin = match rules.freeing {
             Freeing::Never => return None,
-            Freeing::WhenLarge => MESSAGE_MARGIN,
+            Freeing::WhenLarge => MESSAGE_MARGIN + rules.longest_fault,
             Freeing::Always => Span::ZERO,
         };
         let duration = time_in_caches(spec) + margin;
-        (duration < case.simulated_span()).then(|| Retention {
-            freeing: trial.freeing,
+        (duration < rules.simulated_span).then(|| Retention {
+            freeing: rules.freeing,
             duration,
             commits: 0,
             checkpoints: KeyMap::default(),
@@ -119,7 +148,10 @@ impl NamespaceState<'_> {
             return;
         };
 
-        let on_freed = |number| self.replicas.free_expiry(key, number);
+        let on_freed = |freed: FreedVersion| {
+            self.replicas.free_expiry(key, freed.number);
+            self.lost_writes.note_freed(key, freed);
+        };
         let Some(kept_since) = ledger.free_before(key, oldest, on_freed) else {
             return;
         };
@@ -134,6 +166,7 @@ impl NamespaceState<'_> {
     /// Whether a freed version was needed after all, so that the measurements may be wrong.
     pub(crate) fn has_freed_too_early(&self) -> bool {
         matches!(&self.truth, Truth::Live(ledger) if ledger.has_freed_too_early())
+            || self.lost_writes.needs_freed
             || self
                 .updates
                 .as_ref()

@@ -126,6 +126,47 @@ fn old_commits_are_freed() {
     }
 }
 
+/// The promoted backup lacks the last writes, and others fail. A version stays 5 s longer, for the
+/// fault: at most 16,000 of the commits, which are 2,500 fewer.
+#[test]
+#[ignore = "slow: 5 s"]
+fn old_commits_are_freed_after_a_fault() {
+    let settings = [
+        "namespace.kv.timeout=1s",
+        "namespace.kv.replication.primary-backup.promote_after=2s",
+        "fault.cut={ what.cut-off.at = 'IAD', at = '100s', for = '5s' }",
+    ];
+    let scenario = load_with(MANY_WRITES, &settings.map(str::to_owned));
+    let case = &scenario.cases[0];
+
+    let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
+    assert!(freed > Some(129_000), "{freed:?}");
+
+    let usual = run_trial(case, 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit");
+    assert!(usual.namespaces[0].lost_writes > 0);
+    assert!(bytes_of(usual) == without_freeing(case));
+}
+
+/// The run can afford to explain one of a tenth of its 6 million reads, whose trace would take over
+/// 100 MB.
+#[test]
+#[ignore = "slow: 3 s"]
+fn the_read_that_a_run_explains_needs_little_memory() {
+    let folder = Folder::empty().file("keys.toml", MANY_KEYS);
+    let mut command = folder.edgelag("run keys.toml -o out --threads 1");
+    for setting in [
+        "horizon=1000s",
+        "namespace.kv.keys.count=1",
+        "namespace.kv.cache.edge.ttl=1s",
+        "client.users.arrivals.poisson=600/s",
+        "client.users.mix={ read = 0.9999, update = 0.0001 }",
+        "limits.memory=40MB",
+    ] {
+        command = command.set(setting);
+    }
+    command.run().exits(0);
+}
+
 /// Answers take up to 30 s, so they are older than everything that is kept.
 #[test]
 #[ignore = "slow: 3 s"]
@@ -176,7 +217,19 @@ fn freeing_changes_no_measurement() {
     assert_freeing_changes_nothing(&Scenarios::all_settings(), 400, 5);
 }
 
-/// Faults and traces keep all commits, so these scenarios have none.
+/// Traces keep all commits, so these scenarios have none.
+#[test]
+#[ignore = "slow: 10 s"]
+fn freeing_changes_nothing_during_faults() {
+    let scenarios = Scenarios::all_settings()
+        .never(Feature::Traces)
+        .always(Feature::Faults)
+        .sometimes(Feature::Updates, 60)
+        .sometimes(Feature::Clocks, 30);
+    assert_freeing_changes_nothing(&scenarios, 400, 10);
+}
+
+/// Without faults and traces, more scenarios have time to free something.
 #[test]
 #[ignore = "slow: 10 s"]
 fn freeing_changes_no_verdict_and_no_conflict() {
