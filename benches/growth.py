@@ -2,7 +2,7 @@
 """Measures how time and memory grow along each axis of a scenario.
 
     cargo build --release
-    python3 benches/growth.py              all axes, in about two minutes
+    python3 benches/growth.py              all axes, in about three minutes and with 4 GB
     python3 benches/growth.py keys rate    only these
 
 Each axis is doubled twice. An exponent of 1 means growth in proportion, and 0 no growth. The exit code is 1 if an
@@ -29,7 +29,7 @@ CONSTANT = 0.15
 SAMPLED_RATIO = 2
 
 
-def store(name="kv", cities=10, keys=10_000, rate=10_000, writes=0.01, ttl="1s", users=None):
+def store(name="kv", cities=10, keys=10_000, rate=10_000, writes=0.01, ttl="1s", users=None, kind="write"):
     """A namespace with its clients. `rate` and `users` are totals over all cities."""
     sessions = f"sessions.users = {users // cities}" if users else ""
     return f"""
@@ -43,7 +43,7 @@ cache.edge.ttl = "{ttl}"
 at = "edges"
 namespace = "{name}"
 arrivals.poisson = "{rate / cities:.4f}/s"
-mix = {{ read = {1 - writes}, write = {writes} }}
+mix = {{ read = {1 - writes}, {kind} = {writes} }}
 {sessions}
 """
 
@@ -76,12 +76,14 @@ def planet(rate, keys):
 
 # The smallest size, the scenario of a size, and the limit for memory. Cities and users bring their traffic with them.
 AXES = {
-    "cases": (250, cases, LINEAR),
-    "namespaces": (250, namespaces, LINEAR),
+    "cases": (2_500, cases, LINEAR),
+    "namespaces": (2_500, namespaces, LINEAR),
     "cities": (75, lambda n: head(cities=n, trials=2) + store(cities=n, rate=500 * n), LINEAR),
     "keys": (25_000_000, lambda n: head() + store(keys=n, rate=100_000), LINEAR),
     "users": (5_000, lambda n: head() + store(keys=100, rate=5 * n, writes=0.05, ttl="5s", users=n), LINEAR),
-    "horizon": (500, lambda n: head(horizon=n) + store(), CONSTANT),
+    "horizon": (500, lambda n: head(horizon=n) + store(kind="update"), CONSTANT),
+    # Without updates, writes run before reads. That is faster, but holds them all, up to a limit.
+    "horizon-by-location": (500, lambda n: head(horizon=n) + store(), LINEAR),
     "rate": (200_000, lambda n: head() + store(rate=n), LINEAR),
 }
 
