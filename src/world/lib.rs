@@ -68,7 +68,8 @@ pub use execution::Execution;
 pub use live::{Holder, Live, OutsideOperation, live};
 pub use observer::{HypotheticalRead, Question};
 pub use runs::{
-    TracedKey, ask, record_trial, record_trial_until, run_trial, trace_key, trace_key_until,
+    TracedKey, ask, record_trial, record_trial_until, run_trial, trace_key, trace_key_alone,
+    trace_key_until,
 };
 pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
@@ -110,6 +111,11 @@ impl<'a> World<'a> {
         if !trial.case.keys_are_independent() {
             return World::new(trial, Part::Everything);
         }
+        World::with_reads_of(trial, namespace, key)
+    }
+
+    /// Creates a world with all writes, and the reads of one key.
+    fn with_reads_of(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
         let selection = Selection::ReadsOf(namespace, key);
         World {
             observers: None,

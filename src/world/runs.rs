@@ -193,7 +193,7 @@ pub fn trace_key(
     key: KeyId,
 ) -> Result<TracedKey, TrialError> {
     let trial = settled_trial(case, trial);
-    let mut world = traced_world(&trial, namespace, key);
+    let mut world = with_tracer(World::of_key(&trial, namespace, key), namespace, key);
     world.run(&|_| true)?;
     Ok(TracedKey::of(world, namespace, key))
 }
@@ -207,15 +207,30 @@ pub fn trace_key_until(
     until: Time,
 ) -> TracedKey {
     let trial = settled_trial(case, trial);
-    let mut world = traced_world(&trial, namespace, key);
+    let mut world = with_tracer(World::of_key(&trial, namespace, key), namespace, key);
     while world.context.now() < until && world.step() {}
     TracedKey::of(world, namespace, key)
 }
 
-/// A world that records everything that happens to one key.
-fn traced_world<'a>(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
-    let mut world = World::of_key(trial, namespace, key);
-    world.recorder = Some(Recorder::of_everything(trial.case));
+/// As [`trace_key_until`], but without the load of other keys: their reads are left out, and in a
+/// sample no request waits for servers, links or quotas. This takes a small part of the time of a
+/// trial, but may differ from what the key has met in that trial.
+pub fn trace_key_alone(
+    case: &Case,
+    trial: u32,
+    namespace: NamespaceIx,
+    key: KeyId,
+    until: Time,
+) -> TracedKey {
+    let trial = Trial::new(case, trial, &|_| true);
+    let mut world = with_tracer(World::with_reads_of(&trial, namespace, key), namespace, key);
+    while world.context.now() < until && world.step() {}
+    TracedKey::of(world, namespace, key)
+}
+
+/// Makes a world record everything that happens to one key.
+fn with_tracer(mut world: World, namespace: NamespaceIx, key: KeyId) -> World {
+    world.recorder = Some(Recorder::of_everything(world.context.trial.case));
     world.context.tracer = Some(Box::new(Tracer::of_steps(namespace, key)));
     world
 }

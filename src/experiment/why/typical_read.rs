@@ -8,8 +8,9 @@ use crate::trials::CaseTrials;
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::observe::SpreadWrite;
+use edgelag_core::truth::Cause;
 use edgelag_scenario::Scenario;
-use edgelag_world::{Record, trace_key_until};
+use edgelag_world::{Record, trace_key_alone, trace_key_until};
 
 /// A key of a finished trial that probably has stale reads.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,6 +24,8 @@ pub struct StaleKey {
     /// By this time, the reads that missed a write to the key usually have a successor that
     /// returned it.
     until: Time,
+    /// The cause of most stale reads of the namespace in that trial.
+    main_cause: Cause,
 }
 
 /// An explained read.
@@ -48,6 +51,8 @@ const BYTES_OF_STEPS: f64 = 400.0;
 const COST_OF_ONE_KEY: f64 = 0.3;
 /// Among writes that probably caused this many stale reads, the first one is explained.
 const ENOUGH_READS: f64 = 10.0;
+/// A sample tries this many of the hottest keys, because each may have no measured write.
+const HOT_KEYS: u32 = 4;
 
 impl StaleKey {
     /// Selects the key of the first sampled write that probably caused enough stale reads, or else
@@ -85,7 +90,10 @@ impl StaleKey {
             None => first_with_enough.or(with_most)?,
         };
 
+        let counts = trial.namespaces[write.namespace.index()].all.causes;
+        let causes = Cause::ALL.into_iter();
         Some(StaleKey {
+            main_cause: causes.max_by_key(|&cause| counts[cause as usize])?,
             case: case.label.clone(),
             trial: *outcome.numbers.first()?,
             namespace: write.namespace,
@@ -103,15 +111,30 @@ impl StaleKey {
         let limit = self.trace_limit(scenario.cases[position].in_trial(self.trial));
         let until = self.until.min(limit);
 
-        let explanation = match self.explain_until(scenario, position, until, operations) {
-            Some(early) if is_complete(&early.facts) => early,
+        let mut explanation = match self.explain_until(scenario, position, until, operations) {
+            Some(early) if is_complete(&early.facts) => Some(early),
             _ if limit != Time::NEVER => return None,
-            _ => self.explain_until(scenario, position, Time::NEVER, operations)?,
+            _ => self.explain_until(scenario, position, Time::NEVER, operations),
         };
+
+        // Nearly all writes of a large service go to keys that are hardly read. So the followed
+        // ones can miss the hot keys, which have most stale reads, and for another cause.
+        if scenario.cases[position].sample.is_some() {
+            let of_hot_keys = (0..HOT_KEYS).filter_map(|rank| {
+                let hot = StaleKey {
+                    key: KeyId(rank),
+                    ..self.clone()
+                };
+                hot.explain_until(scenario, position, Time::NEVER, operations)
+            });
+            let mut candidates = explanation.into_iter().chain(of_hot_keys);
+            explanation = candidates.find(|it| it.facts.cause == self.main_cause);
+        }
+
         Some(TypicalRead {
             case: position,
             trial: self.trial,
-            explanation,
+            explanation: explanation?,
         })
     }
 
@@ -151,11 +174,16 @@ impl StaleKey {
         operations: f64,
     ) -> Option<Explanation> {
         let case = scenario.cases[position].in_trial(self.trial);
-        if !is_affordable(case, until, operations) {
-            return None;
-        }
 
-        let traced = trace_key_until(case, self.trial, self.namespace, self.key, until);
+        // To load servers and caches, a sample would have to repeat all passes of its trial.
+        let traced = if case.sample.is_some() {
+            trace_key_alone(case, self.trial, self.namespace, self.key, until)
+        } else if is_affordable(case, until, operations) {
+            trace_key_until(case, self.trial, self.namespace, self.key, until)
+        } else {
+            return None;
+        };
+
         let history = &traced.history;
         let pick = pick_typical(history)?;
         let read = &history.records[pick.record];
@@ -218,11 +246,6 @@ fn is_complete(facts: &ReadHistory) -> bool {
 /// Whether an explanation takes little time compared with a run with this many operations. It
 /// simulates the trial until the given time.
 fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
-    // The trials of a sample are short, but the work until a given time differs between them.
-    if case.sample.is_some() {
-        return case.keys_are_independent();
-    }
-
     let of_reads = if case.keys_are_independent() {
         COST_OF_ONE_KEY
     } else {

@@ -95,7 +95,10 @@ pub fn is_ours(name: &str) -> bool {
 pub(crate) fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
     let case = scenario.cases[read.case].in_trial(read.trial);
     let context = ReadContext::of(case, &read.explanation.facts);
-    let subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
+    let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
+    if case.sample.is_some() {
+        subtitle += ", without the load of other keys";
+    }
     chart::chart(&context, STORY.to_owned(), subtitle)
 }
 
