@@ -261,6 +261,58 @@ fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
     assert!(first.starts_with("Least stale: TTL 5 s, "), "{first}");
 }
 
+/// Two trials of a few seconds show the stale reads of neither TTL precisely.
+#[test]
+fn a_best_case_that_the_trials_cannot_find_is_undecided() {
+    let options = "--vary ttl=1s,2s --minimise stale --trials 2 --horizon 10s";
+    let answer = answer_to(FEW_KEYS, options, 0);
+
+    let lines = verdict(&answer);
+    assert!(
+        lines[0].starts_with("Undecided: rerun with --trials "),
+        "{lines:#?}"
+    );
+    assert_eq!(lines[1], "The least stale is TTL 1 s or 2 s.");
+    assert!(answer.tables[0].rows.iter().all(|row| row.mark.is_none()));
+}
+
+/// Old values last for about the TTL. The order of the values on the command line does not matter.
+#[test]
+fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
+    let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require stale_for<10s";
+    let lines = verdict(&answer_to(FEW_KEYS, options, 0));
+    assert_eq!(lines[0], "Only TTL 1 to 6 s meet the goal.");
+}
+
+/// 200,000 reads a second of 1 ms keep 200 servers busy: 95 % of 210, and 83 % of 240.
+#[test]
+fn the_numbers_of_servers_that_suffice_are_named() {
+    let scenario = "horizon = '1min'\ntrials = 3\nsample = 50_000\n\
+                    [namespace.kv]\nkeys.count = 1_000_000\nreplicas = ['IAD']\n\
+                    replication.single = {}\n\
+                    [site.store]\nat = 'IAD'\nservers = 1\nservice.replica_read = '1ms'\n\
+                    [client.users]\nnamespace = 'kv'\nat = 'ORD'\nreads = '200000/s'\n\
+                    writes = '0/s'";
+    let options = "--vary servers=210,240,300 --require read.p99<50ms";
+    assert_eq!(
+        verdict(&answer_to(scenario, options, 0))[0],
+        "Only servers 240 and 300 meet the goal and the default limit on load."
+    );
+}
+
+#[test]
+fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
+    let users = |scenario: &str| answer_to(scenario, "", 0).simulated.remove(0).text;
+    let day = "day.sine = { peak = '20h', night = 0.2 }\narrivals.poisson";
+
+    let line = users(&SMALL.replace("arrivals.poisson", day));
+    assert!(
+        line.contains(" on average; traffic follows the time of day; "),
+        "{line}"
+    );
+    assert!(!users(SMALL).contains("day"));
+}
+
 /// Old values outlive a run of 3 s with both TTLs.
 #[test]
 fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {

@@ -194,7 +194,9 @@ fn stated_figures<'a>(
         }
         Verdict::Choice(choice) => {
             let candidates = match choice {
-                Choice::Undecided { candidates, .. } => candidates,
+                Choice::Undecided { candidates, .. } | Choice::BestUndecided { candidates, .. } => {
+                    candidates
+                }
                 Choice::Several { meeting, .. } => meeting,
                 _ => choice.chosen(),
             };

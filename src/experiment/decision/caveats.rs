@@ -3,15 +3,16 @@
 use std::mem::discriminant;
 
 use edgelag_core::base::Span;
-use edgelag_core::case::{Figure, Objective};
+use edgelag_core::case::{Figure, Objective, Unit};
 
 use super::assumed::{Aspect, Assuming};
 use super::checks::{Check, Status};
 use super::choice::{figures_with_goals, with_status};
+use super::differences::Extremes;
 use super::figures::FigureValue;
 use super::flow_advice::FlowDoubt;
 use super::profile::Profile;
-use super::ranking::Ranking;
+use super::ranking::{NOTICEABLE_SHARE, Ranking};
 use super::verdict::Verdict;
 
 /// The share of its limit from which a maximum is near it. Three timers of 30 s in a row delay a
@@ -60,6 +61,16 @@ pub enum Caveat {
     },
     /// These cases meet the goals, but their objective is unknown or only a lower bound.
     ObjectiveUnknown(Vec<usize>),
+    /// These cases lead in a figure of a comparison. Their values are far apart, but the trials
+    /// cannot separate them.
+    LeaderUndecided {
+        /// At least two.
+        cases: Vec<usize>,
+        /// The figure.
+        figure: Figure,
+        /// About how many trials in total separate them, if that is known.
+        trials: Option<u64>,
+    },
     /// Caches had not reached their long-run state.
     StillFilling {
         /// The horizon with which they would.
@@ -107,6 +118,9 @@ pub(super) fn caveats(
     caveats.extend(maximum_near_limit(profiles, chosen));
     caveats.extend(unchecked_load(profiles, chosen, objective));
     caveats.extend(objective.and_then(|objective| unranked(profiles, chosen, objective)));
+    if let Verdict::Differences(all) = verdict {
+        caveats.extend(all.iter().find_map(|line| undecided_leader(profiles, line)));
+    }
     caveats.extend(still_filling(profiles, chosen));
     caveats.extend(waiting_users(profiles));
     caveats.extend(troubles(profiles, verdict, &with_goals));
@@ -226,6 +240,23 @@ fn unranked(profiles: &[Profile], chosen: &[usize], objective: &Objective) -> Op
     let mut cases = with_status(profiles, Status::Meets);
     cases.retain(|&case| !ranking.can_rank(&profiles[case]) && !is_beaten(&profiles[case]));
     unless_empty(cases).map(Caveat::ObjectiveUnknown)
+}
+
+/// Nobody has asked for the best case, so only a difference that users would notice matters.
+fn undecided_leader(profiles: &[Profile], line: &Extremes) -> Option<Caveat> {
+    let figure = line.figure;
+    let ranking = Ranking::by(figure);
+    let (first, last) = ranking.ends(profiles, &line.best)?;
+
+    let is_rare = figure.unit() == Unit::Share && last.number(figure) < NOTICEABLE_SHARE;
+    if is_rare || !last.is_above_floor(figure) || ranking.are_close(first, last) {
+        return None;
+    }
+    Some(Caveat::LeaderUndecided {
+        cases: line.best.clone(),
+        figure,
+        trials: ranking.trials_to_separate(profiles, &line.best),
+    })
 }
 
 /// The chosen cases or, without a choice, all that meet the goals: the reader might take any.

@@ -40,6 +40,14 @@ pub enum Choice {
     },
     /// One case meets the goals, and all others miss them.
     Only(Pick),
+    /// Several cases meet the goals and may be the best. Their values of the objective differ, but
+    /// the trials cannot separate them.
+    BestUndecided {
+        /// These cases.
+        candidates: Vec<usize>,
+        /// About how many trials in total separate them, if that is known.
+        trials: Option<u64>,
+    },
     /// There is no objective, or it does not distinguish the cases that meet the goals.
     Several {
         /// The cases that meet the goals.
@@ -167,6 +175,20 @@ impl<'a> Standing<'a> {
         })
     }
 
+    /// Cases that tie only because their intervals are wide are not equally good.
+    fn undecided_best(&self) -> Option<Choice> {
+        let ranking = self.ranking.as_ref()?;
+        let (first, last) = ranking.ends(self.profiles, &self.best)?;
+        if ranking.are_level(first, last) {
+            return None;
+        }
+
+        Some(Choice::BestUndecided {
+            candidates: self.best.clone(),
+            trials: ranking.trials_to_separate(self.profiles, &self.best),
+        })
+    }
+
     fn rejected(&self) -> Option<Miss> {
         closest(self.profiles, &self.tempting(&self.undecided))
             .or_else(|| closest(self.profiles, &self.tempting(&self.misses)))
@@ -227,7 +249,7 @@ impl Choice {
         {
             return choice;
         }
-        if let Some(choice) = standing.undecided() {
+        if let Some(choice) = standing.undecided().or_else(|| standing.undecided_best()) {
             return choice;
         }
 
@@ -242,14 +264,17 @@ impl Choice {
         match self {
             Choice::HighestLoad { chosen, .. } => chosen,
             Choice::Only(pick) | Choice::Best(pick) => &pick.chosen,
-            Choice::Undecided { .. } | Choice::NoneMeets { .. } | Choice::Several { .. } => &[],
+            Choice::Undecided { .. }
+            | Choice::BestUndecided { .. }
+            | Choice::NoneMeets { .. }
+            | Choice::Several { .. } => &[],
         }
     }
 
     /// The miss that the verdict names.
     pub fn miss(&self) -> Option<&Miss> {
         match self {
-            Choice::Undecided { .. } => None,
+            Choice::Undecided { .. } | Choice::BestUndecided { .. } => None,
             Choice::NoneMeets { closest, .. } => closest.as_ref(),
             Choice::HighestLoad { first_miss, .. } => first_miss.as_ref(),
             Choice::Only(pick) | Choice::Best(pick) => pick.rejected.as_ref(),

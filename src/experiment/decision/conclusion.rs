@@ -111,6 +111,11 @@ impl Decision {
             return None;
         };
         let worst = profile.value(Selection::of(figure).in_cities(Cities::Each))?;
+
+        // Of the many cities with too few operations for an interval, one has had bad luck.
+        if profile.is_sampled && worst.estimate.interval.is_none() {
+            return None;
+        }
         let is_worse = Ranking::by(figure).is_worse(worst, profile.value(figure)?);
         is_worse.then_some(worst)
     }

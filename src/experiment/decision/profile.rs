@@ -51,6 +51,8 @@ pub struct Profile {
     pub has_fencing: bool,
     /// Whether caches answer some reads, which then do not reach the replicas.
     pub has_caches: bool,
+    /// Whether its trials simulate only a sample of the traffic.
+    pub(super) is_sampled: bool,
     /// See [`Case::diverts_reads`].
     pub(super) diverts_reads: bool,
     /// Whether users have sessions, but none reads a write back.
@@ -325,6 +327,7 @@ impl Profile {
             has_caches: covered
                 .clone()
                 .any(|index| case.namespaces[index].has_caches()),
+            is_sampled: case.sample.is_some(),
             diverts_reads: covered.any(|index| case.diverts_reads(index)),
             has_untested_sessions: false,
             has_closed_loop: whole.has_closed_loop,

@@ -85,6 +85,34 @@ impl Ranking {
         entries.iter().map(|entry| entry.case).collect()
     }
 
+    /// About how many trials in total separate the best of the `tied` cases from all that are not
+    /// level with it, if their differences persist; `None` if that is unknown.
+    pub(super) fn trials_to_separate(&self, profiles: &[Profile], tied: &[usize]) -> Option<u64> {
+        let entries = self.entries(profiles, tied);
+        let leader = self.leader(&entries)?;
+
+        let mut most = None;
+        for Entry { value, .. } in entries {
+            if self.read_alike(leader, value) || are_within_tied_ratio(leader, value) {
+                continue;
+            }
+            let paired = difference(&leader.sampled(), &value.sampled(), Outcomes::MayDiffer);
+            most = most.max(Some(paired.additional_trials?));
+        }
+        Some(most?.saturating_add(u64::from(leader.estimate.trials)))
+    }
+
+    /// The first and the last of the cases `among`; `None` if there are none.
+    pub(super) fn ends<'a>(
+        &self,
+        profiles: &'a [Profile],
+        among: &[usize],
+    ) -> Option<(&'a Profile, &'a Profile)> {
+        let cases = among.iter().map(|&case| &profiles[case]);
+        let first = cases.clone().min_by(|a, b| self.compare(a, b))?;
+        Some((first, cases.max_by(|a, b| self.compare(a, b))?))
+    }
+
     /// Of the cases `among`, the worst one and all that are close to it.
     pub(super) fn worst(&self, profiles: &[Profile], among: &[usize]) -> Vec<usize> {
         let entries = self.entries(profiles, among);

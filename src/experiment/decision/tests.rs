@@ -1,6 +1,6 @@
 //! Verdicts on cases whose figures are made up, so that each expected result follows by hand.
 
-use edgelag_core::case::{Figure, Goal, Objective, Operator, Selection};
+use edgelag_core::case::{Cities, Figure, Goal, Objective, Operator, Selection};
 use edgelag_core::stats::{Estimate, TrialVariation};
 use edgelag_scenario::ExceededLimit;
 
@@ -67,6 +67,7 @@ fn case() -> Profile {
         loses_to_clocks: false,
         has_fencing: false,
         has_caches: false,
+        is_sampled: false,
         diverts_reads: false,
         has_untested_sessions: false,
         has_closed_loop: false,
@@ -536,6 +537,71 @@ fn nothing_is_recommended_without_an_objective_or_if_all_tie() {
         several(false)
     );
     assert_eq!(optimising(cases(), Figure::Cost).verdict, several(true));
+}
+
+/// A cost from two trials, which lie `deviation` above and below it.
+fn costing(mut profile: Profile, cost: f64, deviation: f64) -> Profile {
+    // Student's t with one degree of freedom.
+    let half_width = 12.706 * deviation.abs();
+    let mut cost = value(cost, Some((cost - half_width, cost + half_width)));
+    cost.estimate.trials = 2;
+    cost.variation.deviations = vec![deviation, -deviation];
+
+    profile.readings.push(Reading {
+        selection: Figure::Cost.into(),
+        value: Ok(cost),
+    });
+    profile
+}
+
+/// The paired differences are 145 ± 30, with a standard deviation of 42.4. The half-width is 381
+/// with two trials, and 4.303 · 42.4 / √3 = 105 with three.
+#[test]
+fn costs_that_only_wide_intervals_tie_are_not_equally_low() {
+    let costs = |profile: fn() -> Profile, second| {
+        vec![
+            costing(profile(), 134.0, -10.0),
+            costing(profile(), second, 20.0),
+            costing(profile(), 5_000.0, 1.0),
+        ]
+    };
+
+    let decision = optimising(costs(|| judged(50.0), 279.0), Figure::Cost);
+    let undecided = Choice::BestUndecided {
+        candidates: vec![0, 1],
+        trials: Some(3),
+    };
+    assert_eq!(decision.verdict, Verdict::Choice(undecided));
+    assert_eq!(decision.outcome, Some(Status::Meets));
+
+    let decision = optimising(costs(|| judged(50.0), 136.0), Figure::Cost);
+    assert_eq!(decision.verdict.chosen(), [0, 1]);
+
+    let caveats = |second| Decision::about(costs(case, second), None, false).caveats;
+    let warning = Caveat::LeaderUndecided {
+        cases: vec![0, 1],
+        figure: Figure::Cost,
+        trials: Some(3),
+    };
+    assert_eq!(caveats(279.0), [warning]);
+    assert_eq!(caveats(136.0), []);
+}
+
+#[test]
+fn a_sample_names_no_worst_city_whose_value_has_no_interval() {
+    let names_city = |interval| {
+        let mut profile = case().with(Figure::WRITE_P99, 0.48);
+        profile.is_sampled = true;
+        profile.readings.push(Reading {
+            selection: Selection::of(Figure::WRITE_P99).in_cities(Cities::Each),
+            value: Ok(value(1.7, interval)),
+        });
+        let decision = Decision::about(vec![profile], None, false);
+        decision.worst_city(Figure::WRITE_P99).is_some()
+    };
+
+    assert!(names_city(Some((1.5, 1.9))));
+    assert!(!names_city(None));
 }
 
 #[test]

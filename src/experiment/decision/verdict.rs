@@ -124,7 +124,9 @@ impl Verdict {
                 .iter()
                 .flat_map(|extremes| [&extremes.best[..], &extremes.worst[..]])
                 .collect(),
-            Verdict::Choice(Choice::Undecided { candidates, .. }) => vec![candidates],
+            Verdict::Choice(
+                Choice::Undecided { candidates, .. } | Choice::BestUndecided { candidates, .. },
+            ) => vec![candidates],
             Verdict::Choice(choice) => {
                 let missing = choice.miss().map(|miss| &miss.cases[..]);
                 missing.into_iter().chain([choice.chosen()]).collect()

@@ -7,8 +7,8 @@ use edgelag_experiment::{
 use unicode_width::UnicodeWidthStr;
 
 use super::statement::Statement;
-use super::text::{WIDTH, first_that_fits, list};
-use super::wording::{Wording, advice_and_reason, goal_in_brackets};
+use super::text::{WIDTH, list};
+use super::wording::{Wording, advice_and_reason, goal_in_brackets, undecided_until};
 use crate::text::format::capitalised;
 
 pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
@@ -17,6 +17,9 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             candidates,
             favourite,
         } => undecided(wording, candidates, *favourite),
+        Choice::BestUndecided { candidates, trials } => {
+            undecided_best(wording, candidates, *trials)
+        }
         Choice::NoneMeets { closest, drawback } => {
             let mut lines = none_meets(wording, closest.as_ref());
             if let (Some(closest), Some(figure)) = (closest, *drawback) {
@@ -45,7 +48,7 @@ pub(super) fn verdict(wording: &Wording, choice: &Choice) -> Vec<Statement> {
             let objective = wording.decision.objective.as_ref();
             let mut lines = vec![match objective {
                 Some(objective) if *are_tied => all_tied(wording, meeting, objective),
-                _ => all_meeting(wording, meeting),
+                _ => all_meeting(wording, meeting, undecided),
             }];
             for &Drawback { case, figure } in drawbacks {
                 let clause = drawback_clause(wording, &[case], figure);
@@ -94,6 +97,22 @@ fn undecided(wording: &Wording, candidates: &[usize], favourite: usize) -> Vec<S
         format!("{subject} may meet {}.", wording.the_goals()),
         reason,
     ]
+}
+
+fn undecided_best(wording: &Wording, candidates: &[usize], trials: Option<u64>) -> Vec<String> {
+    let names = if candidates.len() > MAX_NAMED {
+        format!("one of {}", wording.names.count(candidates.len()))
+    } else {
+        wording.names.group(candidates, "or")
+    };
+    let title = title_of_best(wording).to_lowercase();
+    let mut lines = vec![undecided_until(trials), format!("The {title} is {names}.")];
+
+    if let Some(Objective { selection, .. }) = &wording.decision.objective {
+        let values = wording.labelled(&wording.profiles(candidates), selection);
+        lines.push(format!("Too few trials to rank them: {values}."));
+    }
+    lines
 }
 
 fn none_meets(wording: &Wording, closest: Option<&Miss>) -> Vec<String> {
@@ -251,7 +270,7 @@ fn share_that_meets(wording: &Wording, meeting: usize) -> String {
     }
 }
 
-fn all_meeting(wording: &Wording, meeting: &[usize]) -> String {
+fn all_meeting(wording: &Wording, meeting: &[usize], undecided: &[usize]) -> String {
     let share = share_that_meets(wording, meeting.len());
     if meeting.len() == wording.decision.profiles.len() {
         return format!("{share}.");
@@ -261,8 +280,22 @@ fn all_meeting(wording: &Wording, meeting: &[usize]) -> String {
         .iter()
         .map(|&case| wording.names.called(case))
         .collect();
-    let forms = [format!("{share}: {}.", list(&names)), format!("{share}.")];
-    first_that_fits(forms, WIDTH)
+    let listed = format!("{share}: {}.", list(&names));
+    if listed.width() <= WIDTH {
+        return listed;
+    }
+
+    // The values of a number answer the question, so they are worth more than their count.
+    let values = match meeting.len() {
+        _ if !wording.decision.is_ordered => None,
+        ..=MAX_NAMED => Some(wording.names.group(meeting, "and")),
+        _ => wording.names.span(meeting),
+    };
+    match values {
+        None => format!("{share}."),
+        Some(values) if !undecided.is_empty() => format!("{share}: {values}."),
+        Some(values) => format!("Only {values} meet {}.", goals_that_count(wording)),
+    }
 }
 
 fn all_tied(wording: &Wording, meeting: &[usize], objective: &Objective) -> String {
@@ -281,6 +314,12 @@ fn minimised_figure(wording: &Wording) -> Option<Figure> {
 }
 
 fn best(wording: &Wording, pick: &Pick) -> String {
+    let chosen = with_objective(wording, &pick.chosen);
+    format!("{}: {chosen}", title_of_best(wording))
+}
+
+/// Such as `Cheapest that meets the goal`.
+fn title_of_best(wording: &Wording) -> String {
     let superlative = match minimised_figure(wording) {
         Some(Figure::Cost) => "Cheapest",
         Some(Figure::Stale | Figure::StaleFor(_)) => "Least stale",
@@ -288,14 +327,13 @@ fn best(wording: &Wording, pick: &Pick) -> String {
         _ => "Best",
     };
 
-    let chosen = with_objective(wording, &pick.chosen);
     let mut profiles = wording.decision.profiles.iter();
     if !wording.decision.goals.is_empty() {
-        format!("{superlative} that meets {}: {chosen}", wording.the_goals())
+        format!("{superlative} that meets {}", wording.the_goals())
     } else if profiles.any(|case| case.assessment.is_forbidden()) {
-        format!("{superlative} that is allowed: {chosen}")
+        format!("{superlative} that is allowed")
     } else {
-        format!("{superlative}: {chosen}")
+        superlative.to_owned()
     }
 }
 

@@ -8,7 +8,9 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use super::DecidedRun;
 use super::flow_tables::by_step_and_cause;
+use super::legend::symbols;
 use super::names::{CaseKind, place, replica_locations};
 use super::setting_grid::SettingGrid;
 use super::simulated::{Fact, store};
@@ -16,7 +18,6 @@ use super::table::Table;
 use super::tables::{Extent, Tables, tables};
 use super::text::list;
 use super::wording::{Wording, label};
-use super::{DecidedRun, symbols};
 
 /// Further cases are only in `summary.csv`, so that a page stays small enough to send.
 const MAX_CASES: usize = 100;
@@ -67,7 +68,7 @@ impl Details {
             assumptions: assumptions(&wording, run.scenario),
             flows: by_step_and_cause(&wording),
             all_figures: AllFigures {
-                symbols: symbols(&all.blocks, &all_remarks),
+                symbols: symbols(run, &all.blocks, &all_remarks),
                 tables: all.blocks,
                 remarks: all_remarks,
             },

@@ -10,6 +10,7 @@ mod flow_tables;
 mod flows;
 pub(crate) mod illustration;
 pub(crate) mod junit;
+mod legend;
 pub(crate) mod live_figures;
 mod markdown;
 mod names;
@@ -32,7 +33,7 @@ use edgelag_experiment::{Decision, Profile, Results, Verdict};
 use edgelag_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 
-use crate::text::numbers::{AT_LEAST, NOT_SIMULATED, UNCERTAIN};
+use legend::symbols;
 use names::Names;
 pub use simulated::Fact;
 pub use statement::{Leaders, Statement};
@@ -146,7 +147,7 @@ impl Answer {
         Answer {
             verdict,
             warnings,
-            symbols: symbols(&tables.blocks, &remarks),
+            symbols: symbols(run, &tables.blocks, &remarks),
             tables: tables.blocks,
             remarks,
             simulated: simulated::facts(&wording, &cases, extent),
@@ -179,35 +180,4 @@ fn verdict_in_words(wording: &Wording, cases: &[&Case]) -> Vec<Statement> {
         Verdict::Differences(all) => several_cases::differences(wording, all),
         Verdict::Choice(choice) => choice::verdict(wording, choice),
     }
-}
-
-/// The legend, with only the symbols that occur.
-fn symbols(tables: &[Table], remarks: &[String]) -> Vec<String> {
-    let rows = || tables.iter().flat_map(|table| &table.rows);
-    let cells = || rows().flat_map(|row| &row.cells);
-    let is_in_remarks = |symbol: &str| {
-        let after_space = format!(" {symbol}");
-        remarks.iter().any(|remark| remark.contains(&after_space))
-    };
-
-    let mut symbols = Vec::new();
-    for mark in Mark::ALL {
-        let is_in_table =
-            rows().any(|row| row.mark == Some(mark)) || cells().any(|cell| cell.mark == Some(mark));
-        if is_in_table || is_in_remarks(&mark.symbol().to_string()) {
-            symbols.push(format!("{} {}", mark.symbol(), mark.meaning()));
-        }
-    }
-
-    let prefixes = [
-        (UNCERTAIN, "uncertain"),
-        (AT_LEAST, "at least (not over when the run ended)"),
-        (NOT_SIMULATED, "not simulated"),
-    ];
-    for (prefix, meaning) in prefixes {
-        if cells().any(|cell| cell.text.starts_with(prefix)) || is_in_remarks(prefix) {
-            symbols.push(format!("{prefix} {meaning}"));
-        }
-    }
-    symbols
 }

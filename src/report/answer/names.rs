@@ -9,7 +9,7 @@ use itertools::Itertools;
 
 use super::text::list_with;
 use crate::text::names::city;
-use crate::text::numbers::{number, with_separators};
+use crate::text::numbers::{number, range, with_separators};
 
 /// The names of the cases of a decision, by their position in it.
 pub(super) struct Names {
@@ -40,6 +40,8 @@ struct SettingName {
     before: String,
     value: String,
     after: &'static str,
+    /// The value in the base unit of its key, if all values of the key are numbers.
+    number: Option<f64>,
 }
 
 /// The city of a built-in location, or else the name that the scenario gives it, in quotes.
@@ -212,7 +214,32 @@ impl Names {
         list_with(&names, conjunction)
     }
 
-    /// The same as an entry of a list, without quotes.
+    /// Such as `TTL 5 to 60 s`; `None` unless only one number varies, and the cases have all its
+    /// values between two ends.
+    pub(super) fn span(&self, cases: &[usize]) -> Option<String> {
+        let mut by_number = Vec::new();
+        for (case, name) in self.cases.iter().enumerate() {
+            let [setting] = &name.settings[..] else {
+                return None;
+            };
+            by_number.push((setting.number?, case, setting));
+        }
+        by_number.sort_by(|a, b| a.0.total_cmp(&b.0));
+
+        let is_named = |&(_, case, _): &(f64, usize, &SettingName)| cases.contains(&case);
+        let first = by_number.iter().position(is_named)?;
+        let last = by_number.iter().rposition(is_named)?;
+        if last - first + 1 != cases.len() {
+            return None;
+        }
+
+        let (_, _, low) = by_number[first];
+        let (_, _, high) = by_number[last];
+        let values = range(&low.value, &high.value);
+        Some(format!("{}{values}{}", low.before, low.after))
+    }
+
+    /// A [`Names::group`] as an entry of a list, without quotes.
     pub(super) fn entry(&self, cases: &[usize]) -> String {
         let are_words = matches!(self.kind, CaseKind::System | CaseKind::Variant);
         let has_commas = cases.iter().any(|&case| self.plain(case).contains(", "));
@@ -290,8 +317,8 @@ impl CaseName {
         let mut later_combinations = 1;
         for axis in scenario.axes.iter().rev() {
             if axis.values.len() > 1 {
-                let value = &axis.values[axis.position(position, later_combinations)];
-                settings.insert(0, SettingName::of(axis, value, case));
+                let index = axis.position(position, later_combinations);
+                settings.insert(0, SettingName::of(axis, index, case));
             }
             later_combinations *= axis.values.len();
         }
@@ -317,11 +344,14 @@ impl SettingName {
         format!("{}{}{}", self.before, self.value, self.after)
     }
 
-    fn of(axis: &SweepAxis, value: &str, case: &Case) -> SettingName {
+    /// The name of the value that `axis` has at `index`.
+    fn of(axis: &SweepAxis, index: usize, case: &Case) -> SettingName {
+        let in_base_unit = axis.numbers.get(index).copied();
         let total = |rate: fn(&Stream) -> f64, after| SettingName {
             before: String::new(),
             value: number(regular_rate(case, rate)),
             after,
+            number: in_base_unit,
         };
 
         // Arrivals are given for each city, but the reader thinks of all traffic.
@@ -337,6 +367,7 @@ impl SettingName {
                     before: String::new(),
                     value: replica_locations(case).map(city).unique().join(", "),
                     after: "",
+                    number: None,
                 };
             }
             _ => words_before_value(&axis.name),
@@ -344,8 +375,9 @@ impl SettingName {
 
         SettingName {
             before,
-            value: with_space_before_unit(&escape(value)),
+            value: with_space_before_unit(&escape(&axis.values[index])),
             after: "",
+            number: in_base_unit,
         }
     }
 }

@@ -2,60 +2,65 @@
 
 use itertools::Itertools;
 
-use crate::text::numbers::{amount, count, exact_time, range};
-use edgelag_core::base::Time;
+use crate::text::numbers::{amount, count, range};
 use edgelag_core::case::{Case, Figure};
 
-/// The part of the traffic that each trial of these cases simulates, such as `210,000 of the keys,
-/// for 9 min of 24 h`; `None` if no case is sampled.
+/// What each trial of these cases simulates, such as `210,000 keys over 9 min stand for all
+/// traffic`; `None` if no case is sampled.
 pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
+    describe(cases, "case")
+}
+
+/// The same for the answer of a run, which calls a case a `noun`, and in which some case has as few
+/// as this many `trials`.
+pub(super) fn sample_of_run(cases: &[&Case], noun: &str, trials: u32) -> Option<String> {
+    let sample = describe(cases, noun)?;
+    Some(match trials {
+        1 => format!("{sample}; one trial cannot show the sampling error"),
+        _ => format!("{sample}; the intervals include the sampling error"),
+    })
+}
+
+/// Whether the trials of a case measure only stretches of the horizon.
+pub(super) fn omits_time(case: &Case) -> bool {
+    let mut periods = case.sample.iter().flat_map(|sample| &sample.periods);
+    periods.any(|period| period.weight > 1)
+}
+
+fn describe(cases: &[&Case], noun: &str) -> Option<String> {
     let mut keys = Vec::new();
     let mut seconds = Vec::new();
     let mut omits_keys = false;
-    let mut omits_time = false;
     for case in cases {
         let Some(sample) = &case.sample else { continue };
         keys.push(case.simulated_keys() as f64);
         seconds.push(sample.measured_span().as_secs_f64());
         omits_keys |= case.simulated_keys() < case.declared_keys();
-        omits_time |= sample.periods.iter().any(|period| period.weight > 1);
     }
 
     let (fewest, most) = keys.iter().minmax().into_option()?;
-    let mut text = if omits_keys {
-        format!("{} of the keys", range(&count(*fewest), &count(*most)))
-    } else if omits_time {
-        "all keys".to_owned()
-    } else {
-        "some of the reads of popular keys".to_owned()
+    let (shortest, longest) = seconds.iter().minmax().into_option()?;
+    let (fewest, most) = (count(*fewest), count(*most));
+    let (shortest, longest) = (rough_time(*shortest), rough_time(*longest));
+    let some_keys = format!("{} keys", range(&fewest, &most));
+    let some_time = format!("over {}", range(&shortest, &longest));
+
+    let omits_time = cases.iter().any(|case| omits_time(case));
+    let part = match (omits_keys, omits_time) {
+        (true, true) => format!("{some_keys} {some_time}"),
+        (true, false) => some_keys,
+        (false, true) => format!("all keys {some_time}"),
+        (false, false) => "all keys, with fewer reads of the popular ones,".to_owned(),
     };
 
-    if omits_time {
-        let (shortest, longest) = seconds.iter().minmax().into_option()?;
-        text += &format!(
-            ", for {}",
-            range(&rough_time(*shortest), &rough_time(*longest))
-        );
-        if let Ok(horizon) = cases.iter().map(|case| case.horizon).all_equal_value() {
-            text += &format!(
-                " of {}",
-                exact_time(horizon.since(Time::ZERO).as_secs_f64())
-            );
-        }
-    }
+    let mut text = format!("{part} stand for all traffic");
     if keys.len() < cases.len() {
-        text += &format!(", in {} of {} cases", keys.len(), cases.len());
+        text += &format!(" in {} of {} {noun}s", keys.len(), cases.len());
+    }
+    if (omits_keys && fewest != most) || (omits_time && shortest != longest) {
+        text = format!("depending on the {noun}, {text}");
     }
     Some(text)
-}
-
-/// The same for the answer of a run, in which some case has as few as this many `trials`.
-pub(super) fn sample_of_run(cases: &[&Case], trials: u32) -> Option<String> {
-    let sample = sample_in_words(cases)?;
-    Some(match trials {
-        1 => format!("{sample}; one trial cannot show its error"),
-        _ => format!("{sample}; the intervals include its error"),
-    })
 }
 
 fn rough_time(seconds: f64) -> String {

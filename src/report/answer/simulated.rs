@@ -94,7 +94,7 @@ pub(super) fn facts(wording: &Wording, cases: &[&Case], extent: Extent) -> Vec<F
 
     let profiles = wording.decision.profiles.iter();
     let fewest_trials = profiles.map(|case| case.assessment.trials).min();
-    let sample = sample_of_run(cases, fewest_trials.unwrap_or(0));
+    let sample = sample_of_run(cases, wording.names.noun(), fewest_trials.unwrap_or(0));
     facts.extend(sample.map(|text| Fact::new(SAMPLE, text)));
     facts.retain(|fact| !fact.text.is_empty());
     facts
@@ -146,6 +146,10 @@ fn users(wording: &Wording, cases: &[&Case]) -> String {
         parts.extend(common_to(cases, traffic).into_iter().take(1));
     }
 
+    if cases.iter().all(|case| follows_day(case)) {
+        parts.push("traffic follows the time of day".to_owned());
+    }
+
     // The intervals then do not cover the variation of the traffic.
     let mut populations = cases.iter().flat_map(|case| arriving_clients(case));
     if populations.all(|population| population.trace.is_some()) {
@@ -186,7 +190,11 @@ fn traffic(case: &Case) -> Vec<String> {
         .incidents()
         .iter()
         .any(|incident| incident.kind == IncidentKind::Bursts);
-    let average = if has_bursts { " on average" } else { "" };
+    let average = if has_bursts || follows_day(case) {
+        " on average"
+    } else {
+        ""
+    };
 
     let mix = format!(
         "{} of the operations are writes",
@@ -196,6 +204,11 @@ fn traffic(case: &Case) -> Vec<String> {
         return vec![mix];
     }
     vec![format!("{}{average}", list(&rates)), mix]
+}
+
+fn follows_day(case: &Case) -> bool {
+    let mut streams = arriving_clients(case).flat_map(|population| &population.streams);
+    streams.any(|stream| stream.process.follows_day())
 }
 
 fn rate(per_second: f64, noun: &str) -> Option<String> {

@@ -6,7 +6,7 @@ use edgelag_experiment::{Caveat, MAX_NAMED};
 use super::choice::with_objective;
 use super::names::CaseKind;
 use super::text::list;
-use super::wording::{Wording, exceeded_limit, label};
+use super::wording::{Wording, exceeded_limit, label, more_trials};
 use super::{assumptions, flows};
 use crate::text::numbers::horizon_option;
 
@@ -51,6 +51,16 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
                 figure.unwrap_or_default()
             )
         }
+        Caveat::LeaderUndecided {
+            cases,
+            figure,
+            trials,
+        } => format!(
+            "too few trials to rank {} by {}. Rerun with {}.",
+            names(cases),
+            figure.label(),
+            more_trials(*trials)
+        ),
         Caveat::StillFilling { horizon } => format!(
             "caches were still filling. Rerun with {}.",
             horizon_option(*horizon)

@@ -321,12 +321,8 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
     let too_few = format!("Too few samples to prove {goal}.");
 
     match &check.doubt {
-        Some(Doubt::TooFewSamples {
-            trials: Some(trials),
-        }) => (format!("Undecided: rerun with --trials {trials}."), too_few),
-        Some(Doubt::TooFewSamples { trials: None }) | None => {
-            ("Undecided: rerun with more trials.".to_owned(), too_few)
-        }
+        Some(Doubt::TooFewSamples { trials }) => (undecided_until(*trials), too_few),
+        None => (undecided_until(None), too_few),
         Some(Doubt::OutlastsRun { horizon }) => (
             format!("Undecided: rerun with {}.", horizon_option(*horizon)),
             format!("The run is too short to prove {goal}."),
@@ -335,6 +331,19 @@ pub(super) fn advice_and_reason(check: &Check) -> (String, String) {
             format!("Undecided: the run cannot prove {goal}."),
             why_missing(*missing, selection.figure),
         ),
+    }
+}
+
+/// The line that asks for this many `trials`, if their number is known.
+pub(super) fn undecided_until(trials: Option<u64>) -> String {
+    format!("Undecided: rerun with {}.", more_trials(trials))
+}
+
+/// `--trials 6`, or `more trials` if their number is unknown.
+pub(super) fn more_trials(trials: Option<u64>) -> String {
+    match trials {
+        Some(trials) => format!("--trials {trials}"),
+        None => "more trials".to_owned(),
     }
 }
 

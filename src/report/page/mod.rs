@@ -119,11 +119,16 @@ impl PageContent {
         let name = self.name();
         let of_parts = self.parts.iter().filter_map(|part| part.chart.as_ref());
         let charts: Vec<&Chart> = self.illustrations.charts.iter().chain(of_parts).collect();
+        let is_sampled = self.answer.as_ref().and_then(Answer::sample).is_some();
 
         html! {
             main {
                 header {
-                    p .brand { "Simulated by " b { "edgelag" } " · " bdi { (name) } }
+                    p .brand {
+                        "Simulated by " b { "edgelag" }
+                        @if is_sampled { " from a sample of the traffic" }
+                        " · " bdi { (name) }
+                    }
                     @if let Some(answer) = &self.answer {
                         (verdict::verdict(answer, &name, &self.question))
                     } @else {

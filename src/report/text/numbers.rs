@@ -7,8 +7,10 @@ use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded}
 
 /// What follows an amount of money.
 pub(crate) const PER_MONTH: &str = " USD/month";
-/// Stands before a time that was not over when the run ended.
+/// Stands before a time of which only a lower bound is known.
 pub(crate) const AT_LEAST: &str = "≥";
+/// Stands between the time that was seen and the longest that is possible.
+pub(crate) const BETWEEN: &str = "–";
 /// Stands before a value whose interval is very wide.
 pub(crate) const UNCERTAIN: &str = "~";
 /// Stands for a figure that the case does not simulate.
@@ -56,7 +58,7 @@ pub(crate) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) 
     if highest.is_infinite() {
         return format!("{AT_LEAST}{text}");
     }
-    range(&text, &amount_with(figure, highest, extra_digits)).replace(" to ", "–")
+    range(&text, &amount_with(figure, highest, extra_digits)).replace(" to ", BETWEEN)
 }
 
 /// Stands for a value that exists, but is not known.

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::answers::{answer_to, stored_answer};
 use crate::edgelag::{Folder, SMALL};
-use crate::lab;
+use crate::{lab, page};
 
 /// Each key is read once in 10 s, so no read is thinned, and all have about the same weight.
 const UNIFORM: &str = r#"
@@ -74,15 +74,18 @@ fn all_formats_say_what_was_sampled() {
     let line = answer.sample().unwrap();
     let (sample, error) = line.split_once("; ").unwrap();
     assert!(
-        sample.contains(" of the keys, for ") && sample.ends_with(" of 24 h"),
+        sample.contains(" keys over ") && sample.ends_with(" s stand for all traffic"),
         "{line}"
     );
-    assert_eq!(error, "the intervals include its error");
+    assert!(sample.starts_with(|c: char| c.is_ascii_digit()), "{line}");
+    assert_eq!(error, "the intervals include the sampling error");
 
     let document: Value = serde_json::from_str(&ran.stdout()).unwrap();
     assert_eq!(document["sample"], line);
     assert!(answer.to_markdown("", &[]).contains(error));
-    assert!(folder.text("out/report.html").contains(error));
+    let page = page::words(&folder.text("out/report.html"));
+    assert!(page.starts_with("Simulated by edgelag from a sample"));
+    assert!(page.contains(error));
 
     let checked = folder.edgelag("check s.toml").run().exits(0);
     assert!(checked.stdout().contains(sample), "{}", checked.stdout());
@@ -95,9 +98,97 @@ fn one_trial_claims_no_error_and_a_full_run_no_sample() {
         answer
             .sample()
             .unwrap()
-            .ends_with("; one trial cannot show its error")
+            .ends_with("; one trial cannot show the sampling error")
     );
     assert_eq!(answer_to(SMALL, "", 0).sample(), None);
+}
+
+#[test]
+fn a_range_of_samples_is_said_to_be_over_the_cases() {
+    let answer = answer_to(CACHED, "--vary ttl=1s,20s --trials 2", 0);
+    let line = answer.sample().unwrap();
+    assert!(line.starts_with("depending on the setting, "), "{line}");
+}
+
+/// With clocks, nothing bounds the staleness that a sample misses. With an exponential lag, one of
+/// all writes takes far longer than any in the sample. Neither has to do with the end of the run.
+#[test]
+fn the_legend_explains_the_bounds_of_a_sample() {
+    let legend = |from: &str, to: &str| answer_to(&CACHED.replace(from, to), "", 0).symbols;
+
+    let with_clocks = "replication.single = {}\nconflicts.clock.skew.normal = '1ms'";
+    assert_eq!(
+        legend("replication.single = {}", with_clocks),
+        ["≥ at least (a sample can miss longer times)"]
+    );
+
+    let with_lag = "replicas = ['IAD', 'FRA']\n\
+                    replication.primary-backup = { primary = 'IAD', lag.exponential.mean = '1s' }";
+    assert_eq!(
+        legend(
+            "replicas = [\"IAD\"]\n    replication.single = {}",
+            with_lag
+        ),
+        ["x–y longest time seen, and longest possible"]
+    );
+}
+
+#[test]
+fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
+    let servers = "[site.store]\nat = 'IAD'\nservers = 20\nservice.replica_read = '1ms'";
+    let caches = "[site.edges]\nat = ['FRA', 'SIN']\ncache.entries = 50_000";
+
+    for site in [servers, caches] {
+        let folder = Folder::empty().file("s.toml", format!("{CACHED}{site}"));
+        folder.edgelag("run s.toml -o out").run().exits(0);
+        let page = page::words(&folder.text("out/report.html"));
+        let subtitle = "One typical stale read, to scale, without the load of other keys";
+        assert!(page.contains(subtitle), "{page}");
+    }
+}
+
+/// Most writes go to keys that are hardly read. If those are stale at all, it is at the second
+/// tier. But nearly all stale reads are hits of hot keys at the edge.
+#[test]
+fn the_stale_read_on_the_page_has_the_main_cause() {
+    let scenario = r#"
+        extends = "preset:workers-kv"
+        horizon = "6h"
+        trials = 2
+        sample = 100_000
+        namespace.kv.keys = { count = 10_000_000, popularity.zipf = 0.99 }
+        [client.users]
+        arrivals.poisson = "5000/s"
+        mix = { read = 0.995, write = 0.005 }
+        write_keys.popularity.zipf = 0.3
+    "#;
+
+    for seed in 3..=5 {
+        let folder = Folder::empty().file("s.toml", scenario);
+        let command = format!("run s.toml -o out --seed {seed}");
+        folder.edgelag(&command).run().exits(0);
+
+        let page = page::words(&folder.text("out/report.html"));
+        assert!(page.contains("Cause: edge caches."), "{page}");
+        assert!(page.contains("Stale because the cache keeps"), "{page}");
+    }
+}
+
+/// The stale reads of 40 cities, each with few simulated reads, are far apart by chance.
+#[test]
+fn cities_that_a_sample_cannot_separate_are_not_said_to_be_alike() {
+    let cities = CACHED.replace(r#"["FRA", "SIN"]"#, "'edges'") + "[locations]\nedges.top = 40";
+    let folder = Folder::empty().file("s.toml", cities);
+    folder
+        .edgelag("run s.toml -o out --trials 2")
+        .run()
+        .exits(0);
+
+    let page = page::words(&folder.text("out/report.html"));
+    assert!(
+        page.contains("Too few trials to tell whether the cities differ in stale reads"),
+        "{page}"
+    );
 }
 
 #[test]

@@ -37,7 +37,11 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
         }
         let text = |value| source.wording.value(selection, value);
         let values = range(&text(best), &text(worst));
-        let sentence = format!("The cities do not clearly differ in {name} ({values}).");
+        let sentence = if is_clearly_worse(figure, &as_exact(worst), &as_exact(best)) {
+            format!("Too few trials to tell whether the cities differ in {name} ({values}).")
+        } else {
+            format!("The cities do not clearly differ in {name} ({values}).")
+        };
         return Some(Shown::Sentence(sentence));
     }
 
@@ -75,6 +79,12 @@ pub(super) fn by_city(source: &Source, case: usize, selection: &Selection) -> Op
             bars: bars.collect(),
         }),
     }))
+}
+
+fn as_exact(value: &FigureValue) -> FigureValue {
+    let mut exact = value.clone();
+    exact.estimate.interval = None;
+    exact
 }
 
 /// Cities have figures only for the whole run, which the reader has to know if the table has others.

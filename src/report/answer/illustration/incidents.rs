@@ -4,6 +4,7 @@ use edgelag_core::case::{Figure, Timing};
 use edgelag_experiment::{Incidents, TimelineMetric, TimelinePoint};
 
 use super::source::{Shown, Source};
+use crate::answer::sample::omits_time;
 use crate::answer::simulated::incidents_in_words;
 use crate::charts::timeline::{Course, Line, Timeline};
 use crate::charts::values::{Quantity, for_drawing};
@@ -163,8 +164,7 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
             exact_time(seconds)
         );
     }
-    let mut samples = of_cases.iter().filter_map(|case| case.sample.as_deref());
-    if samples.any(|sample| sample.periods.iter().any(|period| period.weight > 1)) {
+    if of_cases.iter().any(|case| omits_time(case)) {
         text += " Calm times are sampled, and drawn as their mean.";
     }
 
