@@ -363,10 +363,17 @@ impl<'a> Figures<'a> {
     /// The figure in each selected namespace, city and phase; at least one part. Those to which the
     /// figure does not apply are left out, unless it applies to none.
     pub(super) fn parts(&self, selection: &Selection) -> Vec<FigurePart> {
+        // Otherwise each namespace would look for them.
+        let incidents = self.incidents();
+        let figures = Figures {
+            incidents: Some(&incidents),
+            ..*self
+        };
+
         let mut parts = Vec::new();
-        for phase in self.phases_of(selection) {
-            for location in self.locations_of(selection) {
-                parts.extend(self.parts_at(selection, location, phase.as_ref()));
+        for phase in figures.phases_of(selection) {
+            for location in figures.locations_of(selection) {
+                parts.extend(figures.parts_at(selection, location, phase.as_ref()));
             }
         }
 
