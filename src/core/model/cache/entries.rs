@@ -280,16 +280,22 @@ impl EntryTable {
             return;
         }
         let is_kept = |slot: &EntrySlot| slot.has_entry() && is_needed(slot.key, slot.expires);
-        let old_lines = std::mem::take(&mut self.lines);
-        let kept = old_lines.iter().flat_map(|line| line.slots).filter(is_kept);
+        let slots = self.lines.iter().flat_map(|line| line.slots);
+        let kept: Vec<EntrySlot> = slots.filter(is_kept).collect();
 
-        self.used_slots = kept.clone().count();
-        let mut line_count = old_lines.len().max(MIN_LINES);
+        self.used_slots = kept.len();
+        let mut line_count = self.lines.len().max(MIN_LINES);
         if self.used_slots * 16 > line_count * SLOTS_PER_LINE * 5 {
             line_count *= 2;
         }
 
-        self.lines = vec![SlotLine::EMPTY; line_count];
+        // The table keeps its memory if it can. The allocator of glibc hardly reuses aligned blocks,
+        // so a new table each time would make the process grow with the horizon.
+        if line_count == self.lines.len() {
+            self.lines.fill(SlotLine::EMPTY);
+        } else {
+            self.lines = vec![SlotLine::EMPTY; line_count];
+        }
         for slot in kept {
             let index = self.probe(slot.key);
             *self.slot_mut(index) = slot;
@@ -335,6 +341,21 @@ mod tests {
             let version = table.get(checked).map(|entry| entry.snapshot.version);
             assert_eq!(version, expected.get(&checked).copied());
             assert_eq!(table.used_slots, expected.len());
+        }
+    }
+
+    #[test]
+    fn freeing_entries_allocates_no_new_table() {
+        let mut table = EntryTable::default();
+        for key in 0..1_000 {
+            table.insert(KeyId(key), entry_with_version(1));
+        }
+        let address = table.lines.as_ptr();
+
+        table.make_room(|key, _| key.0 % 10 == 0);
+        assert_eq!(table.lines.as_ptr(), address);
+        for key in 0..1_000 {
+            assert_eq!(table.get(KeyId(key)).is_some(), key % 10 == 0);
         }
     }
 
