@@ -32,6 +32,7 @@ pub use page::{
 };
 pub use part::Part;
 pub use text::format::with_unit;
+pub use text::numbers::with_separators;
 pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{measured_name, validation, validation_chart, validation_json};
 pub use verification::Verification;

@@ -1,4 +1,4 @@
-//! The memory that `check` estimates from short trials, compared with the memory that a run uses.
+//! The memory and the time that `check` estimates, compared with those that a run uses.
 
 use std::fs;
 use std::io::Write;
@@ -10,6 +10,9 @@ use crate::edgelag::{Edgelag, Folder};
 const LEAST: f64 = 0.5;
 /// Upper limit of the estimate. Threads that wait for a core use less memory.
 const MOST: f64 = 2.0;
+
+/// The most CPU seconds that `check` may take.
+const CHECK_SECONDS: u32 = 10;
 
 const BENCH: &str = include_str!("../../scenarios/bench/global-kv.toml");
 
@@ -50,6 +53,36 @@ fn bytes(text: &str) -> f64 {
     number * f64::from(1 << unit)
 }
 
+/// The time with which a text begins, such as `18 seconds`.
+fn seconds(text: &str) -> f64 {
+    let (number, unit) = text.split_once(' ').expect("it has a unit");
+    let number: f64 = number.parse().expect("a number");
+    if unit.starts_with("second") {
+        return number;
+    }
+    assert!(unit.starts_with("minute"), "{text}");
+    60.0 * number
+}
+
+/// The CPU time of all threads of a process so far, in seconds.
+fn cpu_seconds(process: u32) -> Option<f64> {
+    /// The unit of times in `/proc`.
+    const TICKS_PER_SECOND: f64 = 100.0;
+
+    let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    let user_and_system = stat.split_whitespace().skip(13).take(2);
+    let ticks: Option<f64> = user_and_system.map(|it| it.parse::<f64>().ok()).sum();
+    Some(ticks? / TICKS_PER_SECOND)
+}
+
+/// What a run needs.
+#[derive(Clone, Copy, Debug, Default)]
+struct Needs {
+    seconds: f64,
+    /// The peak of its memory.
+    bytes: f64,
+}
+
 /// A scenario with settings, an execution and a number of threads.
 struct Run<'a> {
     folder: &'a Folder,
@@ -74,25 +107,29 @@ impl Run<'_> {
             })
     }
 
-    /// The estimate of `check` in bytes.
-    fn estimated(&self) -> f64 {
-        let output = self.edgelag("check scenario.toml").run().exits(0).stdout();
+    /// The estimate of `check`, which people wait for.
+    fn estimated(&self) -> Needs {
+        let check = self.edgelag("check scenario.toml").cpu_limit(CHECK_SECONDS);
+        let output = check.run().exits(0).stdout();
         let (_, line) = output
             .split_once("to run it: about ")
             .expect("there is an estimate");
-        let (_, line) = line
+        let (time, memory) = line
             .split_once(" and ")
             .expect("the memory follows the time");
-        bytes(line)
+        Needs {
+            seconds: seconds(time),
+            bytes: bytes(memory),
+        }
     }
 
-    /// The peak memory of a run in bytes. Linux reports it only while the process exists. To keep
-    /// the process alive after the run, its standard output is a full pipe.
+    /// What a run takes. Linux reports it only while the process exists. To keep the process alive
+    /// after the run, its standard output is a full pipe.
     #[allow(
         clippy::zombie_processes,
         reason = "it is waited for until it has ended"
     )]
-    fn peak(&self) -> f64 {
+    fn taken(&self) -> Needs {
         let (reader, writer) = std::io::pipe().expect("there are pipes");
         let mut filler = writer.try_clone().expect("a pipe can be shared");
         let filling = std::thread::spawn(move || while filler.write_all(&[0; 4096]).is_ok() {});
@@ -104,7 +141,7 @@ impl Run<'_> {
             .folder
             .at(&format!("out-{}-{}/run.json", self.execution, self.threads));
         let mut child = self.edgelag(&run).stdout_to(writer).start();
-        let mut peak = 0.0f64;
+        let mut taken = Needs::default();
         let mut is_done = false;
         while child.try_wait().expect("it was started").is_none() && !is_done {
             is_done = done.exists();
@@ -121,19 +158,23 @@ impl Run<'_> {
                 Some(1024.0 * line.split_whitespace().next()?.parse::<f64>().ok()?)
             };
             if let (Some(all), Some(files)) = (bytes("VmHWM:"), bytes("RssFile:")) {
-                peak = peak.max(all - files + PROGRAM);
+                taken.bytes = taken.bytes.max(all - files + PROGRAM);
             }
+            taken.seconds = cpu_seconds(child.id()).unwrap_or(taken.seconds);
             std::thread::sleep(Duration::from_millis(1));
         }
         drop(reader);
         filling.join().expect("it ends when nobody reads");
         assert!(child.wait().expect("it ends").success());
-        peak
+        taken
     }
 
     /// The ratio of estimated to used memory, and a line with both.
     fn compare(&self) -> (f64, String) {
-        let (estimated, peak) = (self.estimated() / 1_048_576.0, self.peak() / 1_048_576.0);
+        let (estimated, peak) = (
+            self.estimated().bytes / 1_048_576.0,
+            self.taken().bytes / 1_048_576.0,
+        );
         let Run {
             settings,
             execution,
@@ -213,6 +254,40 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
         &["site.busy={ at=\"FRA\", servers=1, service.hit=\"1ms\" }"],
         general,
     );
+}
+
+/// Three samples of a day, of which one takes several passes; and a run that holds two million reads.
+/// On one thread, the estimated time is CPU time, whatever else runs on the machine.
+#[test]
+#[ignore = "slow: 25 s"]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux reports the peak")]
+fn the_estimates_of_large_runs_are_within_a_factor_of_three() {
+    let large_service = include_str!("../../scenarios/large-service.toml");
+    let long = [
+        "sample=off",
+        "horizon=100s",
+        "trials=4",
+        "namespace.kv.cache.edge.ttl=1s",
+        "client.users.mix={ read = 0.999, write = 0.001 }",
+    ];
+
+    for (scenario, settings) in [
+        (large_service, &["trials=1", "require=[]"][..]),
+        (ONE_READER, &long),
+    ] {
+        let run = Run {
+            folder: &Folder::empty().file("scenario.toml", scenario),
+            settings,
+            execution: "direct",
+            threads: 1,
+        };
+        let (estimated, taken) = (run.estimated(), run.taken());
+        println!("{settings:?}: estimated {estimated:?}, taken {taken:?}");
+
+        let tolerated = 1.0 / 3.0..=3.0;
+        assert!(tolerated.contains(&(estimated.seconds / taken.seconds)));
+        assert!(tolerated.contains(&(estimated.bytes / taken.bytes)));
+    }
 }
 
 /// A run keeps the trials of one case for each thread, and the results of all. So 100 cases of 200

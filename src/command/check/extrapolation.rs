@@ -6,12 +6,25 @@ pub(super) const GROWTH: f64 = 3.0;
 const MIN_SECONDS_PER_OPERATION: f64 = 2e-8;
 
 /// What a part of a trial has needed.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ShortTrial {
     /// Its length, relative to the whole trial.
     pub(super) share: f64,
     pub(super) seconds: f64,
     pub(super) peak_bytes: f64,
+}
+
+/// Picks up to three checkpoints of one trial that can stand for short trials: the last one, and
+/// before each the last that has at most the share of a shorter trial.
+pub(super) fn growing_parts(checkpoints: &[ShortTrial]) -> Vec<ShortTrial> {
+    let mut parts: Vec<ShortTrial> = Vec::new();
+    for &checkpoint in checkpoints.iter().rev() {
+        let is_shorter = |longer: &ShortTrial| checkpoint.share <= longer.share / GROWTH;
+        if parts.len() < 3 && parts.first().is_none_or(is_shorter) {
+            parts.insert(0, checkpoint);
+        }
+    }
+    parts
 }
 
 /// Whether the time of the last trial has grown by so much that fixed costs and their noise do not
@@ -109,6 +122,19 @@ mod tests {
             assert!(!shows_growth(&trials));
             assert!(seconds(&trials, 1e10) >= 200.0);
         }
+    }
+
+    /// Setting up takes 2 s, and each thousandth of the trial 0.1 s.
+    #[test]
+    fn the_beginning_of_a_trial_gives_its_time() {
+        let checkpoints = (1..=20).map(f64::from).map(|thousandths| ShortTrial {
+            share: thousandths / 1e3,
+            seconds: 2.0 + thousandths / 10.0,
+            peak_bytes: 0.0,
+        });
+
+        let parts = growing_parts(&Vec::from_iter(checkpoints));
+        assert_near(seconds(&parts, 1e6), 102.0);
     }
 
     /// The increases are 8 and 4 MB, so all later ones add up to less than 4 MB.

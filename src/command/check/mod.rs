@@ -3,16 +3,16 @@
 mod cpu_time;
 mod extrapolation;
 mod pilot;
+mod sampled;
 
 use std::cmp::Ordering;
-use std::fmt::Display;
 use std::time::Duration;
 
 use indicatif::HumanDuration;
 
 use edgelag_core::base::format_memory;
 use edgelag_core::case::{Case, Population};
-use edgelag_report::sample_in_words;
+use edgelag_report::{sample_in_words, with_separators};
 use edgelag_scenario::Scenario;
 
 use crate::args::{CheckArgs, ExecutionArgs};
@@ -53,11 +53,11 @@ fn size_of_run(cases: &[Case]) -> String {
     let trials = cases.iter().map(|case| case.trials as usize).sum();
     format!(
         "seed {} · {} · {} · {} · {} operations/s in total",
-        format_range(cases.iter().map(|case| case.seed)),
+        format_range(cases.iter().map(|case| case.seed), |seed| seed.to_string()),
         pluralize(cases.len(), "case"),
         pluralize(trials, "trial"),
         count_locations(cases),
-        format_range(cases.iter().map(operations_per_second)),
+        format_range(cases.iter().map(operations_per_second), with_separators),
     )
 }
 
@@ -78,31 +78,37 @@ fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> String {
     )
 }
 
-/// The rate of all clients at all locations, rounded to three digits.
+/// The rate of all clients at all locations, rounded to four digits.
 fn operations_per_second(case: &Case) -> f64 {
     let rate: f64 = case
         .populations
         .iter()
         .map(Population::operations_per_second)
         .sum();
-    format!("{rate:.2e}").parse().unwrap_or(rate)
+    format!("{rate:.3e}").parse().unwrap_or(rate)
 }
 
 /// The value that all cases share, or the range of their values: `5`, or `3 to 8`.
-fn format_range<T: PartialOrd + Display>(values: impl Iterator<Item = T>) -> String {
+fn format_range<T: PartialOrd + Copy>(
+    values: impl Iterator<Item = T>,
+    format: fn(T) -> String,
+) -> String {
     let mut values: Vec<T> = values.collect();
     values.sort_by(|a, b| a.partial_cmp(b).unwrap_or(Ordering::Equal));
     values.dedup();
-    match &values[..] {
+    match values[..] {
         [] => String::new(),
-        [only] => only.to_string(),
-        [least, .., most] => format!("{least} to {most}"),
+        [only] => format(only),
+        [least, .., most] => format!("{} to {}", format(least), format(most)),
     }
 }
 
 /// The number of locations of cases: `5 locations`, or `3 to 8 locations`.
 fn count_locations(cases: &[Case]) -> String {
-    let count = format_range(cases.iter().map(|case| case.locations.len()));
+    let count = format_range(
+        cases.iter().map(|case| case.locations.len() as f64),
+        with_separators,
+    );
     let noun = if count == "1" {
         "location"
     } else {

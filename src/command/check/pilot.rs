@@ -1,10 +1,9 @@
-//! Estimates the time and memory of a run from short trials.
+//! Estimates the time and memory of a run from short trials, or from the beginning of sampled ones.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
+use edgelag_core::case::{Case, Namespace, Population, Sample};
 use edgelag_core::model::workload::ArrivalProcess;
 use edgelag_core::observe::Observations;
 use edgelag_experiment::{CaseId, CaseTrials, Plan, Results, decode, encode};
@@ -15,17 +14,24 @@ use edgelag_world::{Execution, TrialError, run_trial};
 
 use super::cpu_time::cpu_seconds;
 use super::extrapolation::{self, GROWTH, ShortTrial};
+use super::sampled::{self, Traffic};
 
 /// The most cases of a run that are tried.
 const MAX_CASES: usize = 6;
 /// The CPU seconds for the short trials of all cases together, unless fixed costs hide their growth.
-const TIME_BUDGET: f64 = 1.5;
-/// A short trial is stopped after this many times the budget, or the time of the trial before.
-const TIME_LIMIT: f64 = 5.0;
+const TIME_BUDGET: f64 = 3.0;
+/// A trial is stopped after this many CPU seconds, unless the one before it was long, too.
+const MAX_SECONDS: f64 = 7.5;
+/// It may always take this many times as long as the one before.
+const MAX_GROWTH_OF_TIME: f64 = 5.0;
 /// The most operations of the first short trial.
 const FIRST_OPERATIONS: f64 = 6_000.0;
+/// The most operations of the trial that shows what the results of a sampled case need.
+const OPERATIONS_FOR_RESULTS: f64 = 50_000.0;
 /// About the time of an operation. It only helps to choose the lengths of trials.
 const USUAL_SECONDS_PER_OPERATION: f64 = 5e-7;
+/// About the least time between two checkpoints of a trial.
+const CHECKPOINT_SECONDS: f64 = 0.005;
 /// A trial that was stopped without any progress counts as having done this share.
 const MIN_SHARE: f64 = 1e-9;
 /// The results of a case are computed from at most this many copies of a trial.
@@ -37,6 +43,8 @@ const ALLOCATOR_OVERHEAD: f64 = 1.2;
 const PROGRAM_BYTES: f64 = 12e6;
 /// What replicas and the record of commits keep of a write.
 const BYTES_PER_WRITE: f64 = 100.0;
+/// What a read needs that is drawn in advance and sorted by its key.
+const BYTES_PER_DRAWN_READ: f64 = 48.0;
 
 /// What a run needs.
 #[derive(Clone, Copy, Debug)]
@@ -57,7 +65,11 @@ pub(super) fn estimate(scenario: &Scenario, plan: &Plan, threads: usize) -> Fore
     let tried = plan.cases.iter().step_by(step);
     let budget = TIME_BUDGET / tried.len() as f64;
     let needs: Vec<CaseNeeds> = tried
-        .map(|case| CaseNeeds::of(case, scenario, plan, budget))
+        .map(median_future)
+        .map(|case| match &case.sample {
+            Some(sample) => CaseNeeds::of_sample(case, sample, scenario, plan, budget),
+            None => CaseNeeds::of(case, scenario, plan, budget),
+        })
         .collect();
 
     let cases = plan.cases.len() as f64;
@@ -80,6 +92,13 @@ pub(super) fn estimate(scenario: &Scenario, plan: &Plan, threads: usize) -> Fore
         bytes: PROGRAM_BYTES
             + ALLOCATOR_OVERHEAD * (bytes_of_cases + while_running.max(afterwards)),
     }
+}
+
+/// The future with the median traffic; the case itself if nothing is uncertain.
+fn median_future(case: &Case) -> &Case {
+    let mut futures = Vec::from_iter(case.uncertainty.realisations.iter());
+    futures.sort_by(|a, b| a.operations().total_cmp(&b.operations()));
+    futures.get(futures.len() / 2).copied().unwrap_or(case)
 }
 
 /// How many of the threads the trials can keep busy.
@@ -137,7 +156,7 @@ impl CaseNeeds {
     /// them to its full length.
     fn of(case: &Case, scenario: &Scenario, plan: &Plan, budget: f64) -> CaseNeeds {
         let started = cpu_seconds();
-        let operations = case.simulated_operations();
+        let operations = case.operations();
         let trials = f64::from(case.trials);
 
         let mut divisor = divisor_for(FIRST_OPERATIONS, operations);
@@ -145,8 +164,8 @@ impl CaseNeeds {
         loop {
             let short = shortened(case, divisor);
             let before = short_trials.last().map_or(0.0, |trial| trial.seconds);
-            let attempt =
-                Attempt::run(&short, plan.execution, TIME_LIMIT * TIME_BUDGET.max(before));
+            let max_seconds = MAX_SECONDS.max(MAX_GROWTH_OF_TIME * before);
+            let attempt = Attempt::run(&short, plan.execution, max_seconds, max_seconds);
 
             let Some(observations) = attempt.observations else {
                 let share = (attempt.progress / divisor).max(MIN_SHARE);
@@ -167,7 +186,10 @@ impl CaseNeeds {
                 let mut needs = CaseNeeds::of_results(&short, &observations, scenario, plan);
                 needs.seconds_of_trials +=
                     trials * extrapolation::seconds(&short_trials, operations);
-                needs.peak_bytes = peak_bytes(case, plan.execution, &short_trials);
+                let settles_at =
+                    seconds_until_memory_settles(case) / case.simulated_span().as_secs_f64();
+                needs.peak_bytes = peak_bytes(case, plan.execution, &short_trials, settles_at)
+                    .max(bytes_of_drawn_reads(case, plan.execution));
                 return needs;
             }
 
@@ -178,6 +200,46 @@ impl CaseNeeds {
                 divisor = divisor.min(divisor_for(noticeable, operations));
             }
         }
+    }
+
+    /// Runs the first trial of a sampled case for about `budget` seconds, and extrapolates the rest.
+    /// Shorter stretches would save little: each begins by filling the caches of all hot keys.
+    fn of_sample(
+        case: &Case,
+        sample: &Sample,
+        scenario: &Scenario,
+        plan: &Plan,
+        budget: f64,
+    ) -> CaseNeeds {
+        let trials = f64::from(case.trials);
+        let attempt = Attempt::run(case, plan.execution, budget, MAX_SECONDS);
+        if let Some(observations) = &attempt.observations {
+            let mut needs = CaseNeeds::of_results(case, observations, scenario, plan);
+            needs.seconds_of_trials += trials * attempt.seconds;
+            needs.peak_bytes = attempt.peak_bytes;
+            return needs;
+        }
+
+        // The size of the measurements hardly depends on the operations behind them.
+        let short = shortened(case, divisor_for(OPERATIONS_FOR_RESULTS, case.operations()));
+        let measured = Attempt::run(&short, plan.execution, budget, MAX_SECONDS);
+        let mut needs = match &measured.observations {
+            Some(observations) => CaseNeeds::of_results(&short, observations, scenario, plan),
+            None => CaseNeeds::default(),
+        };
+
+        let traffic = Traffic::of(case, sample);
+        let mut checkpoints = attempt.checkpoints;
+        for checkpoint in &mut checkpoints {
+            checkpoint.share = traffic.share_of_arrivals(checkpoint.share).max(MIN_SHARE);
+        }
+        let parts = extrapolation::growing_parts(&checkpoints);
+
+        let seconds_of_pass = extrapolation::seconds(&parts, sample.operations);
+        needs.seconds_of_trials += trials * sampled::passes(case) * seconds_of_pass;
+        let settles_at = seconds_until_memory_settles(case) / traffic.seconds();
+        needs.peak_bytes = peak_bytes(case, plan.execution, &parts, settles_at);
+        needs
     }
 
     /// What a case needs besides its simulation, if all its trials have such measurements.
@@ -231,11 +293,15 @@ fn cost_of_results(
     cost
 }
 
-/// The peak memory of a whole trial.
-fn peak_bytes(case: &Case, execution: Execution, short_trials: &[ShortTrial]) -> f64 {
+/// The peak memory of a whole trial, whose caches stop growing after the share `settles_at` of it.
+fn peak_bytes(
+    case: &Case,
+    execution: Execution,
+    short_trials: &[ShortTrial],
+    settles_at: f64,
+) -> f64 {
     let tried_share = short_trials.last().map_or(1.0, |trial| trial.share);
-    let settles_at = share_until_memory_settles(case);
-    if settles_at <= tried_share {
+    if settles_at <= tried_share || settles_at >= 1.0 {
         return extrapolation::peak_bytes(short_trials, 1.0);
     }
 
@@ -244,30 +310,47 @@ fn peak_bytes(case: &Case, execution: Execution, short_trials: &[ShortTrial]) ->
     let rate = case.populations.iter().map(Population::writes_per_second);
     let mut writes = rate.sum::<f64>() * case.simulated_span().as_secs_f64() * (1.0 - settles_at);
     if !logs_writes {
-        let keys = case.namespaces.iter().map(|it| it.catalogue.count() as f64);
-        writes = writes.min(keys.sum());
+        writes = writes.min(case.simulated_keys() as f64);
     }
     extrapolation::peak_bytes(short_trials, settles_at) + BYTES_PER_WRITE * writes
 }
 
-/// The share of a trial after which its caches free as many entries as they add; at most 1.
-fn share_until_memory_settles(case: &Case) -> f64 {
+/// The memory for the reads of the largest group of locations that is simulated key by key. It grows
+/// with the horizon, but in short trials other memory hides that.
+fn bytes_of_drawn_reads(case: &Case, execution: Execution) -> f64 {
+    if execution != Execution::Direct || case.needs_time_order() || case.keys_interact() {
+        return 0.0;
+    }
+
+    let seconds = case.simulated_span().as_secs_f64();
+    let mut most = 0.0;
+    for group in case.location_groups() {
+        let reads = seconds * group.iter().map(|&at| case.reads_at(at)).sum::<f64>();
+        if reads <= Case::MAX_READS_BY_KEY {
+            most = reads.max(most);
+        }
+    }
+    BYTES_PER_DRAWN_READ * most
+}
+
+/// The simulated time after which caches free as many entries as they add; it can be infinite.
+fn seconds_until_memory_settles(case: &Case) -> f64 {
     /// Expired entries are not freed at once.
     const LIFETIMES: f64 = 2.0;
 
-    // Sessions record all operations, and the stretches of a sample are short anyway.
-    if case.session_clients().next().is_some() || case.sample.is_some() {
-        return 1.0;
+    // Sessions record all operations.
+    if case.session_clients().next().is_some() {
+        return f64::INFINITY;
     }
 
     let mut lifetime = Span::ZERO;
     for tier in case.namespaces.iter().flat_map(Namespace::tiers) {
         if tier.keeps_entries_forever() {
-            return 1.0;
+            return f64::INFINITY;
         }
         lifetime = lifetime.max(tier.max_serving_time());
     }
-    (LIFETIMES * lifetime.as_secs_f64() / case.simulated_span().as_secs_f64()).min(1.0)
+    LIFETIMES * lifetime.as_secs_f64()
 }
 
 /// A trial that ran with a limit of time: even few operations can cause endless events.
@@ -278,41 +361,62 @@ struct Attempt {
     observations: Option<Observations>,
     /// The share of the trial that was simulated; below 1 if the limit stopped it.
     progress: f64,
+    /// What it had needed whenever it reported progress.
+    checkpoints: Vec<ShortTrial>,
 }
 
 impl Attempt {
-    fn run(case: &Case, execution: Execution, max_seconds: f64) -> Attempt {
+    /// Runs the first trial until `budget` seconds after its first progress, which leaves out the
+    /// time to set it up, but for at most `max_seconds` in all.
+    fn run(case: &Case, execution: Execution, budget: f64, max_seconds: f64) -> Attempt {
         let started = cpu_seconds();
         let bytes_before = allocated();
         let earlier_record = max_allocated();
 
-        let sampled_peak = AtomicUsize::new(0);
-        let simulated = Mutex::new(0.0);
+        let checkpoints: Mutex<Vec<ShortTrial>> = Mutex::default();
         let on_progress = |fraction: f64| {
-            sampled_peak.fetch_max(allocated(), Ordering::Relaxed);
-            *simulated.lock().unwrap_or_else(PoisonError::into_inner) += fraction;
-            cpu_seconds() - started < max_seconds
+            let mut checkpoints = checkpoints.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut now = checkpoints.last().copied().unwrap_or_default();
+            now.share += fraction;
+            now.seconds = cpu_seconds() - started;
+            now.peak_bytes = now
+                .peak_bytes
+                .max(allocated().saturating_sub(bytes_before) as f64);
+
+            // Some loops report very often, and the checkpoints count as memory of the trial.
+            if matches!(checkpoints[..], [.., before, _] if now.seconds - before.seconds < CHECKPOINT_SECONDS)
+            {
+                checkpoints.pop();
+            }
+            checkpoints.push(now);
+
+            let setting_up = checkpoints.partition_point(|it| it.share <= 0.0);
+            let begun = checkpoints.get(setting_up).unwrap_or(&now);
+            now.seconds < max_seconds.min(begun.seconds + budget)
         };
         let result = run_trial(case, 0, execution, 1, &on_progress);
 
         let seconds = cpu_seconds() - started;
+        let checkpoints = checkpoints.into_inner().unwrap_or_default();
+        let last = checkpoints.last().copied().unwrap_or_default();
         let progress = match result {
-            Err(TrialError::Cancelled) => simulated.into_inner().unwrap_or_default(),
+            Err(TrialError::Cancelled) => last.share,
             _ => 1.0,
         };
 
-        // The record of the process includes the end of the trial, which the samples miss. But it
+        // The record of the process includes the end of the trial, which the checkpoints miss. But it
         // says nothing if an earlier trial has needed more.
         let record = max_allocated();
-        let peak = if record > earlier_record {
-            record
+        let peak_bytes = if record > earlier_record {
+            record.saturating_sub(bytes_before) as f64
         } else {
-            sampled_peak.into_inner()
+            last.peak_bytes
         };
 
         Attempt {
             seconds,
-            peak_bytes: peak.saturating_sub(bytes_before) as f64,
+            peak_bytes,
+            checkpoints,
             observations: result.ok(),
             progress,
         }
@@ -328,12 +432,13 @@ fn divisor_for(at_most: f64, operations: f64) -> f64 {
     divisor
 }
 
-/// The case with the time in which traffic runs divided by `divisor`, a whole number.
+/// The case without a sample, and with the time in which traffic runs divided by `divisor`, a
+/// whole number.
 fn shortened(case: &Case, divisor: f64) -> Case {
     let shorten = |span: Span| Span::from_nanos_f64((span.as_nanos() as f64 / divisor).ceil());
 
     let mut short = case.clone();
-    short.uncertainty = Uncertainty::default();
+    short.sample = None;
     if divisor <= 1.0 {
         return short;
     }
@@ -341,18 +446,6 @@ fn shortened(case: &Case, divisor: f64) -> Case {
     for namespace in &mut short.namespaces {
         namespace.begins = Time::ZERO.earlier_by(shorten(Time::ZERO.since(namespace.begins)));
     }
-    if let Some(sample) = short.sample.as_mut().map(Arc::make_mut) {
-        sample.margin = shorten(sample.margin);
-        for period in &mut sample.periods {
-            let nanos = period.times.end.since(period.times.start).as_nanos();
-            period.weight = period
-                .weight
-                .saturating_mul(divisor as u64)
-                .min(nanos.max(1));
-        }
-        return short;
-    }
-
     short.warmup = Time::ZERO + shorten(case.warmup.since(Time::ZERO));
     short.horizon = short.warmup + shorten(case.horizon.since(case.warmup));
     spread_peaks(&mut short, case.horizon);

@@ -172,7 +172,7 @@ fn with_unit(rounded: Rounded, unit: Unit) -> String {
 }
 
 /// All digits of a number, with commas between the thousands.
-pub(crate) fn with_separators(number: f64) -> String {
+pub fn with_separators(number: f64) -> String {
     let mut text = number.to_string();
     let first_digit = usize::from(number < 0.0);
     let mut position = text.find('.').unwrap_or(text.len());
