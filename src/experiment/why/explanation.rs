@@ -9,9 +9,9 @@ use edgelag_core::truth::Cause;
 use edgelag_scenario::SingleCase;
 use edgelag_world::{History, HypotheticalRead, Question, Record, ask, trace_key};
 
-/// Remedies need dozens of trials, and only their large effects matter. So their samples have at
-/// most this many operations.
-const SAMPLE_OF_REMEDIES: u64 = 200_000;
+/// Remedies need dozens of trials, and only their large effects matter. So their samples have
+/// this many operations, unless no true sample is that small.
+pub(super) const SAMPLE_OF_REMEDIES: u64 = 200_000;
 
 /// Opens a file that the scenario names; callable from any thread.
 pub type FilesOfAny<'a> = dyn Fn(&str) -> Result<SourceFile, String> + Sync + 'a;

@@ -11,7 +11,7 @@ use super::effect::{
     BeforeAndAfter, Effect, FigureChange, Judgement, MissedGoal, asked_figures, flow_times,
     is_constant, missed_goals,
 };
-use super::explanation::TrialContext;
+use super::explanation::{SAMPLE_OF_REMEDIES, TrialContext};
 use super::facts::ReadHistory;
 use super::flow_candidates::flow_candidates;
 use super::query::WhyQuery;
@@ -36,6 +36,10 @@ const MAX_TRIALS: u32 = 256;
 const MIN_REMEDIES: usize = 5;
 /// The same for a flow: the changes of its steps, and the first ones of its namespaces.
 const MIN_REMEDIES_FOR_FLOWS: usize = 12;
+
+/// A remedy can need a far larger sample than its case: with purges, each write of a hot key reaches
+/// every cache. It is not tested if its trials have over this many times the operations of the case.
+const MAX_GROWTH_OF_SAMPLE: f64 = 10.0;
 
 /// A pilot, which finds the time for a remedy, gets this part of the trials that the budget allows.
 const BUDGET_PER_PILOT: u64 = 48;
@@ -271,6 +275,39 @@ struct PlannedRemedy {
     case: Case,
 }
 
+/// Which remedies a budget has room for.
+#[derive(Clone, Copy)]
+struct Room {
+    /// Their greatest number.
+    remedies: usize,
+    /// The most operations that a trial with one of them may simulate.
+    operations: f64,
+}
+
+impl Room {
+    /// `affordable` counts the trials of all cases together.
+    fn new(case: &Case, target: &Target, affordable: u64, budget: Budget) -> Room {
+        let mut room = Room {
+            remedies: usize::MAX,
+            operations: f64::INFINITY,
+        };
+        if budget.tests_all {
+            return room;
+        }
+
+        let cases = (affordable / u64::from(MIN_TRIALS)) as usize;
+        room.remedies = cases.saturating_sub(1).max(match target {
+            Target::StaleReads(_) => MIN_REMEDIES,
+            Target::BrokenFlows(_) => MIN_REMEDIES_FOR_FLOWS,
+        });
+        if let Some(sample) = &case.sample {
+            let usual = sample.operations.max(SAMPLE_OF_REMEDIES as f64);
+            room.operations = MAX_GROWTH_OF_SAMPLE * usual;
+        }
+        room
+    }
+}
+
 /// The trials so far of the baseline, or of the case with one remedy.
 struct Arm<'a> {
     trials: CaseTrials<'a>,
@@ -328,15 +365,7 @@ impl RemedyPlan {
         affordable: u64,
         budget: Budget,
     ) -> RemedyPlan {
-        let max_remedies = if budget.tests_all {
-            usize::MAX
-        } else {
-            let cases = (affordable / u64::from(MIN_TRIALS)) as usize;
-            cases.saturating_sub(1).max(match target {
-                Target::StaleReads(_) => MIN_REMEDIES,
-                Target::BrokenFlows(_) => MIN_REMEDIES_FOR_FLOWS,
-            })
-        };
+        let room = Room::new(context.case, &target, affordable, budget);
 
         let mut plan = RemedyPlan {
             target,
@@ -353,7 +382,7 @@ impl RemedyPlan {
             untested: Vec::new(),
         };
         for candidate in candidates {
-            plan.add(context, candidate, max_remedies);
+            plan.add(context, candidate, room);
         }
 
         let each = affordable / (plan.remedies.len() as u64 + 1);
@@ -361,7 +390,7 @@ impl RemedyPlan {
         plan
     }
 
-    fn add(&mut self, context: &TrialContext, candidate: Candidate, max_remedies: usize) {
+    fn add(&mut self, context: &TrialContext, candidate: Candidate, room: Room) {
         let Candidate {
             remedy,
             settings,
@@ -371,7 +400,7 @@ impl RemedyPlan {
             self.not_allowed += 1;
             return;
         }
-        if self.remedies.len() >= max_remedies {
+        if self.remedies.len() >= room.remedies {
             self.untested.push(remedy);
             return;
         }
@@ -379,6 +408,10 @@ impl RemedyPlan {
             self.invalid.push(remedy);
             return;
         };
+        if case.simulated_operations() > room.operations {
+            self.untested.push(remedy);
+            return;
+        }
 
         let settings = settings
             .iter()
