@@ -152,11 +152,15 @@ pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate
         }?;
 
         // The interval is as wide as that of the simulated operations, whatever they stand for.
-        if outcome.case.sample.is_some() {
-            estimate.n = weights.simulated_writes(estimate.n as f64).ceil() as u64;
-        }
+        let op = kind_of(measured).map_or(OpLabel::All, OpLabel::Op);
+        estimate.n = (estimate.n as f64 / weights.of(op)).ceil() as u64;
         Some(estimate)
     }
+}
+
+fn kind_of(measured: &Observation) -> Option<OpKind> {
+    let mut kinds = OpKind::ALL.into_iter();
+    kinds.find(|op| op.name() == measured.operation)
 }
 
 fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimate> {
@@ -180,9 +184,7 @@ fn latency_percentile(
     measured: &Observation,
     share: f64,
 ) -> Option<Estimate> {
-    let op = OpKind::ALL
-        .into_iter()
-        .find(|op| op.name() == measured.operation)?;
+    let op = kind_of(measured)?;
 
     let case = outcome.case;
     let location = case
