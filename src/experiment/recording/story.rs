@@ -94,7 +94,11 @@ struct Candidate {
 /// measured.
 pub(super) fn choose(history: &History) -> Option<Story> {
     let mut by_key: BTreeMap<(NamespaceIx, KeyId), Vec<&Record>> = BTreeMap::new();
-    for record in &history.records {
+    for (position, record) in history.records.iter().enumerate() {
+        // Outside of the stretches of a sample, caches are still filling, or nobody reads.
+        if history.weight(position) == 0 {
+            continue;
+        }
         by_key
             .entry((record.namespace, record.key))
             .or_default()
