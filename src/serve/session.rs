@@ -43,6 +43,7 @@ impl Session {
             scenario, files, ..
         } = source::scenario(&args.scenario)?;
         check(&scenario, args.no_traffic)?;
+        check_traffic(&scenario, args)?;
         let files: Vec<_> = files
             .into_iter()
             .map(|file| (file.name, file.content))
@@ -104,7 +105,7 @@ pub(super) fn load_text(
     load("session", text.as_bytes(), &settings, &|name| {
         find_file(files, name)
     })
-    .map_err(CliError::user)
+    .map_err(|errors| CliError::User(format!("{}\n", errors.to_string().trim_end())))
 }
 
 /// One of the files that were read with the scenario.
@@ -190,6 +191,24 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
         ))),
         _ => Ok(()),
     }
+}
+
+/// Rejects a session with more reads than the scenario allows. A run would simulate a sample.
+fn check_traffic(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
+    let clients = scenario.cases[0].populations.iter();
+    let rate: f64 = clients.map(Population::reads_per_second).sum();
+    let reads = rate * args.horizon.as_secs_f64();
+    let limit = scenario.max_operations as f64;
+    if args.no_traffic || reads <= limit {
+        return Ok(());
+    }
+
+    Err(CliError::user(format!(
+        "the clients of the scenario would read {reads:.1e} times in this session, and `serve` \
+         simulates every read; the limit is {limit:.1e}\n  = help: remove all simulated clients, so \
+         that only your own reads fill the caches: --no-traffic\n  = help: or end the session \
+         earlier: --horizon TIME"
+    )))
 }
 
 /// The settings that turn a scenario into that of a session. At first, no key exists and the caches

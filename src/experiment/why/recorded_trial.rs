@@ -234,11 +234,12 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
         });
     }
 
-    let needed = (case.simulated_operations() * BYTES_PER_OPERATION) as u64;
+    let operations = case.in_trial(trial).simulated_operations();
+    let needed = (operations * BYTES_PER_OPERATION) as u64;
     let limit = scenario.max_memory.as_u64();
     if needed > limit {
         return Err(WhyError::TooLarge {
-            operations: case.simulated_operations() as u64,
+            operations: operations as u64,
             needed,
             limit,
         });

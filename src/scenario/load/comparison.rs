@@ -96,6 +96,7 @@ pub(super) fn resolve_variants(
         notes,
         setting_warnings: warnings.into_iter().collect(),
         max_memory: limits.memory,
+        max_operations: limits.operations,
     })
 }
 

@@ -103,6 +103,8 @@ pub struct Scenario {
     setting_warnings: Vec<String>,
     /// Maximum memory of the run.
     pub max_memory: Bytes,
+    /// The most operations that the run may simulate.
+    pub max_operations: u64,
 }
 
 impl Scenario {
@@ -333,6 +335,7 @@ fn load_sweep(
         notes: Vec::new(),
         setting_warnings: too_large.into_iter().chain(warnings).collect(),
         max_memory: limits.memory,
+        max_operations: limits.operations,
     })
 }
 
