@@ -35,7 +35,7 @@ mix = { read = 0.9, write = 0.1 }
 
 /// Names and bytes of a sweep's results.
 #[track_caller]
-pub(super) fn undisturbed(text: &str) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn undisturbed(text: &str) -> Vec<(String, Vec<u8>)> {
     let folder = Folder::empty().file("s.toml", text);
     let code = folder.edgelag("run s.toml").run().code();
     assert!(matches!(code, 0 | 1 | 3), "{code}");

@@ -1,6 +1,7 @@
 //! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
 
 mod beside_full;
+mod commands;
 mod comparison;
 mod couplings;
 mod coverage;

@@ -1,0 +1,150 @@
+//! The commands other than a plain run, on sampled scenarios.
+
+use serde_json::{Value, json};
+
+use crate::edgelag::Folder;
+use crate::sweep::{finish_after_kills, undisturbed};
+
+/// Keys, time and the reads of hot keys are all sampled.
+const CACHED: &str = r#"
+    horizon = "1h"
+    trials = 4
+    sample = 20_000
+    [namespace.kv]
+    keys = { count = 1_000_000, popularity.zipf = 0.99 }
+    replicas = ["IAD", "FRA", "SIN"]
+    replication.quorum = { r = 1, w = 2 }
+    cache.edge.ttl = "2s"
+    [client.users]
+    namespace = "kv"
+    at = ["FRA", "SIN", "GRU"]
+    reads = "10000/s"
+    writes = "20/s"
+    write_keys.shuffled = false
+"#;
+
+/// They are 80 % busy, so trials take several passes.
+const SERVERS: &str = r#"
+    [site.store]
+    at = "FRA"
+    servers = 7
+    service.replica_read = "1ms"
+"#;
+
+#[track_caller]
+fn assert_same_bytes(text: &str) {
+    let expected = undisturbed(text);
+    let folder = Folder::empty().file("s.toml", text);
+
+    // With more threads than trials, they share the keys of each trial.
+    for threads in [1, 16] {
+        let ran = folder.edgelag(&format!("run s.toml --threads {threads}"));
+        assert!(ran.run().exits(0).stdout().contains("Sample: "));
+        assert!(folder.results("results/s") == expected, "{threads} threads");
+    }
+
+    for shard in 1..=3 {
+        let command = format!("run s.toml --shard {shard}/3 --threads {shard}");
+        folder.edgelag(&command).run().exits(0);
+    }
+    let merge = "report results/s-shards -o merged";
+    folder.edgelag(merge).run().exits(0);
+    assert!(folder.results("merged") == expected, "shards");
+}
+
+#[test]
+fn threads_and_shards_give_the_same_bytes() {
+    assert_same_bytes(CACHED);
+    assert_same_bytes(&format!("{CACHED}{SERVERS}"));
+}
+
+#[test]
+fn an_interrupted_run_gives_the_same_bytes() {
+    let text = format!("{CACHED}{SERVERS}").replace("trials = 4", "trials = 12");
+    let expected = undisturbed(&text);
+
+    let folder = Folder::empty().file("s.toml", text);
+    finish_after_kills(&folder, || folder.edgelag("run s.toml --threads 1"), 20_000);
+    assert!(folder.results("results/s") == expected, "the bytes differ");
+}
+
+/// The number of values decides which differences chance can explain. Four trials simulate 80,000
+/// operations, of which a third are in Frankfurt, and fewer lie outside of the margins.
+#[test]
+fn a_prediction_rests_on_no_more_reads_than_were_simulated() {
+    let measured = "location,operation,count,p50_ms,p99_ms\nFRA,read,50000,1,2\n";
+    let ran = Folder::empty()
+        .file("s.toml", CACHED)
+        .file("measured.csv", measured)
+        .edgelag("validate s.toml measured.csv --format json")
+        .run();
+
+    let card: Value = serde_json::from_str(&ran.stdout()).expect("it is JSON");
+    let reads = card["values"][0]["predicted"]["n"].as_u64();
+    assert!(reads.is_some_and(|n| (100..27_000).contains(&n)), "{card}");
+}
+
+/// A day with a million reads a second exceeds the limit of 2e10 operations.
+#[test]
+fn serve_says_how_to_do_without_too_much_traffic() {
+    let refused = Folder::empty()
+        .file("s.toml", CACHED.replace("10000/s", "1000000/s"))
+        .edgelag("serve s.toml --address 127.0.0.1:0")
+        .run()
+        .exits(2);
+
+    let message = refused.stderr();
+    assert!(message.contains("--no-traffic"), "{message}");
+    assert!(!message.contains("sample = "), "{message}");
+}
+
+/// With purges, each write of a hot key reaches 100 caches, and causes a fetch in most.
+#[test]
+#[ignore = "slow: 5 s"]
+fn why_leaves_out_a_remedy_that_needs_a_far_larger_sample() {
+    let ran = Folder::empty()
+        .file("s.toml", format!("{CACHED}[locations]\nedges.top = 100"))
+        .edgelag("why s.toml --trials 4")
+        .set("client.users.at=edges")
+        .set("client.users.reads=1000000/s")
+        .set("client.users.writes=5000/s")
+        .cpu_limit(30)
+        .run()
+        .exits(0);
+
+    let text = ran.sentences();
+    let (_, untested) = text.split_once("Not tested").expect("some are left out");
+    assert!(untested.contains("purge on each write"), "{text}");
+}
+
+/// The moving world shows a measured time, in which caches are as in a long run. The only stretch of
+/// this sample lasts less than a minute.
+#[test]
+fn the_playground_shows_and_explains_a_stale_read() {
+    let ask = |request: &Value| -> Value {
+        let answer = edgelag_playground::answer(request.to_string().as_bytes(), || true);
+        serde_json::from_slice(&answer).expect("answers are JSON")
+    };
+
+    let results = ask(&json!({ "request": "run", "name": "s", "text": CACHED }));
+    assert!(results["estimates"].is_array(), "{results}");
+
+    let recording = ask(&json!({ "request": "record", "name": "s", "text": CACHED }));
+    let seconds = |name: &str| recording[name].as_f64().expect("it is a time") / 1e9;
+    assert!(seconds("until_ns") - seconds("from_ns") < 60.0);
+
+    let featured = recording["featured"].as_u64().expect("a read is stale");
+    let read = &recording["operations"][featured as usize];
+    let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
+    let mut request = json!({
+        "request": "explain", "name": "s", "text": CACHED,
+        "location": location["name"], "begun_ns": read["begun_ns"], "with_remedies": true,
+    });
+    for key in ["case", "trial", "namespace", "key"] {
+        request[key] = recording[key].clone();
+    }
+
+    let answer = ask(&request);
+    assert!(answer["sentences"][0].is_string(), "{answer}");
+    assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
+}
