@@ -43,8 +43,6 @@ const ALLOCATOR_OVERHEAD: f64 = 1.2;
 const PROGRAM_BYTES: f64 = 12e6;
 /// What replicas and the record of commits keep of a write.
 const BYTES_PER_WRITE: f64 = 100.0;
-/// What a read needs that is drawn in advance and sorted by its key.
-const BYTES_PER_DRAWN_READ: f64 = 48.0;
 
 /// What a run needs.
 #[derive(Clone, Copy, Debug)]
@@ -188,8 +186,7 @@ impl CaseNeeds {
                     trials * extrapolation::seconds(&short_trials, operations);
                 let settles_at =
                     seconds_until_memory_settles(case) / case.simulated_span().as_secs_f64();
-                needs.peak_bytes = peak_bytes(case, plan.execution, &short_trials, settles_at)
-                    .max(bytes_of_drawn_reads(case, plan.execution));
+                needs.peak_bytes = peak_bytes(case, plan.execution, &short_trials, settles_at);
                 return needs;
             }
 
@@ -313,24 +310,6 @@ fn peak_bytes(
         writes = writes.min(case.simulated_keys() as f64);
     }
     extrapolation::peak_bytes(short_trials, settles_at) + BYTES_PER_WRITE * writes
-}
-
-/// The memory for the reads of the largest group of locations that is simulated key by key. It grows
-/// with the horizon, but in short trials other memory hides that.
-fn bytes_of_drawn_reads(case: &Case, execution: Execution) -> f64 {
-    if execution != Execution::Direct || case.needs_time_order() || case.keys_interact() {
-        return 0.0;
-    }
-
-    let seconds = case.simulated_span().as_secs_f64();
-    let mut most = 0.0;
-    for group in case.location_groups() {
-        let reads = seconds * group.iter().map(|&at| case.reads_at(at)).sum::<f64>();
-        if reads <= Case::MAX_READS_BY_KEY {
-            most = reads.max(most);
-        }
-    }
-    BYTES_PER_DRAWN_READ * most
 }
 
 /// The simulated time after which caches free as many entries as they add; it can be infinite.
