@@ -212,6 +212,37 @@ impl Scenarios {
             .sometimes(Feature::StoreRepairs, 80)
     }
 
+    /// Many reads and few writes, of which a small sample saves most: see [`Sample::sampled`].
+    pub(crate) fn read_heavy() -> Scenarios {
+        Scenarios::any_policy()
+            .mixes(&[
+                "read = 0.99, write = 0.01",
+                "read = 0.99, write = 0.005, update = 0.003, delete = 0.002",
+            ])
+            .rates(300..=800)
+            .replace("horizon", one_of(["12s", "40s"]))
+            .sometimes(Feature::Caches, 80)
+            .allow(&[
+                Feature::UpperTiers,
+                Feature::Purges,
+                Feature::StaleIfError,
+                Feature::KeyPatterns,
+                Feature::Retries,
+            ])
+            .sometimes(Feature::LocalCaches, 20)
+            .sometimes(Feature::MoreClients, 20)
+            .sometimes(Feature::ChangeStreams, 15)
+            .sometimes(Feature::Faults, 30)
+            .sometimes(Feature::Outages, 15)
+            .sometimes(Feature::Clocks, 10)
+            .sometimes(Feature::AtomicUpdates, 10)
+            .sometimes(Feature::WriteQuotas, 10)
+            .sometimes(Feature::Timeouts, 20)
+            .sometimes(Feature::ClientTimeouts, 10)
+            .sometimes(Feature::HedgedRequests, 10)
+            .sometimes(Feature::Capacity, 10)
+    }
+
     /// Any policy and any cache, with times so coarse that many events coincide. Nothing fails, and
     /// writes do not depend on reads.
     pub(crate) fn simultaneous_events() -> Scenarios {

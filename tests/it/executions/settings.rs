@@ -134,6 +134,50 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
     );
 }
 
+/// As [`assert_agreement`], for weighted samples, which need longer times and more traffic. Hot
+/// reads depend on the state of caches, so any difference in that state would show.
+fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+    let scenarios = Scenarios::read_heavy()
+        .sometimes(Feature::Servers, 15)
+        .allow(&[Feature::BoundedQueues])
+        .sometimes(Feature::Bandwidth, 5)
+        .sometimes(Feature::ReadQuotas, 10);
+
+    let mut compared = 0;
+    let cases = scenarios.check(cases, |full| {
+        let Some(sampled) = full.sampled() else {
+            return;
+        };
+        // A load that a sample cannot follow must be refused by all alike.
+        let bytes_of = |execution, threads| {
+            let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true);
+            trial.map(|trial| Observations { events: 0, ..trial }.to_bytes())
+        };
+
+        let general = bytes_of(Execution::General, 1);
+        for threads in [1, 3] {
+            assert!(
+                bytes_of(Execution::Direct, threads) == general,
+                "the executions differ, with {threads} threads"
+            );
+        }
+
+        if general.is_ok() {
+            compared += 1;
+            on_compared(&sampled);
+        }
+    });
+    assert!(
+        5 * compared >= cases,
+        "only {compared} of {cases} were sampled"
+    );
+}
+
+#[test]
+fn executions_agree_on_samples() {
+    assert_agreement_on_samples(100, |_| {});
+}
+
 #[test]
 #[ignore = "slow: 15 s"]
 fn executions_agree_on_flows() {
@@ -173,6 +217,7 @@ fn executions_agree_on_all_settings() {
     };
     assert_agreement(1_500, &mut note_settings);
     assert_agreement_on_flows(200, &mut note_settings);
+    assert_agreement_on_samples(300, &mut note_settings);
     assert!(missing.is_empty(), "no compared scenario has {missing:#?}");
 }
 
@@ -182,6 +227,7 @@ fn executions_agree_on_all_settings() {
 fn before_release_executions_agree_on_rare_combinations() {
     assert_agreement(21_000, |_| {});
     assert_agreement_on_flows(3_000, |_| {});
+    assert_agreement_on_samples(3_000, |_| {});
 }
 
 /// Calls `found` with each key and each named value of a schema, as `Definition.key` or

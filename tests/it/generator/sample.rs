@@ -197,6 +197,12 @@ impl Sample {
 
 /// Variations. `fields` are written as in an inline table: `seed = 1, trials = 2`.
 impl Sample {
+    /// The same with the smallest weighted sample; `None` if that is refused, or would save little.
+    pub(crate) fn sampled(&self) -> Option<Sample> {
+        let sampled = self.with("sample = 1000");
+        (sampled.is_valid() && sampled.case().sample.is_some()).then_some(sampled)
+    }
+
     /// Adds settings, which replace those with the same keys.
     #[track_caller]
     pub(crate) fn with(&self, fields: &str) -> Sample {

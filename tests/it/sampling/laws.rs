@@ -2,69 +2,8 @@
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{NamespaceTally, Observations};
-use edgelag_world::{Execution, run_trial};
 
-use crate::generator::{Feature, Sample, Scenarios};
-
-/// Traffic of which a small sample saves most.
-fn read_heavy() -> Scenarios {
-    Scenarios::any_policy()
-        .mixes(&[
-            "read = 0.99, write = 0.01",
-            "read = 0.99, write = 0.005, update = 0.003, delete = 0.002",
-        ])
-        .sometimes(Feature::Caches, 80)
-        .allow(&[
-            Feature::UpperTiers,
-            Feature::Purges,
-            Feature::StaleIfError,
-            Feature::KeyPatterns,
-            Feature::Retries,
-        ])
-        .sometimes(Feature::LocalCaches, 20)
-        .sometimes(Feature::MoreClients, 20)
-        .sometimes(Feature::ChangeStreams, 15)
-        .sometimes(Feature::Faults, 30)
-        .sometimes(Feature::Outages, 15)
-}
-
-/// The scenario with a longer horizon, in full and sampled; `None` if it cannot be sampled.
-fn full_and_sampled(scenario: &Sample) -> Option<[Sample; 2]> {
-    let horizon = scenario.pick(&["12s", "40s"]);
-    let full = scenario.with(&format!("horizon = '{horizon}'"));
-    let sampled = full.with("sample = 1000");
-    (sampled.is_valid() && sampled.case().sample.is_some()).then_some([full, sampled])
-}
-
-/// Hot reads depend on the state of caches, so any difference in that state would show.
-#[test]
-fn executions_and_threads_do_not_change_a_sampled_trial() {
-    let mut compared = 0;
-    let cases = read_heavy().rates(400..=800).check(100, |scenario| {
-        let Some([_, sampled]) = full_and_sampled(scenario) else {
-            return;
-        };
-        let bytes_of = |execution, threads| {
-            let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true).unwrap();
-            Observations { events: 0, ..trial }.to_bytes()
-        };
-
-        let general = bytes_of(Execution::General, 1);
-        assert!(
-            bytes_of(Execution::Direct, 1) == general,
-            "the executions differ"
-        );
-        assert!(
-            bytes_of(Execution::Direct, 3) == general,
-            "threads change the trial"
-        );
-        compared += 1;
-    });
-    assert!(
-        5 * compared >= cases,
-        "only {compared} of {cases} were sampled"
-    );
-}
+use crate::generator::Scenarios;
 
 /// The counts from which the figures of the answer follow.
 fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
@@ -110,8 +49,8 @@ impl Mean {
 #[ignore = "slow: full runs of many scenarios"]
 fn weighted_counts_have_the_expectation_of_full_counts() {
     let mut compared = 0;
-    let cases = read_heavy().rates(300..=600).check(80, |scenario| {
-        let Some([full, sampled]) = full_and_sampled(scenario) else {
+    let cases = Scenarios::read_heavy().check(80, |full| {
+        let Some(sampled) = full.sampled() else {
             return;
         };
         let unobserved = "namespace.kv.visibility.writes = 0";
