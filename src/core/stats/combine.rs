@@ -33,6 +33,9 @@ impl SampledEstimate {
                 .unwrap_or(0)
                 .max(*chances);
         }
+        if let Some(operations) = &mut pooled.variation.effective_count {
+            *operations = operations.saturating_add(other.variation.effective_count.unwrap_or(0));
+        }
         pooled.with_derived_interval()
     }
 

@@ -106,6 +106,14 @@ impl SampledEstimate {
         self
     }
 
+    /// For a share of a weighted sample, which has this effective number of operations.
+    #[must_use]
+    pub fn with_effective_count(mut self, operations: u64) -> SampledEstimate {
+        self.variation.effective_count = Some(operations);
+        self.update_interval();
+        self
+    }
+
     /// Converts to a unit that is `size` times as large. Not for shares and censored durations.
     #[must_use]
     pub fn in_unit(mut self, size: f64) -> SampledEstimate {

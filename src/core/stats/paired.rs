@@ -152,8 +152,8 @@ fn trials_until_significant(
     )
 }
 
-/// The numbers of independent chances behind the lower estimate if it is a share of 0, and behind
-/// the upper estimate if it is a share of 1. Only in these two cases does the bound for events that
+/// The numbers of independent chances behind the lower estimate if it is a share near 0, and behind
+/// the upper estimate if it is a share near 1. Only in these two cases does the bound for events that
 /// never occurred reach towards the other estimate.
 fn zero_event_chances(a: &SampledEstimate, b: &SampledEstimate) -> Vec<u64> {
     let (lower, upper) = if a.estimate.value < b.estimate.value {
@@ -163,10 +163,10 @@ fn zero_event_chances(a: &SampledEstimate, b: &SampledEstimate) -> Vec<u64> {
     };
 
     let mut chances = Vec::new();
-    if lower.estimate.value == 0.0 {
+    if lower.variation.is_scarce(lower.estimate.value) {
         chances.extend(lower.variation.independent_chances);
     }
-    if upper.estimate.value == 1.0 {
+    if upper.variation.is_scarce(1.0 - upper.estimate.value) {
         chances.extend(upper.variation.independent_chances);
     }
     chances

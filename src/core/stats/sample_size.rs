@@ -29,8 +29,9 @@ pub fn additional_trials_needed(
         return None;
     }
 
-    let is_never_or_always = estimate.value == 0.0 || estimate.value == 1.0;
-    let zero_event_chances = if is_never_or_always {
+    let is_near_an_end =
+        variation.is_scarce(estimate.value) || variation.is_scarce(1.0 - estimate.value);
+    let zero_event_chances = if is_near_an_end {
         variation.independent_chances.as_slice()
     } else {
         &[]

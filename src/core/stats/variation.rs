@@ -4,6 +4,9 @@ use super::sampling_distributions::{beta_cdf, normal_quantile, student_t};
 use super::{CensoredQuantile, InterimAnalyses, QuantileInterval};
 use crate::base::math::pow;
 
+/// With fewer events, their number is far from normal.
+const FEW_EVENTS: f64 = 10.0;
+
 /// The variation of trials around an estimate. It determines the interval at any confidence.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct TrialVariation {
@@ -16,6 +19,8 @@ pub struct TrialVariation {
     pub analyses: InterimAnalyses,
     /// For shares between 0 and 1: the number of independent chances.
     pub independent_chances: Option<u64>,
+    /// For shares of a weighted sample: the effective number of its operations.
+    pub effective_count: Option<u64>,
     /// For quantiles of histograms: their interval, which is not symmetric.
     pub quantile: Option<Box<QuantileInterval>>,
     /// For quantiles of censored durations: the durations.
@@ -53,7 +58,7 @@ impl TrialVariation {
 
         let half_width = self.half_width(confidence);
         if let Some(chances) = self.independent_chances {
-            return share_interval(value, half_width, chances, adjusted_confidence);
+            return self.share_interval(value, half_width, chances, adjusted_confidence);
         }
 
         let half_width = half_width?;
@@ -65,21 +70,67 @@ impl TrialVariation {
         half_width_of_mean(&self.deviations, self.analyses.adjust(confidence))
     }
 
-    /// How far the true share may lie from `value` if all trials show 0 or all show 1. Other
-    /// estimates have no such margins.
+    /// Whether the variation between trials says too little about an event with this share: it has
+    /// never occurred, or in less than a few typical operations of a weighted sample. Its light
+    /// operations can show the event steadily, while all the heavy ones miss it.
+    pub(super) fn is_scarce(&self, share: f64) -> bool {
+        let is_few = |operations: u64| share * (operations as f64) < FEW_EVENTS;
+        share == 0.0 || self.effective_count.is_some_and(is_few)
+    }
+
+    /// How far the true share may lie from `value` if the event or its opposite
+    /// [is scarce](TrialVariation::is_scarce). Other estimates have no such margins.
     pub(super) fn zero_event_margins(&self, value: f64, confidence: f64) -> Margins {
         let mut margins = Margins::default();
         let Some(chances) = self.independent_chances else {
             return margins;
         };
 
-        let adjusted_confidence = self.analyses.adjust(confidence);
-        if value == 0.0 {
-            margins.above = zero_event_bound(chances as f64, adjusted_confidence);
-        } else if value == 1.0 {
-            margins.below = zero_event_bound(chances as f64, adjusted_confidence);
+        let bound = zero_event_bound(chances as f64, self.analyses.adjust(confidence));
+        if self.is_scarce(value) {
+            margins.above = bound;
+        }
+        if self.is_scarce(1.0 - value) {
+            margins.below = bound;
         }
         margins
+    }
+
+    /// Student's interval with a correction for rare or nearly certain events.
+    ///
+    /// If Student's interval extends beyond 0 or 1, few events occurred, and their number varies
+    /// more than a normal distribution allows. The interval then also contains all shares up to the
+    /// exact binomial bound, where the observed number is the share of the chances (Korn and
+    /// Graubard, Confidence intervals for proportions with small expected number of positive counts
+    /// estimated from survey data, Survey Methodology 24, 1998). At 0 this is the bound for events
+    /// that never occurred.
+    fn share_interval(
+        &self,
+        share: f64,
+        half_width: Option<f64>,
+        chances: u64,
+        confidence: f64,
+    ) -> Option<(f64, f64)> {
+        if share == 0.0 {
+            return Some((0.0, zero_event_bound(chances as f64, confidence)));
+        }
+        if share == 1.0 {
+            return Some((1.0 - zero_event_bound(chances as f64, confidence), 1.0));
+        }
+
+        let half_width = half_width?;
+        let mut low = share - half_width;
+        let mut high = share + half_width;
+        let is_rare = low < 0.0 || self.is_scarce(share);
+        let is_nearly_certain = high > 1.0 || self.is_scarce(1.0 - share);
+
+        if is_rare {
+            high = high.max(rare_event_bound(share, chances, confidence));
+        }
+        if is_nearly_certain {
+            low = low.min(1.0 - rare_event_bound(1.0 - share, chances, confidence));
+        }
+        Some((low.max(0.0), high.min(1.0)))
     }
 }
 
@@ -100,42 +151,6 @@ pub(super) fn standard_error(deviations: &[f64]) -> f64 {
     let variance = sum_of_squares / (trials - 1.0);
 
     (variance / trials).sqrt()
-}
-
-/// Student's interval with a correction for rare or nearly certain events.
-///
-/// If Student's interval extends beyond 0 or 1, few events occurred, and their number varies more
-/// than a normal distribution allows. The interval then also contains all shares up to the exact
-/// binomial bound, where the observed number is the share of the chances (Korn and Graubard,
-/// Confidence intervals for proportions with small expected number of positive counts estimated
-/// from survey data, Survey Methodology 24, 1998). At 0 this is the bound for events that never
-/// occurred.
-fn share_interval(
-    share: f64,
-    half_width: Option<f64>,
-    chances: u64,
-    confidence: f64,
-) -> Option<(f64, f64)> {
-    if share == 0.0 {
-        return Some((0.0, zero_event_bound(chances as f64, confidence)));
-    }
-    if share == 1.0 {
-        return Some((1.0 - zero_event_bound(chances as f64, confidence), 1.0));
-    }
-
-    let half_width = half_width?;
-    let mut low = share - half_width;
-    let mut high = share + half_width;
-    let is_rare = low < 0.0;
-    let is_nearly_certain = high > 1.0;
-
-    if is_rare {
-        high = high.max(rare_event_bound(share, chances, confidence));
-    }
-    if is_nearly_certain {
-        low = low.min(1.0 - rare_event_bound(1.0 - share, chances, confidence));
-    }
-    Some((low.max(0.0), high.min(1.0)))
 }
 
 /// The upper bound of the rate of an event that never occurred in independent chances: the p with

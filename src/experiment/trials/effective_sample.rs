@@ -211,7 +211,11 @@ impl EffectiveSample {
         let chances = self.count(metric.definition().independent, operations as f64);
 
         // `as` saturates, so infinity becomes the greatest integer.
-        sampled_share(counts, chances as u64)
+        let share = sampled_share(counts, chances as u64)?;
+        if self.weight() == 1.0 {
+            return Some(share);
+        }
+        Some(share.with_effective_count((operations as f64 / self.weight()) as u64))
     }
 
     /// Estimates the mean number of events per operation, from the events and operations of each

@@ -7,7 +7,7 @@ use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, Figures};
 use edgelag_world::Execution;
 
-use crate::lab::load_with;
+use crate::lab::{self, load_with};
 
 const RUNS: u32 = 500;
 const FIGURES: [Figure; 3] = [Figure::Stale, Figure::READ_P99, Figure::Origin];
@@ -124,4 +124,47 @@ fn intervals_contain_the_values_of_full_trials() {
     let settings = ["trials=40", "seed=0", "sample=\"off\""].map(str::to_owned);
     let truth = figures_of(&load_with(text, &settings).cases[0]);
     assert_covered(text, 5_000, truth.map(|estimate| estimate.value));
+}
+
+/// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one a
+/// second, like a counter with a dead time. The keys that are read most are always in the sample,
+/// and show a few rejections. Most rejections are on the others, of which the sample meets none.
+#[test]
+#[ignore = "slow: 125 trials"]
+fn the_interval_of_a_rare_event_allows_for_the_keys_that_are_absent() {
+    const KEYS: f64 = 1e8;
+    const WRITES: f64 = 300.0;
+    const RUNS: u32 = 25;
+    let text = r#"
+        horizon = "24h"
+        trials = 5
+        sample = 100_000
+        [namespace.kv]
+        keys = { count = 100_000_000, popularity.zipf = 1 }
+        replicas = ["IAD"]
+        replication.single = {}
+        quota.writes_per_key = "1/s"
+        visibility.writes = 0
+        [client.users]
+        namespace = "kv"
+        at = "IAD"
+        reads = "1000/s"
+        writes = "300/s"
+        write_keys.popularity.zipf = 0.4
+    "#;
+
+    // All rates are below 0.003, so the share is Σ m² / Σ m. The sum of k^−s up to K is
+    // K^(1−s) / (1 − s) + ζ(s), with ζ(0.4) = −1.135 and ζ(0.8) = −4.438.
+    let sum = KEYS.powf(0.6) / 0.6 - 1.135;
+    let sum_of_squares = KEYS.powf(0.2) / 0.2 - 4.438;
+    let rejected = WRITES * sum_of_squares / (sum * sum);
+
+    let mut held = 0;
+    for seed in 1..=RUNS {
+        let found = lab::run(&format!("seed = {seed}\n{text}"));
+        let failed = lab::complement(found.write("availability", "rate"));
+        let (low, high) = failed.interval.expect("five trials have an interval");
+        held += u32::from((low..=high).contains(&rejected));
+    }
+    assert!(100 * held >= 92 * RUNS, "{held} of {RUNS} have {rejected}");
 }
