@@ -13,6 +13,7 @@ use edgelag_core::case::{Case, Namespace, Population, Stream};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, Tier};
 use edgelag_core::model::faults::Schedule;
+use edgelag_core::model::quota::QuotaSpec;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 
 use crate::check::warnings::Warning;
@@ -142,13 +143,17 @@ fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
     (0..case.locations.len()).map(LocationIx::from_position)
 }
 
-/// How long a cache may serve an expired entry because fetches fail. Zero if the case has no
-/// faults.
+/// How long a cache may serve an expired entry because fetches fail. Zero unless faults, a quota
+/// or servers can make many fail.
 fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
-    if case.faults.is_empty() {
+    let namespace = &case.namespaces[index];
+    let limits_reads = |quota: QuotaSpec| quota.reads.is_some() || quota.requests.is_some();
+    let may_be_overloaded = namespace.may_fail && !case.sites.is_empty();
+    if case.faults.is_empty() && !namespace.quota.is_some_and(limits_reads) && !may_be_overloaded {
         return Span::ZERO;
     }
-    case.namespaces[index]
+
+    namespace
         .tiers()
         .map(|tier| tier.stale_if_error)
         .max()

@@ -41,7 +41,7 @@ pub enum Overload {
         /// The maximum number of waiting requests.
         most: u64,
     },
-    /// Waits and refusals keep changing the load that causes them.
+    /// Waits and refusals keep changing the load that causes them, or can keep it up.
     Unsettled(&'static str),
     /// The sample is too small to tell whether the load exceeds the capacity.
     InDoubt(&'static str),
@@ -63,8 +63,8 @@ impl fmt::Display for QueueOverflow {
             ),
             Overload::Unsettled(what) => write!(
                 f,
-                ": the load on {what} of {location} feeds itself, as in a storm of retries or \
-                 fetches, which a sample cannot follow\n  = help: add capacity, retry less, or \
+                ": the load on {what} of {location} can feed itself, as in a storm of retries \
+                 or fetches, which a sample cannot follow\n  = help: add capacity, retry less, or \
                  coalesce fetches; to see the storm, set sample = \"off\" and a short `horizon`"
             ),
             Overload::InDoubt(what) => write!(

@@ -37,6 +37,7 @@ crate::named! {
         PacedHints = "replication.quorum.hints.rate",
         HybridClocks = "conflicts.hybrid-clock",
         UseCounts = "site.*.cache.eviction",
+        Stampedes = "cache.*.coalesce",
         Sessions = "sessions",
         Steps = "steps",
         HedgedReads = "hedge",
@@ -86,7 +87,8 @@ impl Dependence {
             | D::GroupedMessages
             | D::PacedHints
             | D::HybridClocks
-            | D::UseCounts => &[Keys],
+            | D::UseCounts
+            | D::Stampedes => &[Keys],
             D::ReadsInLog => &[Keys, HotReads],
             D::Steps | D::HedgedReads | D::MeasuredHedges | D::AccessDelay | D::ReadRepair => {
                 &[HotReads]
@@ -187,6 +189,10 @@ impl Dependence {
             Dependence::UseCounts => (
                 "evicts by a policy that depends on the very next miss of any key",
                 "set `eviction = \"s3-fifo\"` or `\"lru\"`; hits then differ by some points",
+            ),
+            Dependence::Stampedes => (
+                "lets all reads of an expired entry fetch at once, and such bursts queue at servers",
+                "set `coalesce = true`; the servers then get one request instead of each burst",
             ),
             Dependence::Sessions => (
                 "has sessions, whose guarantees are judged by all reads since the start",

@@ -8,7 +8,8 @@
 //!
 //! The same holds for samples. A field is a [`Dependence`] unless it stays true when most other
 //! keys are absent, when hits of hot keys are thinned, and when only stretches of time are
-//! simulated. A comment that speaks only of single operations or of one key says that, too.
+//! simulated. A comment that speaks only of single operations or of one key says that, too. A time
+//! for which an operation goes on acting also belongs in the margin (`scenario/sampling/margin.rs`).
 
 use std::ops::BitOrAssign;
 
@@ -464,8 +465,8 @@ impl Needs {
         let mut needs = Needs::default();
         match conflicts {
             ConflictsSpec::Arrival => {}
-            // Even a strict quorum misses a write that a wrong clock discards. A sample keeps the
-            // last two writes of each gap for that.
+            // Even a strict quorum misses a write that a wrong clock discards. The margin of a
+            // sample covers the difference between the clocks.
             ConflictsSpec::Clock(_) => needs.add(&[TimeOrder, Observation]),
             // The writes of all keys advance the same clocks.
             ConflictsSpec::HybridClock(_) => {
@@ -565,6 +566,7 @@ impl Needs {
             purge,
             entries,
             refresh_every,
+            coalesce,
             // They decide what becomes of the entry of one key, and no write depends on that. The
             // margins of a sample outlast the entries, and its hits keep them from becoming idle.
             ttl: _,
@@ -574,7 +576,6 @@ impl Needs {
             ttl_from: _,
             negative: _,
             negative_ttl: _,
-            coalesce: _,
             refresh_ahead: _,
             refresh_with_edge: _,
             stale_while_revalidate: _,
@@ -589,6 +590,9 @@ impl Needs {
         needs.add(&[Observation]);
         if entries.is_some() {
             needs.add(&[KeysTogetherInCaches]);
+        }
+        if !coalesce {
+            needs.depend_on(Dependence::Stampedes);
         }
         // Timers go on without reads, so the work of a location is not known in advance.
         if refresh_every.is_some() {

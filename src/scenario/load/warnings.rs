@@ -13,6 +13,7 @@ use crate::check::warnings::Warning;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
 use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
 use crate::check::warnings::overload::{billed_without_capacity, overloads};
+use crate::check::warnings::samples::sample_warnings;
 use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
 use crate::start::{fault_warnings, steady_state_warnings};
@@ -161,6 +162,7 @@ fn other_warnings(case: &Case) -> Vec<Warning> {
     warnings.extend(billed_without_capacity(case));
     warnings.extend(peak_warnings(case));
     warnings.extend(unshared_fetches(case));
+    warnings.extend(sample_warnings(case));
 
     for text in warnings_without_subject(case) {
         let subject = text.clone();

@@ -7,9 +7,9 @@ use edgelag_core::base::words::quoted;
 use edgelag_core::case::{Case, Population, SamplingObstacle};
 
 use super::capacities::Capacities;
-use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off};
+use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, work_for_hedges};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, SourceRange};
+use crate::text::{Diagnostic, Document, SourceRange, Value};
 
 /// A sample is far larger than asked for from this factor on.
 const FAR_LARGER: f64 = 10.0;
@@ -52,6 +52,12 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
     }
     if is_off(document) && case.sampling_obstacle().is_none() {
         return error.with_help("remove `sample = \"off\"`, so that trials simulate a sample");
+    }
+
+    if let Some(Value::Integer(wanted)) = document.get("sample").map(|node| &node.value)
+        && case.simulated_operations() < FAR_LARGER * *wanted as f64
+    {
+        return error.with_help("lower `sample`");
     }
 
     let Some(Excess { what, obstacle }) = excess_of(case) else {
@@ -104,6 +110,15 @@ fn excess_of(case: &Case) -> Option<Excess> {
     }
     if let Some(obstacle) = small_caches(case) {
         return excess("a sample needs many keys", obstacle);
+    }
+    if work_for_hedges(case) > case.simulated_operations() / FAR_LARGER {
+        let obstacle = SamplingObstacle {
+            reason: "each city and coordinator must learn the quantile after which it hedges"
+                .to_owned(),
+            key: String::new(),
+            remedy: "hedge after a fixed time; it then no longer follows the latencies".to_owned(),
+        };
+        return excess("a sample needs many reads", obstacle);
     }
     if let Some(obstacle) = case.obstacle_to_stretches() {
         return excess("a sample needs the whole horizon", obstacle);

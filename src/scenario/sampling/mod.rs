@@ -8,6 +8,7 @@
 pub(crate) mod advice;
 mod capacities;
 mod demand;
+mod margin;
 mod periods;
 mod strata;
 mod weights;
@@ -15,6 +16,7 @@ mod weights;
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Sample};
 use edgelag_core::model::workload::ArrivalProcess;
+use edgelag_core::stats::HedgeAfter;
 
 use crate::spec::file::StartSpec;
 use crate::text::{Document, Node};
@@ -27,6 +29,11 @@ use strata::Allocation;
 pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
 /// The default work of a sampled trial. Five such trials give shares within about one point.
 pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
+/// A shorter stretch is not worth its few operations unless it saves this factor of the work.
+const LEAST_SAVING: f64 = 1.25;
+/// Whoever hedges by a quantile does not hedge the first 100 reads. With so many operations, those
+/// are 1 % of the reads.
+const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
 
 /// Whether the scenario has `sample = "off"`. In a `ScenarioFile`, that looks like a missing key.
 pub(crate) fn is_off(document: &Document) -> bool {
@@ -38,6 +45,7 @@ pub(crate) fn is_off(document: &Document) -> bool {
 ///
 /// The case must have no obstacle to sampling.
 pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sample> {
+    let operations = operations.max(work_for_hedges(case));
     if case.operations() <= operations {
         return None;
     }
@@ -46,11 +54,20 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
     let capacities = Capacities::of(case);
     let calendar = Calendar::of(case, start);
 
-    let mut stretch = calendar.longest_stretch();
-    let (schedule, allocation) = loop {
+    let with_stretches_of = |stretch| {
         let schedule = calendar.with_stretches_of(stretch);
         let allocation = Allocation::new(case, &demands, &capacities, &schedule, operations);
-        if allocation.least_work() <= operations / 2.0 || stretch == calendar.shortest_stretch() {
+        (schedule, allocation)
+    };
+
+    // Thinned reads and eventful times take their work however short the stretches are.
+    let (_, smallest) = with_stretches_of(calendar.shortest_stretch());
+    let affordable = f64::max(operations / 2.0, LEAST_SAVING * smallest.least_work());
+
+    let mut stretch = calendar.longest_stretch();
+    let (schedule, allocation) = loop {
+        let (schedule, allocation) = with_stretches_of(stretch);
+        if allocation.least_work() <= affordable || stretch == calendar.shortest_stretch() {
             break (schedule, allocation);
         }
         stretch = shorter(stretch).max(calendar.shortest_stretch());
@@ -93,6 +110,23 @@ fn work_without_sample(case: &Case) -> f64 {
         }
     }
     work
+}
+
+/// The operations that clients and coordinators need if they measure latencies to know when to hedge.
+fn work_for_hedges(case: &Case) -> f64 {
+    let mut hedgers = 0;
+    for clients in &case.populations {
+        let after = clients.hedge.map(|hedge| hedge.after);
+        if matches!(after, Some(HedgeAfter::Quantile(_))) {
+            hedgers += clients.at.len();
+        }
+    }
+    for namespace in &case.namespaces {
+        if namespace.policy.hedges_by_quantile() {
+            hedgers += namespace.placement.at.len();
+        }
+    }
+    OPERATIONS_OF_A_HEDGER * hedgers as f64
 }
 
 fn shorter(stretch: Span) -> Span {

@@ -4,16 +4,11 @@ use std::ops::Range;
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, SampledPeriod, Timing};
-use edgelag_core::dist::Dist;
 use edgelag_core::observe::{SLICES, slice_width};
 
+use super::margin::margin;
 use crate::spec::file::StartSpec;
-use crate::start::longest_stationary_lead;
 
-/// Even without caches and lags, operations are in flight for a moment.
-const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
-/// A margin covers random waits up to this quantile.
-const COVERED_WAITS: f64 = 0.999;
 /// After an incident, at least this many margins are simulated in full. Caches that were refilled
 /// together need some lifetimes to fall out of step.
 const MARGINS_TO_RECOVER: u64 = 3;
@@ -135,32 +130,6 @@ impl UnweightedPeriod {
     fn length(&self) -> Span {
         self.times.end.since(self.times.start)
     }
-}
-
-/// The time after which caches, replicas, streams of changes and flows no longer show that their
-/// traffic has paused.
-fn margin(case: &Case) -> Span {
-    let longest = |wait: &Option<Dist<Span>>| match wait {
-        Some(wait) => wait.quantile(COVERED_WAITS),
-        None => Span::ZERO,
-    };
-
-    let think_times = case.populations.iter().map(|it| longest(&it.think));
-    let mut longest_wait = think_times.max().unwrap_or_default();
-    for flow in &case.flows {
-        let mut waits = Span::ZERO;
-        for step in &flow.steps {
-            waits += longest(&step.after);
-        }
-        longest_wait = longest_wait.max(waits);
-    }
-
-    let mut margin = longest_stationary_lead(case).max(MIN_MARGIN) + longest_wait;
-    let namespaces = case.namespaces.iter();
-    for changes in namespaces.filter_map(|namespace| namespace.change_stream.as_ref()) {
-        margin += longest(&changes.lag) + changes.batch;
-    }
-    margin
 }
 
 /// The times that no stretch can stand for: the warm-up, a cold start, and incidents until things

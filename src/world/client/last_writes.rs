@@ -4,6 +4,8 @@
 //! replica has missed it, it has lost against the write before it. With its last two writes, a key
 //! enters the next stretch as it would after all.
 
+use std::ops::Range;
+
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedIndex;
 
@@ -14,10 +16,15 @@ use crate::requests::{Arrival, sub_cache};
 use crate::trial::Trial;
 use crate::trial::sample::DrawnSample;
 use crate::{World, priority};
-use edgelag_core::base::{PopulationIx, Span};
-use edgelag_core::case::{Sample, Stream};
+use edgelag_core::base::{PopulationIx, Span, Time};
+use edgelag_core::case::{Case, Population, Sample, Stream};
 use edgelag_core::dist::standard_exponential;
-use edgelag_core::model::workload::OpKind;
+use edgelag_core::model::workload::{Mix, OpKind};
+
+/// A rate that follows the day counts as constant for a quarter of an hour.
+const STEP_OF_A_DAY: Span = Span::from_nanos(900_000_000_000);
+/// Gaps of more than ten days have longer steps.
+const MAX_STEPS: u64 = 1_000;
 
 impl World<'_> {
     /// Schedules the selected last writes of all populations.
@@ -46,8 +53,8 @@ impl World<'_> {
     }
 }
 
-/// The last writes of one population. They are never measured, so mean rates suffice, and the
-/// location need not depend on the key.
+/// The last writes of one population, or the last flows that write. They are never measured, so
+/// their location need depend neither on the key nor on the time.
 fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<NextArrival> {
     let clients = &trial.case.populations[population];
     let namespace = &trial.case.namespaces[clients.namespace];
@@ -60,33 +67,28 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
 
     let has_arrivals = |stream: &&Stream| stream.is_regular() && stream.process.is_poisson();
     let streams: Vec<&Stream> = clients.streams.iter().filter(has_arrivals).collect();
-    let rates = streams.iter().map(|stream| stream.writes_per_second());
-    let kinds = clients
-        .mix
-        .reweighted(|kind| f64::from(kind != OpKind::Read));
-    let (Ok(by_rate), Some(kinds)) = (WeightedIndex::new(rates), kinds) else {
+    let by_rate = WeightedIndex::new(streams.iter().map(|stream| stream.per_second));
+    let (Ok(by_rate), Some(writing)) = (by_rate, Writing::of(trial.case, clients)) else {
         return writes;
     };
+    let gaps: Vec<Gap> = gaps.into_iter().map(|it| Gap::new(it, &streams)).collect();
 
     let of_population = trial.rng_stream.named("last writes").named(&clients.name);
-    let choice = trial.keys[population].of(OpKind::Write);
+    let choice = trial.keys[population].of(writing.keys_of);
     for key in sample.keys(clients.namespace) {
-        let rate = by_rate.total_weight() * choice.mean_share(key);
+        let share = writing.share * choice.mean_share(key);
         let of_key = of_population.substream(u64::from(key.0));
         let mut rng = of_key.rng();
 
         for gap in &gaps {
             // Seen backwards from the end of the gap, writes are a Poisson process, too.
-            let mut seconds_before = 0.0;
+            let mut later_arrivals = 0.0;
             for nth in 0..Sample::WRITES_OF_A_GAP {
-                seconds_before += standard_exponential(&mut rng) / rate;
-                if seconds_before >= gap.end.since(gap.start).as_secs_f64() {
+                later_arrivals += standard_exponential(&mut rng) / share;
+                let Some(at) = gap.time_before(later_arrivals) else {
                     break;
-                }
+                };
 
-                let at = gap
-                    .end
-                    .earlier_by(Span::from_nanos_f64(seconds_before * 1e9));
                 let rng_stream = of_key.substream(gap.end.label()).substream(nth);
                 writes.push(NextArrival {
                     arrival: Arrival {
@@ -94,7 +96,7 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
                         rng_stream,
                         key,
                         sub_cache: sub_cache(namespace, rng_stream),
-                        kind: kinds.sample(&mut rng),
+                        kind: writing.kinds.sample(&mut rng),
                     },
                     population,
                     location: streams[by_rate.sample(&mut rng)].location,
@@ -103,4 +105,83 @@ fn draw(trial: &Trial, sample: &DrawnSample, population: PopulationIx) -> Vec<Ne
         }
     }
     writes
+}
+
+/// The arrivals of a population that lead to a write.
+struct Writing {
+    /// Their share of all its arrivals.
+    share: f64,
+    kinds: Mix,
+    /// The kind of operations whose keys they have.
+    keys_of: OpKind,
+}
+
+impl Writing {
+    /// `None` if the clients never write.
+    fn of(case: &Case, clients: &Population) -> Option<Writing> {
+        let flow = clients.step.map(|step| &case.flows[step.flow]);
+        if let Some(flow) = flow.filter(|flow| !flow.follows_writes_only) {
+            return flow.writing_steps().next().map(|_| Writing {
+                share: 1.0,
+                kinds: clients.mix,
+                keys_of: flow.steps[0].kind,
+            });
+        }
+
+        let is_write = |kind| f64::from(kind != OpKind::Read);
+        Some(Writing {
+            share: clients.mix.share_of_writes(),
+            kinds: clients.mix.reweighted(is_write)?,
+            keys_of: OpKind::Write,
+        })
+    }
+}
+
+/// The arrivals that a gap leaves out. Their rate follows the day, which decides how old the last
+/// writes are, and so how many have expired.
+struct Gap {
+    end: Time,
+    /// The length of the steps in which the rate counts as constant.
+    step: Span,
+    /// The expected arrivals in the last 0, 1, 2, … steps.
+    arrivals: Vec<f64>,
+}
+
+impl Gap {
+    fn new(times: Range<Time>, streams: &[&Stream]) -> Gap {
+        let nanos = times.end.since(times.start).as_nanos();
+        let steps = if streams.iter().any(|stream| stream.process.follows_day()) {
+            nanos.div_ceil(STEP_OF_A_DAY.as_nanos()).min(MAX_STEPS)
+        } else {
+            1
+        };
+        let step = Span::from_nanos(nanos / steps);
+
+        let mut sum = 0.0;
+        let mut arrivals = vec![sum];
+        let mut middle = times.end.earlier_by(step.half());
+        for _ in 0..steps {
+            let rate: f64 = streams.iter().map(|it| it.process.rate_at(middle)).sum();
+            sum += rate * step.as_secs_f64();
+            arrivals.push(sum);
+            middle = middle.earlier_by(step);
+        }
+
+        Gap {
+            end: times.end,
+            step,
+            arrivals,
+        }
+    }
+
+    /// The time after which this number of arrivals is expected; `None` if the gap has fewer.
+    fn time_before(&self, arrivals: f64) -> Option<Time> {
+        let next = self.arrivals.partition_point(|&sum| sum <= arrivals);
+        let whole_steps = next.checked_sub(1)?;
+        let (passed, reached) = (self.arrivals[whole_steps], self.arrivals.get(next)?);
+
+        let steps = whole_steps as f64 + (arrivals - passed) / (reached - passed);
+        let before = Span::from_nanos_f64(steps * self.step.as_nanos() as f64);
+        Some(self.end.earlier_by(before))
+    }
 }

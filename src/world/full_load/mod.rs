@@ -15,6 +15,7 @@ mod queue;
 mod segments;
 mod shapes;
 mod stability;
+mod storms;
 
 use std::collections::BTreeMap;
 
@@ -26,6 +27,7 @@ use crate::full_load::lone_queue::Effort;
 use crate::full_load::queue::Queue;
 use crate::full_load::shapes::Shapes;
 use crate::full_load::stability::{Segments, changed_resource};
+use crate::full_load::storms::may_never_recover;
 use crate::trial::congestion::{Congestion, Resource, Waits};
 use crate::trial::demand::Bin;
 use crate::trial::{OnProgress, Part, Trial};
@@ -207,6 +209,9 @@ fn simulate_queues(trial: &Trial, congested: &Congested) -> Result<Congestion, T
         }
         let rng = stream_of(trial, resource).rng();
         let course = lone_queue::simulate(queue, &estimate.intervals, effort, rng);
+        if may_never_recover(trial.case, queue, &estimate.intervals, &course) {
+            return Err(failure(trial, resource, Overload::Unsettled));
+        }
         congestion.insert(resource, course);
     }
 

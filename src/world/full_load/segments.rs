@@ -15,7 +15,9 @@ const STANDARD_ERRORS: [f64; 3] = [5.0, 4.5, 3.5];
 /// The search takes quadratic time at worst, so no segment has more bins.
 const MAX_BINS: usize = 2_048;
 /// A burst is followed for this multiple of the time for which it stands out.
-const FOLLOWED_LENGTHS: f64 = 4.0;
+const FOLLOWED_LENGTHS: f64 = 16.0;
+/// Each part of a burst is at least this share of the time since it began.
+const GROWTH_OF_PARTS: f64 = 0.25;
 /// Each part of a burst has at least so many times as much work as its standard error.
 const ERRORS_IN_A_PART: f64 = 7.0;
 
@@ -52,7 +54,7 @@ pub(super) fn segments(bins: &[Evidence]) -> Vec<Range<usize>> {
     follow_bursts(bins, &segments)
 }
 
-/// Cuts each burst that begins with an incident into parts that double in length. A flood of
+/// Cuts each burst that begins with an incident into parts that grow in length. A flood of
 /// fetches is highest at once and fades slowly, so its mean would give too short a queue.
 fn follow_bursts(bins: &[Evidence], segments: &[Range<usize>]) -> Vec<Range<usize>> {
     let sums = Sums::new(bins);
@@ -75,8 +77,8 @@ fn follow_bursts(bins: &[Evidence], segments: &[Range<usize>]) -> Vec<Range<usiz
             if exposure(burst.start..cut) > FOLLOWED_LENGTHS * exposure(burst.clone()) {
                 break;
             }
-            let has_doubled = exposure(start..cut) >= exposure(burst.start..start);
-            if has_doubled && is_precise(start..cut) && is_precise(cut..segment.end) {
+            let is_long = exposure(start..cut) >= GROWTH_OF_PARTS * exposure(burst.start..start);
+            if is_long && is_precise(start..cut) && is_precise(cut..segment.end) {
                 parts.push(start..cut);
                 start = cut;
             }

@@ -62,6 +62,18 @@ impl Waits {
         first: 0.0,
         last: 0.0,
     };
+
+    /// The median, or the longest wait of a backlog.
+    fn typical(&self) -> f64 {
+        match self {
+            Waits::Observed { at_once, sorted } => {
+                let rank = usize::midpoint(*at_once, sorted.len()).checked_sub(*at_once);
+                let median = rank.and_then(|rank| sorted.get(rank));
+                median.map_or(0.0, |&wait| f64::from(wait))
+            }
+            Waits::Backlog { first, last } => first.max(*last),
+        }
+    }
 }
 
 /// When the service of an accepted request begins.
@@ -88,6 +100,23 @@ impl Course {
 
     pub(crate) fn stages(&self) -> &[Stage] {
         &self.stages
+    }
+
+    /// The times at which typical waits have become shorter than `limit` again.
+    pub(crate) fn recoveries_from(&self, limit: Span) -> Vec<Time> {
+        let mut recoveries = Vec::new();
+        let mut was_slow = false;
+        for stage in &self.stages {
+            let is_slow = self
+                .turn_after(stage.time.start, stage.waits.typical())
+                .wait
+                > limit;
+            if was_slow && !is_slow {
+                recoveries.push(stage.time.start);
+            }
+            was_slow = is_slow;
+        }
+        recoveries
     }
 
     /// Draws the fate of a request that arrives at this time; `None` if it is refused.

@@ -7,6 +7,7 @@ mod couplings;
 mod coverage;
 mod evidence;
 mod laws;
+mod long_effects;
 mod memory;
 mod observers;
 mod plans;

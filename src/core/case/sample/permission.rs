@@ -149,6 +149,7 @@ impl Case {
             // Otherwise the simulation makes up for the absent messages.
             Dependence::MessageOrder => self.faults.iter().any(loses_messages),
             Dependence::GroupedMessages => self.depends_on_groups(index),
+            Dependence::Stampedes => !self.sites.is_empty(),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
             Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,

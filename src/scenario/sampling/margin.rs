@@ -1,0 +1,165 @@
+//! How long traffic must run before and after a stretch, so that the stretch is like the time around
+//! it.
+//!
+//! An operation can act long after it has begun: its client waits and tries again, its write lags,
+//! its purge is repeated, and what it has left in a cache stays there. These times follow one
+//! another, so the margin is their sum. If one were missing, the results would be silently wrong.
+//! Therefore the structs that hold times are taken apart without `..`.
+
+use edgelag_core::base::{NamespaceIx, Span, Time};
+use edgelag_core::case::{Case, ChangeStream, Flow, Namespace, Population};
+use edgelag_core::dist::Dist;
+use edgelag_core::model::cache::PurgeSpec;
+use edgelag_core::model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
+use edgelag_core::model::workload::OpKind;
+
+use crate::start::longest_stationary_lead;
+
+/// Even without caches and lags, operations are in flight for a moment.
+const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
+/// A margin covers all but one in so many random waits.
+const COVERED_WAITS: f64 = 1_000.0;
+/// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. So many
+/// of them are in a margin, and twice as many in a stretch, which makes the error at most 1 %.
+const WRITES_AT_THE_LIMIT: f64 = 25.0;
+
+/// The time after which clients, caches and replicas no longer show that traffic has paused.
+pub(super) fn margin(case: &Case) -> Span {
+    let mut of_clients = Span::ZERO;
+    for clients in &case.populations {
+        of_clients = of_clients.max(duration_of_operation(case, clients));
+    }
+    for flow in &case.flows {
+        of_clients = of_clients.max(duration_of_flow(case, flow));
+    }
+
+    let mut of_writes = Span::ZERO;
+    let mut of_quotas = Span::ZERO;
+    for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
+        let namespace = &case.namespaces[index];
+        let mut spread = spread_of_write(case, namespace);
+        for changes in case.streams_into(index) {
+            spread += delay_of_changes(changes);
+            spread += spread_of_write(case, &case.namespaces[changes.source]);
+        }
+        of_writes = of_writes.max(spread);
+
+        if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
+            let seconds = WRITES_AT_THE_LIMIT / limit.as_per_second();
+            of_quotas = of_quotas.max(Span::from_nanos_f64(seconds * 1e9));
+        }
+    }
+
+    let of_caches = longest_stationary_lead(case).max(MIN_MARGIN);
+    (of_clients + of_writes + of_caches).max(of_quotas)
+}
+
+/// How long a client can wait between its first request and its last one.
+fn duration_of_operation(case: &Case, clients: &Population) -> Span {
+    let Population {
+        namespace,
+        mix,
+        think,
+        access_delay,
+        retries,
+        timeout,
+        // Copies leave while the first request is in flight.
+        hedge: _,
+        // The last writes of a gap have their true age.
+        expires: _,
+        // `duration_of_flow` adds the waits between steps.
+        step: _,
+        // With these, a sample has the whole horizon, or there is none.
+        sessions: _,
+        token: _,
+        trace: _,
+        keys_per_list: _,
+        // They hold no times.
+        name: _,
+        at: _,
+        streams: _,
+        read_keys: _,
+        write_keys: _,
+    } = clients;
+    let namespace = &case.namespaces[*namespace];
+
+    let mut duration = longest(access_delay.as_ref());
+    if let Some(retries) = retries.filter(|_| namespace.may_fail) {
+        let attempt = timeout.or(namespace.timeout).unwrap_or_default();
+        duration = with_retries(duration + attempt, retries);
+    }
+
+    if mix.share(OpKind::Update) > 0.0 {
+        duration += duration + longest(think.as_ref());
+        if let UpdatesSpec::CompareAndSet(retries) = namespace.updates {
+            duration = with_retries(duration, retries);
+        }
+    }
+    duration
+}
+
+fn duration_of_flow(case: &Case, flow: &Flow) -> Span {
+    let mut duration = Span::ZERO;
+    for step in &flow.steps {
+        let attempt = duration_of_operation(case, &case.populations[step.population]);
+        duration += longest(step.after.as_ref());
+        duration += step.retries.map_or(attempt, |it| with_retries(attempt, it));
+    }
+    duration
+}
+
+/// The duration of all attempts, and of the longest waits between them.
+fn with_retries(attempt: Span, retries: Retries) -> Span {
+    let stretch = if retries.jitter { 2.0 } else { 1.0 };
+
+    let mut duration = attempt;
+    for earlier in 0..retries.retries {
+        duration += Span::from_nanos_f64(stretch * retries.mean_backoff_nanos(earlier)) + attempt;
+    }
+    duration
+}
+
+/// How long a write can still reach replicas and caches, or win against later writes.
+fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
+    // Where no lag is known, replicas have timers that go on in the gaps, or a sample has no gaps.
+    let lag = namespace.policy.rare_lag(COVERED_WAITS);
+    let mut spread = if lag == Span::MAX { Span::ZERO } else { lag };
+
+    if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = &namespace.conflicts
+    {
+        spread += clocks.usual_greatest_difference(case.horizon.since(Time::ZERO));
+    }
+
+    let purges = namespace.tiers().filter_map(|tier| tier.purge.as_ref());
+    spread + purges.map(delay_of_purge).max().unwrap_or_default()
+}
+
+fn delay_of_purge(purge: &PurgeSpec) -> Span {
+    let PurgeSpec {
+        batch,
+        delay,
+        repeat_after,
+        by: _,
+        soft: _,
+        loss: _,
+        lease: _,
+    } = purge;
+
+    *batch + longest(delay.as_ref()) + repeat_after.unwrap_or_default()
+}
+
+fn delay_of_changes(changes: &ChangeStream) -> Span {
+    let ChangeStream {
+        lag,
+        batch,
+        source: _,
+        unordered: _,
+        overwrites: _,
+    } = changes;
+
+    longest(lag.as_ref()) + *batch
+}
+
+fn longest(wait: Option<&Dist<Span>>) -> Span {
+    wait.map_or(Span::ZERO, |wait| wait.quantile(1.0 - 1.0 / COVERED_WAITS))
+}
