@@ -143,13 +143,15 @@ fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
     (0..case.locations.len()).map(LocationIx::from_position)
 }
 
-/// How long a cache may serve an expired entry because fetches fail. Zero unless faults, a quota
-/// or servers can make many fail.
+/// How long a cache may serve an expired entry because fetches fail. Zero if none can fail.
 fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
     let namespace = &case.namespaces[index];
     let limits_reads = |quota: QuotaSpec| quota.reads.is_some() || quota.requests.is_some();
-    let may_be_overloaded = namespace.may_fail && !case.sites.is_empty();
-    if case.faults.is_empty() && !namespace.quota.is_some_and(limits_reads) && !may_be_overloaded {
+    let may_fail_fetches = !case.faults.is_empty()
+        || namespace.timeout.is_some()
+        || namespace.quota.is_some_and(limits_reads)
+        || (namespace.may_fail && !case.sites.is_empty());
+    if !may_fail_fetches {
         return Span::ZERO;
     }
 

@@ -49,6 +49,7 @@ crate::named! {
         LastingGaps = "replication.*.writes_to",
         ForgottenDeletes = "replication.*.anti_entropy.tombstones",
         RandomFaults = "fault.*.rate",
+        AbsentValues = "keys",
         LostDisks = "fault.*.disk",
         EvictionHistory = "site.*.cache",
     }
@@ -99,6 +100,7 @@ impl Dependence {
             | D::LastingGaps
             | D::ForgottenDeletes
             | D::RandomFaults
+            | D::AbsentValues
             | D::LostDisks
             | D::EvictionHistory => &[Time],
         };
@@ -127,7 +129,7 @@ impl Dependence {
                  reads stay the same, but latencies are those of single keys",
             ),
             Dependence::ShuffledItems => (
-                "shuffles keys that belong together in flows",
+                "shuffles keys that belong together in flows or partitions",
                 "remove `shuffled`; all clients then have the same popular keys",
             ),
             Dependence::LatestKeys => (
@@ -239,6 +241,11 @@ impl Dependence {
             Dependence::RandomFaults => (
                 "has faults at random times",
                 "give each fault a time with `at`; results then hold for that many faults",
+            ),
+            Dependence::AbsentValues => (
+                "has keys without a value, whose share depends on which writes were rejected, or \
+                 on the day at their home",
+                "remove `existing`, `expires` and deletes; all reads then find a value",
             ),
             Dependence::LostDisks => (
                 "loses disks, with writes of any age",

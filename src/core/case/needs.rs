@@ -22,7 +22,7 @@ use super::{
     Case, ChangeStream, Namespace, Population, PopulationKeys, Site, Stream, Token, TokenScope,
     Trace, UpperTier, UserSessions,
 };
-use crate::base::{LocationIx, NamespaceIx};
+use crate::base::{LocationIx, NamespaceIx, Probability};
 use crate::model::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, TierSpec};
 use crate::model::conflicts::{ConflictsSpec, Retries};
 use crate::model::faults::{Fault, Schedule};
@@ -348,6 +348,9 @@ impl Needs {
         if catalogue.popularity().changes_with_time() {
             needs.depend_on(Dependence::LatestKeys);
         }
+        if catalogue.existing() != Probability::ONE {
+            needs.depend_on(Dependence::AbsentValues);
+        }
         if *may_fail {
             needs.add(&[TimeOrder]);
         }
@@ -652,11 +655,10 @@ impl Needs {
             read_keys,
             write_keys,
             access_delay,
+            expires,
             // They act only on lists and on updates, which `mix` covers.
             keys_per_list: _,
             think: _,
-            // The time of an expiry belongs to the version, so it needs no message.
-            expires: _,
             // They say who the clients are, not what they do.
             name: _,
             namespace: _,
@@ -686,6 +688,11 @@ impl Needs {
         }
         if access_delay.is_some() {
             needs.depend_on(Dependence::AccessDelay);
+        }
+
+        // The time of an expiry belongs to the version, so it needs no message.
+        if expires.is_some() || mix.share(OpKind::Delete) > 0.0 {
+            needs.depend_on(Dependence::AbsentValues);
         }
 
         // The write of an update follows the read of the same key.

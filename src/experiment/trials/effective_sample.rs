@@ -82,6 +82,7 @@ impl EffectiveSample {
     ) -> EffectiveSample {
         let case = outcome.case;
         let trials = outcome.trials.len();
+        let weights = case.typical_weights_of_flow(flow);
 
         let namespaces = flow.steps.iter().map(|step| step.namespace);
         let windows = namespaces.filter_map(|namespace| fault_windows(case, namespace));
@@ -90,9 +91,9 @@ impl EffectiveSample {
             faults: windows
                 .reduce(f64::min)
                 .map(|fewest| fewest * trials as f64),
-            episodes: lag_windows(case, flow) * trials as f64,
+            episodes: lag_windows(case, flow) * trials as f64 / weights.time.typical,
             idle_share: lowest_idle_share(outcome),
-            weights: case.typical_weights_of_flow(flow),
+            weights,
             ..EffectiveSample::of_trials(trials)
         }
     }

@@ -1,5 +1,5 @@
 //! How long traffic must run before and after a stretch, so that the stretch is like the time around
-//! it.
+//! it, and after a fault, until the time is calm again.
 //!
 //! An operation can act long after it has begun: its client waits and tries again, its write lags,
 //! its purge is repeated, and what it has left in a cache stays there. These times follow one
@@ -11,12 +11,16 @@ use edgelag_core::case::{Case, ChangeStream, Flow, Namespace, Population};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::cache::PurgeSpec;
 use edgelag_core::model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
+use edgelag_core::model::faults::{Fault, FaultEffect, LinkImpairment};
+use edgelag_core::model::replication::Policy;
 use edgelag_core::model::workload::OpKind;
 
 use crate::start::longest_stationary_lead;
 
 /// Even without caches and lags, operations are in flight for a moment.
 const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
+/// The one-way delay to the other side of the world.
+const LONGEST_TRIP: Span = Span::from_nanos(200_000_000);
 /// A margin covers all but one in so many random waits.
 const COVERED_WAITS: f64 = 1_000.0;
 /// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. So many
@@ -50,8 +54,52 @@ pub(super) fn margin(case: &Case) -> Span {
         }
     }
 
+    // Most messages take a moment, which the lead covers.
+    of_writes += case.network.rare_extra_delay(COVERED_WAITS);
+
     let of_caches = longest_stationary_lead(case).max(MIN_MARGIN);
     (of_clients + of_writes + of_caches).max(of_quotas)
+}
+
+/// How long a fault of this `length` goes on acting after its end, before things begin to recover.
+pub(super) fn aftermath(case: &Case, fault: &Fault, length: Span) -> Span {
+    let of_effect = match &fault.effect {
+        FaultEffect::Clock { ahead, drift, .. } => {
+            Span::from_nanos_f64(ahead.abs() + drift.abs() * length.as_nanos() as f64)
+        }
+        FaultEffect::Slow { added, .. } => *added,
+        FaultEffect::Link { impairment, .. } => match *impairment {
+            LinkImpairment::Slow { added, factor } => {
+                added + Span::from_nanos_f64(factor * LONGEST_TRIP.as_nanos() as f64)
+            }
+            LinkImpairment::Down | LinkImpairment::Lossy(_) => time_to_catch_up(case, length),
+        },
+        FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => {
+            time_to_catch_up(case, length)
+        }
+        // A lost purge acts until its entry expires, which the margin covers.
+        FaultEffect::Purges { .. }
+        | FaultEffect::StoreErrors { .. }
+        | FaultEffect::ChangeStreams { .. } => Span::ZERO,
+    };
+    of_effect + fault.detection_delay
+}
+
+/// How long replicas can need for the writes that they have missed in this time.
+fn time_to_catch_up(case: &Case, missed: Span) -> Span {
+    let seconds = missed.as_secs_f64() * case.highest_factor();
+
+    let mut longest = Span::ZERO;
+    for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
+        let sources = case.streams_into(index).map(|changes| changes.source);
+        let writers = sources.chain([index]).flat_map(|it| case.clients(it));
+        let writes = seconds * writers.map(Population::writes_per_second).sum::<f64>();
+
+        let namespace = &case.namespaces[index];
+        let transfer = namespace.catch_up.transfer_time(writes as u64);
+        longest = longest.max(transfer + namespace.policy.wait_for_hints());
+    }
+    longest
 }
 
 /// How long a client can wait between its first request and its last one.
@@ -121,9 +169,13 @@ fn with_retries(attempt: Span, retries: Retries) -> Span {
 
 /// How long a write can still reach replicas and caches, or win against later writes.
 fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
-    // Where no lag is known, replicas have timers that go on in the gaps, or a sample has no gaps.
-    let lag = namespace.policy.rare_lag(COVERED_WAITS);
-    let mut spread = if lag == Span::MAX { Span::ZERO } else { lag };
+    let mut spread = match (&namespace.policy, namespace.policy.rare_lag(COVERED_WAITS)) {
+        // Only its author knows its lags, and has chosen the warm-up by them.
+        (Policy::Custom(_), _) => case.warmup.since(Time::ZERO),
+        // Its replicas have timers that go on in the gaps, or a sample has no gaps.
+        (_, Span::MAX) => Span::ZERO,
+        (_, lag) => lag,
+    };
 
     if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = &namespace.conflicts
     {

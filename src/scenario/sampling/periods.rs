@@ -4,9 +4,10 @@ use std::ops::Range;
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, SampledPeriod, Timing};
+use edgelag_core::model::faults;
 use edgelag_core::observe::{SLICES, slice_width};
 
-use super::margin::margin;
+use super::margin::{aftermath, margin};
 use crate::spec::file::StartSpec;
 
 /// After an incident, at least this many margins are simulated in full. Caches that were refilled
@@ -155,6 +156,12 @@ fn eventful_times(case: &Case, start: StartSpec, margin: Span) -> Vec<Range<Time
             // What has piled up can take as long to clear as it took to arise.
             let length = period.end.since(period.start);
             eventful.push(period.start..period.end + recovery.max(length));
+        }
+    }
+
+    for fault in &case.faults {
+        if let faults::Schedule::At { from, until } = fault.schedule {
+            eventful.push(from..until + aftermath(case, fault, until.since(from)) + recovery);
         }
     }
     eventful

@@ -1,25 +1,31 @@
 //! Whether an overload can outlive its cause (N. Bronson et al., Metastable failures in distributed
 //! systems, HotOS 2021).
 //!
-//! While requests wait for longer than their timeout, servers work in vain and clients ask again.
-//! If that load exceeds the capacity, the queue never drains. Each pass through a sample would
+//! While requests wait for longer than their clients do, servers work in vain and get retries or
+//! hedges. If that load exceeds the capacity, the queue never drains. Each pass through a sample would
 //! prolong such a storm by only a few seconds, which its noise hides. So this is decided from the
 //! rates.
 
 use crate::full_load::queue::{Interval, Queue, QueueLimit};
 use crate::trial::congestion::Course;
 use edgelag_core::base::Span;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Population};
+use edgelag_core::stats::HedgeAfter;
+
+/// A wait of so many service times is beyond any quantile after which reads are hedged.
+const UNUSUAL_WAIT: f64 = 10.0;
 
 /// How the load reacts to long waits.
 struct Impatience {
     /// Longer waits raise the load.
-    timeout: Span,
-    /// By at most this factor.
+    limit: Span,
+    /// How many requests each can become.
     factor: f64,
+    /// The requests per second that caches no longer keep away.
+    unfiltered: f64,
 }
 
-/// Whether a queue is shown to recover from timeouts, although they could have kept it overloaded.
+/// Whether a queue is shown to recover from long waits, although they could have kept it overloaded.
 pub(super) fn may_never_recover(
     case: &Case,
     queue: &Queue,
@@ -31,11 +37,15 @@ pub(super) fn may_never_recover(
         return false;
     }
 
-    for Impatience { timeout, factor } in impatiences(case) {
-        for recovers in course.recoveries_from(timeout) {
+    let service = queue.means.iter().copied().fold(0.0, f64::max);
+    let unusual_wait = Span::from_nanos_f64(UNUSUAL_WAIT * service * 1e9);
+    for impatience in impatiences(case, unusual_wait) {
+        for recovers in course.recoveries_from(impatience.limit) {
             let position = intervals.partition_point(|it| it.time.end <= recovers);
-            let load = intervals.get(position).map_or(0.0, |it| queue.offered(it));
-            if load > f64::from(queue.servers) / factor {
+            let usual = intervals.get(position).map_or(0.0, |it| queue.offered(it));
+
+            let load = impatience.factor * usual.max(impatience.unfiltered * service);
+            if load > f64::from(queue.servers) {
                 return true;
             }
         }
@@ -43,28 +53,50 @@ pub(super) fn may_never_recover(
     false
 }
 
-fn impatiences(case: &Case) -> Vec<Impatience> {
+fn impatiences(case: &Case, unusual_wait: Span) -> Vec<Impatience> {
+    let delay_of = |hedge| match hedge {
+        HedgeAfter::Time(delay) => delay,
+        HedgeAfter::Quantile(_) => unusual_wait,
+    };
+
     let mut all = Vec::new();
     for clients in &case.populations {
-        let of_namespace = case.namespaces[clients.namespace].timeout;
-        let timeout = clients.timeout.into_iter().chain(of_namespace).min();
-        let of_step = case.step_of(clients).and_then(|step| step.retries);
-
-        let mut factor = 1.0;
-        for retries in clients.retries.iter().chain(&of_step) {
-            factor *= 1.0 + f64::from(retries.retries);
+        let namespace = &case.namespaces[clients.namespace];
+        let mut limits = Vec::new();
+        let mut factor = attempts_of(case, clients);
+        if factor > 1.0 {
+            limits.extend(clients.timeout.into_iter().chain(namespace.timeout));
         }
-        if let Some(timeout) = timeout.filter(|_| factor > 1.0) {
-            all.push(Impatience { timeout, factor });
+        if let Some(hedge) = clients.hedge {
+            limits.push(delay_of(hedge.after));
+            factor *= 1.0 + f64::from(hedge.most);
         }
-    }
-
-    // A fetch that times out fills no cache, so the reads that would have hit fetch, too.
-    for namespace in case.namespaces.iter().filter(|it| it.has_caches()) {
-        all.extend(namespace.timeout.map(|timeout| Impatience {
-            timeout,
-            factor: f64::INFINITY,
+        if let Some(after) = namespace.policy.hedge() {
+            limits.push(delay_of(after));
+            factor *= 2.0;
+        }
+        all.extend(limits.into_iter().min().map(|limit| Impatience {
+            limit,
+            factor,
+            unfiltered: 0.0,
         }));
+
+        // A fetch that times out fills no cache, so the reads that would have hit fetch, too.
+        if let Some(limit) = namespace.timeout.filter(|_| namespace.has_caches()) {
+            let readers = case.clients(clients.namespace);
+            all.push(Impatience {
+                limit,
+                factor,
+                unfiltered: readers.map(Population::operations_per_second).sum(),
+            });
+        }
     }
     all
+}
+
+/// The greatest number of attempts of one operation.
+fn attempts_of(case: &Case, clients: &Population) -> f64 {
+    let of_step = case.step_of(clients).and_then(|step| step.retries);
+    let all = clients.retries.iter().chain(&of_step);
+    all.map(|it| 1.0 + f64::from(it.retries)).product()
 }

@@ -55,7 +55,8 @@ fn the_margin_covers_purges_and_expired_entries() {
 
     let errors = "namespace.kv.keys.count = 2000
         namespace.kv.cache.edge = { ttl = '2s', stale_if_error = '10min' }
-        namespace.kv.quota.reads = '40/s'";
+        namespace.kv.timeout = '150ms'
+        network.jitter.exponential.mean = '30ms'";
     compare("1h", &format!("{traffic}{errors}")).assert_alike("failed", 0.0, |it| {
         complement(it.read("availability", "rate"))
     });
@@ -110,9 +111,48 @@ fn keys_enter_a_stretch_with_the_values_of_a_long_run() {
         client.users.day.sine = { peak = '20h', night = 0.05 }";
     let in_one_city = scenario("24h", daily_expiry).replace("'SJC', ", "");
 
-    for text in [scenario("2h", later_step), in_one_city] {
+    let rejected = "namespace.kv.keys = { count = 1000, existing = 0 }
+        namespace.kv.quota.writes = '2/s'
+        client.users.reads = '60/s'
+        client.users.writes = '20/s'";
+
+    for text in [
+        scenario("2h", later_step),
+        scenario("1h", rejected),
+        in_one_city,
+    ] {
         Comparison::run(&text, 20_000)
             .assert_alike("not found", 0.0, |it| it.read("not_found", "rate"));
+    }
+}
+
+#[test]
+#[ignore = "slow: full runs"]
+fn the_aftermath_of_a_fault_is_simulated_in_full() {
+    let primary = "namespace.kv.replication.primary-backup = { primary = 'IAD', fan_out = 'log' }";
+    for rest in [
+        "namespace.kv.replication.multi-primary = {}
+        namespace.kv.conflicts.clock.skew.normal = '1ms'
+        fault.ahead = { what.clock = { at = 'FRA', ahead = '3min' }, at = '5min', for = '30s' }",
+        &format!(
+            "{primary}
+            namespace.kv.catch_up.rate = '2/s'
+            namespace.kv.outages = [{{ replicas = ['FRA'], at = '10min', for = '1min' }}]"
+        ),
+        &format!(
+            "{primary}
+            fault.slow = {{ what.link-slow = {{ to = 'FRA', added = '2min' }}, at = '10min', for = '30s' }}"
+        ),
+    ] {
+        let text = format!(
+            "trials = 20
+            horizon = '1h'
+            namespace.kv.keys.count = 20
+            namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
+            client.users = {{ namespace = 'kv', at = ['SJC', 'FRA'], reads = '35/s', writes = '10/s' }}
+            {rest}"
+        );
+        Comparison::run(&text, 20_000).assert_alike(rest, 0.0, |it| it.read("stale_rate", "rate"));
     }
 }
 
@@ -143,29 +183,37 @@ fn stretches_are_no_shorter_than_saves_work() {
     assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
 }
 
-/// 600 reads a second keep 12 of 20 servers busy. With four retries they can ask for 60.
+/// 600 reads a second keep 12 of 20 servers busy. Retries can ask for 60, and hedges for 24.
 #[test]
-fn a_storm_of_retries_is_never_shown_as_recovered() {
-    let outcome = |servers: u32, queue: &str| {
+fn a_storm_is_never_shown_as_recovered() {
+    let outcome = |site: &str, impatience: &str| {
         let rest = format!(
             "sample = 20_000
             network.rtt.constant = '1ms'
             namespace.kv.keys.count = 1000
-            site.db = {{ at = 'IAD', servers = {servers}, service.replica_read = '20ms'{queue} }}
+            site.db = {{ at = 'IAD', service.replica_read = '20ms', {site} }}
             client.users.reads = '600/s'
-            client.users.timeout = '200ms'
-            client.users.retries = {{ retries = 4, backoff = '50ms' }}
-            fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 3 }}, at = '30s', for = '10s' }}"
+            fault.slow = {{ what.site-slow = {{ at = 'IAD', factor = 9 }}, at = '30s', for = '10s' }}
+            {impatience}"
         );
         let case = load(&scenario("10min", &rest)).cases.remove(0);
         run_trial(&case, 0, Execution::Direct, 1, &|_| true).map(|_| ())
     };
+    let retries = "client.users.timeout = '200ms'\nclient.users.retries.retries = 4";
+    let hedges = "client.users.hedge.after = '200ms'";
+    let caches = "namespace.kv.timeout = '200ms'\nnamespace.kv.cache.edge.ttl = '2s'";
 
-    for queue in ["", ", queue = 400"] {
-        let error = outcome(20, queue).unwrap_err().to_string();
+    for (site, impatience) in [
+        ("servers = 20", retries),
+        ("servers = 20, queue = 400", retries),
+        ("servers = 20, queue = 400", hedges),
+        ("servers = 11, queue = 400", caches),
+    ] {
+        let error = outcome(site, impatience).unwrap_err().to_string();
         assert!(error.contains("as in a storm of retries"), "{error}");
     }
-    assert_eq!(outcome(80, ""), Ok(()));
+    assert_eq!(outcome("servers = 80", retries), Ok(()));
+    assert_eq!(outcome("servers = 20, queue = 400", caches), Ok(()));
 }
 
 #[test]

@@ -4,18 +4,20 @@
 //! together with others, or at some values; that is decided here.
 
 use crate::base::words::quoted;
-use crate::base::{NamespaceIx, ReplicaIx, Span, Time};
+use crate::base::{KeyId, NamespaceIx, Rate, ReplicaIx, Span, Time};
 use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
 use crate::case::{Case, Namespace, Population};
 use crate::model::conflicts::ConflictsSpec;
 use crate::model::faults::{Fault, FaultEffect, LinkImpairment};
 use crate::model::network::Leg;
+use crate::model::quota::QuotaSpec;
 use crate::model::replication::{Coupling, ReplicaLags};
+use crate::model::workload::OpKind;
 
 /// A lag beyond this quantile is too rare to change a figure.
 const COVERED_LAGS: f64 = 0.9999;
-/// Replicas are well within a limit if they usually need at most this share of it.
+/// A lag or a load is well within a limit if it usually is at most this share of it.
 const SAFE_SHARE: f64 = 0.5;
 
 /// Why a sample cannot leave out some operations of a case.
@@ -139,7 +141,8 @@ impl Case {
             // Strata are drawn from items, but a shuffle orders single keys.
             Dependence::ShuffledItems => {
                 let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
-                steps.any(|step| step.key.of > 1)
+                let quota = namespace.quota.filter(QuotaSpec::limits_partitions);
+                steps.any(|step| step.key.of > 1) || quota.is_some_and(|it| it.partitions > 1)
             }
             Dependence::LogToken => namespace.capabilities.leader.is_some(),
             Dependence::RetryBudget => namespace.may_fail,
@@ -149,6 +152,7 @@ impl Case {
             // Otherwise the simulation makes up for the absent messages.
             Dependence::MessageOrder => self.faults.iter().any(loses_messages),
             Dependence::GroupedMessages => self.depends_on_groups(index),
+            Dependence::AbsentValues => self.last_writes_mislead(index),
             Dependence::Stampedes => !self.sites.is_empty(),
             Dependence::HybridClocks => self.has_clocks_that_jump(namespace),
             // A copy can fill another cache, and a quantile counts thinned reads too little.
@@ -178,6 +182,46 @@ impl Case {
             | Dependence::LostDisks
             | Dependence::EvictionHistory => true,
         }
+    }
+
+    /// Whether the last writes that a sample draws for a gap differ from the last ones that would
+    /// have succeeded. It draws attempts, at the rate of all cities together.
+    fn last_writes_mislead(&self, index: NamespaceIx) -> bool {
+        let mut stations = self.sites.iter().flatten().flat_map(|site| &site.station);
+        if stations.any(|station| station.queue.is_some()) || self.may_throttle_writes(index) {
+            return true;
+        }
+
+        self.clients(index).any(|clients| {
+            let has_homes = clients.write_keys.iter().any(|keys| keys.home.is_some());
+            let follows_day = clients.streams.iter().any(|it| it.process.follows_day());
+            has_homes && follows_day && clients.expires.is_some()
+        })
+    }
+
+    /// Whether the usual traffic of the busiest partition comes near a limit that rejects writes.
+    fn may_throttle_writes(&self, index: NamespaceIx) -> bool {
+        let namespace = &self.namespaces[index];
+        let Some(quota) = namespace.quota else {
+            return false;
+        };
+
+        let mut reads = 0.0;
+        let mut writes = 0.0;
+        for clients in self.clients(index) {
+            let share_of_partition = |kind| {
+                let own = clients.keys_for(kind).map(|keys| &keys.popularity);
+                let popularity = own.unwrap_or(namespace.catalogue.popularity());
+                popularity.share(KeyId(0), Time::ZERO) + 1.0 / f64::from(quota.partitions)
+            };
+            reads += clients.reads_per_second() * share_of_partition(OpKind::Read);
+            writes += clients.writes_per_second() * share_of_partition(OpKind::Write);
+        }
+
+        let is_near = |load: f64, limit: Option<Rate>| {
+            limit.is_some_and(|limit| load > SAFE_SHARE * limit.as_per_second())
+        };
+        is_near(writes, quota.writes) || is_near(reads + writes, quota.requests)
     }
 
     /// Messages that have waited for the same slow one are answered or forwarded together, but the

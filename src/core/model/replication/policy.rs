@@ -26,6 +26,7 @@ use super::replica_set::ReplicaSet;
 use super::single::{Single, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
+use crate::stats::HedgeAfter;
 
 /// Replication policy of a namespace.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -331,7 +332,24 @@ impl Policy {
     /// Whether the latencies of earlier reads determine when a coordinator hedges a read.
     #[inline]
     pub fn hedges_by_quantile(&self) -> bool {
-        matches!(self, Policy::Quorum(quorum) if quorum.hedges_by_quantile())
+        matches!(self.hedge(), Some(HedgeAfter::Quantile(_)))
+    }
+
+    /// When a coordinator asks a further replica for a slow read; `None` if it never does.
+    #[inline]
+    pub fn hedge(&self) -> Option<HedgeAfter> {
+        match self {
+            Policy::Quorum(quorum) => quorum.hedge(),
+            _ => None,
+        }
+    }
+
+    /// The longest time after its return until a replica gets its hints; zero without hints.
+    pub fn wait_for_hints(&self) -> Span {
+        match self {
+            Policy::Quorum(quorum) => quorum.wait_for_hints(),
+            _ => Span::ZERO,
+        }
     }
 
     /// Whether chance decides which replicas a coordinator asks for a read, so that one

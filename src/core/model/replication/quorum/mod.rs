@@ -29,7 +29,7 @@ use super::placement::Placement;
 use super::protocol::Protocol;
 use super::replica_set::ReplicaSet;
 use super::sampling::SelectionSampler;
-use crate::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
+use crate::base::{KeyId, LocationIx, ReplicaIx, Span, Time, Version};
 use crate::stats::HedgeAfter;
 use regions::Regions;
 
@@ -200,8 +200,13 @@ impl Quorum {
     }
 
     #[inline]
-    pub(super) fn hedges_by_quantile(&self) -> bool {
-        matches!(self.hedge, Some(HedgeAfter::Quantile(_)))
+    pub(super) fn hedge(&self) -> Option<HedgeAfter> {
+        self.hedge
+    }
+
+    pub(super) fn wait_for_hints(&self) -> Span {
+        let hints = self.hints;
+        hints.map_or(Span::ZERO, |hints| hints.after + hints.retry)
     }
 
     pub(super) fn varies_read_targets(&self) -> bool {
