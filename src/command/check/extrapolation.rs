@@ -133,7 +133,7 @@ mod tests {
             peak_bytes: 0.0,
         });
 
-        let parts = growing_parts(&Vec::from_iter(checkpoints));
+        let parts = growing_parts(&checkpoints.collect::<Vec<_>>());
         assert_near(seconds(&parts, 1e6), 102.0);
     }
 

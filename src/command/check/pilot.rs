@@ -94,7 +94,7 @@ pub(super) fn estimate(scenario: &Scenario, plan: &Plan, threads: usize) -> Fore
 
 /// The future with the median traffic; the case itself if nothing is uncertain.
 fn median_future(case: &Case) -> &Case {
-    let mut futures = Vec::from_iter(case.uncertainty.realisations.iter());
+    let mut futures: Vec<_> = case.uncertainty.realisations.iter().collect();
     futures.sort_by(|a, b| a.operations().total_cmp(&b.operations()));
     futures.get(futures.len() / 2).copied().unwrap_or(case)
 }

@@ -138,7 +138,8 @@ fn duration_of_operation(case: &Case, clients: &Population) -> Span {
     }
 
     if mix.share(OpKind::Update) > 0.0 {
-        duration += duration + longest(think.as_ref());
+        let of_request = duration;
+        duration = of_request + longest(think.as_ref()) + of_request;
         if let UpdatesSpec::CompareAndSet(retries) = namespace.updates {
             duration = with_retries(duration, retries);
         }

@@ -14,7 +14,7 @@ use crate::repository;
 const FULL_TRIALS: u32 = 6;
 /// Sampled trials are cheap, and a bias shows only against a narrow interval.
 const SAMPLED_TRIALS: u32 = 20;
-/// The size of a sample, as a share of all operations.
+/// The size of a sample, as a share of all operations, unless the scenario sets it.
 const SAMPLED_SHARE: f64 = 0.1;
 /// A plan adds up to half of its size to the coarsest sample, for the rarely used keys.
 const MOST_EXCESS: f64 = 1.5;
@@ -144,9 +144,13 @@ impl Findings {
             Some(list) => list.try_into().expect("it is a list of words"),
             None => Vec::new(),
         };
+        let own_size = scenario.remove("sample").and_then(|it| it.as_integer());
         let text = scenario.to_string();
         let full = case_of(&text, FULL_TRIALS, "\"off\"");
-        let size = (SAMPLED_SHARE * full.operations()).round();
+        let size = match own_size {
+            Some(size) => size as f64,
+            None => (SAMPLED_SHARE * full.operations()).round(),
+        };
         let sampled = case_of(&text, SAMPLED_TRIALS, &size.to_string());
 
         let Some(sample) = &sampled.sample else {
