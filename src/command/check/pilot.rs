@@ -355,19 +355,14 @@ impl Attempt {
         let checkpoints: Mutex<Vec<ShortTrial>> = Mutex::default();
         let on_progress = |fraction: f64| {
             let mut checkpoints = checkpoints.lock().unwrap_or_else(PoisonError::into_inner);
-            let mut now = checkpoints.last().copied().unwrap_or_default();
-            now.share += fraction;
-            now.seconds = cpu_seconds() - started;
-            now.peak_bytes = now
-                .peak_bytes
-                .max(allocated().saturating_sub(bytes_before) as f64);
-
-            // Some loops report very often, and the checkpoints count as memory of the trial.
-            if matches!(checkpoints[..], [.., before, _] if now.seconds - before.seconds < CHECKPOINT_SECONDS)
-            {
-                checkpoints.pop();
-            }
-            checkpoints.push(now);
+            let bytes = allocated().saturating_sub(bytes_before) as f64;
+            let last = checkpoints.last().copied().unwrap_or_default();
+            let now = ShortTrial {
+                share: last.share + fraction,
+                seconds: cpu_seconds() - started,
+                peak_bytes: last.peak_bytes.max(bytes),
+            };
+            add_checkpoint(&mut checkpoints, now);
 
             let setting_up = checkpoints.partition_point(|it| it.share <= 0.0);
             let begun = checkpoints.get(setting_up).unwrap_or(&now);
@@ -409,6 +404,17 @@ fn divisor_for(at_most: f64, operations: f64) -> f64 {
         divisor *= GROWTH;
     }
     divisor
+}
+
+/// Some loops report very often, and checkpoints count as memory of the trial. So a new one replaces
+/// the last if both follow closely on the one before.
+fn add_checkpoint(checkpoints: &mut Vec<ShortTrial>, new: ShortTrial) {
+    if let [.., before, _] = checkpoints[..]
+        && new.seconds - before.seconds < CHECKPOINT_SECONDS
+    {
+        checkpoints.pop();
+    }
+    checkpoints.push(new);
 }
 
 /// The case without a sample, and with the time in which traffic runs divided by `divisor`, a

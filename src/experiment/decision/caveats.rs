@@ -79,6 +79,8 @@ pub enum Caveat {
     /// In these cases, users who wait during a fault start no further operations. Few operations
     /// then fail, although the users are not served.
     UsersWait(Vec<usize>),
+    /// In these cases, requests wait for longer than the sample follows them.
+    BacklogInSample(Vec<usize>),
     /// The worst cases in losses, failures, saturation or stale lists, or expensive winners.
     Trouble {
         /// Cases that are close to one another.
@@ -123,6 +125,8 @@ pub(super) fn caveats(
     }
     caveats.extend(still_filling(profiles, chosen));
     caveats.extend(waiting_users(profiles));
+    let backlogs = cases_where(profiles, |profile| profile.outwaits_sample);
+    caveats.extend(unless_empty(backlogs).map(Caveat::BacklogInSample));
     caveats.extend(troubles(profiles, verdict, &with_goals));
     if !with_goals.contains(&Figure::Cost) {
         caveats.extend(expensive_winners(profiles, verdict));

@@ -53,6 +53,8 @@ pub struct Profile {
     pub has_caches: bool,
     /// Whether its trials simulate only a sample of the traffic.
     pub(super) is_sampled: bool,
+    /// Whether requests wait for servers until after the stretch that they belong to.
+    pub(super) outwaits_sample: bool,
     /// See [`Case::diverts_reads`].
     pub(super) diverts_reads: bool,
     /// Whether users have sessions, but none reads a write back.
@@ -328,6 +330,7 @@ impl Profile {
                 .clone()
                 .any(|index| case.namespaces[index].has_caches()),
             is_sampled: case.sample.is_some(),
+            outwaits_sample: outwaits_sample(case, summary),
             diverts_reads: covered.any(|index| case.diverts_reads(index)),
             has_untested_sessions: false,
             has_closed_loop: whole.has_closed_loop,
@@ -458,6 +461,18 @@ fn shares<'a>(
     };
     rows.into_iter()
         .filter(|row| row.is_overall() && row.measure().stat == Stat::Rate)
+}
+
+/// Whether waits for servers outlast the margins of a sample, so that it misses what follows them.
+fn outwaits_sample(case: &Case, summary: &CaseSummary) -> bool {
+    let Some(sample) = &case.sample else {
+        return false;
+    };
+
+    let has_gaps = sample.periods.iter().any(|period| period.weight > 1);
+    let mut waits = summary.of_metric(MetricName::QueueWait);
+    let is_long = |row: &Row| row.estimate.value > sample.margin.as_secs_f64();
+    has_gaps && waits.any(is_long)
 }
 
 fn highest_share(

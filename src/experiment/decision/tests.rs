@@ -68,6 +68,7 @@ fn case() -> Profile {
         has_fencing: false,
         has_caches: false,
         is_sampled: false,
+        outwaits_sample: false,
         diverts_reads: false,
         has_untested_sessions: false,
         has_closed_loop: false,

@@ -41,9 +41,11 @@ impl TrialContext<'_> {
     pub(super) fn load_with(&self, settings: &[String]) -> Option<Case> {
         let files = |name: &str| (self.files)(name);
         let mut settings = settings.to_vec();
-        if let Some(operations) = self.sample_of_remedies() {
-            settings.push(format!("sample={operations}"));
-        }
+        // A remedy can remove what has kept the case from being sampled.
+        settings.push(match self.sample_of_remedies() {
+            Some(operations) => format!("sample={operations}"),
+            None => "sample=off".to_owned(),
+        });
 
         let case = self.single_case.load_with(&settings, &files).ok()?;
         Some(case.with_start_times_of(self.case))

@@ -117,18 +117,13 @@ impl StaleKey {
             _ => self.explain_until(scenario, position, Time::NEVER, operations),
         };
 
-        // Nearly all writes of a large service go to keys that are hardly read. So the followed
-        // ones can miss the hot keys, which have most stale reads, and for another cause.
-        if scenario.cases[position].sample.is_some() {
-            let of_hot_keys = (0..HOT_KEYS).filter_map(|rank| {
-                let hot = StaleKey {
-                    key: KeyId(rank),
-                    ..self.clone()
-                };
-                hot.explain_until(scenario, position, Time::NEVER, operations)
-            });
-            let mut candidates = explanation.into_iter().chain(of_hot_keys);
-            explanation = candidates.find(|it| it.facts.cause == self.main_cause);
+        let is_sampled = scenario.cases[position].sample.is_some();
+        if is_sampled
+            && !explanation
+                .as_ref()
+                .is_some_and(|it| self.has_main_cause(it))
+        {
+            explanation = self.explain_hot_key(scenario, position, operations);
         }
 
         Some(TypicalRead {
@@ -136,6 +131,35 @@ impl StaleKey {
             trial: self.trial,
             explanation: explanation?,
         })
+    }
+
+    fn has_main_cause(&self, explanation: &Explanation) -> bool {
+        explanation.facts.cause == self.main_cause
+    }
+
+    /// Nearly all writes of a large service go to keys that are hardly read. So the followed ones
+    /// can miss the hot keys, which have most stale reads, and for another cause.
+    fn explain_hot_key(
+        &self,
+        scenario: &Scenario,
+        position: usize,
+        operations: f64,
+    ) -> Option<Explanation> {
+        let keys = scenario.cases[position].namespaces[self.namespace]
+            .catalogue
+            .count();
+        for rank in (0..HOT_KEYS).take(keys) {
+            let hot = StaleKey {
+                key: KeyId(rank),
+                ..self.clone()
+            };
+            if let Some(found) = hot.explain_until(scenario, position, Time::NEVER, operations)
+                && self.has_main_cause(&found)
+            {
+                return Some(found);
+            }
+        }
+        None
     }
 
     /// When the trace reaches [`MAX_TRACE_BYTES`]; [`Time::NEVER`] if the trial ends before, or is

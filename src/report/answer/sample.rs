@@ -5,8 +5,8 @@ use itertools::Itertools;
 use crate::text::numbers::{amount, count, range};
 use edgelag_core::case::{Case, Figure};
 
-/// What each trial of these cases simulates, such as `210,000 keys over 9 min stand for all
-/// traffic`; `None` if no case is sampled.
+/// What each trial of these cases simulates, such as `210,000 keys over 9 min of each trial
+/// stand for all traffic`; `None` if no case is sampled.
 pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
     describe(cases, "case")
 }
@@ -43,7 +43,7 @@ fn describe(cases: &[&Case], noun: &str) -> Option<String> {
     let (fewest, most) = (count(*fewest), count(*most));
     let (shortest, longest) = (rough_time(*shortest), rough_time(*longest));
     let some_keys = format!("{} keys", range(&fewest, &most));
-    let some_time = format!("over {}", range(&shortest, &longest));
+    let some_time = format!("over {} of each trial", range(&shortest, &longest));
 
     let omits_time = cases.iter().any(|case| omits_time(case));
     let part = match (omits_keys, omits_time) {

@@ -70,6 +70,10 @@ pub(super) fn warning(wording: &Wording, caveat: &Caveat) -> String {
             with(cases),
             wording.incidents()
         ),
+        Caveat::BacklogInSample(cases) => format!(
+            "{}the backlog outlasts the sample, so all figures but the overload are rough.",
+            with(cases)
+        ),
         Caveat::Trouble {
             cases,
             figures,

@@ -387,11 +387,12 @@ fn read_limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
 }
 
 /// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
-/// once, and each site learns its mean load.
+/// once, each site learns its mean load, and each sample the weights of its futures.
 fn finish_cases(cases: &mut [Case]) {
     traces::share_content(cases);
     for case in cases {
         set_mean_busy(case);
+        case.take_weights_of_futures();
     }
 }
 

@@ -74,7 +74,8 @@ fn all_formats_say_what_was_sampled() {
     let line = answer.sample().unwrap();
     let (sample, error) = line.split_once("; ").unwrap();
     assert!(
-        sample.contains(" keys over ") && sample.ends_with(" s stand for all traffic"),
+        sample.contains(" keys over ")
+            && sample.ends_with(" s of each trial stand for all traffic"),
         "{line}"
     );
     assert!(sample.starts_with(|c: char| c.is_ascii_digit()), "{line}");
@@ -218,4 +219,21 @@ fn a_sample_has_no_history() {
 
     let advised = "history export s.toml --set sample=off --set horizon=1s";
     folder.edgelag(advised).run().exits(0);
+}
+
+/// 5,000 reads a second of 1 ms each need five servers.
+#[test]
+fn a_backlog_beyond_the_margin_makes_figures_rough() {
+    let site = "site.db = { at = 'IAD', servers = 4, service.replica_read = '1ms' }";
+    let text = format!("{site}\n{}", UNIFORM.replace("100000/s", "5000/s"));
+    let folder = Folder::empty().file("s.toml", &text);
+
+    let printed = |options: &str| {
+        let ran = folder
+            .edgelag(&format!("run s.toml -o out {options}"))
+            .run();
+        ran.stdout()
+    };
+    assert!(printed("").contains("the backlog outlasts the sample"));
+    assert!(!printed("--set site.db.servers=8").contains("backlog"));
 }

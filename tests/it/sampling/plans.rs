@@ -89,6 +89,17 @@ fn no_future_is_sampled_unless_its_case_is() {
     assert!(case.sample.is_none() && futures.iter().all(|future| future.sample.is_none()));
 }
 
+/// The same sample stands for ten times as many reads in the busiest future.
+#[test]
+fn evidence_is_that_of_the_busiest_future() {
+    let rates = r#"{ low = "300/s", mid = "3000/s", high = "30000/s" }"#;
+    let weight = |case: Case| sample_of(&case).weights[0].of_read();
+
+    let certain = planet_with(&["client.users.arrivals.poisson=3000/s"]);
+    let uncertain = planet_with(&[&format!("client.users.arrivals.poisson={rates}")]);
+    assert!(weight(uncertain) > 5.0 * weight(certain));
+}
+
 /// The middle rate gives 5 million operations a trial, and the high one 8.6e14.
 #[test]
 fn the_limit_of_operations_counts_each_future() {
