@@ -221,12 +221,11 @@ fn a_sample_has_no_history() {
     folder.edgelag(advised).run().exits(0);
 }
 
-/// 5,000 reads a second of 1 ms each need five servers.
+/// About 4,000 misses a second of 1 ms each need four servers.
 #[test]
 fn a_backlog_beyond_the_margin_makes_figures_rough() {
-    let site = "site.db = { at = 'IAD', servers = 4, service.replica_read = '1ms' }";
-    let text = format!("{site}\n{}", UNIFORM.replace("100000/s", "5000/s"));
-    let folder = Folder::empty().file("s.toml", &text);
+    let site = "site.db = { at = 'IAD', servers = 1, service.replica_read = '1ms' }";
+    let folder = Folder::empty().file("s.toml", &format!("{site}\n{CACHED}"));
 
     let printed = |options: &str| {
         let ran = folder
