@@ -64,8 +64,9 @@ impl fmt::Display for QueueOverflow {
             Overload::Unsettled(what) => write!(
                 f,
                 ": the load on {what} of {location} can feed itself, as in a storm of retries, \
-                 hedges or fetches, which a sample cannot follow\n  = help: add capacity, retry and hedge less, or \
-                 coalesce fetches; to see the storm, set sample = \"off\" and a short `horizon`"
+                 hedges or fetches, which a sample cannot follow\n  = help: add capacity, retry \
+                 and hedge less, or coalesce fetches; to see the storm, set sample = \"off\" and a \
+                 short `horizon`"
             ),
             Overload::InDoubt(what) => write!(
                 f,

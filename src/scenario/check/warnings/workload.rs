@@ -44,8 +44,8 @@ fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
         subject: format!("written keys of {name}"),
         text: format!(
             "clients `{name}` write mostly the keys that are read most: {percent:.0} % of their \
-             writes go to {hottest} of {keys} keys, which decides how many reads are stale; set client.{}.write_keys.shuffled = true if \
-             other keys are written, or false to confirm",
+             writes go to {hottest} of {keys} keys, which decides how many reads are stale; set \
+             client.{}.write_keys.shuffled = true if other keys are written, or false to confirm",
             quoted(name)
         ),
     })
