@@ -22,6 +22,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
+use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
@@ -190,6 +191,11 @@ struct KeyRecord {
     dependencies: Vec<Dependency>,
     /// The same dependencies sorted by `ended`, after [`KeyRecord::prepare_for_search`].
     by_end: Vec<DependencyByEnd>,
+    /// The entries of `by_end` with a higher rank than all before them. They are few, and ascend.
+    new_highs: Vec<NewHigh>,
+    /// The positions of the dependencies of each session. A binary search over all would miss the
+    /// processor's cache more often the more users there are.
+    by_session: FxHashMap<u32, Range<u32>>,
 }
 
 /// An operation on which the later writes of its session depend.
@@ -227,9 +233,14 @@ struct DependencyByEnd {
     ended: Time,
     /// The position in [`KeyRecord::dependencies`].
     index: u32,
-    /// The highest rank among the key's dependencies up to this one. It ascends, which allows a
-    /// binary search.
-    highest_so_far: u32,
+}
+
+/// An entry of [`KeyRecord::new_highs`].
+#[derive(Clone, Copy, Debug)]
+struct NewHigh {
+    rank: u32,
+    /// The position in [`KeyRecord::by_end`].
+    position: u32,
 }
 
 impl KeyRecord {
@@ -246,6 +257,10 @@ impl KeyRecord {
         }
 
         *highest = completed.rank;
+
+        let position = self.dependencies.len() as u32;
+        let positions = self.by_session.entry(session).or_insert(position..position);
+        positions.end += 1;
         self.dependencies.push(Dependency {
             ended: completed.ended,
             session,
@@ -280,15 +295,18 @@ impl KeyRecord {
             .map(|(index, dependency)| DependencyByEnd {
                 ended: dependency.ended,
                 index,
-                highest_so_far: dependency.highest_read.max(dependency.highest_written),
             })
             .collect();
         self.by_end.sort_unstable_by_key(|entry| entry.ended);
 
         let mut highest = 0;
-        for entry in &mut self.by_end {
-            highest = entry.highest_so_far.max(highest);
-            entry.highest_so_far = highest;
+        for (position, entry) in (0..).zip(&self.by_end) {
+            let dependency = &self.dependencies[entry.index as usize];
+            let rank = dependency.highest_read.max(dependency.highest_written);
+            if rank > highest {
+                highest = rank;
+                self.new_highs.push(NewHigh { rank, position });
+            }
         }
     }
 
@@ -301,17 +319,15 @@ impl KeyRecord {
         seen: &SeenWrites,
         violated: &mut ViolatedGuarantees,
     ) -> usize {
-        let first_higher = self
-            .by_end
-            .partition_point(|entry| entry.highest_so_far <= read.rank);
-        let missed = &self.by_end[first_higher..];
-        let Some(first_missed) = missed.first() else {
+        let reached = self.new_highs.partition_point(|it| it.rank <= read.rank);
+        let Some(first_higher) = self.new_highs.get(reached) else {
             return 0;
         };
+        let missed = &self.by_end[first_higher.position as usize..];
 
         // Each of these lists leads to all violations, so the search ends with the shorter one.
         let completed = missed.iter().take_while(|entry| entry.ended <= read.begun);
-        let writes = seen.begun_since(first_missed.ended);
+        let writes = seen.begun_since(missed[0].ended);
 
         let mut comparisons = 0;
         for (entry, write) in completed.zip(writes) {
@@ -336,13 +352,13 @@ impl KeyRecord {
 
     /// The last dependency of a write on this key that had completed at `now`.
     fn last_dependency_of(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
-        let count = self.dependencies.partition_point(|dependency| {
-            let precedes = dependency.first_dependent <= write.position && dependency.ended <= now;
-            dependency.session < write.session || (dependency.session == write.session && precedes)
-        });
+        let positions = self.by_session.get(&write.session)?;
+        let of_session = &self.dependencies[positions.start as usize..positions.end as usize];
 
-        let last = self.dependencies[..count].last()?;
-        (last.session == write.session).then_some(last)
+        let count = of_session.partition_point(|dependency| {
+            dependency.first_dependent <= write.position && dependency.ended <= now
+        });
+        of_session[..count].last()
     }
 }
 
