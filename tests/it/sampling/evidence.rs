@@ -225,7 +225,7 @@ fn a_sample_has_no_history() {
 #[test]
 fn a_backlog_beyond_the_margin_makes_figures_rough() {
     let site = "site.db = { at = 'IAD', servers = 1, service.replica_read = '1ms' }";
-    let folder = Folder::empty().file("s.toml", &format!("{site}\n{CACHED}"));
+    let folder = Folder::empty().file("s.toml", format!("{site}\n{CACHED}"));
 
     let printed = |options: &str| {
         let ran = folder
