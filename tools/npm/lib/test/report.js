@@ -1,7 +1,7 @@
 // The result of a search as text, pictures and an exit code.
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { saveUnderFreeName } from "./save.js";
 import { count } from "./search.js";
 
 /** The number of lines that are shown of the suite's output, and of stale reads. */
@@ -66,13 +66,10 @@ function readLines({ kind, namespace, key, city, got, expected, explanation }, f
   return diagram ? [...lines, "", save(file, diagram)] : lines;
 }
 
-/** Writes a file completely or not at all. A failure must not hide the finding. */
+/** A failure must not hide the finding. */
 function save(file, diagram) {
   try {
-    mkdirSync(join(file, ".."), { recursive: true });
-    writeFileSync(`${file}.part`, diagram);
-    renameSync(`${file}.part`, file);
-    return `Diagram: ${file}`;
+    return `Diagram: ${saveUnderFreeName(file, diagram)}`;
   } catch (error) {
     return `The diagram was not written: ${error.message}`;
   }
