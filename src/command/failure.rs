@@ -49,6 +49,13 @@ impl CliError {
         edgelag_api::Error::from(error).into()
     }
 
+    /// Adds a line with a note.
+    pub(crate) fn with_note(mut self, note: &str) -> CliError {
+        let (CliError::User(message) | CliError::Io(message)) = &mut self;
+        message.push_str(&format!("  = note: {}\n", escape_hidden(note)));
+        self
+    }
+
     /// Prints the message and returns the exit code.
     pub fn report(&self) -> ExitCode {
         let (message, code) = match self {

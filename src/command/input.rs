@@ -1,16 +1,75 @@
-//! Opens all input files: those that a user, a scenario or a results folder names.
+//! Opens all input files: those that a user, a scenario or a results folder names. It
+//! remembers them, so that no command replaces one.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read};
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use cap_fs_ext::MetadataExt;
 
 use edgelag_core::base::SourceFile;
 
+/// The paths of all inputs of this process. Scenarios open files wherever they are loaded, so a list
+/// that each command passed along would miss some.
+static INPUTS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+fn inputs() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    INPUTS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Marks files as inputs that are opened later, or not by this module.
+pub(super) fn register(paths: impl IntoIterator<Item: AsRef<Path>>) {
+    inputs().extend(paths.into_iter().map(|path| path.as_ref().to_owned()));
+}
+
+/// Whether a path leads to an input, under any of its names.
+pub(super) fn is_input(path: &Path) -> bool {
+    let Some(file) = FileId::of(path) else {
+        return false;
+    };
+    inputs().iter().any(|input| FileId::of(input) == Some(file))
+}
+
+/// What all names of a file have in common: spellings of its path, symbolic links and hard links.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct FileId {
+    device: u64,
+    inode: u64,
+}
+
+impl FileId {
+    /// `None` unless the path leads to a regular file that can be read.
+    fn of(path: &Path) -> Option<FileId> {
+        // Windows has these numbers only for open files.
+        let metadata = cap_std::fs::Metadata::from_file(&open_regular(path).ok()?).ok()?;
+        Some(FileId {
+            device: metadata.dev(),
+            inode: metadata.ino(),
+        })
+    }
+}
+
+/// Standard input. The shell may have connected it to a file, which is then an input.
+pub(super) fn stdin() -> io::StdinLock<'static> {
+    if cfg!(unix) {
+        register(["/dev/stdin"]);
+    }
+    io::stdin().lock()
+}
+
+/// Opens an input, which must be a regular file.
+pub(super) fn open(path: &Path) -> io::Result<File> {
+    let file = open_regular(path)?;
+    register([path]);
+    Ok(file)
+}
+
 /// Opens a regular file. Directories, pipes and devices are rejected before they are opened:
 /// opening a pipe blocks until there is a writer, and a device may be endless.
-pub(super) fn open(path: &Path) -> io::Result<File> {
+fn open_regular(path: &Path) -> io::Result<File> {
     check_regular_file(&fs::metadata(path)?)?;
     let file = File::open(path)?;
     // The file may have been replaced since the first check.

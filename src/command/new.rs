@@ -9,7 +9,7 @@ use edgelag_scenario::{Preset, compositions};
 
 use crate::args::NewArgs;
 use crate::failure::CliError;
-use crate::folder::create_new;
+use crate::folder::{ForeignFiles, OutputFile};
 use crate::output::{display_path, print_message, print_scenario};
 use crate::source::find_preset;
 
@@ -167,7 +167,7 @@ pub(super) fn new(args: &NewArgs) -> Result<(), CliError> {
     let Some(path) = &args.file else {
         return print_scenario(&text);
     };
-    create_new(path, &text)?;
+    args.force.claim(path)?.write(&text)?;
     print_message(&format!(
         "created {0}; run it with: edgelag run {0}",
         display_path(path)
@@ -200,7 +200,7 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
 fn add_schema(scenario: &Path) -> Result<(), CliError> {
     let path = scenario.with_file_name("scenario.schema.json");
     if path.symlink_metadata().is_err() {
-        create_new(&path, edgelag_scenario::SCHEMA)?;
+        OutputFile::claim(&path, ForeignFiles::Refuse)?.write(edgelag_scenario::SCHEMA)?;
         print_message(&format!(
             "created {}, the JSON Schema for editor support",
             display_path(&path)

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use serde_json::Value;
 
-use edgelag_report::{PAGE, PageContent, ResultFile};
+use edgelag_report::{Checksums, PAGE, PageContent, ResultFile, manifest_json};
 
 use crate::args::{OutputArgs, ReportArgs};
 use crate::failure::CliError;
@@ -34,7 +34,7 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
 fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     // Check before the folder is locked; read again afterwards, when no other run can replace the
     // manifest.
-    manifest_with_page(&open(path)?)?;
+    read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
             "{} has no saved trials, so only its page can be made again\n  = help: give these \
@@ -43,10 +43,11 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
         )));
     }
 
-    let mut folder = ResultsFolder::open(path, ForeignFiles::Refuse)?;
-    let manifest = manifest_with_page(folder.directory())?;
-    let page = create_page(folder.directory(), &manifest)?;
-    folder.put(&[page], |_| false, &manifest)?;
+    let foreign_files = ForeignFiles::from_force(args.force);
+    let mut folder = ResultsFolder::open(path, foreign_files, |name| name == PAGE)?;
+    let manifest = read_manifest(folder.directory())?;
+    let files = [create_page(folder.directory(), &manifest.bytes)?];
+    folder.put(&files, |_| false, &with_checksums(manifest, &files))?;
 
     if args.quiet {
         return Ok(());
@@ -73,7 +74,7 @@ pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<Resu
 
 /// Reads the manifest, with the page added to its list of files. One that already lists the page
 /// keeps its bytes.
-fn manifest_with_page(directory: &Directory) -> Result<Vec<u8>, CliError> {
+fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {
     let path = directory.path();
     let ManifestFile { bytes, mut json } =
         ManifestFile::read(directory).map_err(|error| error.for_user(path, HELP))?;
@@ -83,8 +84,22 @@ fn manifest_with_page(directory: &Directory) -> Result<Vec<u8>, CliError> {
     };
 
     if files.iter().any(|name| name == PAGE) {
-        return Ok(bytes);
+        return Ok(ManifestFile { bytes, json });
     }
     files.push(PAGE.into());
-    Ok(format!("{json:#}\n").into_bytes())
+    let bytes = manifest_json(&json);
+    Ok(ManifestFile { bytes, json })
+}
+
+/// The text of a manifest with the checksums of new files. One that already has them keeps its bytes.
+fn with_checksums(mut manifest: ManifestFile, files: &[ResultFile]) -> Vec<u8> {
+    let earlier = Checksums::of_manifest(&manifest.json);
+    let mut checksums = earlier.clone();
+    checksums.add(files);
+    if checksums == earlier {
+        return manifest.bytes;
+    }
+
+    checksums.store_in(&mut manifest.json);
+    manifest_json(&manifest.json)
 }

@@ -220,5 +220,5 @@ fn report_replaces_all_results_or_none() {
 #[test]
 fn export_replaces_all_results_or_none() {
     let export = "history export @/run.toml --out @/out/history.csv";
-    assert_atomic(&[export], &format!("{export} --seed 5"));
+    assert_atomic(&[export], &format!("{export} --seed 5 --force"));
 }

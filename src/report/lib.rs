@@ -20,6 +20,7 @@ pub use answer::{
     Answer, Extent, Fact, Leaders, Mark, Statement, Table, TableCell, TableColumn, TableRow,
 };
 pub use bundle::Bundle;
+pub use bundle::checksums::Checksums;
 pub use bundle::manifest::manifest_json;
 pub use charts::{Chart, Tone};
 pub use contents::{Report, ResultFile};

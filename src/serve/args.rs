@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use clap::{Args as ClapArgs, ValueHint};
 
+use edgelag_command::args::ForceArg;
 use edgelag_command::{Hosts, ScenarioArgs};
 use edgelag_core::base::Span;
 
@@ -33,9 +34,11 @@ pub struct ServeArgs {
     /// uses them
     #[arg(long)]
     pub(crate) port_per_location: bool,
-    /// Write each operation to a new file, as JSON lines
+    /// Write each operation to a file, as JSON lines
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) log: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
 }
 
 /// How simulated time passes.

@@ -60,6 +60,7 @@ type Entrance = (TcpListener, Option<LocationIx>);
 /// simulation fails.
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let session = Arc::new(Session::load(args)?);
+    let log_file = args.force.claim_if_given(args.log.as_deref())?;
     let signals = Signals::listen()?;
     let locations = session
         .client_locations
@@ -71,7 +72,7 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let entrances = entrances.map(|(offset, location)| Ok((bind(args, offset)?, location)));
     let entrances: Vec<Entrance> = entrances.collect::<Result<_, CliError>>()?;
     let address = entrances[0].0.local_addr().unwrap_or(args.address);
-    let log = Log::create(args.log.as_deref(), format!("http://{address}/edgelag/why"))?;
+    let log = Log::create(log_file.as_ref(), format!("http://{address}/edgelag/why"))?;
     let sessions = Arc::new(Sessions::new(Arc::clone(&session), args.clock, log)?);
     announce(args, &session, &entrances)?;
     let server = Server::new(Arc::clone(&sessions), Arc::clone(&session), args);

@@ -1,9 +1,8 @@
 //! The log: what each operation from outside returned, and whether it was stale.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::Write;
-use std::path::Path;
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -11,7 +10,8 @@ use serde_json::json;
 
 use super::request::encode;
 use edgelag_command::failure::CliError;
-use edgelag_command::output::{display_path, print_message};
+use edgelag_command::folder::OutputFile;
+use edgelag_command::output::print_message;
 use edgelag_core::base::Time;
 
 /// An operation that has ended.
@@ -81,8 +81,11 @@ const NAMED: usize = 100;
 
 impl Log {
     /// Creates the log of the main session, and its file.
-    pub(super) fn create(path: Option<&Path>, why_url: String) -> Result<Log, CliError> {
-        let file = path.map(new_file).transpose()?.map(Arc::new);
+    pub(super) fn create(file: Option<&OutputFile>, why_url: String) -> Result<Log, CliError> {
+        let file = file
+            .map(OutputFile::open_to_append)
+            .transpose()?
+            .map(Arc::new);
         Ok(Log {
             file,
             why_url,
@@ -156,10 +159,4 @@ impl Log {
             .cloned()
             .collect()
     }
-}
-
-/// Creates a file that does not exist yet.
-fn new_file(path: &Path) -> Result<File, CliError> {
-    let file = OpenOptions::new().append(true).create_new(true).open(path);
-    file.map_err(|error| CliError::io(format!("creating {}", display_path(path)), &error))
 }

@@ -1,6 +1,7 @@
 //! The command line: exit codes (design, section 6), streams and the results folder.
 
 mod options;
+mod replacing;
 mod results;
 mod resuming;
 
@@ -481,7 +482,7 @@ created scenario.schema.json, the JSON Schema for editor support
         .exits(2)
         .stderr_eq(str![[r#"
 error: my.toml already exists
-  = help: choose another file name
+  = help: write to another place, move the file, or replace it with --force
 
 "#]]);
     assert_eq!(folder.text("my.toml"), text, "nothing is overwritten");

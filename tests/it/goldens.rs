@@ -47,7 +47,11 @@ fn assert_reproduced(scenario: &str) {
             continue;
         }
 
-        let text = folder.text(&format!("out/{name}"));
+        let mut text = folder.text(&format!("out/{name}"));
+        // The manifest ends with the checksums of the other files, also with that of the page.
+        if let Some((start, _)) = text.rsplit_once(",\n  \"sha256\": {") {
+            text = format!("{start}\n}}\n");
+        }
         if Path::new(&name)
             .extension()
             .is_some_and(|kind| kind == "svg")

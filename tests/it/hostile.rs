@@ -45,7 +45,8 @@ fn no_command_writes_through_a_link() {
             let place = folder.at("out").join(name);
             let _ = fs::remove_file(&place);
             symlink("../mine.txt", &place).unwrap();
-            let ran = folder.edgelag(command).run();
+            // A link is no result of edgelag, so only `--force` gets as far as writing.
+            let ran = folder.edgelag(command).arg("--force").run();
             assert_eq!(
                 folder.text("mine.txt"),
                 MINE,

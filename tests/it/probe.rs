@@ -188,7 +188,7 @@ fn an_existing_file_is_kept_and_missing_writes_are_reported() {
     };
     probe("a.toml").exits(2).stderr_eq(str![[r#"
 error: a.toml already exists
-  = help: choose another file name
+  = help: write to another place, move the file, or replace it with --force
 
 "#]]);
     assert_eq!(folder.text("a.toml"), "precious");

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 use edgelag_command::Hosts;
+use edgelag_command::args::ForceArg;
 
 #[derive(Debug, ClapArgs)]
 pub struct PlayArgs {
@@ -28,6 +29,8 @@ pub struct PlayArgs {
         conflicts_with = "address"
     )]
     pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
     /// Where you publish the playground; the written "Catch the old value" links to its lessons
     #[arg(
         long,

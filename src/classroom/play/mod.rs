@@ -16,7 +16,6 @@ use serde_json::json;
 
 pub use args::PlayArgs;
 use edgelag_command::failure::CliError;
-use edgelag_command::folder::write_named;
 use edgelag_command::input;
 use edgelag_command::output::{display_path, print_message};
 use edgelag_command::source::Source;
@@ -44,6 +43,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         json!({ "name": name, "text": text, "inputs": inputs(source) })
     });
     let packed = args.engine.as_deref().map(read_engine).transpose()?;
+    let out = args.force.claim_if_given(args.out.as_deref())?;
     let engine = packed
         .as_deref()
         .map(Engine::Packed)
@@ -60,18 +60,17 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     } else {
         catch::page(address, engine)
     };
-    let Some(path) = &args.out else {
+    let Some(out) = out else {
         return server::serve(
             args.address,
             args.hosts.clone(),
             [first, playground.unwrap_or_default()],
         );
     };
-    let written = write_named(path, |file| file.write_all(first.as_bytes()));
-    written.map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
+    out.write(&first)?;
     print_message(&format!(
         "created {0}; open it in a browser",
-        display_path(path)
+        display_path(out.path())
     ));
     Ok(ExitCode::SUCCESS)
 }

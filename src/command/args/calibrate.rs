@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 
+use super::force::ForceArg;
 use super::place::PlaceArg;
 
 pub(super) const CALIBRATE_EXAMPLES: &str = "\
@@ -26,4 +27,6 @@ pub struct CalibrateArgs {
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
 }

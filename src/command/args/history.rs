@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand, ValueEnum, ValueHint};
 
+use super::force::ForceArg;
 use super::scenario::{OverrideArgs, ScenarioArgs};
 
 #[derive(Debug, Subcommand)]
@@ -46,6 +47,8 @@ pub struct VerifyArgs {
     /// File for a chart of the first violation, as SVG
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) chart: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
     /// Output format
     #[arg(long, value_enum, default_value_t = VerifyFormat::Human)]
     pub(crate) format: VerifyFormat,
@@ -67,6 +70,8 @@ pub struct ExportArgs {
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
     /// Meaning of end_ns for writes: use `commit` to check staleness, `return` to check sessions
     /// and linearizability
     #[arg(long, value_enum, default_value_t = WriteEndArg::Return, value_name = "WHICH")]

@@ -1,6 +1,7 @@
 //! The command-line arguments. Their doc comments are the help texts.
 
 mod calibrate;
+mod force;
 mod history;
 mod list;
 mod output;
@@ -19,6 +20,7 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand, ValueHint};
 
 pub use calibrate::CalibrateArgs;
+pub use force::ForceArg;
 pub use history::{ExportArgs, HistoryCommand, TrialArgs, VerifyArgs, VerifyFormat, WriteEndArg};
 pub use list::ListCommand;
 pub use output::{OutputArgs, ResultFormat};
@@ -99,6 +101,8 @@ pub struct NewArgs {
     /// File to write [default: standard output]
     #[arg(value_hint = ValueHint::FilePath)]
     pub(super) file: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) force: ForceArg,
     /// Run the workload on this preset, such as workers-kv [default: a small store in the file]
     #[arg(long, value_name = "SYSTEM")]
     pub(super) on: Option<String>,

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 
+use edgelag_report::{is_result, why};
+
 use crate::failure::CliError;
 use crate::folder::{ForeignFiles, ResultsFolder};
 use crate::progress::ProgressDisplay;
@@ -20,7 +22,8 @@ pub struct OutputArgs {
     /// Results folder [default: results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = OUTPUT)]
     pub(crate) out: Option<PathBuf>,
-    /// Write into a folder that contains other files; replace only files with the same names
+    /// Write into a folder that contains other or edited files; replace those with the names of
+    /// results, unless they are inputs
     #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) force: bool,
     /// Also write the charts as PNG
@@ -62,7 +65,17 @@ impl OutputArgs {
 
     /// Opens the results folder. Files of others in it are an error without `--force`.
     pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
-        ResultsFolder::open(folder, ForeignFiles::from_force(self.force))
+        let foreign_files = ForeignFiles::from_force(self.force);
+        ResultsFolder::open(folder, foreign_files, |name| self.may_write(name))
+    }
+
+    /// Whether a run may write a file of this name. Which tables and charts it has shows only after
+    /// its trials.
+    fn may_write(&self, name: &str) -> bool {
+        let is_png = Path::new(name)
+            .extension()
+            .is_some_and(|kind| kind == "png");
+        is_result(name) && !why::is_ours(name) && (self.png || !is_png)
     }
 }
 

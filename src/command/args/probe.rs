@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args as ClapArgs, ValueHint};
 
+use super::force::ForceArg;
 use super::store_command::StoreCommand;
 use super::time::interval;
 
@@ -56,4 +57,6 @@ pub struct ProbeArgs {
         value_hint = ValueHint::FilePath
     )]
     pub(crate) out: PathBuf,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
 }

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 
+use super::force::ForceArg;
 use super::place::PlaceArg;
 use super::scenario::{ExecutionArgs, OverrideArgs};
 
@@ -33,6 +34,8 @@ pub struct ValidateArgs {
     /// File for a chart of measured against predicted values, as SVG
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) chart: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) force: ForceArg,
     /// Output format
     #[arg(long, value_enum, default_value_t = CardFormat::Human)]
     pub(crate) format: CardFormat,

@@ -63,7 +63,8 @@ pub struct WhyArgs {
     /// Output folder for why.csv and the charts [default: DIR, or results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
-    /// Write into a folder that contains other files; replace only files with the same names
+    /// Write into a folder that contains other or edited files; replace those with the names of
+    /// results, unless they are inputs
     #[arg(long)]
     pub force: bool,
     /// Output format

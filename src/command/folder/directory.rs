@@ -93,6 +93,11 @@ impl Directory {
         Ok(self.kind(name)?.is_some())
     }
 
+    /// Whether there is a regular file with this name; a link is none.
+    pub(super) fn is_file(&self, name: &str) -> Result<bool> {
+        Ok(self.kind(name)?.is_some_and(|kind| kind.is_file()))
+    }
+
     /// The type of an entry; `None` if it does not exist.
     fn kind(&self, name: &str) -> Result<Option<FileType>> {
         if !is_plain(name) {

@@ -12,11 +12,14 @@
 //!    names.
 //!
 //! The path of the folder itself comes from the user, so links in it are followed. This also holds
-//! for the path of [`write_named`].
+//! for the path of an [`OutputFile`].
+//!
+//! `permission` decides which existing files may be replaced.
 
 mod directory;
 mod fault_injection;
 mod manifest;
+mod permission;
 mod replacement;
 mod results;
 mod single_file;
@@ -28,9 +31,8 @@ pub(crate) use fault_injection::{
     tests::{DiskFailure, FaultInjector},
 };
 pub(crate) use manifest::{MANIFEST, ManifestError, ManifestFile, not_results_folder};
+pub(crate) use permission::{ForeignFiles, Origin, check_replaceable};
 pub(crate) use results::{
-    EARLIER_JOURNAL, ForeignFiles, JOURNAL, ResultsFolder, SWAPPED_JOURNAL, UNFINISHED_JOURNAL,
-    default_folder,
+    EARLIER_JOURNAL, JOURNAL, ResultsFolder, SWAPPED_JOURNAL, UNFINISHED_JOURNAL, default_folder,
 };
-pub(crate) use single_file::create_new;
-pub use single_file::write_named;
+pub use single_file::OutputFile;

@@ -8,12 +8,13 @@ use std::path::{Path, PathBuf};
 use itertools::Itertools;
 use serde_json::Value;
 
-use edgelag_report::{ResultFile, is_result};
+use edgelag_report::{Checksums, ResultFile, is_result};
 use edgelag_scenario::text::escape;
 
 use super::directory::{Directory, IfMissing, PlainFile, is_plain};
 use super::manifest::{MANIFEST, ManifestError, ManifestFile};
-use super::replacement::{Replacement, replaced_name, unfinished_name};
+use super::permission::{ForeignFiles, Origin, check_replaceable, is_removable};
+use super::replacement::{Replacement, final_name, replaced_name, unfinished_name};
 use crate::failure::CliError;
 use crate::output::display_path;
 
@@ -51,25 +52,6 @@ pub(crate) fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
     Ok(Path::new("results").join(scenario))
 }
 
-/// What to do if a folder has files that edgelag has not written.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ForeignFiles {
-    Refuse,
-    /// Replace those that have the names of new files, and leave the others.
-    Replace,
-}
-
-impl ForeignFiles {
-    /// What the flag `--force` asks for.
-    pub(crate) fn from_force(force: bool) -> ForeignFiles {
-        if force {
-            ForeignFiles::Replace
-        } else {
-            ForeignFiles::Refuse
-        }
-    }
-}
-
 /// A results folder that is locked by this run.
 pub(crate) struct ResultsFolder {
     directory: Directory,
@@ -79,13 +61,18 @@ pub(crate) struct ResultsFolder {
     manifest: Option<Value>,
     /// The files of earlier runs, finished or interrupted.
     earlier_files: BTreeSet<String>,
+    /// The checksums in the manifest.
+    checksums: Checksums,
+    foreign_files: ForeignFiles,
 }
 
 impl ResultsFolder {
-    /// Creates and locks the folder before the simulation starts.
+    /// Creates and locks the folder before the simulation starts. `may_write` is true for the name
+    /// of each result that the command may write; it fails if such a file must not be replaced.
     pub(crate) fn open(
         path: &Path,
         foreign_files: ForeignFiles,
+        may_write: impl Fn(&str) -> bool,
     ) -> Result<ResultsFolder, CliError> {
         let open_error = &CliError::on_path("opening", path);
         let directory = Directory::create(path).map_err(open_error)?;
@@ -99,6 +86,8 @@ impl ResultsFolder {
             lock,
             manifest: None,
             earlier_files: BTreeSet::new(),
+            checksums: Checksums::default(),
+            foreign_files,
         };
         // Read after locking: another run could be replacing the manifest.
         folder.read_earlier_run()?;
@@ -112,6 +101,14 @@ impl ResultsFolder {
                 display_path(path)
             )));
         }
+
+        for name in folder.directory.names().map_err(open_error)? {
+            if name == MANIFEST || may_write(&name) {
+                folder.check_replaceable(&name)?;
+            } else if is_working_file(&name) {
+                check_replaceable(&path.join(name), Origin::Edgelag, foreign_files)?;
+            }
+        }
         Ok(folder)
     }
 
@@ -122,6 +119,11 @@ impl ResultsFolder {
     /// The manifest of an earlier finished run.
     pub(crate) fn manifest(&self) -> Option<&Value> {
         self.manifest.as_ref()
+    }
+
+    /// The checksums of the files of an earlier finished run.
+    pub(crate) fn checksums(&self) -> &Checksums {
+        &self.checksums
     }
 
     /// Tidies up before the folder is closed or the program ends.
@@ -140,7 +142,9 @@ impl ResultsFolder {
 
         let mut names: Vec<&str> = lock_text.lines().collect();
         if let Some(manifest) = &manifest {
+            self.checksums = Checksums::of_manifest(manifest);
             names.push(MANIFEST);
+            names.extend(self.checksums.names());
             if let Some(files) = manifest["files"].as_array() {
                 names.extend(files.iter().filter_map(Value::as_str));
             }
@@ -170,6 +174,60 @@ impl ResultsFolder {
         })
     }
 
+    /// Who has written an existing file. A listed file without a checksum is that of an interrupted
+    /// run, or of an earlier version.
+    fn origin(&self, name: &str) -> Result<Origin, CliError> {
+        let read_error = &self.error("reading", name);
+        if !self.earlier_files.contains(name)
+            || !self.directory.is_file(name).map_err(read_error)?
+        {
+            return Ok(Origin::Unknown);
+        }
+
+        let file = self.directory.file(name).map_err(read_error)?;
+        let has_changed = self.checksums.has_changed(name, file.as_file());
+        if has_changed.map_err(read_error)? {
+            return Ok(Origin::Edited);
+        }
+        Ok(Origin::Edgelag)
+    }
+
+    fn contains(&self, name: &str) -> Result<bool, CliError> {
+        self.directory
+            .contains(name)
+            .map_err(self.error("reading", name))
+    }
+
+    /// Fails if there is a file of this name that must stay.
+    fn check_replaceable(&self, name: &str) -> Result<(), CliError> {
+        // `why` and `report` read the manifest in order to update it.
+        let is_own_manifest = name == MANIFEST && self.manifest.is_some();
+        if is_own_manifest || !self.contains(name)? {
+            return Ok(());
+        }
+        let path = self.directory.path().join(name);
+        check_replaceable(&path, self.origin(name)?, self.foreign_files)
+    }
+
+    /// The files of earlier runs that are to be deleted.
+    fn obsolete_files(
+        &self,
+        new_files: &[ResultFile],
+        is_replaced: impl Fn(&str) -> bool,
+    ) -> Result<Vec<&str>, CliError> {
+        let mut obsolete = Vec::new();
+        for name in &self.earlier_files {
+            let is_rewritten = name == MANIFEST || new_files.iter().any(|(new, _)| new == name);
+            if is_rewritten || !is_replaced(name) {
+                continue;
+            }
+            if is_removable(&self.directory.path().join(name), self.origin(name)?) {
+                obsolete.push(name.as_str());
+            }
+        }
+        Ok(obsolete)
+    }
+
     /// Replaces all results of earlier runs.
     pub(crate) fn replace(
         &mut self,
@@ -180,21 +238,23 @@ impl ResultsFolder {
     }
 
     /// Replaces the files of earlier runs for which `is_replaced` is true, adds the new files and
-    /// replaces the manifest. If this fails, the previous state is restored.
+    /// replaces the manifest. An edited file that has no successor stays. If this fails, the
+    /// previous state is restored.
     pub(crate) fn put(
         &mut self,
         files: &[ResultFile],
         is_replaced: impl Fn(&str) -> bool,
         manifest: &[u8],
     ) -> Result<(), CliError> {
+        // Files may have changed while the trials ran.
+        for (name, _) in files {
+            self.check_replaceable(name)?;
+        }
+        self.check_replaceable(MANIFEST)?;
+
         self.list_in_lock(files)
             .map_err(self.error("writing", LOCK))?;
-
-        let mut obsolete: Vec<&str> = self.earlier_files.iter().map(String::as_str).collect();
-        obsolete.retain(|&name| {
-            let is_rewritten = name == MANIFEST || files.iter().any(|(new, _)| new == name);
-            is_replaced(name) && !is_rewritten
-        });
+        let obsolete = self.obsolete_files(files, is_replaced)?;
 
         let mut replacement = Replacement::new(&self.directory);
         if let Err(error) = self.exchange(&mut replacement, files, &obsolete, manifest) {
@@ -281,6 +341,12 @@ impl Drop for ResultsFolder {
     fn drop(&mut self) {
         self.remove_lock_file();
     }
+}
+
+/// Whether edgelag uses this name for saved trials or for a temporary file.
+fn is_working_file(name: &str) -> bool {
+    JOURNAL_FILES.contains(&name)
+        || final_name(name).is_some_and(|name| name == MANIFEST || is_result(name))
 }
 
 /// Locks the file. Another run may hold the lock, or may just have deleted the file.

@@ -1,70 +1,195 @@
 //! Writes a single file to a path given by the user.
 
-use std::fs::{File, symlink_metadata};
+use std::fs::{self, File};
+use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufWriter, ErrorKind, IntoInnerError, Write};
-use std::path::Path;
+use std::path::{Component, Path, PathBuf};
 
 use super::directory::{Directory, is_a_directory};
-use super::replacement::unfinished_name;
+use super::permission::{ForeignFiles, Origin, check_replaceable};
 use crate::failure::CliError;
 use crate::output::display_path;
 
-/// Writes a file, and creates its folder if that is missing. A regular file is replaced after the
-/// new one is complete; a link, a pipe or a device is written to directly.
-///
-/// # Errors
-/// The path is a folder, or `write` or the file system fails. A regular file then keeps its old
-/// content.
-pub fn write_named(
-    path: &Path,
-    write: impl Fn(&mut dyn Write) -> io::Result<()>,
-) -> io::Result<()> {
-    match symlink_metadata(path) {
-        Ok(metadata) if !metadata.is_file() => write_buffered(&mut File::create(path)?, &write),
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-        _ => replace(path, &write),
+/// A path to which the command may write. Claim it before the work, so that a refusal costs no time.
+#[derive(Debug)]
+pub struct OutputFile {
+    path: PathBuf,
+    foreign_files: ForeignFiles,
+}
+
+/// What a path leads to, if it is no folder.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Target {
+    Nothing,
+    /// A regular file, or a broken link.
+    File,
+    /// A pipe or a device. It is written to, not replaced.
+    Stream,
+}
+
+impl OutputFile {
+    /// Checks that the file may and can be written. It leaves nothing on the disk.
+    pub(crate) fn claim(path: &Path, foreign_files: ForeignFiles) -> Result<OutputFile, CliError> {
+        let output = OutputFile {
+            path: without_detours(path),
+            foreign_files,
+        };
+        if output.check()? != Target::Stream {
+            try_to_create(&output.destination()).map_err(output.write_error())?;
+        }
+        Ok(output)
+    }
+
+    /// The path, for messages.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Writes the file completely or not at all, and creates its folder if that is missing.
+    ///
+    /// # Errors
+    /// The file system fails, or a file that must not be replaced has appeared at the path. The
+    /// error then names a file with the new content.
+    pub fn write(&self, content: impl AsRef<[u8]>) -> Result<(), CliError> {
+        self.write_with(|out| out.write_all(content.as_ref()))
+    }
+
+    /// Like [`write`](Self::write), for content that `write` produces piece by piece.
+    pub(crate) fn write_with(
+        &self,
+        write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), CliError> {
+        let write_error = &self.write_error();
+        if target(&self.path).map_err(write_error)? == Target::Stream {
+            let mut stream = File::create(&self.path).map_err(write_error)?;
+            return write_buffered(&mut stream, write).map_err(write_error);
+        }
+
+        let destination = self.destination();
+        let name = destination.file_name();
+        let name = name.ok_or_else(is_a_directory).map_err(write_error)?;
+        let folder = Directory::create(parent(&destination)).map_err(write_error)?;
+
+        let temporary = temporary_name();
+        let discard = |error| {
+            // A failure to remove the temporary file has no consequences.
+            let _ = folder.remove(&temporary);
+            write_error(error)
+        };
+        write_synced(&folder, &temporary, write).map_err(discard)?;
+
+        // The work may have taken hours, so its result is kept.
+        if let Err(refusal) = self.check() {
+            let kept = display_path(&folder.path().join(&temporary));
+            return Err(refusal.with_note(&format!("the new content is in {kept}")));
+        }
+        folder.rename(&temporary, name).map_err(discard)
+    }
+
+    /// Creates an empty file, for a log that must be readable while it grows.
+    ///
+    /// # Errors
+    /// As [`write`](Self::write).
+    pub fn open_to_append(&self) -> Result<File, CliError> {
+        // A reader of a pipe would take the first `close` as the end.
+        if self.check()? != Target::Stream {
+            self.write([])?;
+        }
+        let file = File::options().append(true).open(&self.path);
+        file.map_err(self.write_error())
+    }
+
+    /// Fails if the path leads to something that must stay.
+    fn check(&self) -> Result<Target, CliError> {
+        let target = target(&self.path).map_err(self.write_error())?;
+        if target == Target::File {
+            check_replaceable(&self.path, Origin::Unknown, self.foreign_files)?;
+        }
+        Ok(target)
+    }
+
+    /// The path of the file to replace: a link stays, and its target gets the content.
+    fn destination(&self) -> PathBuf {
+        if self.path.is_symlink()
+            && let Ok(target) = self.path.canonicalize()
+        {
+            return target;
+        }
+        self.path.clone()
+    }
+
+    fn write_error(&self) -> impl Fn(io::Error) -> CliError {
+        CliError::on_path("writing", &self.path)
     }
 }
 
-/// Writes under a temporary name, and renames the complete file.
-fn replace(path: &Path, write: &impl Fn(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
-    let name = path.file_name().ok_or_else(is_a_directory)?;
-    let folder = Directory::create(path.parent().unwrap_or(Path::new("")))?;
-    let temporary = unfinished_name(&name.to_string_lossy());
-
-    let mut file = folder.new_file(&temporary)?;
-    let written = write_buffered(&mut file, write).and_then(|()| file.sync());
-    drop(file);
-
-    let replaced = written.and_then(|()| folder.rename(&temporary, name));
-    if replaced.is_err() {
-        // The file is incomplete; a failure to remove it has no consequences.
-        let _ = folder.remove(&temporary);
+/// Shortens `missing/../file` to `file`. Otherwise the path would lead to an existing file only after
+/// the check, when the missing folder is created.
+fn without_detours(path: &Path) -> PathBuf {
+    if !path.components().any(|part| part == Component::ParentDir) {
+        return path.to_owned();
     }
-    replaced
+
+    let mut direct = PathBuf::new();
+    for part in path.components() {
+        let is_missing = direct.file_name().is_some() && direct.symlink_metadata().is_err();
+        if part == Component::ParentDir && is_missing {
+            direct.pop();
+        } else {
+            direct.push(part);
+        }
+    }
+    direct
+}
+
+fn target(path: &Path) -> io::Result<Target> {
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_dir() => Err(is_a_directory()),
+        Ok(metadata) if metadata.is_file() => Ok(Target::File),
+        Ok(_) => Ok(Target::Stream),
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+        Err(_) if path.is_symlink() => Ok(Target::File),
+        Err(_) => Ok(Target::Nothing),
+    }
+}
+
+/// Creates and removes a file in the innermost existing folder of a path.
+fn try_to_create(path: &Path) -> io::Result<()> {
+    let existing = parent(path).ancestors().find(|folder| folder.exists());
+    let folder = Directory::open(existing.unwrap_or(Path::new("")))?;
+
+    let temporary = temporary_name();
+    drop(folder.new_file(&temporary)?);
+    folder.remove(&temporary)
+}
+
+fn parent(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new(""))
+}
+
+/// No lock protects the folder, so the name must differ from those of other commands. The random
+/// part separates processes with the same id in different containers.
+fn temporary_name() -> String {
+    let random = RandomState::new().hash_one(std::process::id());
+    format!(".edgelag-{random:016x}.tmp")
+}
+
+fn write_synced(
+    folder: &Directory,
+    name: &str,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut file = folder.new_file(name)?;
+    write_buffered(&mut file, write)?;
+    file.sync()
 }
 
 fn write_buffered(
     file: &mut impl Write,
-    write: &impl Fn(&mut dyn Write) -> io::Result<()>,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut buffered = BufWriter::new(file);
     write(&mut buffered)?;
     buffered.into_inner().map_err(IntoInnerError::into_error)?;
     Ok(())
-}
-
-/// Writes a new file. An existing one is a user error.
-pub(crate) fn create_new(path: &Path, text: &str) -> Result<(), CliError> {
-    let write_error = &CliError::on_path("writing", path);
-    let mut file = match File::create_new(path) {
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            return Err(CliError::user(format!(
-                "{} already exists\n  = help: choose another file name",
-                display_path(path)
-            )));
-        }
-        created => created.map_err(write_error)?,
-    };
-    file.write_all(text.as_bytes()).map_err(write_error)
 }

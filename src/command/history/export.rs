@@ -7,13 +7,13 @@ use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use super::recording::record;
 use crate::args::{ExportArgs, WriteEndArg};
 use crate::failure::CliError;
-use crate::folder::write_named;
 use crate::output::printed;
 use crate::source;
 
 /// Runs the trial, and writes its operations to a file or to standard output.
 pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
     let scenario = source::scenario(&args.scenario)?.scenario;
+    let out = args.force.claim_if_given(args.out.as_deref())?;
     let (case, trial) = record(&scenario, &args.trial)?;
 
     let write_end = match args.write_end {
@@ -27,8 +27,8 @@ pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
     };
 
     let write = |out: &mut dyn Write| write_history(out, case, &trial, write_end, columns);
-    match &args.out {
-        Some(path) => write_named(path, write).map_err(CliError::on_path("writing", path)),
+    match out {
+        Some(out) => out.write_with(write),
         None => printed(write(&mut stdout().lock())),
     }
 }

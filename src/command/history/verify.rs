@@ -1,25 +1,34 @@
 //! `edgelag history verify`: checks a trial or a recorded history for linearizability and the
 //! session guarantees.
 
-use std::path::Path;
 use std::process::ExitCode;
 
 use edgelag_measurements::{Finding, History, Record};
 use edgelag_report::{Verification, WriteEnd};
+use edgelag_scenario::Scenario;
 
 use super::recording::{as_history, record};
-use crate::args::{VerifyArgs, VerifyFormat};
+use crate::args::{TrialArgs, VerifyArgs, VerifyFormat};
 use crate::failure::{CliError, exit_code};
-use crate::folder::write_named;
+use crate::folder::OutputFile;
+use crate::input;
 use crate::measurement_files::read_history;
 use crate::output::{display_path, print, print_json, print_message};
 use crate::source;
 
 /// Prints which guarantees hold. The exit code says whether all required ones do.
 pub(super) fn verify(args: &VerifyArgs) -> Result<ExitCode, CliError> {
-    let history = match &args.history {
-        Some(path) => read_history(path)?,
-        None => simulate(args)?,
+    input::register(&args.history);
+    let scenario = match &args.scenario {
+        Some(path) => Some(source::single(path, &args.edits)?.scenario),
+        None => None,
+    };
+    let chart = args.force.claim_if_given(args.chart.as_deref())?;
+
+    let history = match (&scenario, &args.history) {
+        (Some(scenario), _) => simulate(scenario, &args.trial)?,
+        (None, Some(path)) => read_history(path)?,
+        (None, None) => unreachable!("clap requires a scenario or --history"),
     };
     if !has_successful_operation(&history) {
         return Err(CliError::user(
@@ -36,8 +45,8 @@ pub(super) fn verify(args: &VerifyArgs) -> Result<ExitCode, CliError> {
         findings: &findings,
     };
 
-    if let Some(path) = &args.chart {
-        write_chart(&verification, path)?;
+    if let Some(chart) = &chart {
+        write_chart(&verification, chart)?;
     }
     match args.format {
         VerifyFormat::Human => print(&verification.to_text())?,
@@ -47,13 +56,8 @@ pub(super) fn verify(args: &VerifyArgs) -> Result<ExitCode, CliError> {
 }
 
 /// The history of one trial of the scenario.
-fn simulate(args: &VerifyArgs) -> Result<History, CliError> {
-    let path = args
-        .scenario
-        .as_ref()
-        .expect("clap requires a scenario without --history");
-    let scenario = source::single(path, &args.edits)?.scenario;
-    let (case, trial) = record(&scenario, &args.trial)?;
+fn simulate(scenario: &Scenario, args: &TrialArgs) -> Result<History, CliError> {
+    let (case, trial) = record(scenario, args)?;
 
     if case.session_clients().next().is_none() {
         print_message("note: the clients have no `sessions`, so session guarantees show little");
@@ -75,14 +79,13 @@ fn is_required(finding: &Finding, names: &[String]) -> bool {
         .any(|name| name == finding.name() || (name == "sessions" && is_session_guarantee))
 }
 
-fn write_chart(verification: &Verification, path: &Path) -> Result<(), CliError> {
+fn write_chart(verification: &Verification, file: &OutputFile) -> Result<(), CliError> {
     let Some(chart) = verification.to_svg() else {
         print_message(&format!(
             "note: no witness to draw in {}",
-            display_path(path)
+            display_path(file.path())
         ));
         return Ok(());
     };
-    write_named(path, |out| out.write_all(chart.as_bytes()))
-        .map_err(CliError::on_path("writing", path))
+    file.write(chart)
 }

@@ -4,22 +4,24 @@ use edgelag_measurements::{fragment, toml_string};
 
 use crate::args::{CalibrateArgs, places};
 use crate::failure::CliError;
-use crate::folder::write_named;
+use crate::input;
 use crate::measurement_files::read_measurements;
 use crate::output::{display_path, print_message, print_scenario};
 
 /// Prints the part of the scenario, or writes it to a file that scenarios can extend.
 pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
+    input::register(&args.files);
+    let out = args.force.claim_if_given(args.out.as_deref())?;
+
     let measurements = read_measurements(&args.files)?;
     let text = fragment(&measurements, &places(&args.place));
 
-    let Some(path) = &args.out else {
+    let Some(out) = out else {
         return print_scenario(&text);
     };
-    write_named(path, |out| out.write_all(text.as_bytes()))
-        .map_err(CliError::on_path("writing", path))?;
+    out.write(&text)?;
 
-    let name = display_path(path);
+    let name = display_path(out.path());
     print_message(&format!(
         "created {name}; use it in a scenario: extends = {}",
         toml_string(&name)

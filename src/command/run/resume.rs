@@ -14,7 +14,9 @@ use edgelag_scenario::text::escape;
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
 use crate::args::Shard;
 use crate::failure::CliError;
-use crate::folder::{Directory, EARLIER_JOURNAL, ForeignFiles, JOURNAL, SWAPPED_JOURNAL};
+use crate::folder::{
+    Directory, EARLIER_JOURNAL, ForeignFiles, JOURNAL, Origin, SWAPPED_JOURNAL, check_replaceable,
+};
 use crate::output::{display_path, pluralize, print_message};
 
 /// Opens the saved trials of the run that `header` describes, or creates an empty journal.
@@ -45,11 +47,17 @@ pub(super) fn open_journal(
         }
     }
 
-    let earlier_error = CliError::on_path("opening", folder.path().join(EARLIER_JOURNAL));
-    let resumes_earlier = matches!(
-        Journal::open_to_read(folder, EARLIER_JOURNAL).map_err(earlier_error)?,
-        OpenedJournal::Trials(earlier) if difference(earlier.header(), &header).is_none()
-    );
+    let earlier_path = folder.path().join(EARLIER_JOURNAL);
+    let earlier = Journal::open_to_read(folder, EARLIER_JOURNAL)
+        .map_err(CliError::on_path("opening", &earlier_path))?;
+    let resumes_earlier = match earlier {
+        OpenedJournal::Trials(earlier) => difference(earlier.header(), &header).is_none(),
+        OpenedJournal::Invalid if leftover_note.is_some() => {
+            check_replaceable(&earlier_path, Origin::Unknown, foreign_files)?;
+            false
+        }
+        OpenedJournal::Invalid | OpenedJournal::Nothing => false,
+    };
 
     let renamed = match (&leftover_note, resumes_earlier) {
         (Some(_), true) => swap_journals(folder),

@@ -15,6 +15,7 @@ use super::{Loaded, load_variants};
 use crate::args::OverrideArgs;
 use crate::failure::CliError;
 use crate::folder::{Directory, MANIFEST, ManifestError, ManifestFile, not_results_folder};
+use crate::input;
 use crate::output::print_message;
 
 /// The help if a folder has no scenario.
@@ -149,6 +150,7 @@ fn read_manifest(folder: &Path) -> Result<Value, CliError> {
         .and_then(|directory| ManifestFile::read(&directory))
         .map_err(|error| error.for_user(folder, HELP))?
         .json;
+    input::register([folder.join(MANIFEST)]);
 
     let Some(version) = manifest["edgelag"].as_str() else {
         return Err(ManifestError::Foreign.for_user(folder, HELP));

@@ -214,8 +214,7 @@ fn read_error(path: &Path, error: &io::Error) -> CliError {
 fn read_stdin() -> Result<Vec<u8>, CliError> {
     // One more byte than the limit lets the parser report that the text is too long.
     let mut bytes = Vec::new();
-    io::stdin()
-        .lock()
+    input::stdin()
         .take(SCENARIO_BYTES as u64 + 1)
         .read_to_end(&mut bytes)
         .map_err(|error| CliError::io("reading standard input", &error))?;

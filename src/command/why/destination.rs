@@ -39,13 +39,16 @@ impl Destination {
         };
         let created = missing_folders(&path);
         let foreign_files = ForeignFiles::from_force(args.force);
+        let may_write = |name: &str| name == PAGE || is_ours(name);
         let folder =
-            ResultsFolder::open(&path, foreign_files).map_err(|failure| match failure {
-                CliError::Io(message) => {
-                    CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n"))
-                }
-                user_error @ CliError::User(_) => user_error,
-            })?;
+            ResultsFolder::open(&path, foreign_files, may_write).map_err(
+                |failure| match failure {
+                    CliError::Io(message) => {
+                        CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n"))
+                    }
+                    user_error @ CliError::User(_) => user_error,
+                },
+            )?;
 
         let mut manifest = folder.manifest().cloned();
         let is_other_scenario = manifest
@@ -121,11 +124,18 @@ impl Destination {
         };
         manifest["files"] = all_names.into();
         manifest["parts"] = serde_json::json!(why.parts(&charts_of_run(&manifest)));
-        let manifest = manifest_json(&manifest);
 
-        let page = create_page(self.folder.directory(), &manifest)?;
+        let page = create_page(self.folder.directory(), &manifest_json(&manifest))?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
-        self.folder.put(&new_files, is_ours, &manifest)?;
+
+        // The files of another scenario keep their checksums, so that the next run replaces them.
+        let mut checksums = self.folder.checksums().clone();
+        checksums.retain(|name| !is_ours(name));
+        checksums.add(&new_files);
+        checksums.store_in(&mut manifest);
+
+        self.folder
+            .put(&new_files, is_ours, &manifest_json(&manifest))?;
         Ok(new_files.len())
     }
 

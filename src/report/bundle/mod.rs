@@ -1,5 +1,6 @@
 //! The files of a results folder.
 
+pub(crate) mod checksums;
 pub(crate) mod manifest;
 
 use crate::answer::illustration::Illustrations;
@@ -9,6 +10,7 @@ use crate::contents::{Report, ResultFile};
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
 use crate::{files, why};
+use checksums::Checksums;
 use edgelag_core::base::parallel;
 use edgelag_experiment::{Comparison, Decision, Results};
 use edgelag_scenario::Scenario;
@@ -119,10 +121,15 @@ impl<'a> Bundle<'a> {
             .map(|(name, _)| name.clone())
             .chain([PAGE.into()])
             .collect();
-        let manifest = manifest_json(&self.manifest(&decision, &illustrations, &names));
-        let content = PageContent::read(&manifest).expect("the page reads what was just written");
+        let mut manifest = self.manifest(&decision, &illustrations, &names);
+        let content = PageContent::read(&manifest_json(&manifest))
+            .expect("the page reads what was just written");
         files.push((PAGE.to_owned(), content.to_html()));
-        (files, manifest)
+
+        let mut checksums = Checksums::default();
+        checksums.add(&files);
+        checksums.store_in(&mut manifest);
+        (files, manifest_json(&manifest))
     }
 
     /// The charts of the page.

@@ -318,7 +318,7 @@ fn the_file_with_more_samples_gives_the_service_times() {
         .file("many.csv", summary);
     for files in ["access.log many.csv", "many.csv access.log"] {
         folder
-            .edgelag(&format!("calibrate {files} -o a/b/out.toml"))
+            .edgelag(&format!("calibrate {files} -o a/b/out.toml --force"))
             .run()
             .exits(0);
         let text = folder.text("a/b/out.toml");

@@ -17,9 +17,10 @@ fn an_export_replaces_regular_files_only() {
     let folder = Folder::with_small().file("target.csv", "old");
     folder.edgelag(EXPORT).arg("h.csv").run().exits(0);
     let history = folder.text("h.csv");
-    folder.edgelag(EXPORT).arg("h.csv").run().exits(0);
+    let forced = |name| folder.edgelag(EXPORT).arg(name).arg("--force").run();
+    forced("h.csv").exits(0);
     symlink("target.csv", folder.at("link.csv")).unwrap();
-    folder.edgelag(EXPORT).arg("link.csv").run().exits(0);
+    forced("link.csv").exits(0);
     assert!(folder.at("link.csv").is_symlink() && folder.text("target.csv") == history);
     assert!(
         Command::new("mkfifo")

@@ -93,8 +93,9 @@ pub(super) fn files() -> String {
         );
     }
     page += "| `*.svg` | The [charts](#charts) of the page, one in each file. With `--png` also as PNG. |\n";
-    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it, and \
-             all that the page shows. |\n";
+    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it; \
+             all that the page shows; and the SHA-256 of each other file. A file that you have \
+             edited is replaced only with `--force`. |\n";
     page += CHARTS;
 
     for table in TABLES {

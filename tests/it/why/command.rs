@@ -483,7 +483,8 @@ warning: the results were written by edgelag 0.0.1, this is [VERSION]; trials ma
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
-    let mut other: Value = serde_json::from_str(&manifest_text).unwrap();
+    let mut other: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
+    other["edgelag"] = version.into();
     other["cases"][0]["fingerprint"] = "0000000000000000".into();
     fs::write(folder.at("out/run.json"), other.to_string()).unwrap();
     folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"

@@ -3,7 +3,6 @@
 mod measurement;
 mod process;
 
-use std::fs;
 use std::process::ExitCode;
 
 use edgelag_core::case::{MetricUnit, Stat};
@@ -14,17 +13,13 @@ use edgelag_report::with_unit;
 
 use crate::args::ProbeArgs;
 use crate::failure::CliError;
-use crate::folder::{create_new, write_named};
 use crate::output::{display_path, print, print_message};
 use crate::signals::Signals;
 use measurement::{Probe, TimedOperation};
 
 /// Measures, writes all operations to a file, and prints a summary.
 pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
-    let write_error = &CliError::on_path("writing", &args.out);
-    // A wrong path is an error now, not after the measurement.
-    create_new(&args.out, "")?;
-    fs::remove_file(&args.out).map_err(write_error)?;
+    let out = args.force.claim(&args.out)?;
 
     let signals = Signals::listen()?;
     let mut probe = Probe::new(args, &signals);
@@ -39,7 +34,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     ));
     let operations = probe.measure();
     let csv = probe.to_csv(&operations);
-    write_named(&args.out, |out| out.write_all(csv.as_bytes())).map_err(write_error)?;
+    out.write(&csv)?;
 
     if signals.exit_code().is_none() {
         warn_of_unsent_writes(&operations, args.writes);

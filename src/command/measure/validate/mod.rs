@@ -15,7 +15,8 @@ use edgelag_scenario::Scenario;
 use crate::args::{CardFormat, ExecutionArgs, ValidateArgs, places};
 use crate::execution;
 use crate::failure::{CliError, exit_code};
-use crate::folder::write_named;
+use crate::folder::OutputFile;
+use crate::input;
 use crate::measurement_files::{is_history, read_measurements};
 use crate::output::{print_document, print_json, print_message, print_results};
 use crate::progress::{Progress, ProgressDisplay};
@@ -28,6 +29,9 @@ use replay::Replay;
 /// Prints measured and predicted values side by side. The exit code says whether they agree.
 pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let mut subject = Subject::read(&args.scenario, &args.edits)?;
+    input::register(&args.files);
+    let chart = args.force.claim_if_given(args.chart.as_deref())?;
+
     let scenario = &subject.loaded.scenario;
     let case = only_case(scenario)?;
     let places = places(&args.place);
@@ -77,7 +81,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         print_message(&format!("note: {note}"));
     }
     let values = compare(predictions)?;
-    write_card(args, &subject.loaded, &values)?;
+    write_card(args, chart.as_ref(), &subject.loaded, &values)?;
     Ok(exit_code(overall_validation(&values)))
 }
 
@@ -146,11 +150,14 @@ fn compare(predictions: Vec<Prediction>) -> Result<Vec<Validated>, CliError> {
 }
 
 /// Prints the comparison, and writes its chart if the arguments ask for one.
-fn write_card(args: &ValidateArgs, loaded: &Loaded, values: &[Validated]) -> Result<(), CliError> {
-    if let Some(path) = &args.chart {
-        let chart = validation_chart(&loaded.scenario.title, values).to_svg();
-        write_named(path, |out| out.write_all(chart.as_bytes()))
-            .map_err(CliError::on_path("writing", path))?;
+fn write_card(
+    args: &ValidateArgs,
+    chart: Option<&OutputFile>,
+    loaded: &Loaded,
+    values: &[Validated],
+) -> Result<(), CliError> {
+    if let Some(chart) = chart {
+        chart.write(validation_chart(&loaded.scenario.title, values).to_svg())?;
     }
 
     let title = match args.format {

@@ -1,0 +1,85 @@
+//! Decides whether a command may replace a file. Every command that writes asks here, before its
+//! work and again when it writes.
+//!
+//! 1. An input of the command is never replaced.
+//! 2. A result that edgelag has written, and nobody has changed, is replaced.
+//! 3. Any other file is replaced only with `--force`.
+
+use std::path::Path;
+
+use crate::failure::CliError;
+use crate::input;
+use crate::output::display_path;
+
+/// What to do with files that edgelag has not written.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ForeignFiles {
+    Refuse,
+    /// Replace those that have the names of new files, and leave the others.
+    Replace,
+}
+
+impl ForeignFiles {
+    /// What the flag `--force` asks for.
+    pub(crate) fn from_force(force: bool) -> ForeignFiles {
+        if force {
+            ForeignFiles::Replace
+        } else {
+            ForeignFiles::Refuse
+        }
+    }
+}
+
+/// Who has written an existing file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Origin {
+    Edgelag,
+    /// A result whose checksum differs from that in the manifest.
+    Edited,
+    /// Nothing shows that edgelag has written it. This holds for all files outside results folders.
+    Unknown,
+}
+
+/// Why a file must stay.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Refusal {
+    Input,
+    Edited,
+    Unknown,
+}
+
+fn refusal(path: &Path, origin: Origin, foreign_files: ForeignFiles) -> Option<Refusal> {
+    if input::is_input(path) {
+        return Some(Refusal::Input);
+    }
+    match (origin, foreign_files) {
+        (Origin::Edgelag, _) | (_, ForeignFiles::Replace) => None,
+        (Origin::Edited, ForeignFiles::Refuse) => Some(Refusal::Edited),
+        (Origin::Unknown, ForeignFiles::Refuse) => Some(Refusal::Unknown),
+    }
+}
+
+/// Fails with a user error unless the existing file at `path` may be replaced.
+pub(crate) fn check_replaceable(
+    path: &Path,
+    origin: Origin,
+    foreign_files: ForeignFiles,
+) -> Result<(), CliError> {
+    const FORCE: &str = "write to another place, move the file, or replace it with --force";
+
+    let (problem, help) = match refusal(path, origin, foreign_files) {
+        None => return Ok(()),
+        Some(Refusal::Input) => ("is an input of this command", "write to another place"),
+        Some(Refusal::Edited) => ("has changed since edgelag wrote it", FORCE),
+        Some(Refusal::Unknown) => ("already exists", FORCE),
+    };
+    Err(CliError::user(format!(
+        "{} {problem}\n  = help: {help}",
+        display_path(path)
+    )))
+}
+
+/// Whether an outdated result may be deleted. `--force` permits only to replace files.
+pub(super) fn is_removable(path: &Path, origin: Origin) -> bool {
+    refusal(path, origin, ForeignFiles::Refuse).is_none()
+}
