@@ -31,17 +31,14 @@ pub(crate) fn read_measurements(paths: &[PathBuf]) -> Result<Vec<(String, Measur
 
 /// Reads the operations of a file such as `edgelag probe` and `edgelag history export` write.
 pub(crate) fn read_history(path: &Path) -> Result<History, CliError> {
-    let Ok(text) = String::from_utf8(contents(path)?) else {
-        return Err(unreadable(path, "it is not text in UTF-8"));
-    };
-    History::read(&text).map_err(|problem| unreadable(path, problem))
+    History::read(contents(path)?).map_err(|problem| unreadable(path, problem))
 }
 
-/// Whether a file can be read, and begins like a history of edgelag.
+/// Whether a file can be read, and begins like a history.
 pub(crate) fn is_history(path: &Path) -> bool {
-    let mut start = [0; HISTORY_COLUMNS.len()];
-    let read = open_unpacked(path).and_then(|mut text| text.read_exact(&mut start));
-    read.is_ok() && start == HISTORY_COLUMNS.as_bytes()
+    let mut start = Vec::new();
+    let read = open_unpacked(path).and_then(|text| text.take(1 << 16).read_to_end(&mut start));
+    read.is_ok() && History::has_header(&start)
 }
 
 fn contents(path: &Path) -> Result<Vec<u8>, CliError> {

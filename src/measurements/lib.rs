@@ -22,9 +22,9 @@ use serde_json::Value;
 use text::{Input, table};
 
 pub use fragment::{Places, fragment, location, toml_string};
-pub use history::{History, Name, Record};
+pub use history::{History, HistoryError, Name, Record, SkipReason, SkippedRows};
 pub use observations::{Observation, judged, observations};
-pub use verify::{Finding, verify};
+pub use verify::{Finding, Undecided, verify};
 pub use visibility::{Visibility, visibility};
 
 /// What a file says about a system.

@@ -4,7 +4,11 @@ use std::collections::BTreeMap;
 
 use edgelag_core::stats::{CensoredDuration, Estimate, sampled_censored, sampled_share};
 
-use crate::history::{History, Record};
+use crate::history::History;
+
+/// Each write is followed at each location that reads its key. A history may have this many such
+/// pairs, and one more for each operation. Each takes 24 bytes.
+const MAX_FOLLOWED_WRITES: usize = 10_000_000;
 
 /// What the reads at one location saw of the writes.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -14,66 +18,97 @@ pub struct Visibility {
     /// Stale reads and all reads, for each version that they returned. One late update causes all
     /// stale reads of a version, so only versions are independent.
     seen: Vec<(u64, u64)>,
-    /// How many seconds a write was certainly invisible, and after how many it was certainly
-    /// visible, or infinity. Writes that became visible by the same read are together, as they
-    /// depend on each other.
-    delays: Vec<Vec<[f64; 2]>>,
+    /// Writes that became visible by the same read are together, as they depend on each other.
+    delays: Vec<Vec<Delay>>,
 }
 
-/// A successful operation, with times in seconds.
+/// Bounds on the time from the commit of a write until it is visible for good, in seconds.
+#[derive(Clone, Copy, PartialEq, Debug)]
+struct Delay {
+    /// The start of the last read that missed it.
+    at_least: f64,
+    /// The end of the next read; `None` if there is none.
+    at_most: Option<f64>,
+}
+
+/// A successful operation, with times in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 struct Operation {
-    start: f64,
-    end: f64,
+    start: i64,
+    end: i64,
     version: u64,
 }
 
-/// The operations on one key: writes, and reads by location.
-type Key = (Vec<Operation>, BTreeMap<String, Vec<Operation>>);
+/// The successful operations on one key.
+#[derive(Debug, Default)]
+struct KeyOperations<'h> {
+    /// In the order of their commits.
+    writes: Vec<Operation>,
+    /// By location, in the order of their starts.
+    reads: BTreeMap<&'h str, Vec<Operation>>,
+}
 
 /// Judges the reads of each location. Writes commit at their `end_ns`. Operations without an answer
-/// are left out.
+/// are left out; [`History::skipped_by_visibility`] counts them.
 ///
 /// # Errors
-/// An operation has no version.
+/// A successful operation has no version, or there are too many writes for the number of locations.
 pub fn visibility(history: &History) -> Result<BTreeMap<String, Visibility>, String> {
+    let keys = group_by_key(history)?;
+
+    let followed_writes: usize = keys
+        .values()
+        .map(|key| key.writes.len().saturating_mul(key.reads.len()))
+        .fold(0, usize::saturating_add);
+    if followed_writes > MAX_FOLLOWED_WRITES + history.operations.len() {
+        return Err(format!(
+            "it has {followed_writes} pairs of a write and a location that reads its key, which is \
+             too many; name each client by its location, or use a part of the history"
+        ));
+    }
+
     let mut locations: BTreeMap<String, Visibility> = BTreeMap::new();
-    for (mut writes, reads) in keys(history)?.into_values() {
-        writes.sort_by(|a, b| a.end.total_cmp(&b.end));
-        for (location, reads) in reads {
-            let visibility = locations.entry(location).or_default();
-            visibility.add_reads(&writes, &reads);
-            visibility.add_writes(&writes, &reads);
+    for key in keys.values() {
+        for (&location, reads) in &key.reads {
+            let visibility = locations.entry(location.to_owned()).or_default();
+            visibility.add_reads(&key.writes, reads);
+            visibility.add_writes(&key.writes, reads);
         }
     }
     Ok(locations)
 }
 
-fn keys(history: &History) -> Result<BTreeMap<&str, Key>, String> {
-    let mut keys: BTreeMap<&str, Key> = BTreeMap::new();
-    for record in history
-        .operations
-        .iter()
-        .filter(|record| record.end != Record::NEVER)
-    {
-        let version = record
-            .version
-            .ok_or_else(|| format!("line {} has no version", record.line))?;
-        let (writes, reads) = keys.entry(history.name(record.key)).or_default();
-        let operations = if record.writes() {
-            writes
-        } else {
-            reads
-                .entry(history.location(record).to_owned())
-                .or_default()
+fn group_by_key(history: &History) -> Result<BTreeMap<&str, KeyOperations<'_>>, String> {
+    let mut keys: BTreeMap<&str, KeyOperations> = BTreeMap::new();
+    for record in history.operations.iter().filter(|it| it.has_succeeded()) {
+        let Some(version) = record.version else {
+            return Err(format!("line {} has no version", record.line));
         };
-        operations.push(Operation {
-            start: record.start as f64 / 1e9,
-            end: record.end as f64 / 1e9,
+        let operation = Operation {
+            start: record.start,
+            end: record.end,
             version,
-        });
+        };
+
+        let key = keys.entry(history.name(record.key)).or_default();
+        if record.writes() {
+            key.writes.push(operation);
+        } else {
+            let location = history.location(record);
+            key.reads.entry(location).or_default().push(operation);
+        }
+    }
+
+    for key in keys.values_mut() {
+        key.writes.sort_by_key(|write| write.end);
     }
     Ok(keys)
+}
+
+/// The seconds between two times; 0 if they are in the other order. Unix times in nanoseconds have
+/// more digits than a float, so they are subtracted first.
+fn seconds_between(earlier: i64, later: i64) -> f64 {
+    later.max(earlier).abs_diff(earlier) as f64 / 1e9
 }
 
 impl Visibility {
@@ -98,44 +133,46 @@ impl Visibility {
     /// 95 % interval, which includes the time between two reads. Its end is infinite if too few
     /// writes became visible.
     pub fn delay(&self, share: f64) -> (f64, f64) {
-        let interval = |end: usize| {
-            let duration = |delay: &[f64; 2]| {
-                if delay[1].is_finite() {
-                    CensoredDuration::Complete(delay[end])
-                } else {
-                    CensoredDuration::Censored(delay[0])
-                }
-            };
-            let durations: Vec<Vec<_>> = self
-                .delays
-                .iter()
-                .map(|all| all.iter().map(duration).collect())
-                .collect();
-            sampled_censored(&durations, &[share])
-                .first()
-                .and_then(|quantile| quantile.estimate.interval)
-        };
+        let of_lower_bounds = self.delay_interval(share, |at_least, _| at_least);
+        let of_upper_bounds = self.delay_interval(share, |_, at_most| at_most);
         (
-            interval(0).map_or(0.0, |it| it.0),
-            interval(1).map_or(f64::INFINITY, |it| it.1),
+            of_lower_bounds.map_or(0.0, |(low, _)| low),
+            of_upper_bounds.map_or(f64::INFINITY, |(_, high)| high),
         )
     }
 
-    /// `writes` are in the order of their commits, `reads` in that of their starts.
+    /// The interval of a quantile, if each delay is the one of its bounds that `choose` returns.
+    fn delay_interval(&self, share: f64, choose: fn(f64, f64) -> f64) -> Option<(f64, f64)> {
+        let mut groups = Vec::new();
+        for delays in &self.delays {
+            let durations = delays.iter().map(|delay| match delay.at_most {
+                Some(at_most) => CensoredDuration::Complete(choose(delay.at_least, at_most)),
+                None => CensoredDuration::Censored(delay.at_least),
+            });
+            groups.push(durations.collect());
+        }
+        sampled_censored(&groups, &[share])
+            .first()?
+            .estimate
+            .interval
+    }
+
     fn add_reads(&mut self, writes: &[Operation], reads: &[Operation]) {
-        let (mut newest, mut committed) = (0, writes.iter().peekable());
+        let mut uncommitted = writes.iter().peekable();
+        let mut newest = 0;
         let mut seen: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
+
         for read in reads {
-            while let Some(write) = committed.next_if(|write| write.end <= read.start) {
+            while let Some(write) = uncommitted.next_if(|write| write.end <= read.start) {
                 newest = newest.max(write.version);
             }
+
             let (stale, all) = seen.entry(read.version).or_default();
             *stale += u64::from(read.version < newest);
             *all += 1;
+            self.latencies.push(seconds_between(read.start, read.end));
         }
         self.seen.extend(seen.into_values());
-        self.latencies
-            .extend(reads.iter().map(|read| read.end - read.start));
     }
 
     fn add_writes(&mut self, writes: &[Operation], reads: &[Operation]) {
@@ -144,17 +181,21 @@ impl Visibility {
         for at in (1..oldest.len()).rev() {
             oldest[at - 1] = oldest[at - 1].min(oldest[at]);
         }
-        let mut by_read: BTreeMap<usize, Vec<[f64; 2]>> = BTreeMap::new();
-        for write in writes {
-            let first = oldest.partition_point(|version| *version < write.version);
-            let since = |time: f64| (time - write.end).max(0.0);
-            let invisible = first
-                .checked_sub(1)
-                .map_or(0.0, |last| since(reads[last].start));
-            let visible = reads
-                .get(first)
-                .map_or(f64::INFINITY, |read| since(read.end));
-            by_read.entry(first).or_default().push([invisible, visible]);
+
+        let mut by_read: BTreeMap<usize, Vec<Delay>> = BTreeMap::new();
+        // Version 0 is the initial value, even if the history shows who wrote it.
+        for write in writes.iter().filter(|write| write.version > 0) {
+            let first_fresh = oldest.partition_point(|&version| version < write.version);
+            let (before, after) = reads.split_at(first_fresh);
+
+            by_read.entry(first_fresh).or_default().push(Delay {
+                at_least: before
+                    .last()
+                    .map_or(0.0, |read| seconds_between(write.end, read.start)),
+                at_most: after
+                    .first()
+                    .map(|read| seconds_between(write.end, read.end)),
+            });
         }
         self.delays.extend(by_read.into_values());
     }

@@ -42,7 +42,7 @@ pub(crate) fn as_history(
     let mut text = Vec::new();
     write_history(&mut text, case, trial, write_end, HistoryColumns::Observed)
         .map_err(CliError::user)?;
-    History::read(&String::from_utf8_lossy(&text)).map_err(CliError::user)
+    History::read(text).map_err(CliError::user)
 }
 
 /// The case that `--case` names. The option may be left out if there is only one.

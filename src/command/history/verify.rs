@@ -30,7 +30,7 @@ pub(super) fn verify(args: &VerifyArgs) -> Result<ExitCode, CliError> {
         (None, Some(path)) => read_history(path)?,
         (None, None) => unreachable!("clap requires a scenario or --history"),
     };
-    if !has_successful_operation(&history) {
+    if !history.operations.iter().any(Record::has_succeeded) {
         return Err(CliError::user(
             "the history has no successful operation, so it shows nothing",
         ));
@@ -63,12 +63,6 @@ fn simulate(scenario: &Scenario, args: &TrialArgs) -> Result<History, CliError> 
         print_message("note: the clients have no `sessions`, so session guarantees show little");
     }
     as_history(case, &trial, WriteEnd::Return)
-}
-
-fn has_successful_operation(history: &History) -> bool {
-    history
-        .effective()
-        .any(|operation| operation.end != Record::NEVER)
 }
 
 /// Whether one of the values of `--require` names the guarantee of a finding.

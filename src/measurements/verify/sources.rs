@@ -18,72 +18,103 @@ pub(super) const INITIAL: Record = Record {
     has_effect: true,
 };
 
-/// Of some writes, the write that ends last and the write that ends last but one.
-type LastTwo<'h> = [Option<&'h Record>; 2];
+/// Of some writes of one value, the two that end last.
+#[derive(Clone, Copy, Debug, Default)]
+struct LastToEnd<'h> {
+    last: Option<&'h Record>,
+    second: Option<&'h Record>,
+}
 
-/// The writes by key and value: each start, with the last two of all writes that have begun by
-/// then.
-pub(super) struct Sources<'h>(FxHashMap<(Name, Name), Vec<(i64, LastTwo<'h>)>>);
+impl<'h> LastToEnd<'h> {
+    fn add(&mut self, write: &'h Record) {
+        if self.last.is_none_or(|last| write.end > last.end) {
+            self.second = self.last.replace(write);
+        } else if self.second.is_none_or(|second| write.end > second.end) {
+            self.second = Some(write);
+        }
+    }
+}
+
+/// The writes of one key and value that have begun by a time.
+#[derive(Clone, Copy, Debug)]
+struct BegunWrites<'h> {
+    time: i64,
+    writes: LastToEnd<'h>,
+}
+
+/// Finds the writes of a read's value in logarithmic time.
+pub(super) struct Sources<'h> {
+    /// An entry for the start of each write, in order of time.
+    by_key_and_value: FxHashMap<(Name, Name), Vec<BegunWrites<'h>>>,
+}
 
 impl<'h> Sources<'h> {
     /// `operations` are in order of their start.
     pub(super) fn new(operations: &[&'h Record]) -> Sources<'h> {
-        let mut sources = Sources(FxHashMap::default());
+        let mut sources = Sources {
+            by_key_and_value: FxHashMap::default(),
+        };
+
         for &write in operations.iter().filter(|operation| operation.writes()) {
-            let [last, second] = sources.begun_before(write);
-            let ends_after =
-                |other: Option<&Record>| other.is_none_or(|other| write.end > other.end);
-            let two = match (ends_after(last), ends_after(second)) {
-                (true, _) => [Some(write), last],
-                (_, true) => [last, Some(write)],
-                _ => [last, second],
-            };
-            sources
-                .0
-                .entry((write.key, write.value))
-                .or_default()
-                .push((write.start, two));
+            let mut writes = sources.begun_before_end_of(write);
+            writes.add(write);
+
+            let entries = sources.by_key_and_value.entry((write.key, write.value));
+            entries.or_default().push(BegunWrites {
+                time: write.start,
+                writes,
+            });
         }
         sources
     }
 
-    /// The last two of the writes of an operation's value that had begun when it ended.
-    pub(super) fn begun_before(&self, operation: &Record) -> LastTwo<'h> {
-        let writes = self
-            .0
-            .get(&(operation.key, operation.value))
-            .map_or(&[][..], Vec::as_slice);
-        let begun = &writes[..writes.partition_point(|(start, _)| *start <= operation.end)];
-        begun.last().map_or(
-            [(operation.value == Name::EMPTY).then_some(&INITIAL), None],
-            |(_, two)| *two,
-        )
+    /// Whether no write of a read's value had begun when the read ended.
+    pub(super) fn is_unwritten(&self, read: &Record) -> bool {
+        self.begun_before_end_of(read).last.is_none()
+    }
+
+    /// The write of a read's value, if exactly one had begun when the read ended.
+    pub(super) fn unique(&self, read: &Record) -> Option<&'h Record> {
+        let LastToEnd { last, second } = self.begun_before_end_of(read);
+        if second.is_some() { None } else { last }
     }
 
     /// The write of a read in every linearization: all other writes of the value are before this
     /// write, which is before the read. `None` if there is no such write.
-    pub(super) fn only(&self, read: &Record) -> Option<&'h Record> {
-        let [last, second] = self.begun_before(read);
-        last.filter(|last| {
-            second.is_none_or(|second| second.end < last.start && last.end < read.start)
-        })
+    pub(super) fn certain(&self, read: &Record) -> Option<&'h Record> {
+        let LastToEnd { last, second } = self.begun_before_end_of(read);
+        let last = last?;
+        let Some(second) = second else {
+            return Some(last);
+        };
+        (second.end < last.start && last.end < read.start).then_some(last)
+    }
+
+    /// The writes of an operation's key and value that had begun when it ended.
+    fn begun_before_end_of(&self, operation: &Record) -> LastToEnd<'h> {
+        if let Some(entries) = self.by_key_and_value.get(&(operation.key, operation.value)) {
+            let count = entries.partition_point(|entry| entry.time <= operation.end);
+            if let Some(entry) = entries[..count].last() {
+                return entry.writes;
+            }
+        }
+
+        LastToEnd {
+            last: (operation.value == Name::EMPTY).then_some(&INITIAL),
+            second: None,
+        }
     }
 }
 
 /// The writes of one key that a read can have returned: those of its value that begin before it
 /// ends, unless another one is between them and the read.
-pub(super) fn possible<'h>(read: &Record, writes: &[&'h Record]) -> Vec<&'h Record> {
-    let equal = || {
-        writes
-            .iter()
-            .copied()
-            .filter(|write| write.value == read.value && write.start <= read.end)
-    };
-    let replaced_until = equal()
-        .filter(|write| write.end < read.start)
-        .map(|write| write.start)
-        .max();
-    equal()
-        .filter(|write| Some(write.end) >= replaced_until)
-        .collect()
+pub(super) fn possible_sources<'h>(read: &Record, writes: &[&'h Record]) -> Vec<&'h Record> {
+    let mut sources = writes.to_vec();
+    sources.retain(|write| write.value == read.value && write.start <= read.end);
+
+    let completed = sources.iter().filter(|write| write.end < read.start);
+    if let Some(last_start) = completed.map(|write| write.start).max() {
+        sources.retain(|write| write.end >= last_start);
+    }
+    sources
 }

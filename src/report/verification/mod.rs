@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::charts::story::MAX_STEPS;
 use edgelag_core::base::words::pluralize;
 use edgelag_experiment::Conformity;
-use edgelag_measurements::{Finding, History, Record};
+use edgelag_measurements::{Finding, History, Record, Undecided};
 use wording::{Narrator, reason, result, title};
 
 /// Longer witnesses help nobody; only JSON has all their operations.
@@ -39,7 +39,12 @@ impl Verification<'_> {
     /// The answer, a line for each guarantee, and the witnesses.
     pub fn to_text(&self) -> String {
         let operations = pluralize(self.history.effective().count(), "operation");
-        let mut text = format!("{}\nChecked {operations}.\n\n", self.answer());
+        let mut text = format!("{}\nChecked {operations}.\n", self.answer());
+        for skipped in self.history.skipped_by_verify() {
+            text += &format!("Skipped {skipped}.\n");
+        }
+
+        text.push('\n');
         for finding in self.findings {
             text += &format!("  {:<21}{}\n", title(finding), result(finding));
         }
@@ -65,9 +70,19 @@ impl Verification<'_> {
             .map(|finding| self.finding_json(finding))
             .collect();
 
+        let mut skipped = Vec::new();
+        for rows in self.history.skipped_by_verify() {
+            skipped.push(json!({
+                "reason": rows.reason.name(),
+                "lines": rows.count,
+                "first_line": rows.first_line,
+            }));
+        }
+
         let document = json!({
             "verdict": self.verdict(),
             "operations": self.history.effective().count(),
+            "skipped": skipped,
             "guarantees": guarantees,
         });
         format!("{document:#}\n")
@@ -135,7 +150,7 @@ impl Verification<'_> {
             "name": finding.name(),
             "verdict": verdict_on(finding),
             "violations": finding.violations,
-            "undecided": finding.undecided,
+            "undecided": finding.undecided.map(Undecided::reason),
             "witness": witness,
         })
     }

@@ -14,7 +14,7 @@ pub(super) fn title(finding: &Finding) -> String {
 pub(super) fn result(finding: &Finding) -> String {
     if finding.violations == 0 {
         return match finding.undecided {
-            Some(reason) => format!("undecided: {reason}"),
+            Some(undecided) => format!("undecided: {}", undecided.reason()),
             None => "holds".to_owned(),
         };
     }

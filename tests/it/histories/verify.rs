@@ -3,6 +3,7 @@
 
 mod by_hand;
 mod command;
+mod damaged;
 
 use std::collections::BTreeSet;
 

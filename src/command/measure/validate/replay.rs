@@ -15,7 +15,7 @@ use crate::args::{OverrideArgs, TrialArgs};
 use crate::failure::CliError;
 use crate::history::recording::{as_history, record};
 use crate::measurement_files::read_history;
-use crate::output::display_path;
+use crate::output::{display_path, print_message};
 use crate::source::Source;
 
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
@@ -40,6 +40,9 @@ impl Replay<'_> {
     pub(super) fn predict(&mut self, path: &Path) -> Result<Vec<Prediction>, CliError> {
         let file = display_path(path);
         let history = read_history(path)?;
+        for skipped in history.skipped_by_visibility() {
+            print_message(&format!("note: {file}: skipped {skipped}"));
+        }
 
         let mut observations =
             judged(&history).map_err(|problem| CliError::user(format!("{file}: {problem}")))?;

@@ -146,6 +146,7 @@ fn invalid_input_is_refused() {
         "A,read,x,1,0.5,1,ok",
         "A,read,x,1,9223372036854775807,,info",
         "A,read,x,1,2,1,ok",
+        "A,read,x,1,0,1,yes",
         "A,read,x,1,0",
     ] {
         let folder = Folder::empty().file("h.csv", format!("{head}{row}"));
@@ -164,7 +165,7 @@ fn invalid_input_is_refused() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: cannot read h.csv: the column `key` is missing
+error: cannot read h.csv: line 1: the column `key` is missing
 
 "#]]);
 

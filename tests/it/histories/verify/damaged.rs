@@ -1,0 +1,226 @@
+//! Each line of a history is checked, or counted as skipped, or named as the reason for a refusal.
+
+use edgelag_measurements::{History, verify, visibility};
+use rand::rngs::Xoshiro256PlusPlus;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+use serde_json::{Value, json};
+use snapbox::str;
+
+use crate::edgelag::Folder;
+
+const HEADER: &str = "client,op,key,value,start_ns,end_ns,ok,version";
+
+/// The last read is stale.
+const STALE: [&str; 3] = [
+    "a,write,k,1,0,10,ok,1",
+    "a,write,k,2,20,30,ok,2",
+    "b,read,k,1,40,50,ok,1",
+];
+
+/// The rows of a history of a correct store. Clients are numbers, and the last column is unknown to
+/// edgelag, so that two joined rows begin like a valid one.
+fn rows(random: &mut Xoshiro256PlusPlus) -> Vec<Vec<u8>> {
+    let mut version = 0;
+    let mut rows = Vec::new();
+    for index in 0..30 {
+        let status = *["ok", "ok", "ok", "fail"].choose(random).unwrap();
+        let op = if index == 0 || random.random_bool(0.3) {
+            version += 1;
+            "write"
+        } else {
+            "read"
+        };
+        let status = if op == "write" { "ok" } else { status };
+
+        let client = random.random_range(1..4);
+        let start = index * 10;
+        let end = start + 5;
+        let row = format!("{client},{op},k,v{version},{start},{end},{status},{version},-");
+        rows.push(row.into_bytes());
+    }
+    rows
+}
+
+/// Damages the row at `at`, which is not the last. It may become two lines, or join the next.
+fn damage(rows: &mut Vec<Vec<u8>>, at: usize, random: &mut Xoshiro256PlusPlus) {
+    let cut = random.random_range(0..rows[at].len());
+    match random.random_range(0..7) {
+        0 => rows[at].truncate(cut),
+        1 => {
+            let next = rows.remove(at + 1);
+            rows[at].extend(next);
+        }
+        2 => {
+            let rest = rows[at].split_off(cut);
+            rows.insert(at + 1, rest);
+        }
+        3 => rows[at].insert(cut, *b"\",\0\xff -x9".choose(random).unwrap()),
+        4 => drop(rows[at].remove(cut)),
+        5 => rows.insert(at, Vec::new()),
+        _ => rows[at] = HEADER.into(),
+    }
+}
+
+#[test]
+fn lines_that_are_used_and_lines_that_are_reported_are_all_lines() {
+    let mut accepted = 0;
+    let mut refused = 0;
+
+    for seed in 0..3_000 {
+        let random = &mut Xoshiro256PlusPlus::seed_from_u64(seed);
+        let mut rows = rows(random);
+        let at = random.random_range(0..rows.len() - 1);
+        let intact = rows.len();
+        damage(&mut rows, at, random);
+        let was_erased = rows.len() == intact && rows[at].is_empty();
+
+        let line_end = ["\n", "\r\n", "\r"].choose(random).unwrap().as_bytes();
+        let mut text = format!("{HEADER},remark").into_bytes();
+        text.extend(line_end);
+        for row in &rows {
+            text.extend(row);
+            text.extend(line_end);
+        }
+        let shown = String::from_utf8_lossy(&text);
+
+        let history = match History::read(&text) {
+            Ok(history) => history,
+            Err(error) => {
+                // A conflict of versions names two lines.
+                let message = format!("{error} ");
+                let is_named = [at + 2, at + 3].iter().any(|line| {
+                    error.line == *line as u64 || message.contains(&format!("line {line} "))
+                });
+                assert!(is_named, "{error}\n{shown}");
+                refused += 1;
+                continue;
+            }
+        };
+        accepted += 1;
+
+        let checked = history.effective().count();
+        let skipped: usize = history.skipped_by_verify().iter().map(|it| it.count).sum();
+        assert_eq!(checked + skipped, rows.len(), "{shown}");
+
+        let judged = history.operations.iter().filter(|it| it.has_succeeded());
+        let skipped = history.skipped_by_visibility();
+        let skipped: usize = skipped.iter().map(|it| it.count).sum();
+        assert_eq!(judged.count() + skipped, rows.len(), "{shown}");
+
+        // No operation has vanished in another's line, and each knows its own line.
+        assert_eq!(
+            history.operations.len(),
+            intact - usize::from(was_erased),
+            "{shown}"
+        );
+        for operation in &history.operations {
+            let row = String::from_utf8_lossy(&rows[operation.line as usize - 2]);
+            let start: i64 = row.split(',').nth(4).unwrap().parse().unwrap();
+            assert_eq!(operation.start, start, "{shown}");
+        }
+
+        assert_eq!(verify(&history).len(), 5);
+        drop(visibility(&history));
+    }
+    assert!(accepted > 500 && refused > 500, "{accepted}, {refused}");
+}
+
+/// Without its last row, this history would keep all guarantees.
+#[test]
+fn a_lost_line_end_does_not_hide_a_violation() {
+    let [first, second, stale] = STALE;
+    let text = format!("{HEADER},remark\n{first},\n{second},{stale},\n");
+    Folder::empty()
+        .file("h.csv", text)
+        .edgelag("history verify --history h.csv")
+        .run()
+        .exits(2)
+        .prints_nothing()
+        .stderr_eq(str![[r#"
+error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
+
+"#]]);
+}
+
+#[test]
+fn the_answer_counts_what_it_has_not_checked() {
+    let rows =
+        "a,write,k,1,0,10,ok\n\na,write,k,2,20,,fail\nb,read,k,,5,,info\nc,write,k,3,9,,info\n";
+    let folder = Folder::empty().file("h.csv", format!("{HEADER}\n{rows}"));
+
+    let command = "history verify --history h.csv --require linearizability";
+    folder.edgelag(command).run().exits(0).stdout_eq(str![[r#"
+The history keeps: linearizability.
+Checked 2 operations.
+Skipped 2 failed or unanswered operations (first: line 4).
+Skipped 1 empty line (first: line 3).
+
+  linearizability      holds
+
+"#]]);
+
+    let json = folder.edgelag(command).arg("--format=json").run().stdout();
+    let json: Value = serde_json::from_str(&json).unwrap();
+    let expected = json!([
+        { "reason": "unsuccessful", "lines": 2, "first_line": 4 },
+        { "reason": "empty", "lines": 1, "first_line": 3 },
+    ]);
+    assert_eq!(json["skipped"], expected);
+}
+
+#[test]
+fn spreadsheets_can_save_a_history() {
+    let plain = format!("{HEADER}\n{}\n", STALE.join("\n"));
+    for (text, last_line) in [
+        (format!("\u{feff}{plain}"), 4),
+        (format!("\u{feff}sep=;\r\n{}", plain.replace(',', ";")), 5),
+        (plain.replace(',', "\t").replace("client", " Client "), 4),
+        (
+            format!(
+                "\"{}\"",
+                plain.trim().replace(',', "\",\"").replace('\n', "\"\n\"")
+            ),
+            4,
+        ),
+    ] {
+        assert!(History::has_header(text.as_bytes()), "{text}");
+        let findings = verify(&History::read(&text).unwrap());
+        assert_eq!(findings[0].violator.unwrap().line, last_line, "{text}");
+    }
+}
+
+#[test]
+fn a_column_has_one_meaning() {
+    let error = History::read(format!("{HEADER},value\n")).unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "line 1: the column `value` appears twice"
+    );
+}
+
+/// Following each write at each of these locations would take 10 GB.
+#[test]
+fn a_small_file_cannot_claim_much_memory() {
+    let mut text = format!("{HEADER}\n");
+    for n in 1..=20_000 {
+        text += &format!("w,write,k,{n},{n},{n},ok,{n}\nreader{n},read,k,{n},{n},{n},ok,{n}\n");
+    }
+    let error = visibility(&History::read(text).unwrap()).unwrap_err();
+    assert!(error.starts_with("it has 400000000 pairs"), "{error}");
+}
+
+/// As floats of seconds, the start of the read and the end of the write would be equal.
+#[test]
+fn unix_times_keep_their_nanoseconds() {
+    const START: i64 = 1_800_000_000_000_000_000;
+    let text = format!(
+        "{HEADER}\nFRA,write,k,1,{START},{},ok,1\nFRA,read,k,,{},{},ok,0\n",
+        START + 20,
+        START + 10,
+        START + 40
+    );
+    let reads = &visibility(&History::read(text).unwrap()).unwrap()["FRA"];
+    assert!(reads.stale().unwrap().value < 0.5);
+    assert!((reads.latency(0.5) - 30e-9).abs() < 1e-12);
+}
