@@ -486,12 +486,14 @@ error: my.toml already exists
 
 "#]]);
     assert_eq!(folder.text("my.toml"), text, "nothing is overwritten");
+    folder.edgelag("new missing/my.toml").run().exits(0);
+    assert_eq!(folder.text("missing/my.toml"), text);
     folder
-        .edgelag("new missing/my.toml")
+        .edgelag("new my.toml/my.toml")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
-error: writing missing/my.toml: No such file or directory (os error 2)
+error: writing my.toml/my.toml: Not a directory (os error 20)
 
 "#]]);
     folder
