@@ -115,3 +115,46 @@ fn only_what_exists_can_be_switched_off() {
     }
     messages.assert_eq(stored("switched_off/only_what_exists_can_be_switched_off"));
 }
+
+/// A scenario that empties a collection of its base equals the base without that collection.
+#[test]
+fn an_empty_collection_removes_the_inherited_one() {
+    let plain = "horizon = '1s'\n\
+        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
+        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }\n";
+    let contents = |base: &str, own: &str| {
+        let scenario = crate::lab::load_with_file(&format!("extends = 'base.toml'\n{own}"), base);
+        let case = &scenario.cases[0];
+        let sites = case.sites.iter().flatten().count();
+        [
+            scenario.cases.len(),
+            case.faults.len(),
+            case.peaks.len(),
+            sites,
+        ]
+    };
+
+    for (key, entries) in [
+        ("sweep", "seed = [1, 2]"),
+        ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
+        ("compare", "systems = ['workers-kv', 'consul']"),
+        (
+            "fault",
+            "x = { what.cut-off.at = 'SIN', at = '0s', for = '1s' }",
+        ),
+        ("peak", "x = { at = '0s', for = '1s', factor = 2 }"),
+        (
+            "site",
+            "x = { at = 'FRA', service.replica_read.constant = '1ms' }",
+        ),
+    ] {
+        let base = format!("{plain}{key} = {{ {entries} }}");
+        if key != "compare" {
+            assert_ne!(contents(&base, ""), [1, 0, 0, 0], "{key}");
+        }
+        for nothing in ["{}", "'off'"] {
+            let own = format!("{key} = {nothing}");
+            assert_eq!(contents(&base, &own), [1, 0, 0, 0], "{own}");
+        }
+    }
+}

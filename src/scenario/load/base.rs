@@ -5,11 +5,11 @@ use std::path::{Component, Path, PathBuf};
 use edgelag_core::base::Problem;
 use edgelag_core::base::limits::EXTENDS_DEPTH;
 
-use super::PLAY;
 use super::goal_keys::remove_replaced_objective;
 use super::traffic_forms::remove_replaced_traffic;
+use super::{COMPARE, PLAY, SWEEP, VARIANTS};
 use crate::presets::{preset_named, suggest_preset};
-use crate::text::{Diagnostic, Document, Files, LoadError, Node};
+use crate::text::{Diagnostic, Document, Files, LoadError, Node, Table};
 
 /// Distinguishes the name of a preset from a path.
 pub(super) const PRESET_PREFIX: &str = "preset:";
@@ -60,6 +60,19 @@ pub(super) const CHOICES: &[&str] = &[
 /// the upper table replaces the lower table as a whole.
 const REPLACED_AS_A_WHOLE: &[&str] = &["mix", "each"];
 
+/// The top-level tables from which the cases are made.
+const TABLES_OF_CASES: [&str; 3] = [SWEEP, VARIANTS, COMPARE];
+
+/// The other top-level tables that are optional collections.
+const OPTIONAL_COLLECTIONS: [&str; 3] = ["fault", "peak", "site"];
+
+/// Whether the document says that it has nothing of a collection: `sweep = {}` or `sweep = "off"`.
+fn has_none_of(document: &Document, key: &str) -> bool {
+    document
+        .get(key)
+        .is_some_and(|node| node.is_off() || node.as_table().is_some_and(Table::is_empty))
+}
+
 /// The keys whose table is not merged during layering: the upper table replaces the lower table.
 pub(super) fn keys_not_merged() -> Vec<&'static str> {
     [CHOICES, REPLACED_AS_A_WHOLE].concat()
@@ -89,7 +102,15 @@ fn resolve_extends(
         return Ok(document);
     };
     let base = read_base(&extends, &document, files, chain)?;
-    Ok(merge_into_base(base, document))
+
+    // Whether these tables exist decides how the scenario is loaded.
+    let mut merged = merge_into_base(base, document);
+    for key in TABLES_OF_CASES {
+        if has_none_of(&merged, key) {
+            merged.take(key);
+        }
+    }
+    Ok(merged)
 }
 
 /// Layers `document` over a `base` that has already been read.
@@ -99,6 +120,12 @@ pub(super) fn merge_into_base(mut base: Document, document: Document) -> Documen
     }
     for entry in document.root().as_table().into_iter().flatten() {
         remove_replaced_objective(&mut base, &entry.key);
+    }
+    // Merging nothing into a collection would keep all of it.
+    for key in TABLES_OF_CASES.into_iter().chain(OPTIONAL_COLLECTIONS) {
+        if has_none_of(&document, key) {
+            base.take(key);
+        }
     }
     Document::layer(base, document, &keys_not_merged())
 }

@@ -269,7 +269,7 @@ fn load_sweep(
 ) -> Result<Scenario, Diagnostics> {
     sweep::add_combinations_of_replicas(document)?;
     let merged_toml = document.to_toml();
-    let sweep_table = document.take(SWEEP);
+    let sweep_table = document.take(SWEEP).filter(|sweep| !sweep.is_off());
     goal_keys::check_former_keys(document)?;
     check_counts(document)?;
     let mut limits = read_limits(document)?;
