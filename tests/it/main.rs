@@ -138,6 +138,8 @@ mod refsim;
 mod refused;
 /// Replayed traces.
 mod replay;
+/// Logs of CDNs as traces.
+mod replay_cdn_logs;
 /// Trace formats of other tools.
 mod replay_files;
 mod replay_layers;

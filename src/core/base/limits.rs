@@ -15,6 +15,10 @@ pub const TRACE_LINE_BYTES: usize = 1 << 16;
 /// read from its file again in each trial.
 pub const COMPACT_TRACE_ROWS: usize = 1 << 24;
 
+/// The memory in which the requests of a CDN's log are sorted by time, in bytes; enough for about a
+/// million.
+pub const TRACE_SORTING_BYTES: usize = 128 << 20;
+
 /// Maximum length of a compressed trace after unpacking, as a multiple of the size of its file.
 /// Texts up to [`FILE_BYTES`] are always accepted.
 pub const TRACE_EXPANSION: u64 = 200;

@@ -17,6 +17,24 @@ const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
 /// Bytes of text that are read at once.
 const BUFFER_BYTES: usize = 1 << 16;
 
+/// A row that cannot be replayed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct BadRow {
+    /// Line number in the file, from 1.
+    pub line: u64,
+    /// What is wrong, in one line. Rows with the same mistake have the same text.
+    pub problem: String,
+}
+
+impl BadRow {
+    pub(super) fn new(line: u64, problem: Problem) -> BadRow {
+        BadRow {
+            line,
+            problem: problem.message,
+        }
+    }
+}
+
 /// A cursor over the lines of a file that are not blank.
 pub(super) struct LineReader {
     text: BufReader<TraceText>,

@@ -1,6 +1,8 @@
-//! Traces: recorded operations, one per row of a CSV file. The text is never held in memory as a
-//! whole. Trials replay the rows in a compact form, or read the file again if it has too many.
+//! Traces: recorded operations, one per row of a CSV file or line of a CDN's log. The text is never
+//! held in memory as a whole. Trials replay the rows in a compact form, or read the file again if it
+//! has too many.
 
+mod cdn_log;
 mod compact;
 mod date_time;
 mod header;
@@ -15,8 +17,9 @@ mod time_unit;
 pub use compact::{CompactReader, CompactRows, MANY_ROWS, ReplayedRow};
 pub use date_time::parse_date_time;
 pub use keys::{RowBlock, TraceKeys};
+pub use lines::BadRow;
 pub use reader::{TraceReader, operation_kind};
-pub use rows::{BadRow, TraceRow, TraceRows};
+pub use rows::{TraceRow, TraceRows};
 pub use spec::{ColumnRef, ColumnsSpec, TraceSpec};
 pub use text::TraceText;
 pub use time_unit::TimeUnit;

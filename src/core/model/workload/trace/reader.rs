@@ -213,10 +213,11 @@ impl TraceReader {
         if let Some(&location) = self.locations.get(name) {
             return Ok(location);
         }
-        if let Ok(alias) = str::from_utf8(name)
-            && let Some(&Some(location)) = self.aliases.get(&alias.to_lowercase())
-        {
+        if let Some(location) = self.find_alias(name) {
             return Ok(location);
+        }
+        if let Some(airport) = airport_of(name) {
+            return self.find_location(airport);
         }
 
         if name.is_empty() {
@@ -227,6 +228,11 @@ impl TraceReader {
             quote_field(name),
             self.suggest_location(name)
         )))
+    }
+
+    fn find_alias(&self, name: &[u8]) -> Option<LocationIx> {
+        let alias = str::from_utf8(name).ok()?.to_lowercase();
+        *self.aliases.get(&alias)?
     }
 
     /// Suggests a location that differs from `name` only in case, or else lists the locations.
@@ -252,6 +258,14 @@ impl TraceReader {
         }
         text
     }
+}
+
+/// The airport code in the name of a point of presence, such as `LAX1` or `SEA19-C1`: three capital
+/// letters before a digit.
+fn airport_of(name: &[u8]) -> Option<&[u8]> {
+    let (code, rest) = name.split_at_checked(3)?;
+    let is_airport = code.iter().all(u8::is_ascii_uppercase) && rest.first()?.is_ascii_digit();
+    is_airport.then_some(code)
 }
 
 /// The time of the file that `start` sets, if any.

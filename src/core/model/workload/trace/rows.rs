@@ -4,9 +4,11 @@ use std::io;
 
 use csv::ByteRecord;
 
+use super::cdn_log::{CdnLog, LoggedRequest};
 use super::header::ColumnLayout;
-use super::lines::{FieldSplitter, LineReader};
+use super::lines::{BadRow, FieldSplitter, LineReader};
 use super::reader::{TraceReader, operation_kind, quote_field};
+use super::spec::ColumnsSpec;
 use super::time_unit::{TimeUnit, parse_digits};
 use crate::base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
 use crate::model::workload::OpKind;
@@ -31,30 +33,56 @@ pub struct TraceRow<'a> {
     pub expires: Option<Span>,
 }
 
-/// A row that cannot be replayed.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BadRow {
-    /// Line number in the file, from 1.
-    pub line: u64,
-    /// What is wrong, in one line. Rows with the same mistake have the same text.
-    pub problem: String,
-}
-
 /// An open trace file.
 pub struct TraceRows {
     lines: LineReader,
-    splitter: FieldSplitter,
+    format: TraceFormat,
     parser: RowParser,
-    /// Whether [`TraceRows::read`] still has to return the current line. This is the case for the
-    /// first line of a file without a header, which `open` has read to count the columns.
-    is_line_pending: bool,
+}
+
+/// The format of a trace, with what is needed to read it.
+enum TraceFormat {
+    Csv {
+        splitter: Box<FieldSplitter>,
+        columns: ColumnLayout,
+        /// Whether [`TraceRows::read`] still has to return the current line. This is the case for
+        /// the first line of a file without a header, which `open` has read to count the columns.
+        is_line_pending: bool,
+    },
+    Log {
+        log: CdnLog,
+        /// The request from which the last row borrows its key.
+        current: LoggedRequest,
+    },
+}
+
+impl TraceFormat {
+    /// Recognises the format by the current line, which is the first.
+    fn detect(lines: &mut LineReader, reader: &TraceReader) -> Result<TraceFormat, Problem> {
+        let spec = &reader.spec;
+        let Some(log) = CdnLog::open(lines)? else {
+            return Ok(TraceFormat::Csv {
+                splitter: Box::new(FieldSplitter::new()),
+                columns: ColumnLayout::new(lines.line(), reader)?,
+                is_line_pending: !spec.header,
+            });
+        };
+
+        if !spec.header || spec.columns != ColumnsSpec::default() {
+            let problem = Problem::new("it is the log of a CDN, whose fields are known");
+            return Err(problem.help("remove `columns` and `header` from `trace`"));
+        }
+        let current = LoggedRequest::default();
+        Ok(TraceFormat::Log { log, current })
+    }
 }
 
 impl TraceRows {
     /// Opens a trace and finds its columns.
     ///
     /// # Errors
-    /// The file cannot be read, is not CSV, or lacks a column. The message calls the file "it".
+    /// The file cannot be read, has no known format, or lacks a column. The message calls the file
+    /// "it".
     pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<TraceRows, Problem> {
         let unreadable = |error: io::Error| Problem::new(error.to_string());
         let mut lines = file.open().and_then(LineReader::new).map_err(unreadable)?;
@@ -64,8 +92,8 @@ impl TraceRows {
             ));
         }
 
+        let format = TraceFormat::detect(&mut lines, reader)?;
         let parser = RowParser {
-            columns: ColumnLayout::new(lines.line(), reader)?,
             reader: reader.clone(),
             start: reader.start,
             previous_time: None,
@@ -73,9 +101,8 @@ impl TraceRows {
         };
         Ok(TraceRows {
             lines,
-            splitter: FieldSplitter::new(),
+            format,
             parser,
-            is_line_pending: !reader.spec.header,
         })
     }
 
@@ -84,31 +111,57 @@ impl TraceRows {
     /// # Errors
     /// The rest of the file cannot be read.
     pub fn read(&mut self) -> io::Result<Option<Result<TraceRow<'_>, BadRow>>> {
-        if self.is_line_pending {
-            self.is_line_pending = false;
-        } else if !self.lines.advance()? {
-            return Ok(None);
+        match &mut self.format {
+            TraceFormat::Csv {
+                splitter,
+                columns,
+                is_line_pending,
+            } => {
+                if *is_line_pending {
+                    *is_line_pending = false;
+                } else if !self.lines.advance()? {
+                    return Ok(None);
+                }
+
+                let line = self.lines.number();
+                let row = splitter
+                    .split(self.lines.line())
+                    .and_then(|record| self.parser.parse_record(record, columns, line));
+                Ok(Some(row.map_err(|problem| BadRow::new(line, problem))))
+            }
+            TraceFormat::Log { log, current } => {
+                *current = match log.read(&mut self.lines)? {
+                    Some(Ok(request)) => request,
+                    Some(Err(bad_row)) => return Ok(Some(Err(bad_row))),
+                    None => return Ok(None),
+                };
+
+                let line = current.line;
+                let row = self.parser.parse_request(current, log.has_locations);
+                Ok(Some(row.map_err(|problem| BadRow::new(line, problem))))
+            }
         }
-
-        let line = self.lines.number();
-        let row = self
-            .splitter
-            .split(self.lines.line())
-            .and_then(|record| self.parser.parse(record, line));
-        Ok(Some(row.map_err(|problem| BadRow {
-            line,
-            problem: problem.message,
-        })))
     }
 
-    /// Whether the trace has a column of locations.
+    /// Whether the trace says where its operations begin.
     pub fn has_locations(&self) -> bool {
-        self.parser.columns.location.is_some()
+        match &self.format {
+            TraceFormat::Csv { columns, .. } => columns.location.is_some(),
+            TraceFormat::Log { log, .. } => log.has_locations,
+        }
     }
 
-    /// The names of the unused columns.
+    /// Whether it is the log of a CDN, and not CSV.
+    pub fn is_cdn_log(&self) -> bool {
+        matches!(self.format, TraceFormat::Log { .. })
+    }
+
+    /// The names of the unused columns of a CSV file.
     pub fn unused_columns(&self) -> &[String] {
-        &self.parser.columns.unused_columns
+        match &self.format {
+            TraceFormat::Csv { columns, .. } => &columns.unused_columns,
+            TraceFormat::Log { .. } => &[],
+        }
     }
 
     /// The time of the file at which trials start, in nanoseconds. Unless the scenario sets it, it
@@ -128,10 +181,9 @@ impl TraceRows {
     }
 }
 
-/// Turns records into rows, and checks that their times do not decrease.
+/// Turns records and logged requests into rows, and checks that their times do not decrease.
 struct RowParser {
     reader: TraceReader,
-    columns: ColumnLayout,
     /// The time of the file at which trials start.
     start: Option<u64>,
     /// The time in the file of the last valid row.
@@ -140,40 +192,78 @@ struct RowParser {
 }
 
 impl RowParser {
-    /// Parses the record on this line of the file.
-    fn parse<'a>(&mut self, record: &'a ByteRecord, line: u64) -> Result<TraceRow<'a>, Problem> {
-        self.check_field_count(record)?;
-        let time_field = record[self.columns.time].trim_ascii();
+    /// Parses the record on this line of a CSV file.
+    fn parse_record<'a>(
+        &mut self,
+        record: &'a ByteRecord,
+        columns: &ColumnLayout,
+        line: u64,
+    ) -> Result<TraceRow<'a>, Problem> {
+        check_field_count(record, columns.count)?;
+        let time_field = record[columns.time].trim_ascii();
         let time = self.parse_time(time_field)?;
-        let mut row = self.parse_operation(record)?;
+        let mut row = self.parse_operation(record, columns)?;
 
-        if self.previous_time.is_some_and(|previous| time < previous) {
-            self.first_unsorted.get_or_insert(line);
+        if !self.is_in_order(time, line) {
             return Err(Problem::new(format!(
                 "the time {} is earlier than in the previous row",
                 quote_field(time_field)
             )));
         }
-        self.previous_time = Some(time);
-
-        let start = *self.start.get_or_insert(time);
-        if let Some(since_start) = time.checked_sub(start) {
-            row.at = Some(self.reader.to_trial_time(since_start));
-        }
+        row.at = self.time_in_trial(time);
         Ok(row)
     }
 
-    fn check_field_count(&self, record: &ByteRecord) -> Result<(), Problem> {
-        let count = record.len();
-        let expected = self.columns.count;
-        if count == expected {
-            return Ok(());
+    fn parse_request<'a>(
+        &mut self,
+        request: &'a LoggedRequest,
+        has_locations: bool,
+    ) -> Result<TraceRow<'a>, Problem> {
+        if request.key.is_empty() {
+            return Err(Problem::new("it has no path"));
         }
+        let kind = match &request.method[..] {
+            [] => OpKind::Read,
+            method => operation_kind(method).ok_or_else(|| {
+                Problem::new(format!("{} neither reads nor writes", quote_field(method)))
+            })?,
+        };
+        let location = if has_locations {
+            Some(self.reader.find_location(&request.location)?)
+        } else {
+            None
+        };
 
-        let fields = if count == 1 { "field" } else { "fields" };
-        Err(Problem::new(format!(
-            "it has {count} {fields}, but the first line has {expected}"
-        )))
+        if !self.is_in_order(request.time, request.line) {
+            return Err(Problem::new("its time is earlier than in previous rows"));
+        }
+        Ok(TraceRow {
+            at: self.time_in_trial(request.time),
+            location,
+            kind,
+            key: &request.key,
+            // The logged bytes include headers, and nothing of a value that was not modified.
+            size: None,
+            ttl: None,
+            expires: None,
+        })
+    }
+
+    /// Notes the time of a valid row. Returns whether no row before it has a later one.
+    fn is_in_order(&mut self, time: u64, line: u64) -> bool {
+        if self.previous_time.is_some_and(|previous| time < previous) {
+            self.first_unsorted.get_or_insert(line);
+            return false;
+        }
+        self.previous_time = Some(time);
+        true
+    }
+
+    /// Converts a time of the file; `None` if it lies before the start of a trial.
+    fn time_in_trial(&mut self, time: u64) -> Option<Time> {
+        let start = *self.start.get_or_insert(time);
+        let since_start = time.checked_sub(start)?;
+        Some(self.reader.to_trial_time(since_start))
     }
 
     fn parse_time(&self, field: &[u8]) -> Result<u64, Problem> {
@@ -197,9 +287,11 @@ impl RowParser {
     }
 
     /// Parses all fields but the time.
-    fn parse_operation<'a>(&self, record: &'a ByteRecord) -> Result<TraceRow<'a>, Problem> {
-        let columns = &self.columns;
-
+    fn parse_operation<'a>(
+        &self,
+        record: &'a ByteRecord,
+        columns: &ColumnLayout,
+    ) -> Result<TraceRow<'a>, Problem> {
         let key = record[columns.key].trim_ascii();
         if key.is_empty() {
             return Err(Problem::new("it has no key"));
@@ -228,6 +320,18 @@ impl RowParser {
             expires: if writes_a_value { expires } else { None },
         })
     }
+}
+
+fn check_field_count(record: &ByteRecord, expected: usize) -> Result<(), Problem> {
+    let count = record.len();
+    if count == expected {
+        return Ok(());
+    }
+
+    let fields = if count == 1 { "field" } else { "fields" };
+    Err(Problem::new(format!(
+        "it has {count} {fields}, but the first line has {expected}"
+    )))
 }
 
 /// A trimmed field; empty if the trace does not have the column.

@@ -14,8 +14,8 @@ use crate::base::{Problem, Span, defaults};
 #[derive(Clone, PartialEq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TraceSpec {
-    /// CSV file, sorted by time, plain or compressed with gzip. The path is relative to the
-    /// scenario.
+    /// CSV file, sorted by time, or a log of CloudFront or Cloudflare; plain or compressed with
+    /// gzip. The path is relative to the scenario.
     pub file: String,
     /// Whether the first line contains column names; default true. Without them, `columns` must
     /// give column numbers.
