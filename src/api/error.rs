@@ -38,14 +38,12 @@ pub enum Error {
         /// Why the first case has no value.
         reason: String,
     },
-    /// More requests waited for servers than `[limits] waiting` allows.
+    /// A trial has exceeded a limit, such as `waiting` or `timers` of `[limits]`.
     #[error("{message}")]
     Overrun {
         /// The number of the trial, from 0.
         trial: u32,
-        /// The location with the longest queue.
-        location: String,
-        /// The whole message, with the case, the time and what helps.
+        /// The whole message, with the case, the time, the cause and what helps.
         message: String,
     },
     /// The progress function stopped a run before its first trial ended, or
@@ -157,7 +155,6 @@ impl From<RunError> for Error {
             RunError::Overrun(overrun) => Error::Overrun {
                 message: overrun.to_string(),
                 trial: overrun.trial,
-                location: overrun.location,
             },
         }
     }

@@ -91,7 +91,8 @@ fn add_uncertain_alternative(keywords: &mut Map<String, Value>) {
 fn extends_schema() -> Value {
     json!({
         "description": "The scenario that this file extends: \"preset:NAME\" or the path of a \
-                        scenario file.",
+                        scenario file. Tables are merged. An empty `sweep`, `variant`, `compare`, \
+                        `fault`, `peak` or `site` removes the inherited one.",
         "type": "string"
     })
 }

@@ -1,6 +1,7 @@
 //! State that all subsystems use: the trial, the clock with its pending events, the active faults,
 //! the trace, and the number of events.
 
+use crate::budget::Budget;
 use crate::event::{CacheId, Event};
 use crate::faults::Faults;
 use crate::message::{Endpoints, Subject};
@@ -25,6 +26,7 @@ pub(crate) struct Context<'a> {
     pub(crate) fingerprint: u64,
     /// Number of events so far.
     pub(crate) events: u64,
+    pub(crate) budget: Budget,
     /// The last instant at which an event with the priority of reads was handled. Writes come first
     /// within an instant, so one that is handled at this time comes out of order.
     pub(crate) reads_begun: Time,
@@ -43,6 +45,7 @@ impl<'a> Context<'a> {
             tracer: None,
             fingerprint: 0,
             events: 0,
+            budget: Budget::default(),
             reads_begun: Time::MIN,
             steady_until: Time::NEVER,
         }

@@ -6,6 +6,7 @@
 )]
 
 mod availability;
+mod budget;
 mod change_streams;
 mod client;
 mod context;
@@ -74,7 +75,7 @@ pub use runs::{
 pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
 pub use trial::OnProgress;
-pub use trial_error::{Overload, QueueOverflow, TrialError};
+pub use trial_error::{Excess, Overload, Overrun, TrialError};
 
 /// The state of a trial. Each subsystem defines its methods in its own folder.
 struct World<'a> {
@@ -193,7 +194,7 @@ impl<'a> World<'a> {
             // The queues of an execution that has given up mean nothing.
             let has_given_up = self.has_given_up();
             if !has_given_up {
-                self.stations.check_limit()?;
+                self.check_limits()?;
             }
 
             let is_over = batch == Batch::Last || has_given_up;
@@ -206,6 +207,13 @@ impl<'a> World<'a> {
             }
             reported = progress;
         }
+    }
+
+    /// Returns an error if the world has exceeded a limit of the trial.
+    fn check_limits(&mut self) -> Result<(), TrialError> {
+        self.stations.check_limit()?;
+        let context = &self.context;
+        context.budget.check(context.trial, context.now())
     }
 
     /// Whether the results may be wrong, so that the trial has to be repeated in a safer way.

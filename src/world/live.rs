@@ -8,6 +8,7 @@
 use rustc_hash::FxHashSet;
 
 use crate::World;
+use crate::budget::Budget;
 use crate::client::arrivals::NextArrival;
 use crate::event::CacheId;
 use crate::requests::{Arrival, Request, RowTtls, sub_cache};
@@ -168,9 +169,10 @@ impl Live<'_> {
     /// Moves time forward.
     ///
     /// # Errors
-    /// If too many requests wait for servers.
+    /// If too many requests wait for servers, or if timers fire more often on the way than they may
+    /// in a whole trial.
     pub fn advance(&mut self, to: Time) -> Result<(), TrialError> {
-        self.run_while(|(at, _)| at <= to);
+        self.run_within_budget(|live| live.next().is_some_and(|(at, _)| at <= to))?;
         self.now = self.now.max(to);
         self.world.stations.check_limit()
     }
@@ -180,11 +182,7 @@ impl Live<'_> {
     /// # Errors
     /// As for [`Live::advance`].
     pub fn finish(&mut self, operation: usize) -> Result<(), TrialError> {
-        while self.record(operation).ended == Time::NEVER {
-            if !self.step() {
-                break;
-            }
-        }
+        self.run_within_budget(|live| live.record(operation).ended == Time::NEVER)?;
         self.advance(self.now.max(self.world.context.now()))
     }
 
@@ -246,6 +244,20 @@ impl Live<'_> {
         let arrival = self.world.clients.arrivals.next();
         let event = self.world.context.pending.peek();
         arrival.into_iter().chain(event).min()
+    }
+
+    /// Handles events as long as a condition holds. A live trial has no end, so each call has the
+    /// budget of a whole trial.
+    fn run_within_budget(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), TrialError> {
+        self.world.context.budget = Budget::default();
+        while condition(self) && self.step() {
+            let context = &self.world.context;
+            if let Err(error) = context.budget.check(context.trial, context.now()) {
+                self.now = self.now.max(context.now());
+                return Err(error);
+            }
+        }
+        Ok(())
     }
 
     /// Handles events as long as the next one meets a condition.

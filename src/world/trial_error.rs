@@ -12,22 +12,53 @@ pub enum TrialError {
     /// The progress callback cancelled the trial.
     #[error("the trial was cancelled")]
     Cancelled,
-    /// Servers, a link or a quota have more load than can be simulated.
+    /// The trial has exceeded a limit.
     #[error("{0}")]
-    Overrun(#[from] Box<QueueOverflow>),
+    Overrun(#[from] Box<Overrun>),
 }
 
-/// A trial was stopped because of the load on servers, a link or a quota.
+/// A trial was stopped, because it has exceeded a limit.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
-pub struct QueueOverflow {
+#[error("trial {trial}{case} was stopped{excess}")]
+pub struct Overrun {
     /// The number of the trial, from 0.
     pub trial: u32,
     /// The text ` of the case LABEL`; empty without a sweep.
     pub case: String,
-    /// The location of the queue, or the namespace of the quota.
-    pub location: String,
-    /// What has happened there.
-    pub cause: Overload,
+    /// What it had too much of.
+    pub excess: Excess,
+}
+
+/// What a trial had too much of.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Excess {
+    /// Servers, a link or a quota have more load than can be simulated.
+    Load {
+        /// The location of the queue, or the namespace of the quota.
+        location: String,
+        /// What has happened there.
+        cause: Overload,
+    },
+    /// Repeating timers have fired more often than `[limits] timers` allows.
+    Timers {
+        /// The simulated time at which this was noticed.
+        at: Time,
+        /// The limit.
+        most: u64,
+        /// The namespace of the most frequent timer.
+        namespace: String,
+        /// What that timer does, such as "deliver hints".
+        purpose: &'static str,
+        /// The key of the namespace that sets its interval, if there is one.
+        key: Option<&'static str>,
+    },
+    /// Clients in closed loops have begun more operations than `[limits] operations` allows.
+    ClosedLoops {
+        /// The simulated time at which this was noticed.
+        at: Time,
+        /// The share of one trial of that limit.
+        most: u64,
+    },
 }
 
 /// Why a load cannot be simulated. All but the first concern sampled trials, and say what has the
@@ -49,17 +80,54 @@ pub enum Overload {
     SeveralLimits(&'static str),
 }
 
-impl fmt::Display for QueueOverflow {
+/// Continues the sentence "trial 0 was stopped".
+impl fmt::Display for Excess {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let location = &self.location;
-        write!(f, "trial {}{} was stopped", self.trial, self.case)?;
-        match self.cause {
+        match self {
+            Excess::Load { location, cause } => cause.describe(location, f),
+            Excess::Timers {
+                at,
+                most,
+                namespace,
+                purpose,
+                key,
+            } => {
+                let remedy = match key {
+                    Some(key) => format!("lengthen `namespace.{namespace}.{key}`"),
+                    None => "shorten the faults".to_owned(),
+                };
+                write!(
+                    f,
+                    " at {} s of simulated time: timers fired more than {most} times, most often \
+                     to {purpose} in namespace `{namespace}`\n  = help: {remedy}, or raise the \
+                     limit: [limits] timers = …",
+                    whole_seconds(*at)
+                )
+            }
+            Excess::ClosedLoops { at, most } => write!(
+                f,
+                " at {} s of simulated time: closed loops began more than {most} operations, a \
+                 trial's share of the limit\n  = help: lengthen `think`, shorten the horizon, or \
+                 raise the limit: [limits] operations = …",
+                whole_seconds(*at)
+            ),
+        }
+    }
+}
+
+fn whole_seconds(time: Time) -> u64 {
+    time.as_nanos() / 1_000_000_000
+}
+
+impl Overload {
+    fn describe(self, location: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
             Overload::TooManyWaiting { at, most } => write!(
                 f,
                 " at {} s of simulated time: more than {most} requests waited for servers, most of \
                  them at {location}, whose load exceeds its capacity\n  = help: add `servers`, \
                  limit the `queue`, or raise the limit: [limits] waiting = …",
-                at.as_nanos() / 1_000_000_000
+                whole_seconds(at)
             ),
             Overload::Unsettled(what) => write!(
                 f,

@@ -244,7 +244,8 @@ fn a_run_away_queue_is_stopped() {
     let Err(RunError::Overrun(overrun)) = outcomes else {
         panic!("the run was not stopped")
     };
-    assert_eq!((overrun.trial, &*overrun.location), (0, "FRA"));
+    assert_eq!(overrun.trial, 0);
+    assert!(overrun.to_string().contains("most of them at FRA,"));
     assert!(overrun.to_string().contains("more than 1000 requests"));
 }
 

@@ -1,10 +1,11 @@
-//! Trials that would run forever: they end, or can be interrupted.
+//! Trials that would run forever: they end, are stopped, or can be interrupted.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
-use edgelag_world::Execution;
+use edgelag_world::{Execution, record_trial, run_trial};
+use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::lab::load;
@@ -45,7 +46,7 @@ fn writes_may_come_a_century_after_the_horizon() {
 }
 
 /// A coordinator sends hints to a replica that is down, a billion times a second. A few operations
-/// take hours, and `check` must not wait for them.
+/// take hours if the limits allow it, and `check` must not wait for them.
 #[test]
 fn endless_events_do_not_stop_a_check() {
     let hints =
@@ -53,7 +54,7 @@ fn endless_events_do_not_stop_a_check() {
     let down = "[fault.down]\nwhat.site-down.at = \"SIN\"\nat = \"0s\"\nfor = \"6s\"";
     let check = Folder::empty()
         .file("s.toml", writes(hints, down))
-        .edgelag("check s.toml")
+        .edgelag("check s.toml --set limits.timers=1000000000000")
         .cpu_limit(20)
         .run();
     let text = check.exits(0).stdout();
@@ -61,6 +62,168 @@ fn endless_events_do_not_stop_a_check() {
         text.contains("to run it: about ") && text.contains("minute"),
         "{text}"
     );
+}
+
+/// Ten writes, whose hints are retried each nanosecond.
+const ENDLESS_RETRIES: &str = r#"horizon = "10s"
+locations.edges = ["FRA"]
+network.rtt.constant = "10ms"
+[namespace.kv]
+keys.count = 1
+replicas = ["FRA", "IAD", "SIN"]
+replication.quorum = { r = 1, w = 2, hints = { after = "1s", retry = "1ns" } }
+timeout = "1s"
+[client.users]
+at = "FRA"
+namespace = "kv"
+arrivals.poisson = "1/s"
+mix = { write = 1 }
+[fault.x]
+what.cut-off.at = "SIN"
+at = "0s"
+for = "10s"
+"#;
+
+/// The default limit is 10,000,000, plus 10,000 for each of ten operations. `check` also finds the
+/// future in which only the low end of an uncertain interval exceeds it.
+#[test]
+fn endless_retries_are_an_error_that_names_their_key() {
+    let uncertain = ENDLESS_RETRIES.replace("\"1ns\"", "{ low = '1ns', mid = '1s', high = '2s' }");
+    let folder = Folder::empty()
+        .file("s.toml", ENDLESS_RETRIES)
+        .file("uncertain.toml", uncertain);
+
+    for command in [
+        "run s.toml",
+        "check s.toml",
+        "why s.toml",
+        "check uncertain.toml",
+    ] {
+        let ran = folder.edgelag(command).cpu_limit(60).run();
+        let said = ran.exits(2).stderr();
+        let expected = "timers fired more than 10100000 times, most often to deliver hints in \
+                        namespace `kv`\n  = help: lengthen \
+                        `namespace.kv.replication.quorum.hints.retry`, or raise the limit: \
+                        [limits] timers = …";
+        assert!(said.contains(expected), "{command}: {said}");
+    }
+}
+
+/// Each timer that repeats fires at least 100,000 times here, and stops a trial in every execution.
+#[test]
+fn every_repeating_timer_is_limited() {
+    let cut_off = "[fault.x]\nwhat.cut-off.at = 'SIN'\nat = '0s'\nfor = '1000h'";
+    let lost_disks = "[fault.x]\nwhat.cut-off.at = 'SIN'\nat = '0s'\nfor = '1000h'\n\
+                      [fault.y]\nwhat.site-down = { at = 'SIN', disk = 'lost' }\nat = '1s'\nfor = '1s'";
+    let single = "replication.quorum = { r = 1, w = 1 }";
+    let refreshed = |tier: &str, more: &str| {
+        format!("{single}\ncache.{tier} = {{ ttl = '1h', refresh_every = '1ms'{more} }}")
+    };
+
+    for (system, faults, remedy) in [
+        (
+            "replication.quorum = { r = 1, w = 2, hints.retry = '1us' }".to_owned(),
+            cut_off,
+            "lengthen `namespace.kv.replication.quorum.hints.retry`",
+        ),
+        (
+            "replication.quorum = { r = 1, w = 2, anti_entropy.every = '1us' }".to_owned(),
+            cut_off,
+            "lengthen `namespace.kv.replication.quorum.anti_entropy.every`",
+        ),
+        (
+            "replication.gossip.every = '100ns'".to_owned(),
+            "",
+            "lengthen `namespace.kv.replication.gossip.every`",
+        ),
+        (
+            refreshed("local", ""),
+            "",
+            "lengthen `namespace.kv.cache.local.refresh_every`",
+        ),
+        (
+            refreshed("edge", ""),
+            "",
+            "lengthen `namespace.kv.cache.edge.refresh_every`",
+        ),
+        (single.to_owned(), lost_disks, "shorten the faults"),
+    ] {
+        let scenario = load(&format!(
+            "horizon = '1000h'\nlimits.timers = 50000\nnetwork.rtt.constant = '20ms'\n\
+             [namespace.kv]\nkeys.count = 1\nreplicas = ['FRA', 'IAD', 'SIN']\n{system}\n\
+             [client.users]\nat = 'FRA'\nnamespace = 'kv'\narrivals.poisson = '1/h'\n\
+             mix = {{ read = 1, write = 1 }}\n{faults}"
+        ));
+        let case = &scenario.cases[0];
+
+        for result in [
+            run_trial(case, 0, Execution::Direct, 2, &|_| true).map(drop),
+            run_trial(case, 0, Execution::General, 1, &|_| true).map(drop),
+            record_trial(case, 0).map(drop),
+        ] {
+            let error = result.expect_err(&system).to_string();
+            assert!(error.contains(remedy), "{system}: {error}");
+        }
+    }
+}
+
+/// How many operations a closed loop begins depends on latencies, so only its trial can tell.
+#[test]
+fn closed_loops_count_in_the_limit_of_operations() {
+    let scenario = load(
+        "horizon = '1h'\nlimits.operations = 100000\n\
+         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
+         [client.users]\nat = 'FRA'\nnamespace = 'kv'\n\
+         arrivals.closed = { clients = 1, think = '1ns' }",
+    );
+    let Err(error) = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true) else {
+        panic!("the run was not stopped")
+    };
+    crate::snapshot::assert_text(
+        error.to_string(),
+        str![[r#"
+trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000 operations, a trial's share of the limit
+  = help: lengthen `think`, shorten the horizon, or raise the limit: [limits] operations = …
+"#]],
+    );
+}
+
+/// With three trials, the rates are those at the probabilities 1/6, 1/2 and 5/6: 1.17, 2 and 8,334
+/// a second, for 5 s. An interval has its work at the low end.
+#[test]
+fn limits_and_checks_see_every_future() {
+    let text = |arrivals: &str| {
+        format!(
+            "horizon = '5s'\ntrials = 3\n\
+             namespace.a = {{ keys.count = 5, replicas = ['FRA'], replication.single = {{}} }}\n\
+             [client.u]\nat = 'SIN'\nnamespace = 'a'\narrivals.{arrivals}\n"
+        )
+    };
+    let folder = Folder::empty()
+        .file(
+            "rate.toml",
+            text("poisson = { low = '1/s', mid = '2/s', high = '10000/s' }"),
+        )
+        .file(
+            "interval.toml",
+            text("every = { low = '1ms', mid = '1s', high = '2s' }"),
+        );
+
+    for command in ["check rate.toml", "run rate.toml"] {
+        let ran = folder.edgelag(command).set("limits.operations=1000").run();
+        let said = ran.exits(2).stderr();
+        assert!(
+            said.contains("the run would have 4.2e4 operations"),
+            "{said}"
+        );
+    }
+
+    // Of ten trials, one has exactly `low`, and 5,000 operations.
+    let ran = folder.edgelag("check interval.toml --trials 10");
+    ran.set("limits.operations=5000").run().exits(2);
+
+    let said = folder.edgelag("check rate.toml").run().exits(0).stdout();
+    assert!(said.contains(" to 8,334 operations/s"), "{said}");
 }
 
 /// By hand: the last minute has 3e9 operations, which are 833,400 a second over the hour.

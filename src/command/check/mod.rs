@@ -2,6 +2,7 @@
 
 mod cpu_time;
 mod extrapolation;
+mod futures;
 mod pilot;
 mod sampled;
 
@@ -41,7 +42,7 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     }
     lines.push(size_of_run(&scenario.cases));
     lines.extend(size_of_sample(&scenario.cases));
-    lines.push(needs_of_run(&scenario, &args.execution_args));
+    lines.push(needs_of_run(&scenario, &args.execution_args)?);
 
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
         lines.push(format!("  {}", case.label));
@@ -57,8 +58,19 @@ fn size_of_run(cases: &[Case]) -> String {
         pluralize(cases.len(), "case"),
         pluralize(trials, "trial"),
         count_locations(cases),
-        format_range(cases.iter().map(operations_per_second), with_separators),
+        format_range(
+            all_futures(cases).map(operations_per_second),
+            with_separators
+        ),
     )
+}
+
+/// What each trial of the cases simulates.
+fn all_futures(cases: &[Case]) -> impl Iterator<Item = &Case> {
+    cases.iter().flat_map(|case| {
+        let count = case.uncertainty.realisations.len().max(1);
+        (0..count as u32).map(|trial| case.in_trial(trial))
+    })
 }
 
 fn size_of_sample(cases: &[Case]) -> Option<String> {
@@ -66,16 +78,17 @@ fn size_of_sample(cases: &[Case]) -> Option<String> {
     Some(format!("each trial simulates a weighted sample: {sample}"))
 }
 
-fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> String {
+fn needs_of_run(scenario: &Scenario, args: &ExecutionArgs) -> Result<String, CliError> {
     let threads = execution::threads(args);
-    let Forecast { seconds, bytes } = estimate(scenario, &execution::plan(args, scenario), threads);
+    let plan = execution::plan(args, scenario);
+    let Forecast { seconds, bytes } = estimate(scenario, &plan, threads).map_err(CliError::user)?;
     let time = Duration::from_secs_f64(seconds.clamp(SHORTEST_RUN, LONGEST_RUN));
-    format!(
+    Ok(format!(
         "to run it: about {} and {} of memory on {}",
         HumanDuration(time),
         format_memory(bytes),
         pluralize(threads, "thread")
-    )
+    ))
 }
 
 /// The rate of all clients at all locations, rounded to four digits.

@@ -10,10 +10,11 @@ use edgelag_experiment::{CaseId, CaseTrials, Plan, Results, decode, encode};
 use edgelag_memory::{allocated, max_allocated};
 use edgelag_report::Bundle;
 use edgelag_scenario::Scenario;
-use edgelag_world::{Execution, TrialError, run_trial};
+use edgelag_world::{Excess, Execution, TrialError, run_trial};
 
 use super::cpu_time::cpu_seconds;
 use super::extrapolation::{self, GROWTH, ShortTrial};
+use super::futures::futures_to_try;
 use super::sampled::{self, Traffic};
 
 /// The most cases of a run that are tried.
@@ -55,20 +56,24 @@ pub(super) struct Forecast {
 
 /// Estimates the needs of a plan on this number of threads. Tries some of its cases with short
 /// horizons, and extrapolates their time and memory.
-pub(super) fn estimate(scenario: &Scenario, plan: &Plan, threads: usize) -> Forecast {
+///
+/// # Errors
+/// The timers or closed loops of a short trial already exceed their limit.
+pub(super) fn estimate(
+    scenario: &Scenario,
+    plan: &Plan,
+    threads: usize,
+) -> Result<Forecast, TrialError> {
     let seconds_of_loading = cpu_seconds();
     let bytes_of_cases = allocated() as f64;
 
     let step = plan.cases.len().div_ceil(MAX_CASES).max(1);
     let tried = plan.cases.iter().step_by(step);
     let budget = TIME_BUDGET / tried.len() as f64;
-    let needs: Vec<CaseNeeds> = tried
-        .map(median_future)
-        .map(|case| match &case.sample {
-            Some(sample) => CaseNeeds::of_sample(case, sample, scenario, plan, budget),
-            None => CaseNeeds::of(case, scenario, plan, budget),
-        })
-        .collect();
+    let mut needs = Vec::new();
+    for case in tried {
+        needs.push(CaseNeeds::of_futures(case, scenario, plan, budget)?);
+    }
 
     let cases = plan.cases.len() as f64;
     let mean =
@@ -85,18 +90,11 @@ pub(super) fn estimate(scenario: &Scenario, plan: &Plan, threads: usize) -> Fore
     let afterwards =
         cases_at_once * mean(|case| case.bytes_of_trials) + cases * mean(|case| case.results.bytes);
 
-    Forecast {
+    Ok(Forecast {
         seconds: seconds_of_loading + seconds,
         bytes: PROGRAM_BYTES
             + ALLOCATOR_OVERHEAD * (bytes_of_cases + while_running.max(afterwards)),
-    }
-}
-
-/// The future with the median traffic; the case itself if nothing is uncertain.
-fn median_future(case: &Case) -> &Case {
-    let mut futures: Vec<_> = case.uncertainty.realisations.iter().collect();
-    futures.sort_by(|a, b| a.operations().total_cmp(&b.operations()));
-    futures.get(futures.len() / 2).copied().unwrap_or(case)
+    })
 }
 
 /// How many of the threads the trials can keep busy.
@@ -150,9 +148,40 @@ impl Cost {
 }
 
 impl CaseNeeds {
+    /// Tries some futures of a case for about `budget` seconds in all. Times are means over all
+    /// futures; the peak memory is that of the largest.
+    fn of_futures(
+        case: &Case,
+        scenario: &Scenario,
+        plan: &Plan,
+        budget: f64,
+    ) -> Result<CaseNeeds, TrialError> {
+        let futures = futures_to_try(case);
+        let budget = budget / futures.len() as f64;
+
+        let mut total = CaseNeeds::default();
+        for future in futures {
+            let needs = match &future.case.sample {
+                Some(sample) => CaseNeeds::of_sample(future.case, sample, scenario, plan, budget)?,
+                None => CaseNeeds::of(future.case, scenario, plan, budget)?,
+            };
+            total.seconds_of_trials += future.share_of_work * needs.seconds_of_trials;
+            total.peak_bytes = total.peak_bytes.max(needs.peak_bytes);
+            total.bytes_of_trials += future.share * needs.bytes_of_trials;
+            total.results.seconds += future.share * needs.results.seconds;
+            total.results.bytes += future.share * needs.results.bytes;
+        }
+        Ok(total)
+    }
+
     /// Runs ever longer versions of the first trial for about `budget` seconds, and extrapolates
     /// them to its full length.
-    fn of(case: &Case, scenario: &Scenario, plan: &Plan, budget: f64) -> CaseNeeds {
+    fn of(
+        case: &Case,
+        scenario: &Scenario,
+        plan: &Plan,
+        budget: f64,
+    ) -> Result<CaseNeeds, TrialError> {
         let started = cpu_seconds();
         let operations = case.operations();
         let trials = f64::from(case.trials);
@@ -163,15 +192,15 @@ impl CaseNeeds {
             let short = shortened(case, divisor);
             let before = short_trials.last().map_or(0.0, |trial| trial.seconds);
             let max_seconds = MAX_SECONDS.max(MAX_GROWTH_OF_TIME * before);
-            let attempt = Attempt::run(&short, plan.execution, max_seconds, max_seconds);
+            let attempt = Attempt::run(&short, plan.execution, max_seconds, max_seconds)?;
 
             let Some(observations) = attempt.observations else {
                 let share = (attempt.progress / divisor).max(MIN_SHARE);
-                return CaseNeeds {
+                return Ok(CaseNeeds {
                     seconds_of_trials: trials * attempt.seconds / share,
                     peak_bytes: attempt.peak_bytes / share,
                     ..CaseNeeds::default()
-                };
+                });
             };
             short_trials.push(ShortTrial {
                 share: 1.0 / divisor,
@@ -187,7 +216,7 @@ impl CaseNeeds {
                 let settles_at =
                     seconds_until_memory_settles(case) / case.simulated_span().as_secs_f64();
                 needs.peak_bytes = peak_bytes(case, plan.execution, &short_trials, settles_at);
-                return needs;
+                return Ok(needs);
             }
 
             // The first trial has little but fixed costs. Skip lengths that would not add to them.
@@ -207,19 +236,19 @@ impl CaseNeeds {
         scenario: &Scenario,
         plan: &Plan,
         budget: f64,
-    ) -> CaseNeeds {
+    ) -> Result<CaseNeeds, TrialError> {
         let trials = f64::from(case.trials);
-        let attempt = Attempt::run(case, plan.execution, budget, MAX_SECONDS);
+        let attempt = Attempt::run(case, plan.execution, budget, MAX_SECONDS)?;
         if let Some(observations) = &attempt.observations {
             let mut needs = CaseNeeds::of_results(case, observations, scenario, plan);
             needs.seconds_of_trials += trials * attempt.seconds;
             needs.peak_bytes = attempt.peak_bytes;
-            return needs;
+            return Ok(needs);
         }
 
         // The size of the measurements hardly depends on the operations behind them.
         let short = shortened(case, divisor_for(OPERATIONS_FOR_RESULTS, case.operations()));
-        let measured = Attempt::run(&short, plan.execution, budget, MAX_SECONDS);
+        let measured = Attempt::run(&short, plan.execution, budget, MAX_SECONDS)?;
         let mut needs = match &measured.observations {
             Some(observations) => CaseNeeds::of_results(&short, observations, scenario, plan),
             None => CaseNeeds::default(),
@@ -236,7 +265,7 @@ impl CaseNeeds {
         needs.seconds_of_trials += trials * sampled::passes(case) * seconds_of_pass;
         let settles_at = seconds_until_memory_settles(case) / traffic.seconds();
         needs.peak_bytes = peak_bytes(case, plan.execution, &parts, settles_at);
-        needs
+        Ok(needs)
     }
 
     /// What a case needs besides its simulation, if all its trials have such measurements.
@@ -347,7 +376,14 @@ struct Attempt {
 impl Attempt {
     /// Runs the first trial until `budget` seconds after its first progress, which leaves out the
     /// time to set it up, but for at most `max_seconds` in all.
-    fn run(case: &Case, execution: Execution, budget: f64, max_seconds: f64) -> Attempt {
+    ///
+    /// A load that is too high is no error here, because a short trial has another one.
+    fn run(
+        case: &Case,
+        execution: Execution,
+        budget: f64,
+        max_seconds: f64,
+    ) -> Result<Attempt, TrialError> {
         let started = cpu_seconds();
         let bytes_before = allocated();
         let earlier_record = max_allocated();
@@ -369,6 +405,11 @@ impl Attempt {
             now.seconds < max_seconds.min(begun.seconds + budget)
         };
         let result = run_trial(case, 0, execution, 1, &on_progress);
+        if let Err(error @ TrialError::Overrun(overrun)) = &result
+            && !matches!(overrun.excess, Excess::Load { .. })
+        {
+            return Err(error.clone());
+        }
 
         let seconds = cpu_seconds() - started;
         let checkpoints = checkpoints.into_inner().unwrap_or_default();
@@ -387,13 +428,13 @@ impl Attempt {
             last.peak_bytes
         };
 
-        Attempt {
+        Ok(Attempt {
             seconds,
             peak_bytes,
             checkpoints,
             observations: result.ok(),
             progress,
-        }
+        })
     }
 }
 

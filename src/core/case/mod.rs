@@ -3,7 +3,7 @@
 //!
 //! This file has the struct and its general methods. The methods for a single topic are in the file
 //! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
-//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `uncertainty.rs`.
+//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`, `uncertainty.rs`.
 
 mod change_stream;
 mod dependence;
@@ -26,6 +26,7 @@ mod shortcuts;
 mod sites;
 mod sweep_axis;
 mod trace;
+mod trial_limits;
 mod uncertainty;
 
 use std::sync::Arc;
@@ -59,6 +60,7 @@ pub use shortcuts::{Obstacle, Shortcuts};
 pub use sites::{LimitedCaches, LimitedTiers, ReplacedTable, Site};
 pub use sweep_axis::SweepAxis;
 pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
+pub use trial_limits::TrialLimits;
 pub use uncertainty::{UncertainInput, Uncertainty};
 
 /// One simulated case: a point of a sweep, a variant, or the whole scenario.
@@ -92,8 +94,8 @@ pub struct Case {
     pub peaks: Vec<Peak>,
     /// The part of the traffic that its trials simulate; all of it if `None`.
     pub sample: Option<Arc<Sample>>,
-    /// Maximum number of requests that may wait for servers at once.
-    pub max_waiting: u64,
+    /// What stops a trial.
+    pub limits: TrialLimits,
     /// Servers and links of each location; empty without `[site]` tables.
     pub sites: Vec<Option<Site>>,
     /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is

@@ -181,8 +181,8 @@ impl Needs {
             // Each message draws its delay, and its loss, from a stream of its own.
             locations: _,
             network: _,
-            // It ends a trial, and changes no operation.
-            max_waiting: _,
+            // They end a trial, and change no operation.
+            limits: _,
             // Each trial has a whole case of its own, with needs of its own.
             uncertainty: _,
             // They say which trials run, and for how long.

@@ -1,12 +1,14 @@
 //! Simulates trials in parallel.
 
+use std::sync::{Mutex, PoisonError};
+
 use thiserror::Error;
 
 use super::plan::{Plan, TrialId};
 use edgelag_core::base::parallel::{self, Pool, ThreadError};
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
-use edgelag_world::{Execution, OnProgress, QueueOverflow, TrialError, run_trial};
+use edgelag_world::{Execution, OnProgress, Overrun, TrialError, run_trial};
 
 /// An error that prevents a run.
 #[derive(Debug, Error)]
@@ -14,16 +16,16 @@ pub enum RunError {
     /// Threads cannot be started.
     #[error("threads cannot be started: {0}")]
     Threads(#[from] ThreadError),
-    /// The queues of a trial exceed their limit.
+    /// A trial exceeds a limit.
     #[error("{0}")]
-    Overrun(#[from] Box<QueueOverflow>),
+    Overrun(#[from] Box<Overrun>),
 }
 
 /// Runs the given trials on `threads` threads and calls `on_finished` with each finished trial,
 /// from any thread. `on_progress` is as in [`run`](crate::run()).
 ///
 /// # Errors
-/// If threads cannot be started, or the queues of a trial exceed their limit.
+/// If threads cannot be started, or a trial exceeds a limit.
 pub fn each_trial(
     plan: &Plan,
     jobs: &[TrialId],
@@ -37,28 +39,34 @@ pub fn each_trial(
     // trials share all threads.
     let (single_threaded, remaining) = jobs.split_at(jobs.len() - jobs.len() % threads.max(1));
 
-    // All trials run to the end, so that the reported error does not depend on the number of
-    // threads.
-    let mut overruns = Vec::new();
+    // An overrun cancels only the trials after it, so that the reported one does not depend on the
+    // number of threads.
+    let first_overrun: Mutex<Option<(TrialId, Box<Overrun>)>> = Mutex::default();
+    let lock = || first_overrun.lock().unwrap_or_else(PoisonError::into_inner);
+
     for batch in [single_threaded, remaining] {
         let run = |&job: &TrialId| {
             let case = &plan.cases[job.case];
             let threads = threads_per_trial(case, threads, batch.len());
-            match run_job(case, job.trial, plan.execution, threads, on_progress) {
-                Ok(observations) => {
-                    on_finished(job, observations);
-                    None
+            let is_needed = || lock().as_ref().is_none_or(|(failed, _)| job < *failed);
+            let on_progress = |done| on_progress(done) && is_needed();
+
+            match run_job(case, job.trial, plan.execution, threads, &on_progress) {
+                Ok(observations) => on_finished(job, observations),
+                Err(TrialError::Cancelled) => {}
+                Err(TrialError::Overrun(overrun)) => {
+                    let mut first = lock();
+                    if first.as_ref().is_none_or(|(failed, _)| job < *failed) {
+                        *first = Some((job, overrun));
+                    }
                 }
-                Err(TrialError::Cancelled) => None,
-                Err(TrialError::Overrun(overrun)) => Some((job, overrun)),
             }
         };
-        let errors = pool.install(|| parallel::map(batch, run));
-        overruns.extend(errors.into_iter().flatten());
+        pool.install(|| parallel::map(batch, run));
     }
 
-    match overruns.into_iter().min_by_key(|(job, _)| *job) {
-        Some((_, first)) => Err(first.into()),
+    match lock().take() {
+        Some((_, overrun)) => Err(overrun.into()),
         None => Ok(()),
     }
 }

@@ -268,7 +268,7 @@ impl<'f> CaseDraft<'f> {
             faults,
             peaks: self.peaks,
             sample: None,
-            max_waiting: file.limits.waiting,
+            limits: file.limits.of_trial(*file.trials.get_ref()),
             sites: self.sites.by_location,
             capacities: self.sites.capacities,
             limited_tiers: Vec::new(),

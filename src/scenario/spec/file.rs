@@ -12,6 +12,7 @@ use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::network::NetworkSpec;
 use crate::spec::sites::SiteSpec;
 use edgelag_core::base::{Bytes, NamespaceIx, Span, Spanned, Time, defaults};
+use edgelag_core::case::TrialLimits;
 
 /// An edgelag scenario: a simulated edge key-value store, its clients, and what can go wrong.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -146,6 +147,21 @@ pub(crate) struct LimitsSpec {
     /// Maximum number of requests that wait for servers at the same time; 2,000,000 by default. A
     /// trial that exceeds it is stopped, unless it is sampled.
     pub(crate) waiting: u64,
+    /// Maximum number of times that repeating timers fire in a trial: those of hints, gossip,
+    /// anti-entropy and `refresh_every`. By default 10,000,000, plus 10,000 for each operation of
+    /// the trial, up to 20,000,000,000. A trial that exceeds it is stopped.
+    pub(crate) timers: Option<u64>,
+}
+
+impl LimitsSpec {
+    /// The limits of each of this many trials.
+    pub(crate) fn of_trial(self, trials: u32) -> TrialLimits {
+        TrialLimits {
+            waiting: self.waiting,
+            operations: self.operations / u64::from(trials.max(1)),
+            timers: self.timers,
+        }
+    }
 }
 
 impl Default for LimitsSpec {
@@ -155,6 +171,7 @@ impl Default for LimitsSpec {
             cases: 1_000,
             memory: Bytes::new(16 << 30),
             waiting: 2_000_000,
+            timers: None,
         }
     }
 }

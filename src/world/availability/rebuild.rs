@@ -2,6 +2,7 @@
 //! serves requests again. A leader then begins a new term, because it may lack what it had before.
 
 use crate::World;
+use crate::budget::RepeatingTimer;
 use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::namespace::NamespaceState;
@@ -30,6 +31,9 @@ impl NamespaceState<'_> {
             let done = MembershipChange::DataCopied { replica, loss };
             self.schedule_change(context, duration, done);
         } else {
+            context
+                .budget
+                .count_timer(self.index, RepeatingTimer::Rebuild);
             let retry = MembershipChange::CopiesData { replica, loss };
             self.schedule_change(context, RETRY_AFTER, retry);
         }

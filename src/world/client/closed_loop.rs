@@ -106,6 +106,7 @@ impl ClosedLoops {
 impl World<'_> {
     /// A client in a closed loop has thought, and begins its next operation.
     pub(crate) fn begin_next_operation(&mut self, client: ClosedLoopId) {
+        self.context.budget.count_closed_loop_operation();
         let mut next = self
             .clients
             .closed_loops

@@ -31,7 +31,7 @@ use crate::full_load::storms::may_never_recover;
 use crate::trial::congestion::{Congestion, Resource, Waits};
 use crate::trial::demand::Bin;
 use crate::trial::{OnProgress, Part, Trial};
-use crate::trial_error::{Overload, QueueOverflow, TrialError};
+use crate::trial_error::{Excess, Overload, TrialError};
 use edgelag_core::base::{Freeing, RngStream, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::quota::PartitionLimit;
@@ -275,10 +275,8 @@ fn failure(trial: &Trial, resource: Resource, cause: fn(&'static str) -> Overloa
         Resource::Quota { namespace, .. } => ("the quota", &case.namespaces[namespace].name),
     };
 
-    TrialError::Overrun(Box::new(QueueOverflow {
-        trial: trial.number,
-        case: trial.case_suffix(),
+    trial.overrun(Excess::Load {
         location: name.clone(),
         cause: cause(what),
-    }))
+    })
 }

@@ -1,6 +1,7 @@
 //! Runs the replication policy of an exchange, and carries out its effects.
 
 use crate::World;
+use crate::budget::RepeatingTimer;
 use crate::event::{Event, ExchangeId};
 use crate::replica::waiting::Awaited;
 use crate::trace::StepKind;
@@ -77,6 +78,10 @@ impl World<'_> {
                 self.send(id, trip, extra_delay, delivery);
             }
             Effect::StartTimer { at, after, timer } => {
+                if let Some(repeating) = RepeatingTimer::of_policy(timer) {
+                    let namespace = self.exchanges[id].namespace;
+                    self.context.budget.count_timer(namespace, repeating);
+                }
                 let event = Event::MessageAtMember(id, at, Message::Timer(timer));
                 self.schedule_for_exchange(id, after, event);
             }

@@ -11,7 +11,7 @@ use crate::service::load::Load;
 use crate::trial::Trial;
 use crate::trial::congestion::{Course, Resource};
 use crate::trial::demand::Requests;
-use crate::trial_error::{Overload, QueueOverflow, TrialError};
+use crate::trial_error::{Excess, Overload, TrialError};
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::Site;
 use edgelag_core::engine::Priority;
@@ -312,7 +312,7 @@ pub(crate) struct Stations<'a> {
     /// Number of waiting requests at all locations together.
     waiting: u64,
     /// Set as soon as more requests wait than the case allows.
-    overflow: Option<Box<QueueOverflow>>,
+    overflow: Option<TrialError>,
     /// In the direct execution, whether a request may have had to wait.
     may_have_queued: bool,
 }
@@ -416,8 +416,8 @@ impl<'a> Stations<'a> {
         station.record_queue(now);
         station.waiting.push_back(Waiting { task, arrived: now });
         self.waiting += 1;
-        if self.waiting > context.trial.case.max_waiting && self.overflow.is_none() {
-            self.overflow = self.describe_overflow(context).map(Box::new);
+        if self.waiting > context.trial.case.limits.waiting && self.overflow.is_none() {
+            self.overflow = self.describe_overflow(context);
         }
         Submission::Accepted
     }
@@ -518,24 +518,22 @@ impl<'a> Stations<'a> {
     /// Returns an error if more requests have waited at once than the case allows.
     pub(crate) fn check_limit(&mut self) -> Result<(), TrialError> {
         match self.overflow.take() {
-            Some(overflow) => Err(TrialError::Overrun(overflow)),
+            Some(overflow) => Err(overflow),
             None => Ok(()),
         }
     }
 
     #[cold]
-    fn describe_overflow(&self, context: &Context) -> Option<QueueOverflow> {
+    fn describe_overflow(&self, context: &Context) -> Option<TrialError> {
         let trial = context.trial;
         let location = self.longest_queue()?;
-        Some(QueueOverflow {
-            trial: trial.number,
-            case: trial.case_suffix(),
+        Some(trial.overrun(Excess::Load {
             location: trial.case.locations[location].name.clone(),
             cause: Overload::TooManyWaiting {
                 at: context.now(),
-                most: trial.case.max_waiting,
+                most: trial.case.limits.waiting,
             },
-        })
+        }))
     }
 
     fn longest_queue(&self) -> Option<LocationIx> {

@@ -4,6 +4,7 @@
 //! Clients stop at the horizon. Timers go on, unmeasured, for the entries that are out of date, so
 //! that the last writes become visible as all others did.
 
+use crate::budget::RepeatingTimer;
 use crate::event::{CacheId, Event};
 use crate::requests::Fetch;
 use crate::tier::fetch::FetchCause;
@@ -54,6 +55,9 @@ impl World<'_> {
         if now >= trial.case.horizon && !state.verdict(key, held.version, now, now).is_stale() {
             return;
         }
+
+        let timer = RepeatingTimer::refresh_of(id.tier);
+        self.context.budget.count_timer(id.namespace, timer);
 
         // One fetch at a time suffices.
         if !is_fetching {

@@ -22,6 +22,7 @@ use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
 use crate::trial::sampled_keys::SampledKeys;
 use crate::trial::streams::{Purpose, Streams};
+use crate::trial_error::{Excess, Overrun, TrialError};
 use edgelag_core::base::{
     Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time,
 };
@@ -78,6 +79,8 @@ pub(crate) struct Trial<'a> {
     /// When faults and peaks are active; `None` if the case has none.
     pub(crate) phase_times: Option<Arc<PhaseTimes>>,
     pub(crate) freeing: Freeing,
+    /// [`Case::max_timers`], which reads all streams.
+    pub(crate) max_timers: u64,
     on_progress: &'a OnProgress<'a>,
 }
 
@@ -130,6 +133,7 @@ impl<'a> Trial<'a> {
             full_load,
             faults,
             freeing: Freeing::Never,
+            max_timers: case.max_timers(),
             on_progress,
         }
     }
@@ -147,15 +151,18 @@ impl<'a> Trial<'a> {
         !(self.on_progress)(0.0)
     }
 
-    /// The label of the case, to append to the number of the trial in messages; empty if the case
-    /// has no label.
-    pub(crate) fn case_suffix(&self) -> String {
-        let label = &self.case.label;
-        if label.is_empty() {
-            String::new()
-        } else {
-            format!(" of the case {label}")
-        }
+    /// The error that stops this trial.
+    #[cold]
+    pub(crate) fn overrun(&self, excess: Excess) -> TrialError {
+        let case = match self.case.label.as_str() {
+            "" => String::new(),
+            label => format!(" of the case {label}"),
+        };
+        TrialError::Overrun(Box::new(Overrun {
+            trial: self.number,
+            case,
+            excess,
+        }))
     }
 
     /// The random stream of a namespace, for draws that belong to no operation.

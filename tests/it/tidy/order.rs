@@ -38,6 +38,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "event",
             "trial_error",
             "trial",
+            "budget",
             "id_slab",
             "requests",
             "request_record",

@@ -111,7 +111,7 @@ impl GroupReads<'_> {
             } else {
                 self.run_key(arrival_streams, key, reads_of_key, events_of_key)?;
             }
-            self.check_cancelled()?;
+            self.check_limits()?;
         }
         Ok(())
     }
@@ -156,6 +156,7 @@ impl GroupReads<'_> {
             let access = access_of(self.world.context.trial.case, arrivals);
             while !read.is_before(self.world.context.pending.peek(), access) {
                 self.world.handle_next_event();
+                self.check_limits()?;
             }
 
             let mut handled = self.serve_together(arrivals, key, reads);
@@ -165,11 +166,12 @@ impl GroupReads<'_> {
             }
             reads = &reads[handled..];
 
-            self.check_cancelled()?;
+            self.check_limits()?;
         }
 
         while !self.world.context.pending.is_empty() {
             self.world.handle_next_event();
+            self.check_limits()?;
         }
         Ok(())
     }
@@ -200,9 +202,10 @@ impl GroupReads<'_> {
         }
     }
 
-    /// Checks for cancellation, if enough events have been handled since the last check.
+    /// Checks for cancellation and the limits of the trial, if enough events have been handled since
+    /// the last check.
     #[inline]
-    fn check_cancelled(&mut self) -> Result<(), TrialError> {
+    fn check_limits(&mut self) -> Result<(), TrialError> {
         let context = &self.world.context;
         if context.events < self.next_check {
             return Ok(());
@@ -212,7 +215,7 @@ impl GroupReads<'_> {
         if context.trial.is_cancelled() {
             return Err(TrialError::Cancelled);
         }
-        Ok(())
+        self.world.check_limits()
     }
 }
 

@@ -1,0 +1,118 @@
+//! Bounds the work of a trial that its scenario does not reveal beforehand: timers that repeat until
+//! something happens, and clients in closed loops.
+//!
+//! The budget only counts, so it changes no result. Each world has one of its own, and the event
+//! loop checks it after each batch of events.
+
+use std::collections::BTreeMap;
+
+use crate::trial::Trial;
+use crate::trial_error::{Excess, TrialError};
+use edgelag_core::base::{NamespaceIx, Time};
+use edgelag_core::case::Namespace;
+use edgelag_core::model::cache::Tier;
+use edgelag_core::model::replication::{Policy, Timer};
+
+/// A timer that starts itself again, any number of times.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum RepeatingTimer {
+    HintDelivery,
+    /// Gossip and anti-entropy.
+    Contact,
+    LocalRefresh,
+    EdgeRefresh,
+    UpperRefresh,
+    /// A replica without data searches for a source to copy.
+    Rebuild,
+}
+
+impl RepeatingTimer {
+    /// `None` for a timer of a policy that fires once for each request.
+    pub(crate) fn of_policy(timer: Timer) -> Option<RepeatingTimer> {
+        match timer {
+            Timer::HandOff(_) => Some(RepeatingTimer::HintDelivery),
+            Timer::Contact => Some(RepeatingTimer::Contact),
+            Timer::AckTimeout | Timer::Hedge | Timer::WaitOver | Timer::Replayed => None,
+        }
+    }
+
+    pub(crate) fn refresh_of(tier: Tier) -> RepeatingTimer {
+        match tier {
+            Tier::Local => RepeatingTimer::LocalRefresh,
+            Tier::Edge => RepeatingTimer::EdgeRefresh,
+            Tier::Upper => RepeatingTimer::UpperRefresh,
+        }
+    }
+
+    /// The key that sets the interval, within the table of the namespace; `None` if it is fixed.
+    fn key(self, namespace: &Namespace) -> Option<&'static str> {
+        match self {
+            RepeatingTimer::HintDelivery => Some("replication.quorum.hints.retry"),
+            RepeatingTimer::Contact if matches!(namespace.policy, Policy::Gossip(_)) => {
+                Some("replication.gossip.every")
+            }
+            RepeatingTimer::Contact => Some("replication.quorum.anti_entropy.every"),
+            RepeatingTimer::LocalRefresh => Some("cache.local.refresh_every"),
+            RepeatingTimer::EdgeRefresh => Some("cache.edge.refresh_every"),
+            RepeatingTimer::UpperRefresh => Some("cache.upper.refresh_every"),
+            RepeatingTimer::Rebuild => None,
+        }
+    }
+
+    fn purpose(self) -> &'static str {
+        match self {
+            RepeatingTimer::HintDelivery => "deliver hints",
+            RepeatingTimer::Contact => "start contacts between replicas",
+            RepeatingTimer::LocalRefresh
+            | RepeatingTimer::EdgeRefresh
+            | RepeatingTimer::UpperRefresh => "refresh caches",
+            RepeatingTimer::Rebuild => "rebuild a replica that reaches no other",
+        }
+    }
+}
+
+/// What a world has spent.
+#[derive(Debug, Default)]
+pub(crate) struct Budget {
+    timers: u64,
+    by_timer: BTreeMap<(NamespaceIx, RepeatingTimer), u64>,
+    closed_loop_operations: u64,
+}
+
+impl Budget {
+    pub(crate) fn count_timer(&mut self, namespace: NamespaceIx, timer: RepeatingTimer) {
+        self.timers += 1;
+        *self.by_timer.entry((namespace, timer)).or_default() += 1;
+    }
+
+    pub(crate) fn count_closed_loop_operation(&mut self) {
+        self.closed_loop_operations += 1;
+    }
+
+    /// Returns an error if the world has spent more than the limits of the trial allow.
+    pub(crate) fn check(&self, trial: &Trial, now: Time) -> Result<(), TrialError> {
+        let most = trial.case.limits.operations;
+        if self.closed_loop_operations > most {
+            return Err(trial.overrun(Excess::ClosedLoops { at: now, most }));
+        }
+
+        if self.timers > trial.max_timers
+            && let Some((index, timer)) = self.most_frequent_timer()
+        {
+            let namespace = &trial.case.namespaces[index];
+            return Err(trial.overrun(Excess::Timers {
+                at: now,
+                most: trial.max_timers,
+                namespace: namespace.name.clone(),
+                purpose: timer.purpose(),
+                key: timer.key(namespace),
+            }));
+        }
+        Ok(())
+    }
+
+    fn most_frequent_timer(&self) -> Option<(NamespaceIx, RepeatingTimer)> {
+        let (&timer, _) = self.by_timer.iter().max_by_key(|&(_, &count)| count)?;
+        Some(timer)
+    }
+}
