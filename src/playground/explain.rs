@@ -17,7 +17,7 @@ use edgelag_world::{record_trial, trace_key};
 #[derive(Debug, Deserialize)]
 pub(super) struct StaleRead {
     #[serde(flatten)]
-    scenario: ScenarioText,
+    pub(super) scenario: ScenarioText,
     case: String,
     trial: u32,
     namespace: String,
@@ -87,10 +87,7 @@ pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, String>
 ///
 /// # Errors
 /// The scenario has no such read.
-pub(super) fn explain(
-    read: &StaleRead,
-    is_wanted: impl Fn() -> bool + Sync,
-) -> Result<Answer, String> {
+pub(super) fn explain(read: &StaleRead) -> Result<Answer, String> {
     let scenario = load(&read.scenario)?;
     let unknown = || "the scenario has no such read".to_owned();
     let index = scenario
@@ -124,7 +121,7 @@ pub(super) fn explain(
             observations.events,
             Budget::INTERACTIVE,
         );
-        ranking = plan.rank(&|_| is_wanted());
+        ranking = plan.rank(&|_| true);
     }
 
     let why = Why {

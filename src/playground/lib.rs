@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::base::SourceFile;
+use edgelag_core::base::{Bytes, SourceFile};
 
 /// A request of the page.
 #[derive(Debug, Deserialize)]
@@ -69,22 +69,18 @@ impl ScenarioText {
 }
 
 /// Answers a request. An answer is a JSON object; if the request fails, its only field is
-/// `failure`. Runs and explanations stop when their answer is no longer wanted.
-pub fn answer(request: &[u8], is_wanted: impl Fn() -> bool + Sync) -> Vec<u8> {
+/// `failure`. To stop it, the caller ends its process, or the worker of the page.
+pub fn answer(request: &[u8]) -> Vec<u8> {
     let answer = match serde_json::from_slice(request) {
         Ok(Request::Check(scenario)) => to_json(&check::check(&scenario)),
         Ok(Request::Set(change)) => edit::set(&change).and_then(|text| to_json(&text)),
-        Ok(Request::Run(order)) => {
-            run::run(&order, is_wanted).and_then(|results| to_json(&results))
-        }
+        Ok(Request::Run(order)) => run::run(&order).and_then(|results| to_json(&results)),
         Ok(Request::Draw(order)) => to_json(&draw::draw(&order)),
         Ok(Request::Record(scenario)) => {
             explain::record_world(&scenario).and_then(|it| to_json(&it))
         }
         Ok(Request::Reads(readers)) => reads::simulate(readers).and_then(|it| to_json(&it)),
-        Ok(Request::Explain(read)) => {
-            explain::explain(&read, is_wanted).and_then(|it| to_json(&it))
-        }
+        Ok(Request::Explain(read)) => explain::explain(&read).and_then(|it| to_json(&it)),
         Err(error) => Err(format!("invalid request: {error}")),
     };
     let failure = |message: String| {
@@ -93,6 +89,18 @@ pub fn answer(request: &[u8], is_wanted: impl Fn() -> bool + Sync) -> Vec<u8> {
             .into_bytes()
     };
     answer.unwrap_or_else(failure)
+}
+
+/// The `limits.memory` of the scenario that a request simulates; `None` for other requests, and for
+/// invalid ones.
+pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
+    let scenario = match serde_json::from_slice(request).ok()? {
+        Request::Run(order) => order.scenario,
+        Request::Record(scenario) => scenario,
+        Request::Explain(read) => read.scenario,
+        Request::Check(_) | Request::Set(_) | Request::Draw(_) | Request::Reads(_) => return None,
+    };
+    Some(check::load(&scenario).ok()?.max_memory)
 }
 
 fn to_json(answer: &impl Serialize) -> Result<Vec<u8>, String> {

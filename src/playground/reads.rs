@@ -1,5 +1,4 @@
-//! The answers to the readers of "Catch the old value". Their trial cannot be stopped, so the page
-//! cannot choose its scenario.
+//! The answers to the readers of "Catch the old value".
 
 use serde::{Deserialize, Serialize};
 

@@ -13,7 +13,7 @@ use edgelag_experiment::TheoryRow;
 #[derive(Debug, Deserialize)]
 pub(super) struct Order {
     #[serde(flatten)]
-    scenario: ScenarioText,
+    pub(super) scenario: ScenarioText,
     /// The number of trials; that of the scenario by default.
     trials: Option<u32>,
     /// The wanted result files. Those that the run does not have are omitted.
@@ -63,9 +63,8 @@ impl FormulaValue {
     }
 }
 
-pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<Answer, String> {
+pub(super) fn run(order: &Order) -> Result<Answer, String> {
     let options = Options::new().name(&order.scenario.name);
-    let options = options.on_progress(|_| is_wanted());
     let options = order.trials.into_iter().fold(options, Options::trials);
     let inputs = &order.scenario.inputs;
     let options = inputs.iter().fold(options, |options, (name, text)| {

@@ -469,7 +469,7 @@ fn ask_playground(lesson: &Lesson, kind: &str, mut request: Value) -> Value {
     request["request"] = json!(kind);
     request["name"] = json!(lesson.name);
     request["text"] = json!(lesson.scenario);
-    let answer = edgelag_playground::answer(request.to_string().as_bytes(), || true);
+    let answer = edgelag_playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("the answer is JSON")
 }
 

@@ -1,5 +1,6 @@
 //! The engine of the playground: its answers natively, and the same bytes as WebAssembly.
 
+mod server;
 mod settings;
 mod wasm;
 
@@ -11,7 +12,7 @@ use crate::snapshot::assert_text;
 
 /// The answer of the native engine.
 fn ask(request: &Value) -> Value {
-    let answer = edgelag_playground::answer(request.to_string().as_bytes(), || true);
+    let answer = edgelag_playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("answers are JSON")
 }
 

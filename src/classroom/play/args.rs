@@ -43,6 +43,9 @@ pub struct PlayArgs {
     /// a server
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) engine: Option<PathBuf>,
+    /// Answer one request of the server, from standard input
+    #[arg(long, hide = true)]
+    pub(crate) answer: bool,
 }
 
 impl PlayArgs {

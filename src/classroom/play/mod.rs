@@ -2,6 +2,7 @@
 //! its results at once.
 
 mod args;
+mod engine_process;
 mod page;
 mod server;
 
@@ -37,6 +38,10 @@ const ENGINE_BYTES: u64 = 64 << 20;
 /// The scenario or the engine cannot be read, a playground as a file has no engine, or the page
 /// cannot be written or served.
 pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
+    if args.answer {
+        return engine_process::answer_standard_input();
+    }
+
     let source = args.scenario.as_deref().map(Source::read).transpose()?;
     let start = source.as_ref().map(|source| {
         let (name, text) = source.name_and_text();

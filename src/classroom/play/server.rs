@@ -15,12 +15,15 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use serde_json::json;
 use tokio::net::{TcpListener, TcpStream};
 
+use edgelag_command::Hosts;
 use edgelag_command::failure::CliError;
 use edgelag_command::output::{print_document, print_message};
 use edgelag_command::signals::Signals;
-use edgelag_command::{Hosts, allocated};
+
+use super::engine_process::{self, EngineError};
 
 /// How often the server checks whether a signal has arrived.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
@@ -30,10 +33,6 @@ const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 const ENGINES: usize = 4;
 /// Maximum size of a request: a scenario with the files that it names.
 const REQUEST_BYTES: usize = 64 << 20;
-/// Runs stop above this memory, whatever their `[limits]`: a link of somebody else can start them.
-const MEMORY_BYTES: u64 = 4 << 30;
-/// The parser of scenarios recurses into nested tables.
-const STACK_BYTES: usize = 8 << 20;
 
 /// Serves the first page and the playground until a signal arrives.
 pub(super) fn serve(
@@ -44,7 +43,6 @@ pub(super) fn serve(
     let signals = Signals::listen()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .max_blocking_threads(ENGINES)
-        .thread_stack_size(STACK_BYTES)
         .enable_all()
         .build();
     let runtime = runtime.map_err(|error| CliError::io("starting the server", &error))?;
@@ -71,7 +69,7 @@ pub(super) fn serve(
             }
         }
     });
-    // Runs may still be under way.
+    // Engines that still work end with this process.
     runtime.shutdown_background();
     served
 }
@@ -153,7 +151,7 @@ async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<By
 }
 
 /// The answer of the engine. If the page no longer waits for it, this future is dropped, which
-/// stops the run.
+/// stops the engine.
 async fn ask(request: Bytes) -> Bytes {
     struct Wanted(Arc<AtomicBool>);
     impl Drop for Wanted {
@@ -161,23 +159,15 @@ async fn ask(request: Bytes) -> Bytes {
             self.0.store(false, Ordering::Relaxed);
         }
     }
+
     let wanted = Wanted(Arc::new(AtomicBool::new(true)));
     let is_wanted = Arc::clone(&wanted.0);
+
     let engine = tokio::task::spawn_blocking(move || {
-        let is_too_large = AtomicBool::new(false);
-        let answer = edgelag_playground::answer(&request, || {
-            is_too_large.fetch_or(allocated() as u64 > MEMORY_BYTES, Ordering::Relaxed);
-            is_wanted.load(Ordering::Relaxed) && !is_too_large.load(Ordering::Relaxed)
-        });
-        let failure =
-            br#"{"failure":"the run needs too much memory for the playground; use `edgelag run`"}"#;
-        if is_too_large.into_inner() {
-            failure.to_vec()
-        } else {
-            answer
-        }
+        engine_process::ask(&request, || is_wanted.load(Ordering::Relaxed))
     });
-    let failure =
-        || br#"{"failure":"bug in edgelag: the engine has stopped; see the terminal"}"#.to_vec();
-    engine.await.unwrap_or_else(|_| failure()).into()
+    match engine.await.unwrap_or(Err(EngineError::Crashed)) {
+        Ok(answer) => answer.into(),
+        Err(error) => json!({ "failure": error.to_string() }).to_string().into(),
+    }
 }

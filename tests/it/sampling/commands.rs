@@ -122,7 +122,7 @@ fn why_leaves_out_a_remedy_that_needs_a_far_larger_sample() {
 #[test]
 fn the_playground_shows_and_explains_a_stale_read() {
     let ask = |request: &Value| -> Value {
-        let answer = edgelag_playground::answer(request.to_string().as_bytes(), || true);
+        let answer = edgelag_playground::answer(request.to_string().as_bytes());
         serde_json::from_slice(&answer).expect("answers are JSON")
     };
 
