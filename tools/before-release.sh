@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tests that .ci/run leaves out: long statistics, the engine for browsers, a Slurm cluster, Dask,
-# Ray, MPI, Cloudflare's tools, and predictions beside real stores. Run them before a release, and when the model changes. They
-# take about an hour, and need root on a Debian machine, actionlint and the target wasm32-unknown-unknown.
+# Ray, MPI, Cloudflare's tools, predictions beside real stores, and coverage-guided fuzzing. Run them before a release, and when the
+# model changes. They take about two hours, and need root on a Debian machine, actionlint and the target wasm32-unknown-unknown.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -11,6 +11,7 @@ tools/wasm/build.sh "$@"
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 cargo test --release --workspace --all-features -- --include-ignored
+tools/fuzz/guided/run.py 900 scenario trace measurements history
 target=$(realpath "${CARGO_TARGET_DIR:-target}")
 export EDGELAG=$target/release/edgelag
 tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""Runs libFuzzer on each target, and prints its executions, CPU seconds and findings.
+
+A finding is a panic, a hang, or more than 1 GiB of memory. The exit code is 1 if there is any.
+The corpus grows from run to run, below the target folder.
+"""
+
+import argparse
+import hashlib
+import json
+import os
+import re
+import resource
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+WORK = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve() / "guided"
+
+MAX_INPUT_BYTES = 16384
+MAX_MEMORY_MIB = 1024
+HANG_SECONDS = 30
+# libFuzzer ends at each finding, and is started again. More findings are mostly the same defect.
+MAX_FINDINGS = 5
+
+# The instrumentation of `cargo fuzz --sanitizer none`, which needs no nightly compiler.
+RUSTFLAGS = [
+    "--cfg=fuzzing",
+    "-Cpasses=sancov-module",
+    "-Cllvm-args=-sanitizer-coverage-level=4",
+    "-Cllvm-args=-sanitizer-coverage-inline-8bit-counters",
+    "-Cllvm-args=-sanitizer-coverage-pc-table",
+    "-Cllvm-args=-sanitizer-coverage-trace-compares",
+]
+
+# The first inputs of each target. Of Rust files, these are the texts with several lines.
+SEEDS = {
+    "scenario": ["scenarios/**/*.toml", "src/scenario/presets/*.toml", "tools/fuzz/corpus/*.toml", "tests/it/**/*.rs"],
+    "trace": ["tools/fuzz/corpus/*.csv", "tests/it/replay*.rs", "tools/fuzz/guided/seeds/trace/*"],
+    "measurements": [
+        "scenarios/measured/*",
+        "src/measurements/**/*.rs",
+        "tests/it/calibrate*.rs",
+        "tests/it/calibrate/**/*",
+        "tools/fuzz/guided/seeds/trace/*",
+    ],
+    "history": ["src/measurements/history/*.rs", "tests/it/histories/**/*.rs", "tools/fuzz/guided/seeds/history/*"],
+}
+NEED_SIMULATOR = {"scenario", "trace"}
+
+RUST_STRING = re.compile(r'r#"(?P<raw>.*?)"#|(?<!\')"(?P<escaped>(?:[^"\\]|\\.)*)"', re.DOTALL)
+ESCAPES = {"n": "\n", "t": "\t", "r": "\r"}
+
+
+def build(target):
+    """Builds a target, and returns its program."""
+    # With --target, build scripts and macros are not instrumented.
+    host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
+    command = ["cargo", "build", "--release", "--target", host, "--target-dir", WORK / "build", "--bin", target]
+    if target in NEED_SIMULATOR:
+        command.append("--features=simulator")
+
+    subprocess.run(command, cwd=HERE, env={**os.environ, "RUSTFLAGS": " ".join(RUSTFLAGS)}, check=True)
+    return WORK / "build" / host / "release" / target
+
+
+def texts_in_rust(source):
+    for match in RUST_STRING.finditer(source):
+        text = match["raw"]
+        if text is None:
+            text = re.sub(r"\\\n\s*", "", match["escaped"])
+            text = re.sub(r"\\(.)", lambda escape: ESCAPES.get(escape[1], escape[1]), text)
+        if "\n" in text:
+            yield text.encode()
+
+
+def seeds(target, more_folders):
+    paths = [path for pattern in SEEDS[target] for path in ROOT.glob(pattern)]
+    paths += [path for folder in more_folders for path in folder.rglob("*")]
+
+    for path in filter(Path.is_file, paths):
+        texts = texts_in_rust(path.read_text()) if path.suffix == ".rs" else [path.read_bytes()]
+        for text in texts:
+            if target == "trace":
+                yield from (bytes([settings]) + text for settings in range(4))
+            elif target != "scenario" or b"namespace" in text or b"extends" in text:
+                yield text
+
+
+def write_seeds(target, more_folders):
+    folder = WORK / "seeds" / target
+    folder.mkdir(parents=True, exist_ok=True)
+    for seed in seeds(target, more_folders):
+        (folder / hashlib.sha256(seed).hexdigest()[:16]).write_bytes(seed[:MAX_INPUT_BYTES])
+    return folder
+
+
+def write_dictionary():
+    """Lists the keys of scenarios, and values at the ends of their ranges."""
+    reference = (ROOT / "docs/src/reference/scenario.md").read_text()
+    words = set(re.findall(r"`([a-z][a-z_-]+)`", reference))
+    words |= {'"1ns"', '"0s"', '"100y"', '"1e15/s"', '"100%"', "65535", "4294967295", "1e308", "nan", "inf"}
+
+    path = WORK / "scenario.dict"
+    path.write_text("".join(json.dumps(word) + "\n" for word in sorted(words)))
+    return path
+
+
+def cpu_seconds_of_children():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def fuzz(target, seconds, more_folders):
+    """Fuzzes a target for this many seconds, and returns the number of findings."""
+    program = build(target)
+    corpus = WORK / "corpus" / target
+    findings_folder = WORK / "findings" / target
+    for folder in (corpus, findings_folder):
+        folder.mkdir(parents=True, exist_ok=True)
+
+    command = [
+        program,
+        corpus,
+        write_seeds(target, more_folders),
+        f"-artifact_prefix={findings_folder}/",
+        f"-max_len={MAX_INPUT_BYTES}",
+        f"-rss_limit_mb={MAX_MEMORY_MIB}",
+        f"-timeout={HANG_SECONDS}",
+        "-print_final_stats=1",
+    ]
+    if target == "scenario":
+        command.append(f"-dict={write_dictionary()}")
+
+    executions = 0
+    findings = []
+    cpu_before = cpu_seconds_of_children()
+    deadline = time.monotonic() + seconds
+    while (remaining := round(deadline - time.monotonic())) > 0 and len(findings) < MAX_FINDINGS:
+        ran = subprocess.run([*command, f"-max_total_time={remaining}"], stderr=subprocess.PIPE, errors="replace")
+        (WORK / f"{target}.log").write_text(ran.stderr)
+        executions += sum(map(int, re.findall(r"number_of_executed_units: (\d+)", ran.stderr)))
+        if ran.returncode == 0:
+            break
+
+        finding = describe_finding(program, ran)
+        if finding in findings:
+            # It is an input of the corpus, so each start would end with it.
+            break
+        findings.append(finding)
+
+    cpu_seconds = cpu_seconds_of_children() - cpu_before
+    print(f"{target}: {executions:,} executions, {cpu_seconds:.0f} CPU seconds, {len(findings)} findings", flush=True)
+    for finding in findings:
+        print(finding, flush=True)
+    return len(findings)
+
+
+def describe_finding(program, ran):
+    reason = re.search(r"panicked at .*\n.*|libFuzzer: .*", ran.stderr)
+    reason = reason[0].replace("\n", " ") if reason else f"exit code {ran.returncode}"
+    saved = re.search(r"Test unit written to (.*)", ran.stderr)
+    return f"  {reason}\n    reproduce it: {program} {saved[1] if saved else '(no input was saved)'}"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("seconds", type=int, help="time for each target, without its build")
+    parser.add_argument("targets", nargs="+", choices=list(SEEDS))
+    parser.add_argument("--seeds", type=Path, action="append", default=[], help="a folder with further first inputs")
+    args = parser.parse_args()
+
+    findings = sum(fuzz(target, args.seconds, args.seeds) for target in args.targets)
+    return 1 if findings else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

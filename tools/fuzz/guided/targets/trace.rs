@@ -1,0 +1,33 @@
+//! A trace in any format. The first byte selects the settings with which it is read.
+
+#![no_main]
+
+mod trial;
+
+const SETTINGS: [&str; 4] = [
+    "",
+    ", resolution = '1s'",
+    ", unit = 'ms', time_scale = 0.001",
+    ", header = false, columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }",
+];
+
+libfuzzer_sys::fuzz_target!(|input: &[u8]| {
+    let Some((&selector, trace)) = input.split_first() else {
+        return;
+    };
+
+    let settings = SETTINGS[usize::from(selector) % SETTINGS.len()];
+    let scenario = format!(
+        "horizon = '1h'\n\
+         skip_bad_rows = true\n\
+         [namespace.kv]\n\
+         replicas = ['IAD', 'FRA']\n\
+         replication.quorum = {{ r = 1, w = 1 }}\n\
+         cache.edge.ttl = '60s'\n\
+         [client.users]\n\
+         at = ['FRA', 'IAD', 'LAX', 'SEA', 'SJC']\n\
+         namespace = 'kv'\n\
+         trace = {{ file = 'trace'{settings} }}"
+    );
+    trial::check_and_run(scenario.as_bytes(), trace);
+});
