@@ -5,11 +5,11 @@ use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use edgelag_core::model::workload::TraceText;
-use edgelag_measurements::{History, Measured};
+use edgelag_measurements::{History, MeasurementFile, Purpose};
 
 use crate::failure::CliError;
 use crate::input;
-use crate::output::display_path;
+use crate::output::{display_path, print_message};
 
 /// The first line of the histories that edgelag writes.
 pub(crate) const HISTORY_COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version";
@@ -17,16 +17,24 @@ pub(crate) const HISTORY_COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok
 /// The size limit of a file after unpacking.
 const MAX_BYTES: u64 = 1 << 30;
 
-/// Reads measurements in any known format. Each comes with the name of its file.
-pub(crate) fn read_measurements(paths: &[PathBuf]) -> Result<Vec<(String, Measured)>, CliError> {
+/// Reads measurements in any known format.
+pub(crate) fn read_measurements(
+    paths: &[PathBuf],
+    purpose: Purpose,
+) -> Result<Vec<MeasurementFile>, CliError> {
     let mut files = Vec::new();
     for path in paths {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let measured = edgelag_measurements::read(&contents(path)?, &name)
-            .map_err(|problem| unreadable(path, problem))?;
-        files.push((name.into_owned(), measured));
+        let file = MeasurementFile::read(&path.to_string_lossy(), &contents(path)?, purpose);
+        files.push(file.map_err(CliError::user)?);
     }
     Ok(files)
+}
+
+/// Says what was left out of measurements, or guessed.
+pub(crate) fn print_warnings(warnings: &[String]) {
+    for warning in warnings {
+        print_message(&format!("note: {warning}"));
+    }
 }
 
 /// Reads the operations of a file such as `edgelag probe` and `edgelag history export` write.

@@ -2,64 +2,87 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Distribution, Kind, Measured, Operation, Traffic};
+use crate::distribution::{Distribution, Frequency};
+use crate::measured::{Group, Measured, Purpose, TimeKind, Traffic};
+use crate::outcome::{Outcome, OutcomeCounts};
 
-/// Histograms by place and operation.
-#[derive(Default)]
-pub(crate) struct Histograms(pub(crate) BTreeMap<(String, Operation), CumulativeHistogram>);
-
-/// Cumulative counts by upper bound, and the sum of all times in nanoseconds.
-#[derive(Default)]
-pub(crate) struct CumulativeHistogram {
-    /// By the bits of the bound in nanoseconds, which have the order of positive numbers.
-    up_to: BTreeMap<u64, f64>,
-    pub(crate) sum: f64,
+/// One histogram of a file.
+pub(crate) struct Histogram {
+    pub(crate) group: Group,
+    /// Monitoring systems keep a histogram for each status of the answer.
+    pub(crate) outcome: Outcome,
+    /// Upper bounds in nanoseconds, each with the count of its own bucket.
+    pub(crate) buckets: Vec<Frequency>,
+    /// The sum of all times in nanoseconds, if known.
+    pub(crate) sum: Option<f64>,
 }
 
-impl CumulativeHistogram {
-    /// Adds the number of samples up to a bound.
-    pub(crate) fn add(&mut self, bound: f64, count: f64) {
-        *self.up_to.entry(bound.max(0.0).to_bits()).or_default() += count;
-    }
+/// The histograms of a file, added up by place and operation.
+#[derive(Default)]
+pub(crate) struct Histograms {
+    by_group: BTreeMap<Group, Total>,
+}
+
+#[derive(Default)]
+struct Total {
+    /// Counts by the bits of the upper bound, which have the order of positive numbers.
+    buckets: BTreeMap<u64, f64>,
+    sum: f64,
+    lacks_a_sum: bool,
+    outcomes: OutcomeCounts,
 }
 
 impl Histograms {
-    /// Adds the samples of other histograms.
-    pub(crate) fn merge(&mut self, others: Histograms) {
-        for (key, other) in others.0 {
-            let histogram = self.0.entry(key).or_default();
-            histogram.sum += other.sum;
-            other
-                .up_to
-                .into_iter()
-                .for_each(|(bound, count)| histogram.add(f64::from_bits(bound), count));
+    pub(crate) fn add(&mut self, histogram: Histogram) {
+        let total = self.by_group.entry(histogram.group).or_default();
+        let count = histogram.buckets.iter().map(|bucket| bucket.count).sum();
+        total.outcomes.add(histogram.outcome, count);
+        if histogram.outcome != Outcome::Answered {
+            return;
+        }
+
+        for bucket in histogram.buckets {
+            let bound = if bucket.value > 0.0 {
+                bucket.value
+            } else {
+                0.0
+            };
+            *total.buckets.entry(bound.to_bits()).or_default() += bucket.count;
+        }
+        match histogram.sum {
+            Some(sum) => total.sum += sum,
+            None => total.lacks_a_sum = true,
         }
     }
 
-    /// Adds all histograms, and the traffic that they show if they cover a known time.
-    pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>) {
-        for ((place, operation), CumulativeHistogram { up_to, sum }) in self.0 {
-            let up_to: Vec<_> = up_to
-                .into_iter()
-                .map(|(bound, count)| (f64::from_bits(bound), count))
-                .collect();
-            let count = up_to.last().map_or(0.0, |last| last.1);
-            let mean = Some(sum / count).filter(|mean| *mean > 0.0);
-            measured.add_times(
-                Kind::Unknown,
-                operation,
-                &place,
-                Distribution::of_buckets(up_to, mean),
-            );
-            if let Some(seconds) = seconds {
-                let mut traffic = Traffic {
-                    place,
-                    seconds,
-                    ..Traffic::default()
-                };
-                traffic.counts[operation as usize] = count;
-                measured.traffic.push(traffic);
+    /// Adds the times, and the traffic if the histograms cover a known number of seconds.
+    pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>, purpose: Purpose) {
+        let mut traffic = seconds.map(Traffic::during);
+        let mut outcomes = BTreeMap::new();
+
+        for (group, total) in self.by_group {
+            if let Some(traffic) = &mut traffic {
+                traffic.add(group.clone(), total.outcomes.total());
             }
+            measured.add_times(TimeKind::Unknown, group.clone(), total.distribution());
+            outcomes.insert(group, total.outcomes);
         }
+
+        OutcomeCounts::report(&outcomes, measured, purpose);
+        measured.traffic = traffic;
+    }
+}
+
+impl Total {
+    fn distribution(&self) -> Option<Distribution> {
+        let mut buckets = Vec::new();
+        for (&bits, &count) in &self.buckets {
+            let value = f64::from_bits(bits);
+            buckets.push(Frequency { value, count });
+        }
+
+        let has_mean = !self.lacks_a_sum && self.sum > 0.0;
+        let mean = has_mean.then(|| self.sum / self.outcomes.answered);
+        Distribution::of_buckets(&buckets, mean)
     }
 }

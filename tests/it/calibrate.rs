@@ -1,12 +1,12 @@
 //! From measurements to a scenario, and back to the measured times.
 
+mod accounting;
 mod formats;
 mod variations;
 
-use std::collections::BTreeMap;
-
 use edgelag_core::base::{RngStream, Span, math};
 use edgelag_core::dist::{Dist, DistSpec, WeightedSpec};
+use edgelag_measurements::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
 use rand::RngExt;
 use rand::seq::SliceRandom;
 use snapbox::str;
@@ -277,13 +277,16 @@ fn humantime(text: &str) -> f64 {
     text[..number_end].parse::<f64>().unwrap() * unit
 }
 
+fn try_calibrate(name: &str, text: &str) -> Result<Fragment, ReadError> {
+    let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration)?;
+    fragment(vec![file], &Places::new())
+}
+
 /// The part of a scenario for a file. A scenario with replicas at its sites can be loaded.
 #[track_caller]
 fn calibrated(name: &str, text: &str) -> String {
-    let text = match edgelag_measurements::read(text.as_bytes(), name) {
-        Ok(measured) => {
-            edgelag_measurements::fragment(&[(name.to_owned(), measured)], &BTreeMap::new())
-        }
+    let text = match try_calibrate(name, text) {
+        Ok(fragment) => fragment.text,
         Err(error) => panic!("{name}: {error}"),
     };
     let sites = text

@@ -1,10 +1,8 @@
 //! Predictions beside measurements, which follow laws with known quantiles.
 
-use std::collections::BTreeMap;
-
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Conformity, Validated};
-use edgelag_measurements::Observation;
+use edgelag_measurements::{MeasurementFile, Observation, Places, Purpose, observations};
 use snapbox::str;
 
 use crate::edgelag::{Folder, Ran, interrupted};
@@ -75,6 +73,30 @@ fn validated(measured: &str) -> Ran {
         .file("s.toml", SCENARIO)
         .file("measured.csv", measured);
     folder.edgelag("validate s.toml measured.csv").run()
+}
+
+fn observed(table: &str) -> Vec<Observation> {
+    let file = MeasurementFile::read("a.csv", table.as_bytes(), Purpose::Validation).unwrap();
+    observations(vec![file], &Places::new()).unwrap().values
+}
+
+/// The worst measurements are the ones that are written like this.
+#[test]
+fn a_row_that_cannot_be_read_is_an_error() {
+    let good = "location,operation,count,p50_ms,p99_ms\nFRA,read,1000,6.93,\n";
+    validated(&format!("\u{feff}{good}")).exits(0);
+
+    for row in [
+        "SIN,read,1000,>900,timeout",
+        "SIN,read,1000,900",
+        "SIN,read,many,900,2000",
+        "SIN,raed,1000,900,2000",
+    ] {
+        let ran = validated(&format!("{good}{row}\n"))
+            .exits(2)
+            .prints_nothing();
+        assert!(ran.stderr().contains("line 3"), "{}", ran.stderr());
+    }
 }
 
 /// Twelve pairs of bars, and the verdict as title.
@@ -502,9 +524,7 @@ fn percentiles_and_means_have_intervals() {
     let text = format!(
         "operation,count,p10,p50,p90,p99,mean\nread,10000,{p10},{p50},{p90},{p99},{mean}\n"
     );
-    let measured = edgelag_measurements::read(text.as_bytes(), "a.csv").unwrap();
-    let (found, _) =
-        edgelag_measurements::observations(&[("a.csv".to_owned(), measured)], &BTreeMap::new());
+    let found = observed(&text);
     let median = 1.96 * sigma * 0.005 / 0.398_942;
     for (stat, expected) in [
         ("p50", median),
@@ -535,9 +555,7 @@ fn columns_have_counts_percentages_or_shares() {
         ("location,count,stale\nSIN,1000,0.25", 0.25),
     ];
     for (text, expected) in cases {
-        let measured = edgelag_measurements::read(text.as_bytes(), "a.csv").unwrap();
-        let (found, _) =
-            edgelag_measurements::observations(&[("a.csv".to_owned(), measured)], &BTreeMap::new());
+        let found = observed(text);
         let values: Vec<f64> = found.iter().map(|found| found.estimate.value).collect();
         assert_eq!(values, [expected], "{text}");
     }

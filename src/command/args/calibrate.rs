@@ -14,7 +14,7 @@ Examples:
 
 Formats: Prometheus queries, OpenTelemetry traces and metrics, CloudWatch, exported dashboards,
 HdrHistogram, k6, hey, wrk2, YCSB, redis-benchmark, pgbench, access logs of nginx and Apache,
-ping, fping, mtr, curl -w, matrices of round trips.";
+logs of CloudFront and Cloudflare, ping, fping, mtr, curl -w, matrices of round trips.";
 
 #[derive(Debug, ClapArgs)]
 pub struct CalibrateArgs {

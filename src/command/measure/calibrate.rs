@@ -1,11 +1,11 @@
 //! `edgelag calibrate`: turns the user's measurements into a part of a scenario.
 
-use edgelag_measurements::{fragment, toml_string};
+use edgelag_measurements::{Purpose, fragment, toml_string};
 
 use crate::args::{CalibrateArgs, places};
 use crate::failure::CliError;
 use crate::input;
-use crate::measurement_files::read_measurements;
+use crate::measurement_files::{print_warnings, read_measurements};
 use crate::output::{display_path, print_message, print_scenario};
 
 /// Prints the part of the scenario, or writes it to a file that scenarios can extend.
@@ -13,13 +13,14 @@ pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     input::register(&args.files);
     let out = args.force.claim_if_given(args.out.as_deref())?;
 
-    let measurements = read_measurements(&args.files)?;
-    let text = fragment(&measurements, &places(&args.place));
+    let files = read_measurements(&args.files, Purpose::Calibration)?;
+    let fragment = fragment(files, &places(&args.place)).map_err(CliError::user)?;
+    print_warnings(&fragment.warnings);
 
     let Some(out) = out else {
-        return print_scenario(&text);
+        return print_scenario(&fragment.text);
     };
-    out.write(&text)?;
+    out.write(&fragment.text)?;
 
     let name = display_path(out.path());
     print_message(&format!(

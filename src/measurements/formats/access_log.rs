@@ -1,135 +1,277 @@
-//! Access logs of nginx (`ngx_http_log_module`) and Apache (`mod_log_config`).
+//! Access logs of nginx (`ngx_http_log_module`) and Apache (`mod_log_config`): the common or the
+//! combined format, followed by fields of the user's own.
 
 use std::net::IpAddr;
 
 use jiff::Timestamp;
 
-use crate::{Input, Kind, Measured, Observation, Request, Requests};
+use crate::measured::{Measured, Operation};
+use crate::outcome::Outcome;
+use crate::reading::{Format, Input, Reading};
+use crate::request_log::{CacheStatus, Recorder, Request, RequestLog};
+use crate::text::number::{MICROSECOND, SECOND, amount};
+use crate::text::{Skip, excerpt, read_lines, sample_of_lines};
 
-pub(crate) fn read(input: &Input) -> Option<Measured> {
-    let all = || input.text.lines().filter_map(request);
-    // The last of the user's fields with a time usually is that of the upstream server. nginx
-    // writes seconds with three decimals, Apache whole microseconds. If all are small, they are
-    // seconds, which say nothing.
-    let has_time = |at: usize, is_time: fn(&str, f64) -> bool| {
-        let mut own = all().take(1000).map(|(_, own)| own);
-        own.any(|own| {
-            own.rsplit(' ')
-                .nth(at)
-                .is_some_and(|text| nanos_of(text).is_some_and(|time| is_time(text, time)))
-        })
-    };
-    let column = (0..9).find(|&at| has_time(at, |text, _| text.contains('.')));
-    let column = column.or_else(|| (0..9).find(|&at| has_time(at, |_, time| time > 60e3)));
-    let (mut requests, mut hits, mut reads) = (Requests::default(), 0.0, 0.0);
-    for (request, own) in all() {
-        if let Some(is_hit) = own
-            .split(' ')
-            .find_map(is_hit)
-            .filter(|_| request.operation == "GET")
-        {
-            (hits, reads) = (hits + f64::from(u8::from(is_hit)), reads + 1.0);
-        }
-        let time = request
-            .time
-            .and(column)
-            .and_then(|at| nanos_of(own.rsplit(' ').nth(at)?));
-        requests.add(&Request { time, ..request });
-    }
-    let mut measured = requests.measured(Kind::Service);
-    let seconds = measured.traffic.first()?.seconds;
-    if reads > 0.0 {
-        measured.note(format!(
-            "a cache answered {:.1} % of the reads",
-            hits / reads * 100.0
-        ));
-        measured
-            .others
-            .push(Observation::share("hit_ratio", "", hits / reads, reads));
-        measured.others.push(Observation::share(
-            "origin_requests",
-            "",
-            (reads - hits) / seconds,
-            reads,
-        ));
-    }
-    measured.note(if measured.times.is_empty() {
-        "this log has no times; add `$upstream_response_time` (nginx) or `%D` (Apache) to its \
-         format"
-    } else {
-        "the times are those of the server: the round trip to the client is not in them"
+pub(super) const FORMAT: Format = Format {
+    name: "access log",
+    recognizes: |text| sample_of_lines(text).any(|line| Line::parse(line).is_ok()),
+    read: |input| Ok(read(input)),
+};
+
+fn read(input: &Input) -> Reading {
+    let time_field = TimeField::find(input.text);
+    let mut requests = RequestLog::new(Recorder::Server);
+
+    let lines = read_lines(input.text, |text| {
+        let line = Line::parse(text)?;
+        let own_fields = line.own_fields();
+        let operation = Operation::named(line.method);
+
+        requests.add(Request {
+            place: Some(line.client),
+            key: line.path,
+            bytes: line.bytes,
+            time: time_field.as_ref().and_then(|field| field.of(&own_fields)),
+            cache: own_fields
+                .iter()
+                .find_map(|field| CacheStatus::named(field.value)),
+            ..Request::new(line.at, operation, Outcome::of_status(line.status))
+        });
+        Ok(())
     });
-    Some(measured)
-}
 
-/// A request, with a time of 0 if it was answered without an error, and the user's own fields after
-/// the user agent.
-fn request(line: &str) -> Option<(Request<'_>, String)> {
-    let (client, rest) = line.split_once(" [")?;
-    let (date, rest) = rest.split_once("] \"")?;
-    let (request, rest) = rest.split_once("\" ")?;
-    let mut words = request.split(' ');
-    let (operation, key) = (words.next()?, words.next().unwrap_or_default());
-    let mut fields = rest.splitn(3, ' ');
-    let is_error = fields.next()? >= "400";
-    let bytes = fields
-        .next()
-        .and_then(|bytes| bytes.parse().ok())
-        .filter(|_| !is_error);
-    let own = fields.next().unwrap_or_default();
-    let own = if own.starts_with('"') {
-        own.splitn(5, '"').nth(4).unwrap_or_default()
-    } else {
-        own
-    };
-    // The name of a virtual host can stand before the address.
-    let place = client
-        .split(' ')
-        .find(|word| word.parse::<IpAddr>().is_ok())
-        .unwrap_or(client);
-    let time = (!is_error).then_some(0.0);
-    // Several tries are separated by commas.
-    Some((
-        Request {
-            at: seconds(date)?,
-            place,
-            operation,
-            key,
-            bytes,
-            time,
-        },
-        own.trim().replace(", ", ","),
-    ))
-}
-
-/// The value of a field such as `urt="0.014"`.
-fn value(field: &str) -> &str {
-    field
-        .rsplit('=')
-        .next()
-        .unwrap_or_default()
-        .trim_matches('"')
-}
-
-/// The sum of the times of all tries in nanoseconds.
-fn nanos_of(field: &str) -> Option<f64> {
-    let nanos =
-        |time: &str| Some(time.parse::<f64>().ok()? * if time.contains('.') { 1e9 } else { 1e3 });
-    value(field).split(',').map(nanos).sum()
-}
-
-/// Whether a cache answered at once, if this is a `$upstream_cache_status` of nginx.
-fn is_hit(field: &str) -> Option<bool> {
-    match value(field) {
-        "HIT" | "STALE" | "UPDATING" => Some(true),
-        "MISS" | "EXPIRED" | "REVALIDATED" | "BYPASS" => Some(false),
-        _ => None,
+    let mut measured = Measured::default();
+    match time_field {
+        Some(field) => measured.note(format!(
+            "times are taken from the field like `{}`, in {}; the round trip to the client is not \
+             in them",
+            field.example,
+            field.unit.name()
+        )),
+        None => measured.note(
+            "this log has no times; add `$upstream_response_time` (nginx) or `%D` (Apache) to its \
+             format",
+        ),
     }
+    Reading::new(lines, measured).with_requests(requests)
+}
+
+/// `192.0.2.1 - - [21/Dec/2026:08:40:09 +0530] "GET /a HTTP/1.1" 200 512 "-" "curl" 0.014`
+struct Line<'l> {
+    client: &'l str,
+    /// Seconds since 1970.
+    at: f64,
+    method: &'l str,
+    path: Option<&'l str>,
+    status: u16,
+    bytes: Option<f64>,
+    /// What follows the user agent.
+    rest: &'l str,
+}
+
+/// A field of the user's own: `0.014`, or `urt="0.014"`.
+struct Field<'l> {
+    name: Option<&'l str>,
+    value: &'l str,
+}
+
+impl<'l> Line<'l> {
+    fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
+        let other_format = || Skip::unreadable("the format is not that of an access log");
+        let (sender, rest) = line.split_once(" [").ok_or_else(other_format)?;
+        let (date, rest) = rest.split_once("] \"").ok_or_else(other_format)?;
+        let (request, rest) = rest.split_once("\" ").ok_or_else(other_format)?;
+        let (status, rest) = rest.split_once(' ').ok_or_else(other_format)?;
+        let (bytes, rest) = rest.split_once(' ').unwrap_or((rest, ""));
+
+        let mut request_words = request.split(' ');
+        Ok(Line {
+            client: client_among(sender),
+            at: parse_date(date)?,
+            method: request_words.next().unwrap_or_default(),
+            path: request_words.next(),
+            status: status
+                .parse()
+                .map_err(|_| Skip::invalid(status, "a status"))?,
+            bytes: match bytes {
+                "-" => None,
+                _ => Some(amount(bytes)?),
+            },
+            rest: after_user_agent(rest),
+        })
+    }
+
+    /// The fields after the user agent, the last one first.
+    fn own_fields(&self) -> Vec<Field<'l>> {
+        let mut fields = Vec::new();
+        let mut rest = self.rest.trim();
+        while !rest.is_empty() {
+            let start = start_of_last_field(rest);
+            let text = &rest[start..];
+            let (name, value) = match text.split_once('=') {
+                Some((name, value)) => (Some(name), value),
+                None => (None, text),
+            };
+
+            let value = value.trim_matches('"');
+            fields.push(Field { name, value });
+            rest = rest[..start].trim_end();
+        }
+        fields
+    }
+}
+
+/// The name of a virtual host can stand before the address.
+fn client_among(sender: &str) -> &str {
+    let mut words = sender.split(' ');
+    let address = words.clone().find(|word| word.parse::<IpAddr>().is_ok());
+    address.or(words.next()).unwrap_or_default()
 }
 
 /// Seconds since 1970 of a date such as `21/Dec/2026:08:40:09 +0530`.
-fn seconds(date: &str) -> Option<f64> {
-    let timestamp = Timestamp::strptime("%d/%b/%Y:%H:%M:%S %z", date).ok()?;
-    let seconds = u64::try_from(timestamp.as_second()).ok()?;
-    Some(seconds as f64)
+fn parse_date(date: &str) -> Result<f64, Skip> {
+    match Timestamp::strptime("%d/%b/%Y:%H:%M:%S %z", date) {
+        Ok(timestamp) if timestamp.as_second() >= 0 => Ok(timestamp.as_second() as f64),
+        _ => Err(Skip::invalid(date, "a date")),
+    }
+}
+
+/// The combined format has the referrer and the user agent in quotes; the common one has neither.
+fn after_user_agent(text: &str) -> &str {
+    let Some(quoted) = text.strip_prefix('"') else {
+        return text;
+    };
+    let Some((_referrer, rest)) = quoted.split_once("\" \"") else {
+        return text;
+    };
+    // Apache escapes quotes in the user agent.
+    let mut quotes = rest.match_indices('"').map(|(at, _)| at);
+    let end = quotes.find(|&at| !rest[..at].ends_with('\\'));
+    end.map_or("", |end| &rest[end + 1..])
+}
+
+/// Spaces separate fields, but not the values of several tries: `0.1, 0.2 : 0.3`.
+fn start_of_last_field(text: &str) -> usize {
+    for (at, _) in text.rmatch_indices(' ') {
+        let (before, after) = (&text[..at], &text[at + 1..]);
+        if !before.ends_with(',') && !before.ends_with(" :") && !after.starts_with(": ") {
+            return at + 1;
+        }
+    }
+    0
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum TimeUnit {
+    /// nginx writes seconds with three decimals.
+    Seconds,
+    /// Apache writes whole microseconds.
+    Microseconds,
+}
+
+impl TimeUnit {
+    fn name(self) -> &'static str {
+        match self {
+            TimeUnit::Seconds => "seconds",
+            TimeUnit::Microseconds => "microseconds",
+        }
+    }
+
+    /// The nanoseconds of all tries of a request; `None` if the value is no time in this unit.
+    fn parse(self, value: &str) -> Option<f64> {
+        /// Greater values are dates, such as `$msec`.
+        const MAX_NANOS: f64 = 86_400.0 * SECOND;
+
+        let mut sum = 0.0;
+        for one_try in value.split([',', ':']).map(str::trim) {
+            let decimals = one_try.split_once('.').map(|(_, digits)| digits.len());
+            let unit = match (self, decimals) {
+                (TimeUnit::Seconds, Some(3..)) => SECOND,
+                (TimeUnit::Microseconds, None) => MICROSECOND,
+                _ => return None,
+            };
+            sum += amount(one_try).ok()? * unit;
+        }
+        (sum <= MAX_NANOS).then_some(sum)
+    }
+}
+
+/// Which of the user's fields has the time of a request.
+struct TimeField {
+    /// Counted from the end of the line.
+    position: usize,
+    unit: TimeUnit,
+    example: String,
+}
+
+impl TimeField {
+    const MAX_POSITIONS: usize = 16;
+    /// Usual names of the time of the upstream server, and then of the whole request.
+    const NAMES: [&str; 4] = ["urt", "upstream_response_time", "rt", "request_time"];
+
+    /// A field with a usual name; otherwise the last one that looks like a time, which usually is
+    /// that of the upstream server.
+    fn find(text: &str) -> Option<TimeField> {
+        const SAMPLED_LINES: usize = 2000;
+
+        // The first lines alone could all be hits of a cache, which have no upstream time.
+        let step = text.lines().count() / SAMPLED_LINES + 1;
+        let lines = text.lines().step_by(step);
+        let sample: Vec<Vec<Field>> = lines
+            .filter_map(|line| Some(Line::parse(line).ok()?.own_fields()))
+            .collect();
+
+        let mut candidates = Vec::new();
+        for unit in [TimeUnit::Seconds, TimeUnit::Microseconds] {
+            for position in 0..TimeField::MAX_POSITIONS {
+                let fields = sample.iter().filter_map(|fields| fields.get(position));
+                if let Some(example) = example_of_time(fields, unit) {
+                    candidates.push((position, unit, example));
+                }
+            }
+        }
+
+        let (position, unit, example) = candidates.into_iter().min_by_key(|(_, _, example)| {
+            let mut names = TimeField::NAMES.iter();
+            let rank = names.position(|&name| example.name == Some(name));
+            rank.unwrap_or(usize::MAX)
+        })?;
+        let example = match example.name {
+            Some(name) => format!("{name}={}", example.value),
+            None => example.value.to_owned(),
+        };
+        Some(TimeField {
+            position,
+            unit,
+            example: excerpt(&example),
+        })
+    }
+
+    fn of(&self, fields: &[Field]) -> Option<f64> {
+        self.unit.parse(fields.get(self.position)?.value)
+    }
+}
+
+/// A time among the fields at one position, if most of those with a value are times.
+fn example_of_time<'f, 'l>(
+    fields: impl Iterator<Item = &'f Field<'l>>,
+    unit: TimeUnit,
+) -> Option<&'f Field<'l>> {
+    /// Whole numbers that are all smaller are seconds (`%T`), which say nothing, or codes.
+    const MIN_LONGEST_NANOS: f64 = 600.0 * MICROSECOND;
+
+    let mut example = None;
+    let mut times = 0;
+    let mut others = 0;
+    for field in fields.filter(|field| field.value != "-") {
+        let Some(nanos) = unit.parse(field.value) else {
+            others += 1;
+            continue;
+        };
+        times += 1;
+        if unit == TimeUnit::Seconds || nanos >= MIN_LONGEST_NANOS {
+            example = example.or(Some(field));
+        }
+    }
+    if times > others { example } else { None }
 }

@@ -1,34 +1,50 @@
 //! `hey -o csv`: <https://github.com/rakyll/hey>.
 
-use crate::{Input, Kind, Measured, Request, Requests, nanos, table};
+use serde::Deserialize;
 
-pub(crate) fn read(input: &Input) -> Option<Measured> {
-    let (columns, rows) = table(input.text)?;
-    let (time, at) = (columns.find("response-time")?, columns.find("offset")?);
-    let status = columns.find("status-code");
-    let mut requests = Requests::default();
-    for row in rows {
-        let seconds = |column: usize| nanos(row.get(column)?, 1e9);
-        let (Some(time), Some(at)) = (seconds(time), seconds(at)) else {
-            continue;
-        };
-        let is_error = status
-            .and_then(|status| row.get(status))
-            .is_some_and(|status| status >= "400");
-        requests.add(&Request {
-            at: at / 1e9,
-            time: (!is_error).then_some(time),
-            ..Request::default()
+use crate::error::Defect;
+use crate::measured::{Measured, Operation};
+use crate::outcome::Outcome;
+use crate::reading::{Format, Input, Reading};
+use crate::request_log::{Recorder, Request, RequestLog};
+use crate::text::number::{SECOND, duration};
+use crate::text::table::Table;
+
+pub(super) const FORMAT: Format = Format {
+    name: "hey",
+    recognizes: |text| Table::has_columns(text, &["response-time", "offset"]),
+    read,
+};
+
+/// Times are in seconds.
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct Line<'l> {
+    response_time: &'l str,
+    /// When the request began.
+    offset: &'l str,
+    status_code: Option<u16>,
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let table = Table::new(input.text).ok_or(Defect::Empty)?;
+    let mut requests = RequestLog::new(Recorder::Client).without_traffic();
+
+    let lines = table.read_rows(|row| {
+        let line: Line = row.parse()?;
+        let at = duration(line.offset, SECOND)? / SECOND;
+        let outcome = line
+            .status_code
+            .map_or(Outcome::Answered, Outcome::of_status);
+
+        requests.add(Request {
+            time: Some(duration(line.response_time, SECOND)?),
+            ..Request::new(at, Operation::Any, outcome)
         });
-    }
-    let mut measured = requests.measured(Kind::Client);
-    let rate: f64 = measured
-        .traffic
-        .drain(..)
-        .map(|traffic| traffic.counts.iter().sum::<f64>() / traffic.seconds)
-        .sum();
-    measured.note(format!(
-        "a fixed number of workers sent the requests, so their rate ({rate:.0}/s) is not the users'"
-    ));
-    Some(measured)
+        Ok(())
+    });
+
+    let mut measured = Measured::default();
+    measured.note("a fixed number of workers sent the requests, so their rate is not the users'");
+    Ok(Reading::new(lines, measured).with_requests(requests))
 }

@@ -1,37 +1,95 @@
-//! Matrices of round trips, as clouds publish them.
+//! Matrices of round trips, as clouds publish them. Scenarios read the same files, so the parser is
+//! that of `core`, which refuses a file with any invalid row.
 
-use edgelag_core::model::network::{MeasuredPair, parse_measured_pairs};
+use std::collections::BTreeSet;
 
-use crate::{Distribution, Input, Measured, table};
+use edgelag_core::model::network::parse_measured_pairs;
 
-pub(crate) fn read(input: &Input) -> Option<Measured> {
-    // Tables of requests have no second place.
-    let (columns, _) = table(input.text)?;
-    let is_pairs = columns
-        .with_word(&["to", "target", "destination", "dst", "dest"])
-        .is_some();
-    let words = "operation op method requests p50 p95 p99 median mean hit hits stale".split(' ');
-    (is_pairs || columns.with_word(&words.collect::<Vec<_>>()).is_none()).then_some(())?;
-    let mut measured = Measured::default();
-    let pairs = parse_measured_pairs(input.text.as_bytes()).ok()?;
-    // A matrix has the same names in its first row and column; a dashboard has times there.
-    let is_matrix = |pair: &MeasuredPair| {
-        columns.find(&pair.to).is_none() || columns.find(&pair.from).is_some()
+use crate::distribution::{Distribution, Quantile};
+use crate::error::Defect;
+use crate::measured::Measured;
+use crate::places::Ends;
+use crate::reading::{Format, Input, Reading};
+use crate::text::LineCount;
+use crate::text::table::{Table, words};
+
+pub(super) const FORMAT: Format = Format {
+    name: "matrix of round trips",
+    recognizes,
+    read,
+};
+
+fn recognizes(text: &str) -> bool {
+    const OF_REQUESTS: [&str; 12] = [
+        "operation",
+        "op",
+        "method",
+        "requests",
+        "p50",
+        "p95",
+        "p99",
+        "median",
+        "mean",
+        "hit",
+        "hits",
+        "stale",
+    ];
+
+    let Some(table) = Table::new(text) else {
+        return false;
     };
-    pairs.iter().any(is_matrix).then_some(())?;
-    for pair in pairs {
-        measured.add_round_trips(
-            (pair.from, pair.to),
-            Distribution::of_percentiles(pair.percentiles, None),
-        );
+    let has_origins = table.has_word(&["from", "source", "src", "origin"]);
+    if has_origins && table.has_word(&["to", "target", "destination", "dst", "dest"]) {
+        return true;
     }
-    let header = input.text.lines().next()?.to_lowercase();
-    if header.contains("owd") || header.contains("one way") || header.contains("one-way") {
+    if table.has_word(&OF_REQUESTS) {
+        return false;
+    }
+
+    // A matrix has the same names in its first row and column; a dashboard has times there.
+    let names: BTreeSet<&str> = table.columns.iter().skip(1).collect();
+    let is_column = |name: &str| names.contains(name.to_lowercase().as_str());
+    if let Ok(pairs) = parse_measured_pairs(text.as_bytes()) {
+        return pairs
+            .iter()
+            .any(|pair| is_column(&pair.from) || !is_column(&pair.to));
+    }
+
+    // A matrix with a mistake gets the message about that mistake.
+    let mut is_matrix = false;
+    table.read_rows(|row| {
+        is_matrix |= is_column(&row.fields[0]);
+        Ok(())
+    });
+    is_matrix
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let pairs = parse_measured_pairs(input.text.as_bytes())
+        .map_err(|error| Defect::Invalid(error.to_string()))?;
+
+    let mut measured = Measured::default();
+    for pair in pairs {
+        let percentiles = pair.percentiles.iter();
+        let percentiles = percentiles.map(|&(share, nanos)| Quantile::new(share, nanos));
+        let times = Distribution::of_percentiles(percentiles.collect(), None, None);
+        let ends = Ends {
+            from: pair.from,
+            to: pair.to,
+        };
+        measured.add_round_trips(ends, times);
+    }
+
+    let header = input.text.lines().next().unwrap_or_default().to_lowercase();
+    if ["owd", "one way", "one-way"]
+        .iter()
+        .any(|mark| header.contains(mark))
+    {
         measured.note("the file has times of one way; they are doubled");
     }
-    let units = ["us", "µs", "_s", "(s)", "(us)", "(µs)"];
-    if !input.text.contains("ms") && !units.iter().any(|unit| header.ends_with(unit)) {
+    let has_unit = matches!(words(&header).next_back(), Some("us" | "µs" | "s"));
+    if !has_unit && !input.text.contains("ms") {
         measured.note("the file has no unit; edgelag assumes round trips in ms");
     }
-    Some(measured)
+    Ok(Reading::new(LineCount::all_read(input.text), measured))
 }

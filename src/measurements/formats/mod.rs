@@ -1,61 +1,61 @@
-//! One reader for each format. A reader returns `None` if the file has another one.
-
-use crate::{Input, Measured};
+//! The formats that edgelag reads. Each declares the lines or documents of its files as types.
 
 mod access_log;
+mod cloudflare;
+mod cloudfront;
 mod curl;
 mod dashboard;
+mod fping;
 mod hdr;
 mod hey;
 mod k6;
 mod matrix;
-mod otlp_metrics;
-mod otlp_spans;
+mod mtr;
+mod otlp;
 mod pgbench;
 mod ping;
+mod probes;
 mod prometheus;
 mod redis_benchmark;
 mod wrk;
 mod ycsb;
 
-type Reader = fn(&Input) -> Option<Measured>;
+use crate::error::Defect;
+use crate::reading::Format;
 
-/// Names and readers. A reader whose format has few features of its own stands after the others.
-const FORMATS: &[(&str, Reader)] = &[
-    ("Prometheus query", prometheus::read),
-    ("OpenTelemetry traces", otlp_spans::read),
-    ("OpenTelemetry metrics", otlp_metrics::read),
-    ("k6", k6::read),
-    ("CloudWatch", dashboard::cloudwatch),
-    ("mtr", ping::mtr),
-    ("HdrHistogram percentiles", hdr::percentiles),
-    ("HdrHistogram log", hdr::log),
-    ("wrk", wrk::read),
-    ("YCSB", ycsb::read),
-    ("ping", ping::ping),
-    ("fping", ping::fping),
-    ("access log", access_log::read),
-    ("pgbench log", pgbench::read),
-    ("hey", hey::read),
-    ("redis-benchmark", redis_benchmark::read),
-    ("curl -w", curl::read),
-    ("matrix of round trips", matrix::read),
-    ("dashboard table", dashboard::read),
+/// A format with few features of its own stands after the others.
+const FORMATS: &[Format] = &[
+    prometheus::FORMAT,
+    otlp::spans::FORMAT,
+    otlp::metrics::FORMAT,
+    cloudflare::FORMAT,
+    cloudfront::FORMAT,
+    k6::FORMAT,
+    dashboard::cloudwatch::FORMAT,
+    access_log::FORMAT,
+    mtr::FORMAT,
+    hdr::percentiles::FORMAT,
+    hdr::log::FORMAT,
+    wrk::FORMAT,
+    ycsb::FORMAT,
+    ping::FORMAT,
+    hey::FORMAT,
+    redis_benchmark::FORMAT,
+    curl::FORMAT,
+    fping::FORMAT,
+    pgbench::FORMAT,
+    matrix::FORMAT,
+    dashboard::table::FORMAT,
 ];
 
-/// Reads a file in any known format.
-pub(crate) fn read(input: &Input) -> Result<Measured, String> {
-    let found = FORMATS.iter().find_map(|(format, read)| {
-        Some(Measured {
-            format,
-            ..read(input)?
-        })
-    });
-    found.ok_or_else(|| {
-        let names: Vec<&str> = FORMATS.iter().map(|(name, _)| *name).collect();
-        format!(
-            "unknown format\n  = help: known formats are {}",
-            names.join(", ")
-        )
+/// The format that the content of a file shows.
+pub(crate) fn recognize(text: &str) -> Result<&'static Format, Defect> {
+    if text.trim().is_empty() {
+        return Err(Defect::Empty);
+    }
+
+    let found = FORMATS.iter().find(|format| (format.recognizes)(text));
+    found.ok_or_else(|| Defect::UnknownFormat {
+        known: FORMATS.iter().map(|format| format.name).collect(),
     })
 }

@@ -1,169 +1,122 @@
-//! Round trips from ping(8), fping(8) and mtr(8).
+//! Round trips from ping(8) of Linux and BSD, and from that of Windows in any language.
 
 use std::collections::BTreeMap;
 
-use crate::{Distribution, Input, Measured};
+use super::probes::{Probes, time_in};
+use crate::measured::Measured;
+use crate::reading::{Format, Input, Reading};
+use crate::text::{Skip, read_lines, sample_of_lines};
 
-/// Adds the times of probes in milliseconds. Lost ones have none.
-fn add_probes(measured: &mut Measured, ends: (String, String), sent: usize, millis: &[f64]) {
-    if sent > millis.len() {
-        let lost = (sent - millis.len()) as f64 / sent as f64 * 100.0;
-        measured.note(format!(
-            "{} to {}: {lost:.1} % of the packets were lost",
-            ends.0, ends.1
-        ));
-    }
-    let samples = millis.iter().map(|time| (time * 1e6, 1)).collect();
-    measured.add_round_trips(ends, Distribution::of_samples(samples));
+pub(super) const FORMAT: Format = Format {
+    name: "ping",
+    recognizes: |text| {
+        sample_of_lines(text).any(|line| matches!(Line::parse(line), Ok(Line::Start { .. })))
+    },
+    read: |input| Ok(read(input)),
+};
+
+enum Line<'l> {
+    /// `PING b.example (10.0.0.1) 56(84) bytes of data.`
+    Start { host: &'l str },
+    /// `64 bytes from b.example: icmp_seq=1 ttl=61 time=82.9 ms`
+    Answer { nanos: f64, number: Option<usize> },
+    /// `130 packets transmitted, 126 received`
+    Total { sent: usize },
 }
 
-/// The time of an answer, which is the only one in milliseconds: `time=82.9 ms`, `Zeit=83ms`,
-/// `82.9 ms (82.9 avg, 0% loss)`.
-fn millis(line: &str) -> Option<f64> {
-    let (before, _) = line.split_once("ms")?;
-    before
-        .trim_end()
-        .rsplit(['=', ' ', '<'])
-        .next()?
-        .parse()
-        .ok()
-}
-
-pub(crate) fn ping(input: &Input) -> Option<Measured> {
-    // Windows writes `Pinging HOST [ADDRESS] with 32 bytes of data:`, or a translation of it.
-    let is_windows = input.text.starts_with("Ping") || input.text.contains(" TTL=");
-    let (_, rest) = if is_windows {
-        input.text.trim_start().split_once(' ')?
-    } else {
-        input
-            .text
-            .split_once("PING ")
-            .filter(|(before, _)| before.len() < 100)?
-    };
-    let host = rest
-        .split_whitespace()
-        .find(|word| !is_windows || word.contains(['.', ':']))?;
-    let answers = || {
-        rest.lines()
-            .filter(|line| line.to_lowercase().contains("ttl="))
-    };
-    let times: Vec<f64> = answers().filter_map(millis).collect();
-    let number = |line: &str| {
-        line.split_once("seq=")?
-            .1
-            .split(' ')
-            .next()?
-            .parse::<f64>()
-            .ok()
-    };
-    let numbers = answers().filter_map(number);
-    let (first, last) = numbers.fold((f64::MAX, 0.0), |ends, number| {
-        (number.min(ends.0), number.max(ends.1))
-    });
-    let mut measured = Measured::default();
-    if times.is_empty() {
-        measured.note("no packet was answered");
-    }
-    add_probes(
-        &mut measured,
-        input.ends(host.trim_matches(['[', ']'])),
-        (last - first + 1.0) as usize,
-        &times,
-    );
-    Some(measured)
-}
-
-pub(crate) fn fping(input: &Input) -> Option<Measured> {
-    let mut measured = Measured::default();
-    let (from, _) = input.ends("");
-    let mut single = BTreeMap::<_, Vec<Option<f64>>>::new();
-    for (host, rest) in input.text.lines().filter_map(|line| line.split_once(" : ")) {
-        let ends = (from.clone(), host.trim().to_owned());
-        if let Some((counts, summary)) = rest.split_once("min/avg/max = ") {
-            let received = counts
-                .split('/')
-                .nth(3)
-                .and_then(|count| count.parse().ok())
-                .unwrap_or_default();
-            let millis: Vec<f64> = summary
-                .split('/')
-                .filter_map(|value| value.parse().ok())
-                .collect();
-            let [least, mean, _] = millis[..] else {
-                continue;
-            };
-            measured.add_round_trips(
-                ends,
-                Some(Distribution::of_summary(least * 1e6, mean * 1e6, received)),
-            );
-        } else if rest.starts_with('[') {
-            // With `-c`, each answer has a line, and a summary follows.
-            single.entry(ends).or_default().push(millis(rest));
-        } else {
-            let times: Vec<f64> = rest
-                .split_whitespace()
-                .filter_map(|time| time.parse().ok())
-                .collect();
-            add_probes(&mut measured, ends, rest.split_whitespace().count(), &times);
+impl<'l> Line<'l> {
+    fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
+        if let Some(host) = Line::host_of_start(line) {
+            return Ok(Line::Start { host });
         }
+        if let Some((sent, _)) = line.split_once(" packets transmitted") {
+            let sent = sent.trim().parse();
+            let sent = sent.map_err(|_| Skip::unreadable("the number of packets is invalid"))?;
+            return Ok(Line::Total { sent });
+        }
+        if line.contains("DUP!") {
+            return Err(Skip::Unneeded("duplicates of answers"));
+        }
+
+        let is_answer = ["ttl=", "TTL=", "hlim=", "time=", "time<", "bytes from"]
+            .iter()
+            .any(|mark| line.contains(mark));
+        if !is_answer {
+            return Err(Skip::Unneeded("messages and statistics"));
+        }
+
+        let (_, after_host) = line.split_once(": ").unwrap_or(("", line));
+        let number = line.split_once("seq=").and_then(|(_, rest)| {
+            let digits = rest.split(' ').next()?;
+            digits.parse().ok()
+        });
+        Ok(Line::Answer {
+            nanos: time_in(after_host)?,
+            number,
+        })
     }
-    for (ends, probes) in single {
-        measured.times.retain(|times| times.to != ends.1);
-        add_probes(
-            &mut measured,
-            ends,
-            probes.len(),
-            &probes.iter().flatten().copied().collect::<Vec<_>>(),
-        );
+
+    /// Windows writes `Pinging b.example [10.0.0.1] with 32 bytes of data:`, or a translation.
+    fn host_of_start(line: &str) -> Option<&str> {
+        if let Some(rest) = line.strip_prefix("PING ") {
+            return rest.split([' ', '(']).next();
+        }
+        if !line.trim_end().ends_with(':') || !line.contains(" 32 ") {
+            return None;
+        }
+        let host = line.split(' ').find(|word| {
+            let inside = word.trim_end_matches(':');
+            inside.contains(['.', ':'])
+        })?;
+        Some(host.trim_matches(['[', ']']))
     }
-    measured.times.first()?;
-    Some(measured)
 }
 
-/// Reports as text or JSON. Only the last hub counts: others answer later, or never.
-pub(crate) fn mtr(input: &Input) -> Option<Measured> {
-    const COLUMNS: [&str; 3] = ["Snt", "Avg", "Best"];
-    let (to, numbers) = if let Some(mut reports) = input.json("mtr") {
-        let report = &reports.next()?["report"];
-        let last = report["hubs"].as_array()?.last()?;
-        (
-            report["mtr"]["dst"].as_str()?.to_owned(),
-            COLUMNS.map(|name| last[name].as_f64()),
-        )
-    } else {
-        let names: Vec<&str> = input
-            .text
-            .lines()
-            .find(|line| line.starts_with("HOST:"))?
-            .split_whitespace()
-            .collect();
-        // Further addresses of a hub can follow.
-        let last: Vec<&str> = input
-            .text
-            .lines()
-            .rfind(|line| line.contains(".|--"))?
-            .split_whitespace()
-            .collect();
-        // The header begins with `HOST:` and a name, a row with its number and a name.
-        let number = |name| {
-            last.get(names.iter().position(|column| *column == name)?)?
-                .parse()
-                .ok()
-        };
-        (last.get(1)?.to_string(), COLUMNS.map(number))
-    };
-    let [Some(count), Some(mean), Some(least)] = numbers else {
-        return None;
-    };
-    let mut measured = Measured::default();
-    measured.note("only the last hub counts; the others answer more slowly, or never");
-    if mean == 0.0 {
-        measured.note("the destination did not answer");
-        return Some(measured);
+/// The output of one command.
+struct Run<'l> {
+    host: &'l str,
+    probes: Probes,
+    first_number: Option<usize>,
+}
+
+fn read(input: &Input) -> Reading {
+    let mut runs: Vec<Run> = Vec::new();
+    let lines = read_lines(input.text, |line| {
+        match (Line::parse(line)?, runs.last_mut()) {
+            (Line::Start { host }, _) => runs.push(Run {
+                host,
+                probes: Probes::default(),
+                first_number: None,
+            }),
+            (_, None) => return Err(Skip::unreadable("no earlier line names the host")),
+            (Line::Total { sent }, Some(run)) => run.probes.sent = sent,
+            (Line::Answer { nanos, number }, Some(run)) => {
+                run.probes.times.push(nanos);
+                if let Some(number) = number {
+                    let first = *run.first_number.get_or_insert(number);
+                    run.probes.sent = number.saturating_sub(first).saturating_add(1);
+                }
+            }
+        }
+        Ok(())
+    });
+
+    let mut by_host: BTreeMap<&str, Probes> = BTreeMap::new();
+    for run in runs {
+        let all = by_host.entry(run.host).or_default();
+        all.sent = all.sent.saturating_add(run.probes.sent);
+        all.times.extend(run.probes.times);
     }
-    measured.add_round_trips(
-        input.ends(&to),
-        Some(Distribution::of_summary(least * 1e6, mean * 1e6, count)),
-    );
-    Some(measured)
+
+    let mut measured = Measured::default();
+    let has_one_host = by_host.len() == 1;
+    for (host, probes) in by_host {
+        let ends = if has_one_host {
+            input.path.ends(host)
+        } else {
+            input.path.ends_among_many(host)
+        };
+        probes.add_to(&mut measured, ends);
+    }
+    Reading::new(lines, measured)
 }

@@ -1,156 +1,460 @@
-//! Answers of Prometheus's query API: <https://prometheus.io/docs/prometheus/latest/querying/api/>.
+//! Histograms in answers of Prometheus's query API:
+//! <https://prometheus.io/docs/prometheus/latest/querying/api/>.
 
-use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{Histograms, Input, Measured, operation};
+use edgelag_core::base::words::pluralize;
+use itertools::Itertools;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
-pub(crate) fn read(input: &Input) -> Option<Measured> {
-    let answer = input.json("resultType")?.next()?;
-    let series = answer["data"]["result"].as_array()?;
-    let unit = nanos_per_unit(series);
-    let is_rate = are_rates(series);
-    let (factor, window) = if is_rate {
-        (300.0, 300.0)
-    } else {
-        (1.0, 3600.0)
-    };
+use crate::distribution::Frequency;
+use crate::error::Defect;
+use crate::histograms::{Histogram, Histograms};
+use crate::measured::{Group, Measured, Operation};
+use crate::outcome::Outcome;
+use crate::reading::{Format, Input, Reading};
+use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
+use crate::text::{LineCount, excerpt, json};
 
-    let mut measured = Measured::default();
-    let mut histograms = Histograms::default();
-    let mut seconds = None;
-    for one in series {
-        let name = label(one, &["__name__"]);
-        let method = label(one, &["method", "http_request_method", "operation", "op"]);
-        let place = label(
-            one,
-            &["pop", "region", "location", "zone", "datacenter", "dc"],
+pub(super) const FORMAT: Format = Format {
+    name: "Prometheus query",
+    recognizes: |text| json::has_key(text, "resultType"),
+    read,
+};
+
+#[derive(Deserialize)]
+struct Response {
+    data: Data,
+}
+
+#[derive(Deserialize)]
+struct Data {
+    result: Vec<Series>,
+}
+
+#[derive(Deserialize)]
+struct Series {
+    metric: Labels,
+    /// Of an instant query.
+    value: Option<Sample>,
+    /// Of a range query.
+    #[serde(default)]
+    values: Vec<Sample>,
+    /// A native histogram of an instant query, after its time.
+    histogram: Option<(IgnoredAny, NativeHistogram)>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+struct Labels(BTreeMap<String, String>);
+
+#[derive(Clone, Copy, Deserialize)]
+struct Sample {
+    /// Seconds since 1970.
+    at: f64,
+    value: Number,
+}
+
+/// Prometheus writes numbers as text, because JSON has neither infinity nor NaN.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+struct Number(f64);
+
+impl TryFrom<String> for Number {
+    type Error = std::num::ParseFloatError;
+
+    fn try_from(text: String) -> Result<Number, Self::Error> {
+        text.parse().map(Number)
+    }
+}
+
+#[derive(Deserialize)]
+struct NativeHistogram {
+    sum: Option<Number>,
+    #[serde(default)]
+    buckets: Vec<NativeBucket>,
+}
+
+#[derive(Deserialize)]
+struct NativeBucket {
+    _boundary_rule: IgnoredAny,
+    lower: Number,
+    upper: Number,
+    count: Number,
+}
+
+/// What a series contributes to a histogram.
+enum Role<'s> {
+    /// The number of requests up to this bound.
+    Bucket(f64),
+    Sum,
+    /// The last bucket has it, too.
+    Count,
+    Native(&'s NativeHistogram),
+    Other,
+}
+
+impl Labels {
+    const NAME: &str = "__name__";
+    const BOUND: &str = "le";
+
+    /// The value of the first of these labels that is present.
+    fn any_of(&self, names: &[&str]) -> Option<&str> {
+        names
+            .iter()
+            .find_map(|name| Some(self.0.get(*name)?.as_str()))
+    }
+
+    /// The name of the histogram; `None` if a function of the query has removed it.
+    fn family(&self) -> Option<&str> {
+        let name = self.any_of(&[Labels::NAME])?;
+        let mut suffixes = ["_bucket", "_sum", "_count"].iter();
+        Some(
+            suffixes
+                .find_map(|end| name.strip_suffix(end))
+                .unwrap_or(name),
         )
-        .to_owned();
-        let histogram = histograms.0.entry((place, operation(method))).or_default();
+    }
 
-        // Native histograms: the kind of each bucket, its bounds and its count.
-        let mut up_to = 0.0;
-        for bucket in one["histogram"][1]["buckets"]
-            .as_array()
-            .into_iter()
-            .flatten()
-        {
-            up_to += number(&bucket[3]).unwrap_or_default();
-            histogram.add(number(&bucket[2]).unwrap_or_default() * unit, up_to);
+    /// The labels that all series of one histogram share.
+    fn of_histogram(&self) -> Labels {
+        let mut labels = self.clone();
+        labels.0.remove(Labels::NAME);
+        labels.0.remove(Labels::BOUND);
+        labels
+    }
+
+    fn histogram(&self, buckets: Vec<Frequency>, sum: Option<f64>) -> Histogram {
+        let place = self.any_of(&["pop", "region", "location", "zone", "datacenter", "dc"]);
+        let word = self.any_of(&["method", "http_request_method", "operation", "op", "verb"]);
+        let status = self.any_of(&["code", "status", "status_code", "http_response_status_code"]);
+        // Some exporters only keep the class: `5xx`.
+        let status = status.and_then(|text| text.replace('x', "0").parse().ok());
+
+        Histogram {
+            group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
+            outcome: status
+                .filter(|&status| status >= 100)
+                .map_or(Outcome::Answered, Outcome::of_status),
+            buckets,
+            sum,
         }
+    }
+}
 
-        let points = points(one);
-        let (Some(&first), Some(&last)) = (points.first(), points.last()) else {
-            continue;
-        };
-        // A function such as `increase` removes the name. Otherwise, these are counters since the
-        // start of the server.
-        let is_counter = !name.is_empty();
-        let increase = if is_counter && points.len() > 1 {
-            last.1 - first.1
-        } else {
-            last.1 * factor
-        };
-        if let Some(le) = upper_bound(one) {
-            histogram.add(le * unit, increase);
-            seconds = if is_counter {
-                Some(last.0 - first.0).filter(|time| *time > 0.0)
-            } else {
-                Some(window)
+impl Series {
+    fn role(&self) -> Role<'_> {
+        if let Some((_, histogram)) = &self.histogram {
+            return Role::Native(histogram);
+        }
+        if let Some(bound) = self.metric.any_of(&[Labels::BOUND]) {
+            return match bound.parse() {
+                Ok(bound) if is_amount(bound) || bound == f64::INFINITY => Role::Bucket(bound),
+                _ => Role::Other,
             };
-        } else if name.ends_with("_sum") {
-            histogram.sum += increase * unit;
-        } else if !name.ends_with("_count") {
-            let millis =
-                points.iter().map(|point| point.1).sum::<f64>() / points.len() as f64 * 1e3;
-            measured.note(format!(
-                "{method} {millis:.1} ms: `histogram_quantile` interpolates within a bucket and \
-                 can be 30 % too high; export the series `…_bucket` instead"
-            ));
+        }
+        match self.metric.any_of(&[Labels::NAME]) {
+            Some(name) if name.ends_with("_sum") => Role::Sum,
+            Some(name) if name.ends_with("_count") => Role::Count,
+            _ => Role::Other,
         }
     }
 
-    histograms.add_to(&mut measured, seconds);
-    match seconds {
-        _ if measured.times.is_empty() => {}
-        None => measured.note(
-            "counters at one instant have no duration, so there is no rate; query increase(…[1h])",
-        ),
-        Some(_) if is_rate => measured.note("these seem to be rates; edgelag assumes rate(…[5m])"),
-        Some(3600.0) => {
-            measured.note("rates assume increase(…[1h]); the file does not name the window");
-        }
-        Some(_) => {}
+    /// The samples that have a number. NaN means that there was no data.
+    fn samples(&self) -> impl Iterator<Item = &Sample> + Clone {
+        let all = self.value.iter().chain(&self.values);
+        all.filter(|sample| is_amount(sample.value.0))
     }
-    Some(measured)
+
+    /// The numbers of requests in this series.
+    fn counts(&self) -> Vec<f64> {
+        match self.role() {
+            Role::Bucket(_) => self.samples().map(|sample| sample.value.0).collect(),
+            Role::Native(native) => native.buckets.iter().map(|one| one.count.0).collect(),
+            Role::Sum | Role::Count | Role::Other => Vec::new(),
+        }
+    }
+
+    /// A decrease of a counter is a restart from 0, as in Prometheus's own `increase`.
+    fn increase(&self) -> f64 {
+        let values = self.samples().map(|sample| sample.value.0);
+        let steps = values.tuple_windows().map(|(before, after)| {
+            if after < before {
+                after
+            } else {
+                after - before
+            }
+        });
+        steps.sum()
+    }
+
+    fn restarts(&self) -> usize {
+        let values = self.samples().map(|sample| sample.value.0);
+        let pairs = values.tuple_windows();
+        pairs.filter(|(before, after)| after < before).count()
+    }
 }
 
-/// Prometheus writes numbers as strings, because JSON has no infinity.
-fn number(value: &Value) -> Option<f64> {
-    value.as_str()?.parse().ok()
+/// What the values of an answer are. The query is not in the file.
+#[derive(Clone, Copy, PartialEq)]
+enum Query {
+    /// Counters since the start of the server, at one instant.
+    Totals,
+    /// Counters at many instants.
+    Counters { seconds: f64 },
+    /// `rate(…[5m])`, at this many instants.
+    Rates { instants: usize },
+    /// `increase(…[1h])`, at this many instants.
+    Increases { instants: usize },
 }
 
-/// The upper bound of the bucket that a series counts.
-fn upper_bound(series: &Value) -> Option<f64> {
-    number(&series["metric"]["le"])
+impl Query {
+    const RATE_WINDOW: f64 = 300.0;
+    const INCREASE_WINDOW: f64 = 3600.0;
+
+    fn guess(family: Option<&str>, all: &[&Series]) -> Query {
+        /// Requests in a second are few, and no whole numbers.
+        const MAX_RATE: f64 = 1000.0;
+
+        let samples = all.iter().flat_map(|series| series.samples());
+        let times = samples.map(|sample| sample.at).sorted_by(f64::total_cmp);
+        let times: Vec<f64> = times.dedup().collect();
+
+        // A function removes the name, but so does `sum by (le)` of counters.
+        let never_decrease = all.iter().all(|series| series.restarts() == 0);
+        let is_growing = all.iter().any(|series| series.increase() > 0.0);
+        let counts: Vec<f64> = all.iter().flat_map(|series| series.counts()).collect();
+        let are_whole = counts.iter().all(|count| count.fract() == 0.0);
+        let are_summed = times.len() > 2 && are_whole && never_decrease && is_growing;
+
+        let instants = times.len().max(1);
+        match times[..] {
+            [first, .., last] if family.is_some() || are_summed => Query::Counters {
+                seconds: last - first,
+            },
+            _ if family.is_some() => Query::Totals,
+            _ if !are_whole && counts.iter().all(|&count| count < MAX_RATE) => {
+                Query::Rates { instants }
+            }
+            _ => Query::Increases { instants },
+        }
+    }
+
+    /// How long the counted requests took to arrive.
+    fn seconds(self) -> Option<f64> {
+        match self {
+            Query::Totals => None,
+            Query::Counters { seconds } => Some(seconds),
+            Query::Rates { .. } => Some(Query::RATE_WINDOW),
+            Query::Increases { .. } => Some(Query::INCREASE_WINDOW),
+        }
+    }
+
+    /// What a series has counted in that time.
+    fn amount(self, series: &Series) -> f64 {
+        let sum: f64 = series.samples().map(|sample| sample.value.0).sum();
+        match self {
+            Query::Totals => sum,
+            Query::Counters { .. } => series.increase(),
+            Query::Rates { instants } => sum / instants as f64 * Query::RATE_WINDOW,
+            Query::Increases { instants } => sum / instants as f64,
+        }
+    }
+
+    fn explain(self, all: &[&Series], measured: &mut Measured) {
+        match self {
+            Query::Totals => measured.note(
+                "counters at one instant have no duration, so there is no rate; query \
+                 increase(…[1h])",
+            ),
+            Query::Rates { .. } => {
+                measured.warn("these seem to be rates; edgelag assumes rate(…[5m])");
+            }
+            Query::Increases { .. } => {
+                measured.warn("rates assume increase(…[1h]); the file does not name the window");
+            }
+            Query::Counters { .. } => {
+                let restarts = all.iter().map(|series| series.restarts()).max();
+                if let Some(restarts @ 1..) = restarts {
+                    measured.warn(format!(
+                        "the counters show {}; requests between the last sample and a restart are \
+                         missing",
+                        pluralize(restarts, "restart")
+                    ));
+                }
+            }
+        }
+    }
 }
 
-/// The value of the first of these labels that a series has; empty if it has none.
-fn label<'v>(series: &'v Value, names: &[&str]) -> &'v str {
-    names
-        .iter()
-        .find_map(|name| series["metric"][*name].as_str())
-        .unwrap_or_default()
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let response: Response = json::read_document(input.text)?;
+    let mut measured = Measured::default();
+
+    let (family, used) = first_histogram(&response.data.result, &mut measured);
+    if !used.is_empty() {
+        let query = Query::guess(family, &used);
+        let unit = nanos_per_unit(family, &used);
+        query.explain(&used, &mut measured);
+
+        let histograms = collect(&used, query, unit)?;
+        histograms.add_to(&mut measured, query.seconds(), input.purpose);
+    }
+    Ok(Reading::new(LineCount::all_read(input.text), measured))
 }
 
-/// The times and values of a series: many for a range query, one for an instant query.
-fn points(series: &Value) -> Vec<(f64, f64)> {
-    let points = match series["values"].as_array() {
-        Some(range) => range.as_slice(),
-        None => std::slice::from_ref(&series["value"]),
+/// The name and the series of the first histogram. Warns about all other series.
+fn first_histogram<'s>(
+    all: &'s [Series],
+    measured: &mut Measured,
+) -> (Option<&'s str>, Vec<&'s Series>) {
+    let is_of_times = |series: &Series| {
+        let is_of_sizes = series
+            .metric
+            .family()
+            .is_some_and(|name| name.ends_with("bytes"));
+        !is_of_sizes && !series.counts().is_empty()
     };
-    points
-        .iter()
-        .filter_map(|point| Some((point[0].as_f64()?, number(&point[1])?)))
-        .collect()
-}
+    let first = all.iter().find(|series| is_of_times(series));
+    let family = first.and_then(|series| series.metric.family());
 
-/// The name of the metric; empty if a function of the query has removed it.
-fn metric_name(series: &[Value]) -> &str {
-    series
-        .iter()
-        .find_map(|one| one["metric"]["__name__"].as_str())
-        .unwrap_or_default()
+    let (used, others): (Vec<&Series>, Vec<&Series>) = all.iter().partition(|series| {
+        first.is_some() && series.metric.family() == family && !matches!(series.role(), Role::Other)
+    });
+    if let Some(example) = others.first() {
+        let labels = example.metric.0.iter();
+        let labels = labels
+            .map(|(name, value)| format!("{name}={value}"))
+            .join(", ");
+        measured.warn(format!(
+            "{} of {} series are left out, such as {{{}}}: only one histogram is read",
+            others.len(),
+            all.len(),
+            excerpt(&labels)
+        ));
+    }
+    if used.is_empty() {
+        measured.note(
+            "export the series `…_bucket`; `histogram_quantile` interpolates within a bucket and \
+             can be 30 % too high",
+        );
+    }
+    (family, used)
 }
 
 /// The unit of the bounds, from the name of the metric.
-fn nanos_per_unit(series: &[Value]) -> f64 {
-    let highest = series
-        .iter()
-        .filter_map(upper_bound)
-        .filter(|le| le.is_finite())
-        .fold(0.0, f64::max);
-    let unit = metric_name(series)
-        .split('_')
-        .find(|word| word.ends_with("seconds") || *word == "ms");
+fn nanos_per_unit(family: Option<&str>, all: &[&Series]) -> f64 {
+    /// No histogram of requests goes up to this many seconds.
+    const MAX_SECONDS: f64 = 1000.0;
 
-    match unit {
-        Some("milliseconds" | "ms") => 1e6,
-        Some("microseconds") => 1e3,
-        // Without a name, seconds are the convention; no histogram of requests goes up to 1,000 s.
-        None if highest >= 1000.0 => 1e6,
-        _ => 1e9,
+    let words: BTreeSet<&str> = family.unwrap_or_default().split('_').collect();
+    if words.contains("seconds") {
+        return SECOND;
+    }
+    if words.contains("microseconds") || words.contains("us") {
+        return MICROSECOND;
+    }
+
+    let has_high_bounds = all.iter().any(|series| {
+        matches!(series.role(), Role::Bucket(bound) if bound.is_finite() && bound >= MAX_SECONDS)
+    });
+    if words.contains("milliseconds") || words.contains("ms") || has_high_bounds {
+        MILLISECOND
+    } else {
+        SECOND
     }
 }
 
-/// Whether the query used `rate(…)`. It gives requests in a second, which are few and no whole
-/// numbers.
-fn are_rates(series: &[Value]) -> bool {
-    let values: Vec<f64> = series
-        .iter()
-        .filter_map(|one| number(&one["value"][1]))
-        .collect();
-    metric_name(series).is_empty()
-        && values.iter().all(|value| *value < 1000.0)
-        && values.iter().any(|value| value.fract() > 0.0)
+/// The series of one classic histogram.
+#[derive(Default)]
+struct Classic {
+    /// Upper bounds in nanoseconds, each with the number of requests up to there.
+    cumulative: Vec<Frequency>,
+    sum: Option<f64>,
+}
+
+fn collect(all: &[&Series], query: Query, unit: f64) -> Result<Histograms, Defect> {
+    let mut histograms = Histograms::default();
+    let mut classics: BTreeMap<Labels, Classic> = BTreeMap::new();
+    for series in all {
+        let labels = series.metric.of_histogram();
+        match series.role() {
+            Role::Bucket(bound) => classics
+                .entry(labels)
+                .or_default()
+                .cumulative
+                .push(Frequency {
+                    value: bound * unit,
+                    count: query.amount(series),
+                }),
+            Role::Sum => {
+                classics.entry(labels).or_default().sum = Some(query.amount(series) * unit);
+            }
+            Role::Native(native) => histograms.add(native.to_histogram(&labels, query, unit)?),
+            Role::Count | Role::Other => {}
+        }
+    }
+
+    for (labels, classic) in classics {
+        let sum = classic.sum;
+        histograms.add(labels.histogram(classic.into_buckets()?, sum));
+    }
+    Ok(histograms)
+}
+
+impl Classic {
+    /// Each bound with the count of its own bucket.
+    fn into_buckets(mut self) -> Result<Vec<Frequency>, Defect> {
+        /// Prometheus extrapolates each series alone, so their counts can cross a little.
+        const MAX_DECREASE: f64 = 0.01;
+
+        self.cumulative.sort_by(|a, b| a.value.total_cmp(&b.value));
+        if self
+            .cumulative
+            .last()
+            .is_some_and(|last| last.value.is_finite())
+        {
+            let reason =
+                "a histogram lacks the bucket `le=\"+Inf\"`, which has the slowest requests";
+            return Err(Defect::Invalid(reason.to_owned()));
+        }
+
+        let mut buckets = Vec::new();
+        let mut below = 0.0;
+        for Frequency { value, count } in self.cumulative {
+            if count < below * (1.0 - MAX_DECREASE) {
+                let reason = "a bucket has fewer requests than the one below it, which it includes";
+                return Err(Defect::Invalid(reason.to_owned()));
+            }
+            let own = f64::max(count - below, 0.0);
+            buckets.push(Frequency { value, count: own });
+            below += own;
+        }
+        Ok(buckets)
+    }
+}
+
+impl NativeHistogram {
+    fn to_histogram(&self, labels: &Labels, query: Query, unit: f64) -> Result<Histogram, Defect> {
+        let scale = match query {
+            Query::Rates { .. } => Query::RATE_WINDOW,
+            _ => 1.0,
+        };
+
+        let mut buckets = Vec::new();
+        for bucket in &self.buckets {
+            let Number(count) = bucket.count;
+            if !is_amount(count) || bucket.lower.0.is_nan() || bucket.upper.0.is_nan() {
+                return Err(Defect::Invalid("a native histogram is invalid".to_owned()));
+            }
+            // Empty buckets are not listed, so each needs its lower bound, too.
+            for (bound, count) in [(bucket.lower.0, 0.0), (bucket.upper.0, count * scale)] {
+                let value = bound * unit;
+                buckets.push(Frequency { value, count });
+            }
+        }
+
+        let sum = self.sum.map(|Number(sum)| sum * scale * unit);
+        Ok(labels.histogram(buckets, sum.filter(|sum| sum.is_finite())))
+    }
 }

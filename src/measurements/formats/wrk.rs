@@ -1,24 +1,34 @@
-//! `wrk --latency`: <https://github.com/wg/wrk>.
+//! `wrk --latency`: <https://github.com/wg/wrk>. It is only recognised to say why it is of no use.
 
-use crate::{Input, Measured};
+use crate::measured::Measured;
+use crate::reading::{Format, Input, Reading};
+use crate::text::{Skip, excerpt, read_lines};
 
-pub(crate) fn read(input: &Input) -> Option<Measured> {
-    (input.text.starts_with("Running ") && input.text.contains("Thread Stats")).then_some(())?;
-    let quantile = |share: &str| {
-        let line = input
-            .text
-            .lines()
-            .find(|line| line.trim_start().starts_with(share));
-        line.and_then(|line| line.split_whitespace().nth(1))
-            .unwrap_or("unknown")
-    };
+pub(super) const FORMAT: Format = Format {
+    name: "wrk",
+    recognizes: |text| text.starts_with("Running ") && text.contains("Thread Stats"),
+    read: |input| Ok(read(input)),
+};
+
+fn read(input: &Input) -> Reading {
+    let mut p50 = "unknown";
+    let mut p99 = "unknown";
+    let lines = read_lines(input.text, |line| {
+        match line.trim().split_once(' ') {
+            Some(("50%", time)) => p50 = time,
+            Some(("99%", time)) => p99 = time,
+            _ => return Err(Skip::Unneeded("other statistics")),
+        }
+        Ok(())
+    });
+
     let mut measured = Measured::default();
-    measured.note(format!(
+    measured.warn(format!(
         "wrk adds invented samples for each time above twice the mean, so its p99 ({}) is not a \
          measured one, and its p50 ({}) is an upper bound. Its times are left out; use those of \
          the server, of wrk2 or of k6",
-        quantile("99%"),
-        quantile("50%")
+        excerpt(p99),
+        excerpt(p50)
     ));
-    Some(measured)
+    Reading::new(lines, measured)
 }

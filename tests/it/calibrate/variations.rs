@@ -115,9 +115,9 @@ fn times_of_a_saturated_server_are_refused() {
     assert_text(
         refused(&text),
         str![[r#"
-no usable times or requests (format: hey)
+cannot read file: no usable times or requests (format: hey)
   = note: the server was saturated: after the first requests, all had to wait. Their times are left out. It serves 103/s; measure again with fewer workers
-  = note: a fixed number of workers sent the requests, so their rate (103/s) is not the users'
+  = note: a fixed number of workers sent the requests, so their rate is not the users'
 "#]],
     );
 }
@@ -125,7 +125,9 @@ no usable times or requests (format: hey)
 /// Why a file cannot be read.
 #[track_caller]
 fn refused(text: &str) -> String {
-    edgelag_measurements::read(text.as_bytes(), "file").expect_err(text)
+    super::try_calibrate("file", text)
+        .expect_err(text)
+        .to_string()
 }
 
 /// An answer of Prometheus with these labels and values.
@@ -185,10 +187,15 @@ fn text_in_a_file_adds_no_settings() {
 fn sites_are_unique_and_have_known_locations() {
     let places =
         ["fra.a", "fra.b", "dc-one"].map(|place| format!(r#""le":"0.1","region":"{place}""#));
-    let text = calibrated(
-        "file",
-        &prometheus(&places.each_ref().map(|labels| (&labels[..], "9"))),
-    );
+    let last_buckets = places
+        .each_ref()
+        .map(|labels| labels.replace("0.1", "+Inf"));
+    let series: Vec<(&str, &str)> = places
+        .iter()
+        .chain(&last_buckets)
+        .map(|labels| (&labels[..], "9"))
+        .collect();
+    let text = calibrated("file", &prometheus(&series));
     assert!(
         text.matches("[site.FRA]").count() == 1 && text.contains("own.dc-one = {}"),
         "{text}"
@@ -210,7 +217,7 @@ fn times_above_all_buckets_have_no_percentiles() {
     assert_text(
         refused(&text(name, ["10", "100"], "2000")),
         str![[r#"
-no usable times or requests (format: Prometheus query)
+cannot read file: no usable times or requests (format: Prometheus query)
   = note: counters at one instant have no duration, so there is no rate; query increase(…[1h])
   = note: 10000 samples: p50 above 100ms, p90 above 100ms, p95 above 100ms, p99 above 100ms, p99.9 above 100ms
 "#]],
@@ -235,7 +242,7 @@ fn the_status_tells_which_requests_of_k6_failed() {
                 http_req_duration,3,0,GET,0\n";
     let text = calibrated("file", text);
     assert!(
-        text.contains("2 requests failed") && text.contains("replica_read = \"221.9ms\""),
+        text.contains("2 of 3 requests failed") && text.contains("replica_read = \"221.9ms\""),
         "{text}"
     );
     assert_text(
@@ -260,7 +267,7 @@ fn a_client_time_is_reduced_by_the_round_trip() {
         text.contains("p50 24ms") && text.contains("service.replica_read = \"20ms\""),
         "{text}"
     );
-    assert!(text.contains("100 requests failed"), "{text}");
+    assert!(text.contains("100 of 200 requests failed"), "{text}");
     assert_text(
         text,
         stored("calibrate/a_client_time_is_reduced_by_the_round_trip"),
@@ -327,7 +334,7 @@ fn the_file_with_more_samples_gives_the_service_times() {
             "{text}"
         );
         assert!(
-            text.contains("# not used: access.log, 100 samples: least 16ms"),
+            text.contains("# not used: access.log, reads, 100 samples: least 16ms"),
             "{text}"
         );
     }

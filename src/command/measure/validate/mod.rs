@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use edgelag_core::case::Case;
 use edgelag_experiment::{Validated, overall_validation, predict, run};
-use edgelag_measurements::{Observation, observations};
+use edgelag_measurements::{Observation, Observations, Purpose, observations};
 use edgelag_report::{measured_name, validation, validation_chart, validation_json};
 use edgelag_scenario::Scenario;
 
@@ -17,7 +17,7 @@ use crate::execution;
 use crate::failure::{CliError, exit_code};
 use crate::folder::OutputFile;
 use crate::input;
-use crate::measurement_files::{is_history, read_measurements};
+use crate::measurement_files::{is_history, print_warnings, read_measurements};
 use crate::output::{print_document, print_json, print_message, print_results};
 use crate::progress::{Progress, ProgressDisplay};
 use crate::signals::Signals;
@@ -45,7 +45,11 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         .iter()
         .cloned()
         .partition(|path| is_history(path));
-    let (mut observations, notes) = observations(&read_measurements(&other_files)?, &places);
+    let files = read_measurements(&other_files, Purpose::Validation)?;
+    let Observations {
+        values: mut observations,
+        warnings,
+    } = observations(files, &places).map_err(CliError::user)?;
     for observation in &mut observations {
         // A value without a location is about all locations together.
         if !observation.location.is_empty() {
@@ -77,9 +81,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     progress.finish();
     let predictions = predictions?;
 
-    for note in &notes {
-        print_message(&format!("note: {note}"));
-    }
+    print_warnings(&warnings);
     let values = compare(predictions)?;
     write_card(args, chart.as_ref(), &subject.loaded, &values)?;
     Ok(exit_code(overall_validation(&values)))

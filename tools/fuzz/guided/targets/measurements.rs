@@ -2,14 +2,18 @@
 
 #![no_main]
 
-use edgelag_measurements::{Places, fragment, read};
+use edgelag_measurements::{MeasurementFile, Places, Purpose, fragment, observations};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
-    let Ok(measured) = read(input, "FRA.log") else {
+    if let Ok(file) = MeasurementFile::read("FRA.log", input, Purpose::Validation) {
+        let _ = observations(vec![file], &Places::default());
+    }
+
+    let file = MeasurementFile::read("FRA.log", input, Purpose::Calibration);
+    let Ok(fragment) = file.and_then(|file| fragment(vec![file], &Places::default())) else {
         return;
     };
-
-    let text = fragment(&[("FRA.log".to_owned(), measured)], &Places::default());
+    let text = fragment.text;
     if let Err(error) = text.parse::<toml::Table>() {
         panic!("the fragment is not TOML: {error}\n{text}");
     }

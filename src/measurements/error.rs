@@ -1,0 +1,46 @@
+//! Why a file of measurements cannot be used.
+
+use edgelag_scenario::text::escape;
+use thiserror::Error;
+
+/// A file of measurements cannot be used. The message shows no hidden characters of the file.
+#[derive(Debug, Error)]
+#[error("cannot read {}: {defect}", escape(.file))]
+pub struct ReadError {
+    pub(crate) file: String,
+    pub(crate) defect: Defect,
+}
+
+/// What is wrong with a file.
+#[derive(Debug, Error)]
+pub(crate) enum Defect {
+    #[error("it is empty")]
+    Empty,
+    #[error("unknown format\n  = help: known formats are {}", .known.join(", "))]
+    UnknownFormat { known: Vec<&'static str> },
+    #[error("its JSON is invalid: {}", escape(&.0.to_string()))]
+    Json(#[from] serde_json::Error),
+    /// The format is known, but the file as a whole does not follow it.
+    #[error("{}", escape(.0))]
+    Invalid(String),
+    #[error("{} (format: {format})\n  = help: mend or remove these lines", escape(.lines))]
+    UnreadableLines { format: &'static str, lines: String },
+    #[error("no usable times or requests (format: {format}){}", list(.notes))]
+    NothingUsable {
+        format: &'static str,
+        notes: Vec<String>,
+    },
+}
+
+fn list(notes: &[String]) -> String {
+    const MAX_NOTES: usize = 10;
+
+    let mut text = String::new();
+    for note in notes.iter().take(MAX_NOTES) {
+        text += &format!("\n  = note: {}", escape(note));
+    }
+    if notes.len() > MAX_NOTES {
+        text += &format!("\n  = note: and {} more", notes.len() - MAX_NOTES);
+    }
+    text
+}

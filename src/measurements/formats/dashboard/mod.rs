@@ -1,0 +1,7 @@
+//! Percentiles and shares from dashboards: exported panels, statistics of CloudWatch, and tables
+//! made by hand.
+
+pub(super) mod cloudwatch;
+mod columns;
+pub(super) mod table;
+mod windows;

@@ -1,0 +1,278 @@
+//! A table of percentiles, shares and rates: the CSV of a Grafana panel, or one made by hand.
+
+use std::collections::BTreeMap;
+
+use itertools::Itertools;
+
+use super::columns::{Column, Number, Suffix};
+use super::windows::{Measure, Weight, Window, Windows};
+use crate::error::Defect;
+use crate::measured::{Group, Measured, Operation, Traffic};
+use crate::reading::{Format, Input, Reading};
+use crate::text::number::{duration, mean_far_from_median, rounded};
+use crate::text::table::{Row, Table};
+use crate::text::{Skip, excerpt};
+
+pub(in crate::formats) const FORMAT: Format = Format {
+    name: "dashboard table",
+    recognizes: |text| {
+        Table::new(text).is_some_and(|table| {
+            table
+                .columns
+                .iter()
+                .any(|name| Column::named(name).has_values())
+        })
+    },
+    read,
+};
+
+/// No dashboard has more, and some work grows with the square of their number.
+const MAX_COLUMNS: usize = 200;
+/// What stands in a cell that was not measured.
+const MISSING: [&str; 6] = ["", "-", "–", "n/a", "N/A", "null"];
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let table = Table::new(input.text).ok_or(Defect::Empty)?;
+    if table.columns.len() > MAX_COLUMNS {
+        return Err(Defect::Invalid(format!(
+            "it has more than {MAX_COLUMNS} columns"
+        )));
+    }
+
+    let mut measured = Measured::default();
+    let layout = Layout::of(&table, &mut measured)?;
+    let mut windows = Windows::default();
+    let mut rates: BTreeMap<Group, Vec<f64>> = BTreeMap::new();
+
+    let lines = table.read_rows(|row| {
+        let row = layout.parse(row)?;
+        if let Weight::Rate(rate) = row.weight {
+            rates.entry(row.group.clone()).or_default().push(rate);
+        }
+        if row.windows.is_empty() {
+            return Err(Skip::Unneeded("no values"));
+        }
+        for (operation, window) in row.windows {
+            windows.add(Group::new(row.group.place.as_deref(), operation), window);
+        }
+        Ok(())
+    });
+
+    windows.add_to(&mut measured);
+    add_traffic(rates, &mut measured);
+    Ok(Reading::new(lines, measured))
+}
+
+fn add_traffic(rates: BTreeMap<Group, Vec<f64>>, measured: &mut Measured) {
+    let mut traffic = Traffic::of_rates();
+    for (group, rates) in rates {
+        if let Some(averages) = mean_far_from_median(&rates) {
+            measured.warn(format!(
+                "the traffic is uneven: the mean of the rows is {}/s, but the median is {}/s",
+                rounded(averages.mean),
+                rounded(averages.median)
+            ));
+        }
+        traffic.add(group, rates.iter().sum::<f64>() / rates.len() as f64);
+    }
+    measured.traffic = Some(traffic);
+}
+
+/// The meaning of each column.
+struct Layout {
+    columns: Vec<Column>,
+    /// For each column, what its bare numbers are if they are parts of the reads.
+    scales: Vec<Scale>,
+    /// Whether the name of the column of requests says that it has rates.
+    has_rates: bool,
+}
+
+/// How a column states a part of the reads.
+#[derive(Clone, Copy)]
+enum Scale {
+    Share,
+    Percent,
+    Count,
+}
+
+/// What one row says.
+struct ParsedRow {
+    group: Group,
+    weight: Weight,
+    /// Columns can name operations of their own.
+    windows: BTreeMap<Operation, Window>,
+}
+
+impl Layout {
+    fn of(table: &Table, measured: &mut Measured) -> Result<Layout, Defect> {
+        let mut columns: Vec<Column> = Vec::new();
+        let mut unused = Vec::new();
+        let mut has_rates = false;
+        for name in &table.columns {
+            let mut column = Column::named(name);
+            if columns.iter().any(|earlier| earlier.repeats(column)) {
+                if column.has_values() {
+                    let name = excerpt(name);
+                    return Err(Defect::Invalid(format!(
+                        "the column `{name}` measures the same as an earlier one; give each \
+                         location a row"
+                    )));
+                }
+                column = Column::Unknown;
+            }
+
+            match column {
+                Column::Unknown => unused.push(format!("`{}`", excerpt(name))),
+                Column::Requests => {
+                    has_rates = ["rate", "rps", "qps", "/s", "per"]
+                        .iter()
+                        .any(|mark| name.contains(mark));
+                }
+                _ => {}
+            }
+            columns.push(column);
+        }
+
+        if !unused.is_empty() {
+            measured.warn(format!(
+                "these columns are not used: {}",
+                unused.iter().join(", ")
+            ));
+        }
+        let scales = (0..columns.len()).map(|at| match columns[at] {
+            Column::Part(_) => Scale::of_column(table, at),
+            _ => Scale::Share,
+        });
+        Ok(Layout {
+            scales: scales.collect(),
+            columns,
+            has_rates,
+        })
+    }
+
+    /// The cell of the column with this meaning, unless either is missing.
+    fn cell<'r>(&self, row: Row<'r>, wanted: Column) -> Option<&'r str> {
+        let at = self.columns.iter().position(|&column| column == wanted)?;
+        row.fields.get(at).filter(|cell| !MISSING.contains(cell))
+    }
+
+    fn parse(&self, row: Row) -> Result<ParsedRow, Skip> {
+        let group = Group::new(self.cell(row, Column::Place), self.operation(row)?);
+        let weight = self.weight(row)?;
+        let mut windows: BTreeMap<Operation, Window> = BTreeMap::new();
+
+        for (at, cell) in row.fields.iter().enumerate() {
+            if MISSING.contains(&cell) {
+                continue;
+            }
+            let (own_operation, measure, value) = match self.columns[at] {
+                Column::Time {
+                    measure,
+                    operation,
+                    unit,
+                } => (operation, measure, duration(cell, unit)?),
+                Column::Part(measure) => (None, measure, self.scales[at].share(cell, weight)?),
+                Column::OriginRequests => {
+                    (None, Measure::OriginRequests, Number::parse(cell)?.value)
+                }
+                _ => continue,
+            };
+
+            let operation = own_operation.unwrap_or(group.operation);
+            let window = windows.entry(operation).or_insert_with(|| Window {
+                values: BTreeMap::new(),
+                weight,
+            });
+            window.values.insert(measure, value);
+        }
+
+        for window in windows.values() {
+            window.check()?;
+        }
+        if matches!(weight, Weight::Count(0.0) | Weight::Rate(0.0)) {
+            windows.clear();
+        }
+        Ok(ParsedRow {
+            group,
+            weight,
+            windows,
+        })
+    }
+
+    fn operation(&self, row: Row) -> Result<Operation, Skip> {
+        let Some(cell) = self.cell(row, Column::Operation) else {
+            return Ok(Operation::Any);
+        };
+
+        let word = cell.split(' ').next().unwrap_or_default();
+        let operation = Operation::named(word.trim_end_matches('s'));
+        let is_total = ["all", "any", "total", "*"].contains(&cell.to_lowercase().as_str());
+        match Operation::named(word).min(operation) {
+            Operation::Any if !is_total => Err(Skip::invalid(cell, "a read or a write")),
+            operation => Ok(operation),
+        }
+    }
+
+    fn weight(&self, row: Row) -> Result<Weight, Skip> {
+        let Some(cell) = self.cell(row, Column::Requests) else {
+            return Ok(Weight::Unknown);
+        };
+
+        let number = Number::parse(cell)?;
+        match number.suffix {
+            Suffix::Percent => Err(Skip::invalid(cell, "a number of requests")),
+            Suffix::None if !self.has_rates => Ok(Weight::Count(number.value)),
+            Suffix::None | Suffix::PerSecond => Ok(Weight::Rate(number.value)),
+        }
+    }
+}
+
+impl Scale {
+    /// The name of a column and all its cells decide, never a single cell.
+    fn of_column(table: &Table, at: usize) -> Scale {
+        let mut numbers = Vec::new();
+        table.read_rows(|row| {
+            numbers.push(Number::parse(&row.fields[at])?);
+            Ok(())
+        });
+
+        let name = &table.columns[at];
+        let name_has = |marks: &[&str]| marks.iter().any(|mark| name.contains(mark));
+        let has_percent_sign = numbers.iter().any(|it| it.suffix == Suffix::Percent);
+        if has_percent_sign || name_has(&["%", "pct", "percent"]) {
+            return Scale::Percent;
+        }
+
+        let exceeds_one = numbers.iter().any(|it| it.value > 1.0);
+        let has_fractions = numbers.iter().any(|it| it.value.fract() != 0.0);
+        let counts_reads = exceeds_one && name_has(&["hits", "reads"]);
+        let is_relative =
+            name_has(&["rat", "share", "fraction"]) || (has_fractions && !counts_reads);
+        match (is_relative, exceeds_one) {
+            (true, true) => Scale::Percent,
+            (true, false) => Scale::Share,
+            (false, _) => Scale::Count,
+        }
+    }
+
+    /// The share of the reads that a cell stands for.
+    fn share(self, cell: &str, weight: Weight) -> Result<f64, Skip> {
+        let value = Number::parse(cell)?.value;
+        let share = match (self, weight) {
+            _ if value == 0.0 => 0.0,
+            (Scale::Share, _) => value,
+            (Scale::Percent, _) => value / 100.0,
+            (Scale::Count, Weight::Count(all) | Weight::Rate(all)) => value / all,
+            (Scale::Count, Weight::Unknown) => {
+                return Err(Skip::unreadable(
+                    "a count of reads needs the number of all requests",
+                ));
+            }
+        };
+
+        if share > 1.0 {
+            return Err(Skip::invalid(cell, "a part of the reads"));
+        }
+        Ok(share)
+    }
+}

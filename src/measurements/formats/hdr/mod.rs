@@ -1,0 +1,5 @@
+//! HdrHistogram: <https://github.com/HdrHistogram/HdrHistogram>.
+
+mod encoding;
+pub(super) mod log;
+pub(super) mod percentiles;

@@ -1,0 +1,130 @@
+//! Reports of mtr(8), as text or JSON. Only the last hub counts: others answer later, or never.
+
+use serde::Deserialize;
+
+use crate::distribution::Distribution;
+use crate::error::Defect;
+use crate::measured::Measured;
+use crate::reading::{Format, Input, Reading};
+use crate::text::number::{MILLISECOND, amount, is_amount};
+use crate::text::{LineCount, Skip, json, read_lines, sample_of_lines};
+
+pub(super) const FORMAT: Format = Format {
+    name: "mtr",
+    recognizes: |text| {
+        json::has_key(text, "mtr") || sample_of_lines(text).any(|line| line.starts_with(HEADER))
+    },
+    read,
+};
+
+const HEADER: &str = "HOST:";
+
+#[derive(Deserialize)]
+struct Document {
+    report: Report,
+}
+
+#[derive(Deserialize)]
+struct Report {
+    mtr: Settings,
+    hubs: Vec<Hub>,
+}
+
+#[derive(Deserialize)]
+struct Settings {
+    dst: String,
+}
+
+/// Times are in milliseconds.
+#[derive(Deserialize)]
+struct Hub {
+    host: String,
+    #[serde(rename = "Snt")]
+    sent: f64,
+    #[serde(rename = "Avg")]
+    mean: f64,
+    #[serde(rename = "Best")]
+    least: f64,
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let mut destinations = Vec::new();
+    let lines = if json::has_key(input.text, "mtr") {
+        json::read_values(input.text, |document: Document| {
+            let Report { mtr, mut hubs } = document.report;
+            let last = hubs.pop().ok_or(Skip::unreadable("a report has no hubs"))?;
+            let host = mtr.dst;
+            destinations.push(Hub { host, ..last });
+            Ok(())
+        })?
+    } else {
+        read_text(input.text, &mut destinations)
+    };
+
+    let mut measured = Measured::default();
+    measured.note("only the last hub counts; the others answer more slowly, or never");
+    for hub in destinations {
+        let least = hub.least * MILLISECOND;
+        let mean = hub.mean * MILLISECOND;
+        if mean == 0.0 || ![least, mean, hub.sent].into_iter().all(is_amount) {
+            measured.warn("the destination did not answer");
+            continue;
+        }
+        let times = Distribution::of_summary(least, mean, Some(hub.sent));
+        measured.add_round_trips(input.path.ends(&hub.host), Some(times));
+    }
+    Ok(Reading::new(lines, measured))
+}
+
+/// Adds the last hub of each report to `destinations`.
+fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
+    let mut columns: Vec<&str> = Vec::new();
+    let mut last_hub = None;
+
+    let lines = read_lines(text, |line| {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        if line.starts_with(HEADER) {
+            destinations.extend(last_hub.take());
+            columns = fields;
+            return Ok(());
+        }
+        if line.starts_with("Start:") {
+            return Ok(());
+        }
+        if !line.trim_start().starts_with(|c: char| c.is_ascii_digit()) || fields.len() < 3 {
+            return Err(Skip::Unneeded("further addresses of a hub"));
+        }
+
+        // If the last hub is damaged, the one before it must not pass for the destination.
+        last_hub = None;
+        last_hub = Some(parse_hub(&columns, &fields)?);
+        Ok(())
+    });
+
+    destinations.extend(last_hub);
+    lines
+}
+
+/// `4.|-- 10.20.2.1  0.0%  60  86.3  83.3  82.6`. Options add words to the host, so the numbers
+/// are counted from the end.
+fn parse_hub(columns: &[&str], fields: &[&str]) -> Result<Hub, Skip> {
+    if fields.len() < columns.len() {
+        return Err(Skip::unreadable("the hub has too few fields"));
+    }
+    let number = |name: &str| {
+        let mut pairs = columns.iter().rev().zip(fields.iter().rev());
+        match pairs.find(|(column, _)| **column == name) {
+            Some((_, field)) => amount(field),
+            None => Err(Skip::unreadable(format!("the column `{name}` is missing"))),
+        }
+    };
+
+    let mut names = fields[1..].iter().copied();
+    let host = names.find(|word| !word.starts_with("AS"));
+    Ok(Hub {
+        host: host.unwrap_or_default().to_owned(),
+        sent: number("Snt")?,
+        mean: number("Avg")?,
+        least: number("Best")?,
+    })
+}

@@ -1,0 +1,225 @@
+//! Histograms of durations among the metrics of OpenTelemetry.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+use serde::Deserialize;
+
+use super::common::{Attributes, Enumerated, Integer, Resource};
+use crate::distribution::Frequency;
+use crate::error::Defect;
+use crate::histograms::{Histogram, Histograms};
+use crate::measured::{Group, Measured, Operation};
+use crate::outcome::Outcome;
+use crate::reading::{Format, Input, Reading};
+use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
+use crate::text::{Skip, excerpt, json};
+
+pub(in crate::formats) const FORMAT: Format = Format {
+    name: "OpenTelemetry metrics",
+    recognizes: |text| json::has_key(text, "resourceMetrics"),
+    read,
+};
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Batch {
+    resource_metrics: Vec<ResourceMetrics>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ResourceMetrics {
+    #[serde(default)]
+    resource: Resource,
+    scope_metrics: Vec<ScopeMetrics>,
+}
+
+#[derive(Deserialize)]
+struct ScopeMetrics {
+    #[serde(default)]
+    metrics: Vec<Metric>,
+}
+
+#[derive(Deserialize)]
+struct Metric {
+    #[serde(default)]
+    name: String,
+    #[serde(default)]
+    unit: String,
+    histogram: Option<HistogramData>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct HistogramData {
+    #[serde(default)]
+    data_points: Vec<DataPoint>,
+    aggregation_temporality: Option<Enumerated>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct DataPoint {
+    #[serde(default)]
+    attributes: Attributes,
+    #[serde(default)]
+    start_time_unix_nano: Integer,
+    sum: Option<f64>,
+    /// One more than there are bounds.
+    #[serde(default)]
+    bucket_counts: Vec<Integer>,
+    #[serde(default)]
+    explicit_bounds: Vec<f64>,
+}
+
+/// What cumulative points that replace each other share. A restart begins a new series.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Series {
+    /// The index among all resources.
+    resource: usize,
+    attributes: Attributes,
+    start: Integer,
+}
+
+/// The histograms of the first metric that has times.
+#[derive(Default)]
+struct Export {
+    metric: Option<String>,
+    other_metrics: BTreeSet<String>,
+    resources: BTreeMap<Attributes, usize>,
+    deltas: Histograms,
+    latest: BTreeMap<Series, Histogram>,
+}
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let mut export = Export::default();
+    let lines = json::read_values(input.text, |batch| export.add_batch(&batch))?;
+
+    let mut measured = Measured::default();
+    match &export.metric {
+        Some(name) => measured.note(format!("times are those of `{}`", excerpt(name))),
+        None => measured.note("no histogram has explicit bounds and a unit of time"),
+    }
+    if !export.other_metrics.is_empty() {
+        let names = export.other_metrics.iter().map(|name| excerpt(name));
+        measured.warn(format!(
+            "only the first histogram of times is used, not {}",
+            names.take(5).join(", ")
+        ));
+    }
+
+    let mut histograms = export.deltas;
+    for histogram in export.latest.into_values() {
+        histograms.add(histogram);
+    }
+    histograms.add_to(&mut measured, None, input.purpose);
+    Ok(Reading::new(lines, measured))
+}
+
+impl Export {
+    fn add_batch(&mut self, batch: &Batch) -> Result<(), Skip> {
+        let mut has_times = false;
+        for sender in &batch.resource_metrics {
+            let next = self.resources.len();
+            let attributes = sender.resource.attributes.clone();
+            let index = *self.resources.entry(attributes).or_insert(next);
+            let place = sender.resource.place().map(excerpt);
+
+            for metric in sender.scope_metrics.iter().flat_map(|scope| &scope.metrics) {
+                has_times |= self.add_metric(metric, index, place.as_deref())?;
+            }
+        }
+
+        if has_times {
+            Ok(())
+        } else {
+            Err(Skip::Unneeded("other metrics"))
+        }
+    }
+
+    /// Returns whether the metric is the one in use.
+    fn add_metric(
+        &mut self,
+        metric: &Metric,
+        resource: usize,
+        place: Option<&str>,
+    ) -> Result<bool, Skip> {
+        let (Some(data), Some(unit)) = (&metric.histogram, metric.nanos_per_unit()) else {
+            return Ok(false);
+        };
+        if *self.metric.get_or_insert_with(|| metric.name.clone()) != metric.name {
+            self.other_metrics.insert(metric.name.clone());
+            return Ok(false);
+        }
+
+        let temporality = data.aggregation_temporality.as_ref();
+        let is_delta = temporality.is_some_and(|it| it.is(1, "AGGREGATION_TEMPORALITY_DELTA"));
+        for point in &data.data_points {
+            let histogram = point.histogram(place, unit)?;
+            if is_delta {
+                self.deltas.add(histogram);
+                continue;
+            }
+            let series = Series {
+                resource,
+                attributes: point.attributes.clone(),
+                start: point.start_time_unix_nano,
+            };
+            self.latest.insert(series, histogram);
+        }
+        Ok(true)
+    }
+}
+
+impl Metric {
+    /// `None` for sizes and numbers.
+    fn nanos_per_unit(&self) -> Option<f64> {
+        match self.unit.as_str() {
+            "s" | "seconds" => Some(SECOND),
+            "ms" | "milliseconds" => Some(MILLISECOND),
+            "us" | "microseconds" => Some(MICROSECOND),
+            "ns" | "nanoseconds" => Some(1.0),
+            "" if self.name.ends_with("seconds") => Some(SECOND),
+            _ => None,
+        }
+    }
+}
+
+impl DataPoint {
+    fn histogram(&self, place: Option<&str>, unit: f64) -> Result<Histogram, Skip> {
+        let bounds = &self.explicit_bounds;
+        let are_valid = bounds.is_sorted() && bounds.iter().all(|bound| is_amount(bound * unit));
+        if !are_valid || self.bucket_counts.len() != bounds.len() + 1 {
+            return Err(Skip::unreadable(
+                "the counts of a histogram do not fit its bounds",
+            ));
+        }
+
+        let mut buckets = Vec::new();
+        let bounds = bounds.iter().chain([&f64::INFINITY]);
+        for (bound, count) in bounds.zip(&self.bucket_counts) {
+            let count = count
+                .unsigned()
+                .ok_or(Skip::unreadable("a count is negative"))?;
+            buckets.push(Frequency {
+                value: bound * unit,
+                count: count as f64,
+            });
+        }
+
+        let word = self.attributes.text(&[
+            "http.request.method",
+            "http.method",
+            "db.operation.name",
+            "rpc.method",
+        ]);
+        let status = self.attributes.status();
+        Ok(Histogram {
+            group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
+            outcome: status.map_or(Outcome::Answered, Outcome::of_status),
+            buckets,
+            sum: self.sum.map(|sum| sum * unit).filter(|sum| sum.is_finite()),
+        })
+    }
+}

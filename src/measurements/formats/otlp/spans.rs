@@ -1,0 +1,240 @@
+//! Traces of OpenTelemetry. Roots are the requests of users, spans without children are the work
+//! of the store, and a client's span around that of a server shows a round trip.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use serde::Deserialize;
+
+use super::common::{Attributes, Enumerated, Integer, Resource};
+use crate::distribution::Distribution;
+use crate::error::Defect;
+use crate::measured::{Group, Measured, Operation, TimeKind};
+use crate::outcome::Outcome;
+use crate::places::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER};
+use crate::reading::{Format, Input, Reading};
+use crate::request_log::{Recorder, Request, RequestLog};
+use crate::text::number::nanos_to_seconds;
+use crate::text::{Skip, excerpt, json};
+
+pub(in crate::formats) const FORMAT: Format = Format {
+    name: "OpenTelemetry traces",
+    recognizes: |text| json::has_key(text, "resourceSpans"),
+    read,
+};
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Batch {
+    resource_spans: Vec<ResourceSpans>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ResourceSpans {
+    #[serde(default)]
+    resource: Resource,
+    scope_spans: Vec<ScopeSpans>,
+}
+
+#[derive(Deserialize)]
+struct ScopeSpans {
+    #[serde(default)]
+    spans: Vec<WrittenSpan>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct WrittenSpan {
+    #[serde(default)]
+    trace_id: String,
+    span_id: String,
+    /// Empty at the root.
+    #[serde(default)]
+    parent_span_id: String,
+    /// `GET /item`, `SELECT table`.
+    name: String,
+    kind: Option<Enumerated>,
+    start_time_unix_nano: Integer,
+    end_time_unix_nano: Integer,
+    #[serde(default)]
+    attributes: Attributes,
+    #[serde(default)]
+    status: Status,
+}
+
+#[derive(Default, Deserialize)]
+struct Status {
+    code: Option<Enumerated>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct SpanId {
+    trace: String,
+    span: String,
+}
+
+/// What is needed of a span.
+struct Span {
+    id: SpanId,
+    parent: Option<SpanId>,
+    place: Option<Rc<str>>,
+    is_client: bool,
+    operation: Operation,
+    outcome: Outcome,
+    key: Option<String>,
+    /// Seconds since 1970.
+    at: f64,
+    nanos: f64,
+}
+
+type Spans = BTreeMap<SpanId, Span>;
+
+fn read(input: &Input) -> Result<Reading, Defect> {
+    let mut spans = Spans::new();
+    let mut repeated = 0;
+    let lines = json::read_values(input.text, |batch: Batch| {
+        for span in batch.into_spans()? {
+            repeated += usize::from(spans.insert(span.id.clone(), span).is_some());
+        }
+        Ok(())
+    })?;
+
+    let mut measured = Measured::default();
+    if repeated > 0 {
+        measured.warn(format!(
+            "{repeated} spans repeat earlier ones, and count once"
+        ));
+    }
+    add_service_times(&spans, &mut measured);
+    add_round_trips(&spans, &mut measured);
+    measured.note(
+        "clocks differ, so a round trip is the least difference of the durations on both sides",
+    );
+    measured.note("if only a sample of the traces is kept, the rates are too low");
+
+    Ok(Reading::new(lines, measured).with_requests(requests(&spans)))
+}
+
+impl Batch {
+    fn into_spans(self) -> Result<Vec<Span>, Skip> {
+        let mut spans = Vec::new();
+        for sender in self.resource_spans {
+            let place: Option<Rc<str>> = sender.resource.place().map(|name| excerpt(name).into());
+            for span in sender.scope_spans.into_iter().flat_map(|scope| scope.spans) {
+                spans.push(span.into_span(place.clone())?);
+            }
+        }
+        Ok(spans)
+    }
+}
+
+impl WrittenSpan {
+    fn into_span(self, place: Option<Rc<str>>) -> Result<Span, Skip> {
+        let start = self.start_time_unix_nano.unsigned();
+        let end = self.end_time_unix_nano.unsigned();
+        let Some((start, end)) = start.zip(end).filter(|(start, end)| start <= end) else {
+            return Err(Skip::unreadable("a span ends before it starts"));
+        };
+
+        let has_failed = self
+            .status
+            .code
+            .is_some_and(|code| code.is(2, "STATUS_CODE_ERROR"));
+        let outcome = match self.attributes.status().map(Outcome::of_status) {
+            Some(Outcome::ClientError) => Outcome::ClientError,
+            _ if has_failed => Outcome::Failed,
+            outcome => outcome.unwrap_or(Outcome::Answered),
+        };
+        let parent = (!self.parent_span_id.is_empty()).then(|| SpanId {
+            trace: self.trace_id.clone(),
+            span: self.parent_span_id,
+        });
+        let key = self.attributes.text(&["url.path", "url.full"]);
+
+        Ok(Span {
+            id: SpanId {
+                trace: self.trace_id,
+                span: self.span_id,
+            },
+            parent,
+            place,
+            is_client: self.kind.is_some_and(|kind| kind.is(3, "SPAN_KIND_CLIENT")),
+            operation: Operation::named(self.name.split(' ').next().unwrap_or_default()),
+            outcome,
+            key: key.map(str::to_owned),
+            at: nanos_to_seconds(start),
+            nanos: (end - start) as f64,
+        })
+    }
+}
+
+fn requests(spans: &Spans) -> RequestLog {
+    let mut requests = RequestLog::new(Recorder::Client);
+    for root in spans.values().filter(|span| span.parent.is_none()) {
+        requests.add(Request {
+            place: root.place.as_deref(),
+            key: root.key.as_deref(),
+            ..Request::new(root.at, root.operation, root.outcome)
+        });
+    }
+    requests
+}
+
+fn add_service_times(spans: &Spans, measured: &mut Measured) {
+    let parents: BTreeSet<&SpanId> = spans.values().filter_map(|it| it.parent.as_ref()).collect();
+    let leaves = spans
+        .values()
+        .filter(|span| span.parent.is_some() && !parents.contains(&span.id));
+
+    let mut by_operation: BTreeMap<Operation, Vec<f64>> = BTreeMap::new();
+    let mut errors = 0;
+    for leaf in leaves {
+        if leaf.outcome == Outcome::Answered {
+            by_operation
+                .entry(leaf.operation)
+                .or_default()
+                .push(leaf.nanos);
+        } else {
+            errors += 1;
+        }
+    }
+
+    if errors > 0 {
+        measured.warn(format!(
+            "{errors} spans of the store have errors; their times are left out"
+        ));
+    }
+    for (operation, times) in by_operation {
+        let times = Distribution::of_samples(times);
+        measured.add_times(TimeKind::Service, Group::anywhere(operation), times);
+    }
+}
+
+fn add_round_trips(spans: &Spans, measured: &mut Measured) {
+    let mut differences: BTreeMap<Ends, Vec<f64>> = BTreeMap::new();
+    for server in spans.values().filter(|span| !span.is_client) {
+        let parent = server.parent.as_ref().and_then(|id| spans.get(id));
+        let Some(client) = parent.filter(|parent| parent.is_client) else {
+            continue;
+        };
+
+        let ends = Ends {
+            from: client.place.as_deref().unwrap_or(UNNAMED_CLIENT).to_owned(),
+            to: server.place.as_deref().unwrap_or(UNNAMED_SERVER).to_owned(),
+        };
+        // A client that has given up is done before its server.
+        if client.nanos >= server.nanos {
+            differences
+                .entry(ends)
+                .or_default()
+                .push(client.nanos - server.nanos);
+        }
+    }
+
+    for (ends, differences) in differences {
+        let least = differences.iter().copied().fold(f64::INFINITY, f64::min);
+        let times = Distribution::of_summary(least, least, Some(differences.len() as f64));
+        measured.add_round_trips(ends, Some(times));
+    }
+}

@@ -1,0 +1,146 @@
+//! The service times of the store, by location.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::writer::{Writer, toml_string};
+use crate::distribution::Unit;
+use crate::file::Source;
+use crate::measured::{Operation, TimeKind, Times};
+use crate::places::location;
+
+const READ: &str = "service.replica_read";
+const WRITE: &str = "service.replica_write";
+
+/// Times that could be those of a site.
+#[derive(Clone, Copy)]
+struct Candidate<'s> {
+    source: &'s Source,
+    times: &'s Times,
+}
+
+pub(super) fn write(sources: &[Source], writer: &mut Writer) {
+    let mut by_location: BTreeMap<Option<String>, Vec<Candidate>> = BTreeMap::new();
+    for source in sources {
+        for times in &source.measured.times {
+            let place = times.of.place.as_ref();
+            let location = place.map(|name| location(name, writer.places));
+            by_location
+                .entry(location)
+                .or_default()
+                .push(Candidate { source, times });
+        }
+    }
+
+    for (location, mut candidates) in by_location {
+        // Times of the store itself are better than those of its clients, those of one operation
+        // better than those of all, and many samples better than few.
+        candidates.sort_by_key(|Candidate { times, .. }| {
+            let samples = times.values.count().unwrap_or(0.0) as u64;
+            let is_of_all = times.of.operation == Operation::Any;
+            (times.kind == TimeKind::Client, is_of_all, Reverse(samples))
+        });
+        write_site(location.as_deref(), &candidates, writer);
+    }
+}
+
+/// The best candidate for each key gives its value; the others get a comment.
+fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Writer) {
+    let mut free_keys = vec![READ, WRITE];
+    let mut used = Vec::new();
+    let mut unused = Vec::new();
+    for candidate in candidates {
+        let assignments = candidate.take_keys(&mut free_keys);
+        if assignments.is_empty() {
+            unused.push(candidate);
+        } else {
+            used.push((candidate, assignments));
+        }
+    }
+
+    if used.is_empty() {
+        writer.line("");
+    } else {
+        begin_site(location, writer);
+    }
+    used.sort_by_key(|(candidate, _)| candidate.times.of.operation);
+    for (candidate, assignments) in used {
+        candidate.write_comments(location, writer);
+        for assignment in assignments {
+            writer.line(assignment);
+        }
+    }
+    for candidate in unused {
+        let name = candidate.source.name();
+        writer.comment(format!(
+            "not used: {name}, {}",
+            candidate.describe(location)
+        ));
+    }
+}
+
+fn begin_site(location: Option<&str>, writer: &mut Writer) {
+    writer.begin_table("site", location.unwrap_or("store"));
+    writer.line(format!(
+        "at = {}",
+        toml_string(location.unwrap_or("replicas"))
+    ));
+    writer.line("servers = 1_000    # so requests do not wait; set the real number to see queues");
+    if let Some(location) = location {
+        writer.uses_location(location);
+    }
+}
+
+impl Candidate<'_> {
+    /// Assigns the times to those of the free keys that they are about.
+    fn take_keys(&self, free_keys: &mut Vec<&str>) -> Vec<String> {
+        let own_keys: &[&str] = match self.times.of.operation {
+            Operation::Read => &[READ],
+            Operation::Write => &[WRITE],
+            Operation::Any => &[READ, WRITE],
+        };
+        let network_time = self.source.measured.network_time;
+        let values = self.times.values.minus(network_time.unwrap_or(0.0));
+
+        let mut assignments = Vec::new();
+        for key in own_keys {
+            if free_keys.contains(key)
+                && let Some(assignment) = values.assignment(key, Unit::Nanoseconds)
+            {
+                free_keys.retain(|free| free != key);
+                assignments.push(assignment);
+            }
+        }
+        assignments
+    }
+
+    /// `reads at fra.example, 100 samples: …`
+    fn describe(&self, location: Option<&str>) -> String {
+        let mut subject = match self.times.of.operation {
+            Operation::Read => "reads",
+            Operation::Write => "writes",
+            Operation::Any => "all requests",
+        }
+        .to_owned();
+        if let Some(place) = &self.times.of.place
+            && Some(place.as_str()) != location
+        {
+            subject += &format!(" at {place}");
+        }
+        format!(
+            "{subject}, {}",
+            self.times.values.describe(Unit::Nanoseconds)
+        )
+    }
+
+    fn write_comments(&self, location: Option<&str>, writer: &mut Writer) {
+        writer.comment(self.describe(location));
+        if self.times.kind == TimeKind::Client {
+            writer.comment("A client measured this, so a round trip is in it.");
+        }
+        if let Some(nanos) = self.source.measured.network_time {
+            let time = Unit::Nanoseconds.format(nanos);
+            writer.comment(format!("Below, it is subtracted: {time}."));
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! Single requests, from logs, traces and load generators, and what they say together.
+
+mod caches;
+mod period;
+mod times;
+pub(crate) mod warm_up;
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexSet;
+use rustc_hash::FxHashMap;
+
+use crate::distribution::Distribution;
+use crate::measured::{Group, Measured, Operation, Purpose, RequestCounts, Traffic};
+use crate::outcome::{Outcome, OutcomeCounts};
+use period::{HOURS_PER_DAY, Period, hour_of_day};
+
+/// One request. In a file, `Name` is text; in a log, it is the index of that text.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Request<Name> {
+    /// Seconds since 1970, or since the beginning of a test.
+    pub(crate) at: f64,
+    pub(crate) operation: Operation,
+    pub(crate) outcome: Outcome,
+    /// Where it comes from.
+    pub(crate) place: Option<Name>,
+    pub(crate) key: Option<Name>,
+    /// The size of the answer.
+    pub(crate) bytes: Option<f64>,
+    /// How long it took, in nanoseconds.
+    pub(crate) time: Option<f64>,
+    pub(crate) cache: Option<CacheStatus>,
+}
+
+impl<Name> Request<Name> {
+    /// A request of which nothing else is known.
+    pub(crate) fn new(at: f64, operation: Operation, outcome: Outcome) -> Request<Name> {
+        Request {
+            at,
+            operation,
+            outcome,
+            place: None,
+            key: None,
+            bytes: None,
+            time: None,
+            cache: None,
+        }
+    }
+}
+
+/// Whether a cache answered a request without waiting for the store.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum CacheStatus {
+    Hit,
+    Miss,
+}
+
+impl CacheStatus {
+    /// From the words of nginx (`$upstream_cache_status`), Cloudflare (`CacheCacheStatus`) and
+    /// CloudFront (`x-edge-result-type`). A revalidation waits for the store, so it is a miss.
+    pub(crate) fn named(word: &str) -> Option<CacheStatus> {
+        const HITS: [&str; 4] = ["hit", "stale", "updating", "originshieldhit"];
+        const MISSES: [&str; 6] = [
+            "miss",
+            "expired",
+            "revalidated",
+            "refreshhit",
+            "bypass",
+            "dynamic",
+        ];
+
+        if HITS.iter().any(|hit| word.eq_ignore_ascii_case(hit)) {
+            Some(CacheStatus::Hit)
+        } else if MISSES.iter().any(|miss| word.eq_ignore_ascii_case(miss)) {
+            Some(CacheStatus::Miss)
+        } else {
+            None
+        }
+    }
+}
+
+/// Who has recorded the requests.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Recorder {
+    /// The store, or a server before it. Places are those of its clients.
+    Server,
+    /// The edge locations of a CDN, which are the places. A miss includes the way to the store.
+    Edge,
+    /// The clients themselves.
+    Client,
+}
+
+type Entry = Request<usize>;
+
+/// Requests in any order.
+#[derive(Clone, Debug)]
+pub(crate) struct RequestLog {
+    recorder: Recorder,
+    shows_traffic: bool,
+    entries: Vec<Entry>,
+    places: IndexSet<String>,
+    keys: IndexSet<String>,
+}
+
+/// What makes two requests of different files the same one.
+#[derive(PartialEq, Eq, Hash)]
+struct Identity {
+    at_bits: u64,
+    operation: Operation,
+    place: Option<usize>,
+    key: Option<usize>,
+    time_bits: Option<u64>,
+}
+
+impl RequestLog {
+    pub(crate) fn new(recorder: Recorder) -> RequestLog {
+        RequestLog {
+            recorder,
+            shows_traffic: true,
+            entries: Vec::new(),
+            places: IndexSet::new(),
+            keys: IndexSet::new(),
+        }
+    }
+
+    /// For a load generator that sends as fast as it is answered.
+    pub(crate) fn without_traffic(mut self) -> RequestLog {
+        self.shows_traffic = false;
+        self
+    }
+
+    pub(crate) fn add(&mut self, request: Request<&str>) {
+        self.entries.push(Entry {
+            place: intern(&mut self.places, request.place),
+            key: intern(&mut self.keys, request.key),
+            bytes: request.bytes,
+            time: request.time,
+            cache: request.cache,
+            ..Entry::new(request.at, request.operation, request.outcome)
+        });
+    }
+
+    pub(crate) fn has_times(&self) -> bool {
+        self.entries.iter().any(|entry| entry.time.is_some())
+    }
+
+    /// Joins the files of one log, such as those of several days or servers. Returns how many
+    /// requests of each were left out because earlier files have them.
+    ///
+    /// Two servers can log equal requests by chance. So they are only left out of a file that is
+    /// mostly a copy of earlier ones, or contains most of them.
+    pub(crate) fn join(recorder: Recorder, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
+        const MIN_COPIED_SHARE: f64 = 0.8;
+
+        let compares_times = parts.iter().all(|part| part.has_times());
+        let mut whole = RequestLog::new(recorder);
+        let mut earlier: FxHashMap<Identity, usize> = FxHashMap::default();
+        let mut left_out = Vec::new();
+
+        for part in parts {
+            let entries = whole.adopt_names(part);
+            let mut seen: FxHashMap<Identity, usize> = FxHashMap::default();
+            let mut new_entries = Vec::new();
+            for entry in &entries {
+                let identity = entry.identity(compares_times);
+                let known = earlier.get(&identity).copied().unwrap_or(0);
+                let occurrences = seen.entry(identity).or_default();
+                *occurrences += 1;
+                if *occurrences > known {
+                    new_entries.push(*entry);
+                }
+            }
+
+            let repeated = entries.len() - new_entries.len();
+            let smaller = entries.len().min(whole.entries.len());
+            let is_copy = repeated as f64 >= MIN_COPIED_SHARE * smaller as f64;
+            left_out.push(if is_copy { repeated } else { 0 });
+
+            for entry in if is_copy { new_entries } else { entries } {
+                *earlier.entry(entry.identity(compares_times)).or_default() += 1;
+                whole.entries.push(entry);
+            }
+        }
+        (whole, left_out)
+    }
+
+    /// The entries of another log, with the indices that their names have in this one.
+    fn adopt_names(&mut self, other: &RequestLog) -> Vec<Entry> {
+        let mut entries = other.entries.clone();
+        for entry in &mut entries {
+            entry.place = intern(&mut self.places, other.place_of(entry));
+            let key = entry.key.map(|key| other.keys[key].as_str());
+            entry.key = intern(&mut self.keys, key);
+        }
+        entries
+    }
+
+    pub(crate) fn recorder(&self) -> Recorder {
+        self.recorder
+    }
+
+    /// Adds traffic, times, keys and sizes to what a file says besides its requests.
+    pub(crate) fn add_to(mut self, measured: &mut Measured, purpose: Purpose) {
+        self.entries.sort_by(|a, b| a.at.total_cmp(&b.at));
+        let moments: Vec<f64> = self.entries.iter().map(|entry| entry.at).collect();
+        let Some(period) = Period::of(&moments) else {
+            return;
+        };
+
+        let has_cache = self.entries.iter().any(|entry| entry.cache.is_some());
+        if self.shows_traffic && (purpose == Purpose::Calibration || has_cache) {
+            measured.warnings.extend(period.warnings(&moments));
+        }
+        self.report_outcomes(measured, purpose);
+        caches::add_hit_ratios(&self, &period, measured);
+        match purpose {
+            Purpose::Calibration => times::add_service_times(&self, &period, measured),
+            Purpose::Validation => times::add_latencies(&self, measured),
+        }
+
+        measured.traffic = self.shows_traffic.then(|| self.traffic(&period));
+        measured.key_uses = self.key_uses();
+        measured.sizes = self.sizes();
+    }
+
+    fn place_of(&self, entry: &Entry) -> Option<&str> {
+        entry.place.map(|place| self.places[place].as_str())
+    }
+
+    /// Where a request was measured, if the log has several such places.
+    fn measured_at(&self, entry: &Entry) -> Option<&str> {
+        match self.recorder {
+            Recorder::Edge => self.place_of(entry),
+            Recorder::Server | Recorder::Client => None,
+        }
+    }
+
+    fn report_outcomes(&self, measured: &mut Measured, purpose: Purpose) {
+        let mut by_group: BTreeMap<Group, OutcomeCounts> = BTreeMap::new();
+        for entry in &self.entries {
+            let group = Group::new(self.measured_at(entry), entry.operation);
+            by_group.entry(group).or_default().add(entry.outcome, 1.0);
+        }
+        OutcomeCounts::report(&by_group, measured, purpose);
+    }
+
+    fn traffic(&self, period: &Period) -> Traffic {
+        let recorded_hours = period.recorded_hours();
+        let mut by_place: BTreeMap<Option<&str>, RequestCounts> = BTreeMap::new();
+        for entry in &self.entries {
+            let counts = by_place.entry(self.place_of(entry)).or_default();
+            counts.add(entry.operation, 1.0);
+
+            if let Some(recorded_hours) = &recorded_hours {
+                let hour = hour_of_day(entry.at);
+                counts.by_hour.resize(HOURS_PER_DAY, 0.0);
+                counts.by_hour[hour] += 1.0 / recorded_hours[hour];
+            }
+        }
+
+        let mut traffic = Traffic::during(period.seconds());
+        for (place, counts) in by_place {
+            traffic.by_place.insert(place.map(str::to_owned), counts);
+        }
+        traffic
+    }
+
+    fn key_uses(&self) -> Vec<u64> {
+        let mut uses = vec![0; self.keys.len()];
+        for key in self.entries.iter().filter_map(|entry| entry.key) {
+            uses[key] += 1;
+        }
+        uses
+    }
+
+    /// Only the answer to a read contains a value.
+    fn sizes(&self) -> Option<Distribution> {
+        let sizes = self
+            .entries
+            .iter()
+            .filter(|entry| entry.operation != Operation::Write)
+            .filter(|entry| entry.outcome == Outcome::Answered)
+            .filter_map(|entry| entry.bytes);
+        Distribution::of_samples(sizes.filter(|&bytes| bytes > 0.0))
+    }
+}
+
+impl Entry {
+    fn identity(&self, with_time: bool) -> Identity {
+        let time = if with_time { self.time } else { None };
+        Identity {
+            at_bits: self.at.to_bits(),
+            operation: self.operation,
+            place: self.place,
+            key: self.key,
+            time_bits: time.map(f64::to_bits),
+        }
+    }
+}
+
+/// The index of a name, which is added if it is new. An empty name is none.
+fn intern(names: &mut IndexSet<String>, name: Option<&str>) -> Option<usize> {
+    let name = name.filter(|name| !name.is_empty())?;
+    let known = names.get_index_of(name);
+    Some(known.unwrap_or_else(|| names.insert_full(name.to_owned()).0))
+}

@@ -1,0 +1,43 @@
+//! The text of a file, as lines, tables or JSON. Whatever reads it through this module gets a
+//! [`LineCount`], so that no line is dropped without a count.
+
+pub(crate) mod json;
+mod lines;
+pub(crate) mod number;
+pub(crate) mod table;
+
+use std::borrow::Cow;
+
+pub use lines::LineCount;
+pub(crate) use lines::{Skip, read_lines, sample_of_lines};
+
+/// The text of a file in UTF-8, or in the UTF-16 that PowerShell writes, without its byte order
+/// mark. Invalid bytes become U+FFFD, so they damage only their line.
+pub(crate) fn decode(bytes: &[u8]) -> Cow<'_, str> {
+    let text = match bytes {
+        [0xFF, 0xFE, rest @ ..] => {
+            let (pairs, _) = rest.as_chunks();
+            let units: Vec<u16> = pairs.iter().copied().map(u16::from_le_bytes).collect();
+            Cow::Owned(String::from_utf16_lossy(&units))
+        }
+        [0xEF, 0xBB, 0xBF, rest @ ..] => String::from_utf8_lossy(rest),
+        _ => String::from_utf8_lossy(bytes),
+    };
+
+    // Spreadsheets of macOS can end lines with a carriage return alone.
+    if !text.contains('\n') && text.contains('\r') {
+        return Cow::Owned(text.replace('\r', "\n"));
+    }
+    text
+}
+
+/// The beginning of a text from a file, for a message.
+pub(crate) fn excerpt(text: &str) -> String {
+    const MAX_CHARACTERS: usize = 60;
+
+    let text = text.trim();
+    match text.char_indices().nth(MAX_CHARACTERS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

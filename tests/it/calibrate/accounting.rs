@@ -1,0 +1,176 @@
+//! Logs whose rates and times are known by construction, with what used to distort them.
+
+use edgelag_measurements::{MeasurementFile, Purpose};
+
+use super::formats::samples;
+use super::{calibrated, try_calibrate};
+use crate::edgelag::Folder;
+
+/// A request at this second after 8:00 on a day of December, followed by the user's own fields.
+fn line(address: &str, day: u32, second: usize, own: &str) -> String {
+    format!(
+        "{address} - - [{day:02}/Dec/2026:08:{:02}:{:02} +0000] \"GET /k HTTP/1.1\" 200 512 \"-\" \"c\" {own}\n",
+        second / 60,
+        second % 60
+    )
+}
+
+/// 10 requests a second for 200 s.
+fn log() -> String {
+    (0..2000)
+        .map(|at| line("10.0.0.1", 21, at / 10, "0.010"))
+        .collect()
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "no {part}\n{text}");
+    }
+}
+
+#[test]
+fn named_places_stay_among_many_clients() {
+    let strays: String = (0..30)
+        .map(|at| line(&format!("10.0.1.{at}"), 21, at * 6, "0.010"))
+        .collect();
+    let folder = Folder::empty().file("log", log() + &strays);
+    let ran = folder
+        .edgelag("calibrate log --place 10.0.0.1=FRA")
+        .run()
+        .exits(0);
+
+    assert_has(&ran.stdout(), &["[client.FRA]", "\"10/s\"", "\"0.15/s\""]);
+    assert_has(&ran.stderr(), &["30 senders without a location"]);
+}
+
+#[test]
+fn an_old_line_does_not_stretch_the_log() {
+    let text = line("10.0.0.1", 1, 0, "0.010") + &log();
+    assert_has(
+        &calibrated("log", &text),
+        &["2001 requests in 201 s", "1 gap"],
+    );
+}
+
+#[test]
+fn a_log_that_is_mostly_unreadable_is_refused() {
+    let text = log().replace('\n', &format!("\n{}", "{\"remote\":1}\n".repeat(9)));
+    let error = try_calibrate("log", &text).unwrap_err().to_string();
+    assert_has(&error, &["18000 of", "line 2"]);
+}
+
+/// 330,000 requests in an hour, by the rule of Prometheus that a decrease is a restart.
+#[test]
+fn a_restart_of_counters_loses_no_traffic() {
+    let counts = [1, 61, 121, 181, 241, 301, 30].iter().enumerate();
+    let values: Vec<String> = counts
+        .map(|(at, count)| format!("[{},\"{count}000\"]", at * 600))
+        .collect();
+    let series = ["0.1", "+Inf"].map(|le| {
+        format!(
+            r#"{{"metric":{{"__name__":"a_seconds_bucket","le":"{le}"}},"values":[{}]}}"#,
+            values.join(",")
+        )
+    });
+    let text = format!(
+        r#"{{"data":{{"resultType":"matrix","result":[{}]}}}}"#,
+        series.join(",")
+    );
+    assert_has(&calibrated("query", &text), &["\"91.7/s\"", "1 restart"]);
+}
+
+/// 180 requests of 0 ms and 20 of 80 ms.
+#[test]
+fn equal_times_stay_equal_and_hits_are_not_the_store() {
+    let log = |hit: &str, miss: &str| -> String {
+        (0..200)
+            .map(|at| line("10.0.0.1", 21, at, if at % 10 == 9 { miss } else { hit }))
+            .collect()
+    };
+    assert_has(
+        &calibrated("log", &log("0.000", "0.080")),
+        &["p50 0ns", "{ at = 0.8975, value = \"0ns\" }"],
+    );
+    assert_has(
+        &calibrated("log", &log("HIT 0.000", "MISS 0.080")),
+        &["20 samples", "replica_read = \"80ms\""],
+    );
+}
+
+/// In 10 s, each of two edges has one hit and one miss a second.
+#[test]
+fn logs_of_cdns_have_their_locations() {
+    let mut cloudfront = "#Version: 1.0\n#Fields: date time x-edge-location cs-method cs-uri-stem sc-status x-edge-result-type time-taken\n".to_owned();
+    let mut cloudflare = String::new();
+    for second in 0..10 {
+        for (edge, status, millis) in [
+            ("LAX", "Hit", 1),
+            ("LAX", "Miss", 100),
+            ("SEA", "Hit", 1),
+            ("SEA", "Miss", 100),
+        ] {
+            cloudfront += &format!(
+                "2026-01-05\t10:00:0{second}\t{edge}19-C1\tGET\t/a\t200\t{status}\t0.{millis:03}\n"
+            );
+            let line = serde_json::json!({
+                "EdgeStartTimestamp": 1_800_000_000 + second,
+                "EdgeColoCode": edge,
+                "ClientRequestMethod": "GET",
+                "CacheCacheStatus": status.to_lowercase(),
+                "EdgeTimeToFirstByteMs": millis,
+            });
+            cloudflare += &format!("{line}\n");
+        }
+    }
+
+    for text in [cloudfront, cloudflare] {
+        let parts = [
+            "[client.LAX]",
+            "[client.SEA]",
+            "\"2/s\"",
+            "50.0 %",
+            "replica_read = \"100ms\"",
+        ];
+        assert_has(&calibrated("log", &text), &parts);
+    }
+}
+
+/// A stray quote, a lost half or foreign text in one line of ten.
+#[test]
+fn each_line_of_a_damaged_file_is_read_or_reported() {
+    let damages: [fn(&str) -> String; 3] = [
+        |line| format!("\"{line}"),
+        |line| line.chars().take(line.len() / 2).collect(),
+        |_| "Killed".to_owned(),
+    ];
+
+    let mut with_unreadable_lines = 0;
+    for (name, text) in samples() {
+        for damage in damages {
+            let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
+            for line in lines.iter_mut().skip(5).step_by(10) {
+                *line = damage(line);
+            }
+            let damaged = lines.join("\n");
+
+            let file =
+                MeasurementFile::read(name, damaged.as_bytes(), Purpose::Calibration).unwrap();
+            let count = file.lines();
+            assert_eq!(
+                count.read() + count.unneeded() + count.unreadable(),
+                lines.len(),
+                "{name}"
+            );
+            if count.unreadable() > 0 {
+                with_unreadable_lines += 1;
+                let warnings = try_calibrate(name, &damaged).unwrap().warnings.join("\n");
+                assert_has(
+                    &warnings,
+                    &[&format!("{} of {} lines", count.unreadable(), lines.len())],
+                );
+            }
+        }
+    }
+    assert!(with_unreadable_lines >= 20, "{with_unreadable_lines}");
+}
