@@ -30,12 +30,11 @@ const OTHER_LINES: usize = 4;
 /// More cases would not fit on the screen, and their trials are better left on the disk.
 const MAX_LIVE_CASES: usize = 20;
 
-/// How much of its progress a command shows.
+/// Whether a command shows its progress.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ProgressDisplay {
     /// A bar on a terminal outside CI, otherwise lines.
     Bar,
-    Lines,
     Nothing,
 }
 
@@ -66,7 +65,7 @@ impl Progress {
             bar = ProgressBar::new(STEPS as u64)
                 .with_style(bar_style())
                 .with_message(format!("{trials} trials"));
-        } else if display != ProgressDisplay::Nothing {
+        } else if display == ProgressDisplay::Bar {
             log_interval = Some(requested_log_interval().unwrap_or(LOG_INTERVAL));
         }
 

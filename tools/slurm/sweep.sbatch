@@ -9,4 +9,4 @@
 set -eu
 scenario=$1
 shards=$2
-exec edgelag run "$scenario" --shard auto --threads "${SLURM_CPUS_PER_TASK:-1}" --no-progress --out "$shards"
+exec edgelag run "$scenario" --shard auto --threads "${SLURM_CPUS_PER_TASK:-1}" --out "$shards"

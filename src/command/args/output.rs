@@ -35,7 +35,7 @@ pub struct OutputArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = ResultFormat::Human, help_heading = OUTPUT)]
     pub(crate) format: ResultFormat,
-    /// Hide the progress bar
+    /// Print no progress
     #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) no_progress: bool,
     /// Print no results and no progress
@@ -54,10 +54,8 @@ impl OutputArgs {
     }
 
     pub(crate) fn progress_display(&self) -> ProgressDisplay {
-        if self.quiet {
+        if self.quiet || self.no_progress {
             ProgressDisplay::Nothing
-        } else if self.no_progress {
-            ProgressDisplay::Lines
         } else {
             ProgressDisplay::Bar
         }

@@ -70,7 +70,7 @@ pub struct WhyArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Human)]
     pub format: Format,
-    /// Hide the progress bar
+    /// Print no progress
     #[arg(long)]
     pub no_progress: bool,
     /// Print no explanation and no progress
@@ -80,10 +80,8 @@ pub struct WhyArgs {
 
 impl WhyArgs {
     pub(crate) fn progress_display(&self) -> ProgressDisplay {
-        if self.quiet {
+        if self.quiet || self.no_progress {
             ProgressDisplay::Nothing
-        } else if self.no_progress {
-            ProgressDisplay::Lines
         } else {
             ProgressDisplay::Bar
         }

@@ -367,3 +367,16 @@ fn the_help_lists_thirteen_commands_in_groups() {
         );
     }
 }
+
+#[test]
+fn no_progress_prints_no_progress() {
+    for command in ["run", "why"] {
+        let folder = Folder::with_small();
+        let messages = |options: &str| {
+            let command = folder.edgelag(&format!("{command} small.toml {options}"));
+            command.env("EDGELAG_PROGRESS_MS", "0").run().stderr()
+        };
+        assert!(messages("").contains("progress: "));
+        assert!(!messages("--no-progress").contains("progress: "));
+    }
+}
