@@ -5,7 +5,7 @@ use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_world::record_trial;
 use snapbox::str;
 
-use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted};
+use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted, signal, until};
 use crate::histories::checker::{missed, parse};
 use crate::lab::load;
 use crate::snapshot::{Transcript, assert_text_like, stored};
@@ -178,7 +178,7 @@ fn an_existing_file_is_kept_and_missing_writes_are_reported() {
         .file("a.toml", "precious");
     let probe = |out: &str| {
         let probe = folder.edgelag(&format!(
-            "probe --writes 30 --write-every 10ms -o {out} --put"
+            "probe --writes 30 --write-every 10ms --read-every 1s -o {out} --put"
         ));
         probe
             .arg("sh slow {key} {value}")
@@ -196,8 +196,8 @@ error: a.toml already exists
         probe("b.csv").exits(0).stderr(),
         str![[r#"
 measuring for 300ms; Ctrl-C ends it earlier
-[..] of 30 writes sent: --put takes too long for --write-every
-created b.csv; failed operations: [..]; edgelag-probe-[..] remains in the store
+created b.csv; edgelag-probe-[..] remains in the store
+warning: [..] of 30 writes sent: --put takes too long for --write-every
 
 "#]],
     );
@@ -213,6 +213,177 @@ fn an_interrupted_measurement_is_kept() {
     };
     interrupted(probe, "-INT", "created probe.csv").exits(130);
     assert!(folder.text("probe.csv").contains("SIN,read,"));
+}
+
+/// A store that is the file `value`, with scripts `put` and `get` in place of its usual commands.
+fn store_with(put: &str, get: &str) -> Folder {
+    Folder::empty().file("put", put).file("get", get)
+}
+
+const PUT: &str = "echo $2 > new; mv new value";
+const GET: &str = "cat value";
+
+fn probe_of(folder: &Folder, options: &str) -> Edgelag {
+    let probe = folder.edgelag(&format!("probe {options}"));
+    STORE.into_iter().fold(probe, Edgelag::arg)
+}
+
+/// Two seconds, with some tens of commands.
+const SHORT: &str = "--writes 10 --write-every 200ms --read-every 100ms";
+
+/// I5. The first store loses the key at the first measured write. The second one loses it for a
+/// single read, which nearly always comes before that write.
+#[test]
+fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
+    for get in [
+        "grep version-0 value || echo nil",
+        "if test -e seen && mkdir lost; then echo nil; else touch seen; cat value; fi",
+    ] {
+        let folder = store_with(PUT, get);
+        let message = probe_of(&folder, SHORT).run().exits(0).stderr();
+        assert!(
+            message.contains("reads at SIN found no value; the first printed \"nil\""),
+            "{message}"
+        );
+        assert!(!message.contains("failed"), "{message}");
+
+        let history = History::read(folder.text("probe.csv")).unwrap();
+        let mut values = history.effective().map(|read| history.name(read.value));
+        assert!(values.any(str::is_empty));
+
+        let verify = folder.edgelag("history verify --history probe.csv --require linearizability");
+        verify.run().exits(1);
+    }
+}
+
+/// The history of a store that is one file is linearizable, even if some reads fail.
+#[test]
+fn a_failed_read_is_counted_and_is_no_empty_read() {
+    let get = "if test -e seen && mkdir failed; then exit 7; fi; touch seen; cat value";
+    let folder = store_with(PUT, get);
+    let message = probe_of(&folder, SHORT).run().exits(0).stderr();
+    assert!(message.contains("warning: 1 of "), "{message}");
+    assert!(
+        message.contains("reads at SIN failed; the first ended with exit status: 7"),
+        "{message}"
+    );
+    assert!(!message.contains("no value"), "{message}");
+
+    let verify = folder.edgelag("history verify --history probe.csv --require linearizability");
+    verify.run().exits(0);
+}
+
+/// I5. Each command works only for the first value.
+#[test]
+fn a_probe_that_measures_nothing_fails() {
+    for (put, get, error) in [
+        (
+            "test ! -e value && echo $2 > value",
+            GET,
+            "error: nothing was measured: no write succeeded after the first value",
+        ),
+        (
+            PUT,
+            "mkdir seen && cat value",
+            "error: nothing was measured at SIN: no read succeeded",
+        ),
+    ] {
+        let folder = store_with(put, get);
+        let ran = probe_of(&folder, SHORT).run().exits(2).prints_nothing();
+        assert!(ran.stderr().contains(error), "{}", ran.stderr());
+    }
+}
+
+/// Leaves a process that records its id. It inherits standard output.
+const START_SLEEPER: &str = "sleep 600 2>/dev/null & echo $! >> sleepers";
+
+/// Waits until all processes of [`START_SLEEPER`] have ended. By themselves, they take longer.
+#[track_caller]
+fn assert_no_sleeper_is_left(folder: &Folder) {
+    let ids = folder.text("sleepers");
+    assert!(!ids.is_empty());
+
+    for id in ids.lines() {
+        until("the end of all processes", || {
+            let status = std::fs::read_to_string(format!("/proc/{id}/status"));
+            !status.is_ok_and(|status| status.contains("sleep") && !status.contains("zombie"))
+        });
+    }
+}
+
+/// I5. One command waits for its child until the limit; the other one succeeds and leaves it.
+#[test]
+fn no_process_of_a_command_is_left() {
+    let hanging = format!("if test -e seen; then {START_SLEEPER}; wait; fi; touch seen; {GET}");
+    let leaving = format!("{START_SLEEPER}; {GET}");
+
+    for (get, code) in [(hanging, 2), (leaving, 0)] {
+        let folder = store_with(PUT, &get);
+        let probe = probe_of(&folder, &format!("{SHORT} --limit 3s"));
+        probe.run().exits(code);
+        assert_no_sleeper_is_left(&folder);
+    }
+}
+
+/// I5. The limit is longer than a test may take.
+#[test]
+fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
+    for (name, code) in [("-HUP", 129), ("-INT", 130), ("-TERM", 143)] {
+        let get = format!("test -e value-3 && {{ {START_SLEEPER}; wait; }}; {GET}");
+        let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), &get);
+        let probe = probe_of(&folder, "--writes 9999 --write-every 100ms --limit 1h").start();
+        until("a read that hangs", || folder.at("sleepers").exists());
+
+        signal(probe.id(), name);
+        let message = Ran::of(probe).exits(code).stderr();
+        assert!(!message.contains("failed"), "{message}");
+        assert!(folder.text("probe.csv").contains(",ok,2\n"));
+        assert_no_sleeper_is_left(&folder);
+    }
+}
+
+/// I5.
+#[test]
+fn a_signal_ends_the_wait_for_the_first_value() {
+    let hang = format!("{START_SLEEPER}; wait");
+    for (put, get) in [(&hang[..], GET), (PUT, &hang), (PUT, START_SLEEPER)] {
+        let folder = store_with(put, get);
+        let probe = probe_of(&folder, "--limit 1h --read-every 1h").start();
+        until("the command", || {
+            std::fs::metadata(folder.at("sleepers")).is_ok_and(|file| file.len() > 0)
+        });
+
+        signal(probe.id(), "-TERM");
+        Ran::of(probe).exits(143);
+        assert!(!folder.at("probe.csv").exists());
+        assert_no_sleeper_is_left(&folder);
+    }
+}
+
+const LATE_READS: &str = "reads were late or not sent";
+
+/// I5. A suspended probe is like one that gets no CPU time: for at least 2 of 4 s.
+#[test]
+fn a_machine_that_cannot_keep_the_schedule_is_reported() {
+    let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), GET);
+    let probe = probe_of(&folder, "--writes 40 --write-every 100ms").start();
+    until("a measured write", || folder.at("value-1").exists());
+
+    signal(probe.id(), "-STOP");
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    signal(probe.id(), "-CONT");
+
+    let message = Ran::of(probe).exits(0).stderr();
+    assert!(message.contains(LATE_READS), "{message}");
+}
+
+/// Eight readers that each take 1 s cannot read 50 times a second.
+#[test]
+fn reads_that_are_too_slow_for_the_schedule_are_reported() {
+    let folder = store_with(PUT, &format!("sleep 1; {GET}"));
+    let probe = probe_of(&folder, "--writes 10 --write-every 100ms --read-every 20ms");
+    let message = probe.run().exits(0).stderr();
+    assert!(message.contains(LATE_READS), "{message}");
 }
 
 #[test]

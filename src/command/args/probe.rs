@@ -23,7 +23,7 @@ pub struct ProbeArgs {
     #[arg(long, value_name = "[LOCATION=]COMMAND", value_parser = StoreCommand::parse_put)]
     pub(crate) put: StoreCommand,
     /// Command that prints the value of {key}, perhaps among other text; repeatable for several
-    /// locations
+    /// locations. If it succeeds without the value, the key counts as missing
     #[arg(
         long,
         required = true,

@@ -8,32 +8,24 @@
 use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::process::Stdio;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use edgelag_core::model::workload::OpKind;
 
-use super::process::{self, Output};
+use super::operation::{Measurement, TimedOperation, Value};
+use super::process::{Failure, Output, Process};
 use crate::args::{ProbeArgs, StoreCommand};
 use crate::failure::CliError;
-use crate::measurement_files::HISTORY_COLUMNS;
 use crate::signals::Signals;
 
 /// The greatest number of simultaneous reads at a location.
-const READERS: u32 = 8;
+pub(super) const READERS: u32 = 8;
 /// How soon the probe notices a signal.
 const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
-
-/// A read or a write of the probe. Its times count from the start of the measurement.
-pub(super) struct TimedOperation<'a> {
-    location: &'a str,
-    pub(super) kind: OpKind,
-    /// The version that was written or read; `None` for a failed read.
-    version: Option<u64>,
-    start: Duration,
-    /// `None` if the command failed, took too long or printed no value of the probe.
-    pub(super) end: Option<Duration>,
-}
+/// How much of an unexpected output a message shows.
+const MAX_QUOTED_CHARACTERS: usize = 200;
 
 /// A measurement with the commands of the user.
 pub(super) struct Probe<'a> {
@@ -43,8 +35,15 @@ pub(super) struct Probe<'a> {
     pub(super) key: String,
     /// How long the measurement takes unless a signal ends it.
     pub(super) length: Duration,
-    /// The start of the current step: first of the wait for version 0, then of the measurement.
-    started: Instant,
+}
+
+/// The reads at one location. They are numbered, and due at multiples of `--read-every`.
+struct ReadSchedule<'a> {
+    get: &'a StoreCommand,
+    /// The number of the first read that no reader has taken.
+    next: AtomicU64,
+    /// How many reads began before the next one was due.
+    punctual: AtomicU64,
 }
 
 impl<'a> Probe<'a> {
@@ -54,78 +53,124 @@ impl<'a> Probe<'a> {
             signals,
             key: format!("edgelag-probe-{:016x}", random()),
             length: args.write_every * args.writes,
-            started: Instant::now(),
         }
     }
 
     /// Writes version 0 and waits until all readers see it, which shows that the commands work.
-    pub(super) fn write_first_value(&self) -> Result<(), CliError> {
-        let Some(put_output) = self.try_out(&self.args.put, Stdio::inherit())? else {
-            return Err(CliError::user(
-                "the command of --put fails or takes too long",
-            ));
-        };
+    /// After a signal it returns at once, with or without an error.
+    pub(super) fn write_first_value(&self) -> Result<TimedOperation<'a>, CliError> {
+        let put = &self.args.put;
+        let start = Instant::now();
+        let output = self
+            .try_out(put, Stdio::inherit())?
+            .map_err(|failure| CliError::user(format!("the command of --put {failure}")))?;
+
         for get in &self.args.get {
-            self.wait_for_first_value(get, &put_output)?;
+            self.wait_for_first_value(get, start, &output.text)?;
         }
-        Ok(())
+        Ok(TimedOperation {
+            location: &put.location,
+            kind: OpKind::Write,
+            value: Value::Version(0),
+            start,
+            end: Ok(output.ended),
+        })
     }
 
-    fn wait_for_first_value(&self, get: &StoreCommand, put_output: &str) -> Result<(), CliError> {
+    fn wait_for_first_value(
+        &self,
+        get: &StoreCommand,
+        written: Instant,
+        put_output: &str,
+    ) -> Result<(), CliError> {
         // Only the first attempt shows its errors; the others would repeat them.
-        let mut output = self.try_out(get, Stdio::inherit())?.unwrap_or_default();
+        let mut errors = Stdio::inherit();
 
-        while self.version_in(&output).is_none() && self.signals.exit_code().is_none() {
-            if self.started.elapsed() > self.args.limit {
+        loop {
+            let result = match self.try_out(get, errors)? {
+                Ok(output) if self.version_in(&output.text).is_some() => return Ok(()),
+                Ok(output) => format!("printed {:?}", beginning_of(&output.text)),
+                Err(failure) => failure.to_string(),
+            };
+
+            if written.elapsed() > self.args.limit {
                 return Err(CliError::user(format!(
                     "the first value is not visible at {} after {:?}\n  = note: --put printed \
-                     {:?}, --get {:?}",
+                     {:?}, --get {result}",
                     get.location,
                     self.args.limit,
-                    put_output.trim(),
-                    output.trim()
+                    beginning_of(put_output),
                 )));
             }
-            thread::sleep(self.args.read_every);
-            output = self.try_out(get, Stdio::null())?.unwrap_or_default();
+            if !self.sleep_until(Instant::now() + self.args.read_every) {
+                return Ok(());
+            }
+            errors = Stdio::null();
         }
-        Ok(())
     }
 
     /// Runs a command before the measurement, when one that cannot be started is still an error.
-    fn try_out(&self, command: &StoreCommand, errors: Stdio) -> Result<Option<String>, CliError> {
-        let output = self.run(command, 0, errors).map_err(|error| {
-            CliError::user(format!("cannot run `{}`: {error}", command.program()))
-        })?;
-        Ok(output.map(|output| output.text))
+    fn try_out(
+        &self,
+        command: &StoreCommand,
+        errors: Stdio,
+    ) -> Result<Result<Output, Failure>, CliError> {
+        match self.start(command, 0, errors) {
+            Ok(process) => Ok(process.finish(self.args.limit, self.signals)),
+            Err(error) => Err(CliError::user(format!(
+                "cannot run `{}`: {error}",
+                command.program()
+            ))),
+        }
     }
 
-    /// Writes and reads until the time is over. Returns the operations in the order of their start.
-    pub(super) fn measure(&mut self) -> Vec<TimedOperation<'a>> {
-        self.started = Instant::now();
-        let probe = &*self;
+    /// Writes and reads until the time is over, or a signal arrives.
+    pub(super) fn measure(&self, first_write: TimedOperation<'a>) -> Measurement<'a> {
+        let mut schedules = Vec::new();
+        for get in &self.args.get {
+            schedules.push(ReadSchedule {
+                get,
+                next: AtomicU64::new(0),
+                punctual: AtomicU64::new(0),
+            });
+        }
 
+        let start = Instant::now();
         let mut operations = thread::scope(|scope| {
             let mut readers = Vec::new();
-            for get in &probe.args.get {
-                for reader in 0..READERS {
-                    readers.push(scope.spawn(move || probe.read_repeatedly(get, reader)));
+            for schedule in &schedules {
+                for _ in 0..READERS {
+                    readers.push(scope.spawn(move || self.read_repeatedly(schedule, start)));
                 }
             }
 
-            let mut operations = probe.write_at_random_times();
+            let mut operations = self.write_at_random_times(start);
             for reader in readers {
                 operations.extend(reader.join().expect("it does not panic"));
             }
             operations
         });
         operations.sort_by_key(|operation| operation.start);
-        operations
+
+        let mut length = self.length;
+        if self.signals.exit_code().is_some() {
+            length = length.min(start.elapsed());
+        }
+        Measurement {
+            first_write,
+            start,
+            operations,
+            due_reads: self.intervals_in(length) * schedules.len() as u64,
+            punctual_reads: schedules
+                .into_iter()
+                .map(|schedule| schedule.punctual.into_inner())
+                .sum(),
+        }
     }
 
     /// The times are independent, so that they have no relation to the times of reads and of
     /// expiring caches.
-    fn write_at_random_times(&self) -> Vec<TimedOperation<'a>> {
+    fn write_at_random_times(&self, start: Instant) -> Vec<TimedOperation<'a>> {
         let mut times = Vec::new();
         for _ in 0..self.args.writes {
             let share = random() as f64 / u64::MAX as f64;
@@ -135,7 +180,7 @@ impl<'a> Probe<'a> {
 
         let mut writes = Vec::new();
         for (version, time) in (1..).zip(times) {
-            if !self.wait_until(time) {
+            if start.elapsed() >= self.length || !self.sleep_until(start + time) {
                 break;
             }
             writes.push(self.write(version));
@@ -145,74 +190,106 @@ impl<'a> Probe<'a> {
 
     /// Reads in turn with the other readers of a location. One reader alone would skip reads while
     /// the store is slow, as in a miss of a cache, when answers are fresh (coordinated omission).
-    fn read_repeatedly(&self, get: &'a StoreCommand, reader: u32) -> Vec<TimedOperation<'a>> {
-        let round = self.args.read_every * READERS;
-        let mut next_read = self.args.read_every * reader;
+    fn read_repeatedly(
+        &self,
+        schedule: &ReadSchedule<'a>,
+        start: Instant,
+    ) -> Vec<TimedOperation<'a>> {
+        let interval = self.args.read_every;
 
         let mut reads = Vec::new();
-        while self.wait_until(next_read) {
-            reads.push(self.read(get));
-            next_read = (next_read + round).max(self.started.elapsed());
+        loop {
+            // Missed reads are skipped. To catch up would give too much weight to this moment.
+            let current = self.intervals_in(start.elapsed());
+            schedule.next.fetch_max(current, Ordering::Relaxed);
+            let number = schedule.next.fetch_add(1, Ordering::Relaxed);
+
+            let due = interval.mul_f64(number as f64);
+            if due >= self.length || !self.sleep_until(start + due) {
+                return reads;
+            }
+
+            let read_start = Instant::now();
+            let process = self.start(schedule.get, 0, Stdio::null());
+            // On a busy machine, starting the process can take longer than waking up.
+            if start.elapsed() < due + interval {
+                schedule.punctual.fetch_add(1, Ordering::Relaxed);
+            }
+            reads.push(self.finish_read(schedule.get, read_start, process));
         }
-        reads
     }
 
-    /// Waits until a time of the measurement. Returns whether it has not ended by then.
-    fn wait_until(&self, time: Duration) -> bool {
-        loop {
-            let now = self.started.elapsed();
-            if now.max(time) >= self.length || self.signals.exit_code().is_some() {
-                return false;
-            }
-            if now >= time {
+    /// How many whole intervals between reads a time has.
+    fn intervals_in(&self, time: Duration) -> u64 {
+        (time.as_nanos() / self.args.read_every.as_nanos()) as u64
+    }
+
+    /// Returns `false` as soon as a signal arrives.
+    fn sleep_until(&self, time: Instant) -> bool {
+        while self.signals.exit_code().is_none() {
+            let remaining = time.saturating_duration_since(Instant::now());
+            if remaining.is_zero() {
                 return true;
             }
-            thread::sleep(time.saturating_sub(now).min(SIGNAL_INTERVAL));
+            thread::sleep(remaining.min(SIGNAL_INTERVAL));
         }
+        false
     }
 
     fn write(&self, version: u64) -> TimedOperation<'a> {
         let put = &self.args.put;
-        let mut write = TimedOperation {
+        let start = Instant::now();
+        let process = self.start(put, version, Stdio::null());
+
+        TimedOperation {
             location: &put.location,
             kind: OpKind::Write,
-            version: Some(version),
-            start: self.started.elapsed(),
-            end: None,
-        };
-        if let Ok(Some(output)) = self.run(put, version, Stdio::null()) {
-            write.end = Some(output.ended.duration_since(self.started));
+            value: Value::Version(version),
+            start,
+            end: self.finish(process).map(|output| output.ended),
         }
-        write
     }
 
-    fn read(&self, get: &'a StoreCommand) -> TimedOperation<'a> {
-        let mut read = TimedOperation {
+    fn finish_read(
+        &self,
+        get: &'a StoreCommand,
+        start: Instant,
+        process: io::Result<Process>,
+    ) -> TimedOperation<'a> {
+        let answer = self.finish(process);
+        let value = match &answer {
+            Ok(output) => self.value_in(&output.text),
+            Err(_) => Value::Unknown,
+        };
+
+        TimedOperation {
             location: &get.location,
             kind: OpKind::Read,
-            version: None,
-            start: self.started.elapsed(),
-            end: None,
-        };
-        if let Ok(Some(output)) = self.run(get, 0, Stdio::null())
-            && let Some(version) = self.version_in(&output.text)
-        {
-            read.version = Some(version);
-            read.end = Some(output.ended.duration_since(self.started));
+            value,
+            start,
+            end: answer.map(|output| output.ended),
         }
-        read
     }
 
-    /// Runs a command on the key. If it writes, its value is that of `version`.
-    fn run(
-        &self,
-        command: &StoreCommand,
-        version: u64,
-        errors: Stdio,
-    ) -> io::Result<Option<Output>> {
+    /// Starts a command on the key. If it writes, its value is that of `version`.
+    fn start(&self, command: &StoreCommand, version: u64, errors: Stdio) -> io::Result<Process> {
         let value = format!("{}{version}", self.value_prefix());
-        let words = command.words_for(&self.key, &value);
-        process::run(&words, self.args.limit, errors)
+        Process::start(&command.words_for(&self.key, &value), errors)
+    }
+
+    /// During the measurement, a command that could not be started is a failed operation.
+    fn finish(&self, process: io::Result<Process>) -> Result<Output, Failure> {
+        process?.finish(self.args.limit, self.signals)
+    }
+
+    /// What a read that has succeeded with this output has found.
+    fn value_in(&self, output: &str) -> Value {
+        match self.version_in(output) {
+            Some(version) => Value::Version(version),
+            None => Value::Missing {
+                output: beginning_of(output),
+            },
+        }
     }
 
     /// The version of the value in an output, which may contain other text.
@@ -226,28 +303,10 @@ impl<'a> Probe<'a> {
     fn value_prefix(&self) -> String {
         format!("{}-version-", self.key)
     }
+}
 
-    /// The operations in the format of `edgelag history export`.
-    pub(super) fn to_csv(&self, operations: &[TimedOperation]) -> String {
-        let mut text = format!("{HISTORY_COLUMNS}\n");
-        for operation in operations {
-            let version = operation
-                .version
-                .map_or_else(String::new, |version| version.to_string());
-            let (end, status) = match operation.end {
-                Some(end) => (end.as_nanos().to_string(), "ok"),
-                None => (String::new(), "info"),
-            };
-            text.push_str(&format!(
-                "{},{},{},{version},{},{end},{status},{version}\n",
-                operation.location,
-                operation.kind.name(),
-                self.key,
-                operation.start.as_nanos()
-            ));
-        }
-        text
-    }
+fn beginning_of(output: &str) -> String {
+    output.trim().chars().take(MAX_QUOTED_CHARACTERS).collect()
 }
 
 /// The standard library has random numbers only for hash tables.

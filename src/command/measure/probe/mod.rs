@@ -1,12 +1,13 @@
 //! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
 
 mod measurement;
+mod operation;
+mod problems;
 mod process;
 
 use std::process::ExitCode;
 
 use edgelag_core::case::{MetricUnit, Stat};
-use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
 use edgelag_measurements::{History, Visibility, visibility};
 use edgelag_report::with_unit;
@@ -15,63 +16,62 @@ use crate::args::ProbeArgs;
 use crate::failure::CliError;
 use crate::output::{display_path, print, print_message};
 use crate::signals::Signals;
-use measurement::{Probe, TimedOperation};
+use measurement::Probe;
 
 /// Measures, writes all operations to a file, and prints a summary.
 pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     let out = args.force.claim(&args.out)?;
 
     let signals = Signals::listen()?;
-    let mut probe = Probe::new(args, &signals);
-    probe.write_first_value()?;
+    let probe = Probe::new(args, &signals);
+    let first_write = probe.write_first_value();
     if let Some(code) = signals.exit_code() {
+        print_message(&format!(
+            "interrupted before the measurement; {} may remain in the store",
+            probe.key
+        ));
         return Ok(ExitCode::from(code));
     }
+    let first_write = first_write?;
 
     print_message(&format!(
         "measuring for {:?}; Ctrl-C ends it earlier",
         probe.length
     ));
-    let operations = probe.measure();
-    let csv = probe.to_csv(&operations);
+    let measurement = probe.measure(first_write);
+    let csv = measurement.to_csv(&probe.key);
     out.write(&csv)?;
-
-    if signals.exit_code().is_none() {
-        warn_of_unsent_writes(&operations, args.writes);
-    }
-    print_summary(&csv)?;
-
-    let failed = operations
-        .iter()
-        .filter(|operation| operation.end.is_none())
-        .count();
     print_message(&format!(
-        "created {}; failed operations: {failed}; {} remains in the store",
+        "created {}; {} remains in the store",
         display_path(&args.out),
         probe.key
     ));
-    Ok(signals
-        .exit_code()
-        .map_or(ExitCode::SUCCESS, ExitCode::from))
-}
 
-/// Writes run one after the other, so slow ones can leave no time for the last.
-fn warn_of_unsent_writes(operations: &[TimedOperation], planned: u32) {
-    let sent = operations
-        .iter()
-        .filter(|operation| operation.kind == OpKind::Write)
-        .count();
-    if sent < planned as usize {
-        print_message(&format!(
-            "{sent} of {planned} writes sent: --put takes too long for --write-every"
-        ));
+    problems::warn_of_answers(&measurement, args);
+    problems::warn_of_late_reads(&measurement);
+    if let Some(code) = signals.exit_code() {
+        if problems::check_writes(&measurement).is_ok() {
+            // After a hangup, the terminal is gone. The file has everything.
+            let _ = print_summary(&csv);
+        }
+        return Ok(ExitCode::from(code));
     }
+
+    problems::warn_of_unsent_writes(&measurement, args.writes);
+    problems::check_writes(&measurement)?;
+    print_summary(&csv)?;
+    problems::check_reads(&measurement, args)?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Judges the text of the file, so that `edgelag validate` later finds the same numbers in it.
 fn print_summary(csv: &str) -> Result<(), CliError> {
     let history = History::read(csv).map_err(CliError::user)?;
     let locations = visibility(&history).map_err(CliError::user)?;
+
+    if locations.is_empty() {
+        return Ok(());
+    }
 
     let mut text = String::new();
     for (location, reads) in &locations {

@@ -1,4 +1,4 @@
-//! Runs a program of the user with a limit of time.
+//! Runs a program of the user with a limit of time, and leaves none of its processes behind.
 
 #![expect(
     clippy::disallowed_methods,
@@ -6,65 +6,140 @@
 )]
 
 use std::io::{self, Read};
-use std::process::{ChildStdout, Command, Stdio};
-use std::sync::mpsc::{self, Receiver};
+use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use thiserror::Error;
+
+use crate::signals::Signals;
+
 /// A longer output is cut off.
 const MAX_OUTPUT_BYTES: u64 = 1 << 20;
+/// How soon a signal or the limit stops a program.
+const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// How often a program that has closed its output is asked whether it has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// What a program that succeeded has printed.
+/// What a program has printed.
 pub(super) struct Output {
     pub(super) text: String,
     /// When the output ended. The program may have needed longer to exit.
     pub(super) ended: Instant,
 }
 
-/// Runs the program that is the first of `words`, and sends its standard error to `errors`. Returns
-/// `None` if it fails or takes longer than `limit`.
-pub(super) fn run(words: &[String], limit: Duration, errors: Stdio) -> io::Result<Option<Output>> {
-    let mut command = Command::new(&words[0]);
-    command
-        .args(&words[1..])
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(errors);
+/// Why a program has given no answer.
+#[derive(Debug, Error)]
+pub(super) enum Failure {
+    #[error("could not run: {0}")]
+    System(#[from] io::Error),
+    #[error("ended with {0}")]
+    Status(ExitStatus),
+    #[error("took longer than --limit")]
+    TimedOut,
+    #[error("was interrupted")]
+    Interrupted,
+}
 
-    let started = Instant::now();
-    let mut child = command.spawn()?;
-    let stdout = child.stdout.take().expect("it is a pipe");
-    let text = read_in_background(stdout).recv_timeout(limit);
-    let ended = Instant::now();
+/// A running program. Dropping it kills the program and all processes that it has started.
+pub(super) struct Process {
+    child: Child,
+    started: Instant,
+}
 
-    // The program can close its output and continue.
-    while text.is_ok() && child.try_wait()?.is_none() && started.elapsed() < limit {
-        thread::sleep(POLL_INTERVAL);
+impl Process {
+    /// Starts the program that is the first of `words`, and sends its standard error to `errors`.
+    pub(super) fn start(words: &[String], errors: Stdio) -> io::Result<Process> {
+        let mut command = Command::new(&words[0]);
+        command
+            .args(&words[1..])
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(errors);
+        // Its children inherit the group. It also keeps Ctrl-C from looking like a failing store.
+        #[cfg(unix)]
+        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+
+        Ok(Process {
+            child: command.spawn()?,
+            started: Instant::now(),
+        })
     }
-    // This has no effect if it has ended.
-    child.kill()?;
 
-    if !child.wait()?.success() {
-        return Ok(None);
+    /// Waits until the program has succeeded, at most until `limit` after its start.
+    pub(super) fn finish(mut self, limit: Duration, signals: &Signals) -> Result<Output, Failure> {
+        let stdout = self.child.stdout.take().expect("it is a pipe");
+        let reader = read_in_background(stdout)?;
+
+        let output = loop {
+            match reader.recv_timeout(CHECK_INTERVAL) {
+                Ok(output) => break output?,
+                Err(RecvTimeoutError::Timeout) => self.check_time(limit, signals)?,
+                Err(RecvTimeoutError::Disconnected) => unreachable!("the reader always sends"),
+            }
+            // A process that the program has left in the background would keep the output open.
+            if self.child.try_wait()?.is_some() {
+                self.kill();
+            }
+        };
+
+        // The program can close its output and continue.
+        loop {
+            match self.child.try_wait()? {
+                Some(status) if status.success() => return Ok(output),
+                Some(status) => return Err(Failure::Status(status)),
+                None => self.check_time(limit, signals)?,
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
     }
-    Ok(text.ok().map(|text| Output { text, ended }))
+
+    /// Fails if the program must not run any longer.
+    fn check_time(&self, limit: Duration, signals: &Signals) -> Result<(), Failure> {
+        if signals.exit_code().is_some() {
+            return Err(Failure::Interrupted);
+        }
+        if self.started.elapsed() > limit {
+            return Err(Failure::TimedOut);
+        }
+        Ok(())
+    }
+
+    /// Errors only mean that nothing is left to kill.
+    fn kill(&mut self) {
+        #[cfg(unix)]
+        {
+            use rustix::process::{Pid, Signal, kill_process_group};
+            let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
+        }
+        let _ = self.child.kill();
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.kill();
+        // This only removes the entry in the table of processes.
+        let _ = self.child.wait();
+    }
 }
 
 /// Reads on a thread of its own, because reading from a pipe has no timeout.
-fn read_in_background(stdout: ChildStdout) -> Receiver<String> {
+fn read_in_background(stdout: ChildStdout) -> io::Result<Receiver<io::Result<Output>>> {
     let (sender, receiver) = mpsc::channel();
-    thread::spawn(move || {
-        let mut bytes = Vec::new();
-        if stdout
-            .take(MAX_OUTPUT_BYTES)
-            .read_to_end(&mut bytes)
-            .is_ok()
-        {
-            // Nobody waits for it after the limit.
-            let _ = sender.send(String::from_utf8_lossy(&bytes).into_owned());
-        }
-    });
-    receiver
+    thread::Builder::new().spawn(move || {
+        // Nobody waits for it after the limit.
+        let _ = sender.send(read_output(stdout));
+    })?;
+    Ok(receiver)
+}
+
+fn read_output(stdout: ChildStdout) -> io::Result<Output> {
+    let mut bytes = Vec::new();
+    stdout.take(MAX_OUTPUT_BYTES).read_to_end(&mut bytes)?;
+    Ok(Output {
+        ended: Instant::now(),
+        text: String::from_utf8_lossy(&bytes).into_owned(),
+    })
 }

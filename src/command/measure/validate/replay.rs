@@ -93,6 +93,11 @@ impl Replay<'_> {
     fn to_trace(&self, history: &History) -> Result<String, CliError> {
         let mut trace = "location,operation,key,time\n".to_owned();
         for operation in &history.operations {
+            // A simulated key has its initial value from the start.
+            if operation.writes() && operation.version == Some(0) {
+                continue;
+            }
+
             let location = self.locator.locate(history.location(operation))?;
             let key = history.name(operation.key).replace('"', "\"\"");
             trace.push_str(&format!(
