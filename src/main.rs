@@ -9,6 +9,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use edgelag_classroom::PlayArgs;
 use edgelag_command::output::print_json;
+use edgelag_command::signals::{end_with_parent, signal_exit_code};
 use edgelag_command::{CliError, handle_limits, print_bytes, renamed_command, write_message};
 use edgelag_serve::ServeArgs;
 
@@ -147,10 +148,15 @@ fn start() -> ExitCode {
     };
 
     ColorChoice::from(args.color).write_global();
-    if let Err(error) = handle_limits() {
+    if let Err(error) = handle_limits().and_then(|()| end_with_parent()) {
         return CliError::io("installing signal handlers", &error).report();
     }
-    run(&args.command).unwrap_or_else(|error| error.report())
+
+    match run(&args.command) {
+        // A signal counts even if it came too late to stop the command.
+        Ok(code) => signal_exit_code().map_or(code, ExitCode::from),
+        Err(error) => error.report(),
+    }
 }
 
 /// Adds the list of commands for [`HELP_TEMPLATE`].

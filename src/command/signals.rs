@@ -1,10 +1,22 @@
-//! Ends a command in an orderly way after Ctrl-C, SIGTERM or an exceeded limit.
+//! Ends a command in an orderly way after Ctrl-C, SIGTERM, SIGHUP or an exceeded limit.
+//!
+//! A signal ends the program at once until it has something to lose. From the first call of
+//! `defer` on, a signal is only a request to stop, which the command reads from [`Signals`].
+//!
+//! One request often arrives twice: through the process group, and from a parent such as `timeout`,
+//! npm or Python. So further signals change nothing, except for a Ctrl-C that comes much later.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+#![expect(
+    clippy::disallowed_methods,
+    reason = "when and why a command stops does not affect results"
+)]
+
+use std::io;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 #[cfg(unix)]
 use signal_hook::{consts::signal, flag};
@@ -19,20 +31,24 @@ use crate::output::print_message;
 
 /// As in shells, the exit code after a signal is this plus the number of the signal.
 const EXIT_CODE_BASE: u8 = 128;
+/// The number of SIGINT. Ctrl-C on Windows counts as this signal, too.
+const CTRL_C: u8 = 2;
 
 /// Stands for no signal.
 const NO_SIGNAL: usize = 0;
-/// Stands for a signal after too much memory was used.
-const OUT_OF_MEMORY: usize = usize::MAX;
+/// The number of the last deferred signal, or [`NO_SIGNAL`].
+static RECEIVED: LazyLock<Arc<AtomicUsize>> = LazyLock::new(Arc::default);
 
-/// How often [`Signals::exit_on_signal_during`] looks for a signal.
+/// A Ctrl-C this long after the first one is not its copy: the user does not want to wait.
+const SAME_REQUEST_WITHIN: Duration = Duration::from_secs(2);
+/// How often a waiting thread looks for a signal, or for the end of the parent process.
 const WATCH_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.
 ///
 /// # Errors
 /// The system refuses the signal handlers.
-pub fn handle_limits() -> std::io::Result<()> {
+pub fn handle_limits() -> io::Result<()> {
     // The write then fails with an error, and the incomplete file is removed.
     #[cfg(unix)]
     flag::register(signal::SIGXFSZ, Arc::default())?;
@@ -42,57 +58,140 @@ pub fn handle_limits() -> std::io::Result<()> {
     Ok(())
 }
 
-/// The received signal, if any; a second one ends the program immediately.
+/// Sends SIGTERM to this process when the process that `EDGELAG_PARENT_PID` names has ended.
+///
+/// The Python module sets the variable. A library must not take over the signals of its
+/// application, and nobody can handle SIGKILL. Without the variable, the program may outlive its
+/// parent, as under `nohup`.
+///
+/// # Errors
+/// The system refuses a thread.
+pub fn end_with_parent() -> io::Result<()> {
+    #[cfg(unix)]
+    if let Ok(text) = std::env::var("EDGELAG_PARENT_PID")
+        && let Ok(id @ 1..) = text.parse()
+        && let Some(caller) = rustix::process::Pid::from_raw(id)
+    {
+        thread::Builder::new().spawn(move || {
+            wait_for_end_of(caller);
+            signal_hook::low_level::raise(signal::SIGTERM)
+        })?;
+    }
+    Ok(())
+}
+
+#[cfg(unix)]
+fn wait_for_end_of(caller: rustix::process::Pid) {
+    use rustix::io::Errno;
+    use rustix::process::{getppid, test_kill_process};
+
+    // Neither test is enough. A process that has ended exists until its own parent waits for it.
+    // And the caller may have ended already, or have started this program through a script.
+    let parent = getppid();
+    while getppid() == parent && test_kill_process(caller) != Err(Errno::SRCH) {
+        thread::sleep(WATCH_INTERVAL);
+    }
+}
+
+/// Makes all later signals requests to stop. Further calls do nothing.
+pub(crate) fn defer() -> io::Result<()> {
+    static IS_DEFERRED: Mutex<bool> = Mutex::new(false);
+
+    let mut is_deferred = IS_DEFERRED.lock().unwrap_or_else(PoisonError::into_inner);
+    if !*is_deferred {
+        install_handlers()?;
+        *is_deferred = true;
+    }
+    Ok(())
+}
+
+/// The exit code after a deferred signal: 128 plus its number. `None` if none has arrived.
+pub fn signal_exit_code() -> Option<u8> {
+    match RECEIVED.load(Ordering::Relaxed) {
+        NO_SIGNAL => None,
+        signal => Some(EXIT_CODE_BASE + signal as u8),
+    }
+}
+
+#[cfg(windows)]
+fn install_handlers() -> io::Result<()> {
+    ctrlc::set_handler(|| {
+        RECEIVED.store(CTRL_C.into(), Ordering::Relaxed);
+        exit_on_repeated_ctrl_c();
+    })
+    .map_err(io::Error::other)
+}
+
+#[cfg(unix)]
+fn install_handlers() -> io::Result<()> {
+    let mut signals = vec![signal::SIGINT, signal::SIGTERM];
+    if !is_hangup_ignored() {
+        signals.push(signal::SIGHUP);
+    }
+    for signal in signals {
+        flag::register_usize(signal, Arc::clone(&RECEIVED), signal as usize)?;
+    }
+
+    // Without this thread, a command still stops at the first request. One that needs threads
+    // reports their lack itself.
+    let mut interrupts = signal_hook::iterator::Signals::new([signal::SIGINT])?;
+    let _ = thread::Builder::new().spawn(move || {
+        for _ in &mut interrupts {
+            exit_on_repeated_ctrl_c();
+        }
+    });
+    Ok(())
+}
+
+/// Whether the program is to outlive its terminal, as under `nohup`. A handler would undo that.
+#[cfg(unix)]
+fn is_hangup_ignored() -> bool {
+    use std::io::IsTerminal;
+
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    for line in status.lines() {
+        if let Some(digits) = line.strip_prefix("SigIgn:")
+            && let Ok(ignored) = u128::from_str_radix(digits.trim(), 16)
+        {
+            return ignored & (1 << (signal::SIGHUP - 1)) != 0;
+        }
+    }
+
+    // Only Linux has that file, and `sigaction` needs unsafe code. But `nohup` also takes the
+    // output away from the terminal.
+    !io::stderr().is_terminal()
+}
+
+/// The way out of a command that cannot stop, for example because nobody reads its output.
+fn exit_on_repeated_ctrl_c() {
+    static FIRST: OnceLock<Instant> = OnceLock::new();
+
+    if FIRST.get_or_init(Instant::now).elapsed() > SAME_REQUEST_WITHIN {
+        std::process::exit((EXIT_CODE_BASE + CTRL_C).into());
+    }
+}
+
+/// Says whether a command has to stop.
 #[derive(Clone, Debug)]
 pub struct Signals {
-    /// The number of the signal, [`NO_SIGNAL`] or [`OUT_OF_MEMORY`].
-    received: Arc<AtomicUsize>,
     /// A run that uses more memory, in bytes, ends as after a signal.
     max_memory: usize,
+    /// It stays set when the abandoned trials free their memory.
+    is_out_of_memory: Arc<AtomicBool>,
 }
 
 impl Signals {
-    /// Installs the handlers of SIGINT and SIGTERM, once in a process.
+    /// From now on, SIGINT, SIGTERM and SIGHUP do not end the program: the caller has to look at
+    /// [`exit_code`](Self::exit_code).
     ///
     /// # Errors
-    /// If the system refuses them.
+    /// The system refuses the signal handlers.
     pub fn listen() -> Result<Signals, CliError> {
-        let signals = Signals {
-            received: Arc::new(AtomicUsize::new(NO_SIGNAL)),
+        defer().map_err(|error| CliError::io("installing signal handlers", &error))?;
+        Ok(Signals {
             max_memory: usize::MAX,
-        };
-        signals
-            .install()
-            .map_err(|error| CliError::io("installing signal handlers", &error))?;
-        Ok(signals)
-    }
-
-    /// Ctrl-C counts as SIGINT.
-    #[cfg(windows)]
-    fn install(&self) -> std::io::Result<()> {
-        const SIGINT: u8 = 2;
-
-        let received = Arc::clone(&self.received);
-        let handle = move || {
-            let earlier = received.swap(SIGINT.into(), Ordering::Relaxed);
-            if earlier == usize::from(SIGINT) {
-                std::process::exit((EXIT_CODE_BASE + SIGINT).into());
-            }
-        };
-        ctrlc::set_handler(handle).map_err(std::io::Error::other)
-    }
-
-    #[cfg(unix)]
-    fn install(&self) -> std::io::Result<()> {
-        let has_had_signal = Arc::default();
-        for signal in [signal::SIGINT, signal::SIGTERM] {
-            // Handlers run in this order, so the first signal sets the flag only after the test.
-            let exit_code = i32::from(EXIT_CODE_BASE) + signal;
-            flag::register_conditional_shutdown(signal, exit_code, Arc::clone(&has_had_signal))?;
-            flag::register(signal, Arc::clone(&has_had_signal))?;
-            flag::register_usize(signal, Arc::clone(&self.received), signal as usize)?;
-        }
-        Ok(())
+            is_out_of_memory: Arc::default(),
+        })
     }
 
     /// Also ends the run as soon as it uses more memory than `limit`.
@@ -141,28 +240,23 @@ impl Signals {
 
     /// The exit code of the received signal: 128 plus its number; 2 if too much memory is used.
     pub fn exit_code(&self) -> Option<u8> {
+        if self.is_out_of_memory.load(Ordering::Relaxed) {
+            return Some(USER_ERROR);
+        }
+        if let Some(code) = signal_exit_code() {
+            return Some(code);
+        }
         if allocated() > self.max_memory {
             self.report_out_of_memory();
+            return Some(USER_ERROR);
         }
-        match self.received.load(Ordering::Relaxed) {
-            NO_SIGNAL => None,
-            OUT_OF_MEMORY => Some(USER_ERROR),
-            signal => Some(EXIT_CODE_BASE + signal as u8),
-        }
+        None
     }
 
-    /// Only the first thread that notices prints the error, and none does after a signal.
+    /// Only the first thread that notices prints the error.
     fn report_out_of_memory(&self) {
-        let is_first = self
-            .received
-            .compare_exchange(
-                NO_SIGNAL,
-                OUT_OF_MEMORY,
-                Ordering::Relaxed,
-                Ordering::Relaxed,
-            )
-            .is_ok();
-        if is_first {
+        let was_reported = self.is_out_of_memory.swap(true, Ordering::Relaxed);
+        if !was_reported {
             print_message(&format!(
                 "error: the run needs more memory than its limit of {}\n  = help: use fewer \
                  --threads, reduce trials, `sample` or the horizon, or raise the limit: [limits] \

@@ -4,6 +4,7 @@ mod options;
 mod replacing;
 mod results;
 mod resuming;
+mod signals;
 
 use std::fs;
 use std::io::Cursor;

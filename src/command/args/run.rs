@@ -20,7 +20,7 @@ Exit codes:
   3    undecided: more trials or a longer horizon are needed
   4    an I/O error
   101  a bug in edgelag
-  130  interrupted (143: terminated); rerun the command to resume";
+  130  interrupted (143: terminated, 129: hangup); rerun the command to resume";
 
 pub(super) const REPORT_HELP: &str = "\
 Examples:

@@ -10,6 +10,7 @@ use cap_fs_ext::{DirExt, FollowSymlinks, MetadataExt, OpenOptionsFollowExt, Open
 use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
 
 use super::fault_injection::{FaultInjector, Step};
+use crate::signals;
 
 /// The size limit of files to read. The tables of ten thousand cases are smaller.
 const MAX_BYTES: u64 = 256 << 20;
@@ -52,8 +53,11 @@ impl Directory {
         })
     }
 
-    /// Opens a folder and creates it, with its parents, if it is missing.
+    /// Opens a folder to write to it. Creates it, with its parents, if it is missing.
     pub(crate) fn create(path: &Path) -> Result<Directory> {
+        // A signal that ended the program from here on would leave locks and temporary files.
+        signals::defer()?;
+
         std::fs::create_dir_all(path)?;
         Directory::open(path)
     }

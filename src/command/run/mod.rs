@@ -195,6 +195,9 @@ fn run_whole(
     let exit_code = writer.write(pipeline, &allotment, runner, runner.signals, || {
         report_interruption(runner);
     })?;
+
+    // The exit code of a signal promises that the same command resumes.
+    runner.check_signals()?;
     let journal = &runner.journal;
     journal
         .remove()

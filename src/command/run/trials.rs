@@ -68,7 +68,7 @@ impl Runner<'_> {
         format!("{saved} of {}", pluralize(planned, "trial"))
     }
 
-    fn check_signals(&self) -> Result<(), Stop> {
+    pub(super) fn check_signals(&self) -> Result<(), Stop> {
         match self.signals.exit_code() {
             Some(_) => Err(Stop::Interrupted),
             None => Ok(()),

@@ -2,14 +2,20 @@
 // The command `edgelag`: `test` is written in JavaScript, the program does everything else.
 import { once } from "node:events";
 import { constants } from "node:os";
-import { isatty } from "node:tty";
 import { spawnProgram } from "../lib/server.js";
 
+/** Passes requests to stop on to the program, and waits until it has saved its work. Resolves to its exit code. */
 async function runProgram(args) {
+  // The handlers come first: a signal right after the start would otherwise end only this process.
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+    process.on(name, () => {
+      // On Windows, the console informs the program, and `kill` would end it by force. Elsewhere the program may get
+      // the signal through its process group, too, and counts both as one request.
+      if (process.platform !== "win32") child.kill(name);
+    });
+  }
+
   const child = spawnProgram(args, "inherit");
-  process.on("SIGTERM", () => child.kill("SIGTERM"));
-  // A terminal sends Ctrl-C to the program, too. A second one would make it skip its results.
-  process.on("SIGINT", () => [0, 1, 2].some(isatty) || child.kill("SIGINT"));
   const [code, signal] = await once(child, "exit");
   return code ?? 128 + constants.signals[signal];
 }

@@ -1,7 +1,6 @@
 """Runs one command of the program: reads its messages and answers its requests for trials."""
 
 import contextlib
-import os
 import queue
 import re
 import subprocess
@@ -9,7 +8,7 @@ import threading
 from collections.abc import Generator
 from typing import IO
 
-from ._program import program
+from ._program import environment, program
 from ._progress import Progress
 from ._workers import Workers
 
@@ -20,29 +19,37 @@ Events = queue.SimpleQueue[tuple[str, bytes]]
 
 def call(arguments: list[str], workers: Workers | None, show_progress: bool) -> tuple[int, str]:
     """The exit code and the standard error of the program. Any exception, also KeyboardInterrupt, stops it."""
-    environment = {"EDGELAG_PROGRESS_MS": "250", **os.environ}
-    pipe = subprocess.PIPE
-    child = subprocess.Popen([program(), *arguments], stdin=pipe, stdout=pipe, stderr=pipe, env=environment)
-    assert child.stdin and child.stdout and child.stderr
     events: Events = queue.SimpleQueue()
-    for reader, stream in [(_read_requests, child.stdout), (_read_messages, child.stderr)]:
-        threading.Thread(target=reader, args=(stream, events), daemon=True).start()
+    pipe = subprocess.PIPE
+    child = subprocess.Popen([program(), *arguments], stdin=pipe, stdout=pipe, stderr=pipe, env=environment())
     try:
+        assert child.stdin and child.stdout and child.stderr
+        for reader, stream in [(_read_requests, child.stdout), (_read_messages, child.stderr)]:
+            threading.Thread(target=reader, args=(stream, events), daemon=True).start()
+
         if workers is None:
             child.stdin.close()
         with contextlib.closing(Progress(show_progress)) as progress:
             messages = _serve(events, child.stdin, workers, progress)
         return child.wait(), messages
     finally:
-        # After SIGTERM, the program saves the finished trials. The end of its input wakes it if it waits for workers.
-        child.terminate()
+        _stop(child)
+
+
+def _stop(child: subprocess.Popen[bytes]) -> None:
+    """Waits until the program has saved its finished trials. It may have had the Ctrl-C of a terminal already."""
+    child.terminate()
+
+    # The end of its input wakes it if it waits for workers.
+    if child.stdin:
         with contextlib.suppress(OSError):
             child.stdin.close()
-        try:
-            child.wait(10)
-        except subprocess.TimeoutExpired:
-            child.kill()
-            child.wait()
+
+    try:
+        child.wait(10)
+    except subprocess.TimeoutExpired:
+        child.kill()
+        child.wait()
 
 
 def _serve(events: Events, answers: IO[bytes], workers: Workers | None, progress: Progress) -> str:

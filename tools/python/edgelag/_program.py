@@ -1,4 +1,4 @@
-"""Finds the program `edgelag`."""
+"""Finds the program `edgelag`, and prepares its environment."""
 
 import functools
 import importlib.metadata
@@ -14,6 +14,11 @@ def program() -> str:
     if path is None:
         raise Error("the program edgelag is not installed; install the wheel, or name it in EDGELAG_PROGRAM")
     return path
+
+
+def environment() -> dict[str, str]:
+    """With these variables, the program reports its progress often, and stops when this process ends in any way."""
+    return {"EDGELAG_PROGRESS_MS": "250", **os.environ, "EDGELAG_PARENT_PID": str(os.getpid())}
 
 
 @functools.cache

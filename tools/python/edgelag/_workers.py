@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from ._errors import Error, InputError, error_of
-from ._program import program
+from ._program import environment, program
 
 # A task that fails this often will fail again.
 ATTEMPTS = 5
@@ -24,7 +24,8 @@ class Executor(Protocol):
 def run_task(plan: bytes, trials: list[str], options: list[str], _unique: str) -> tuple[int, bytes, str]:
     """Runs on a worker. The last argument keeps Dask from answering a new attempt with the result of an old one."""
     task = " ".join(trials).encode() + b"\n" + plan
-    ran = subprocess.run([program(), "worker", "--color=never", *options], input=task, capture_output=True)
+    command = [program(), "worker", "--color=never", *options]
+    ran = subprocess.run(command, input=task, capture_output=True, env=environment())
     return ran.returncode, ran.stdout, ran.stderr.decode(errors="replace")
 
 

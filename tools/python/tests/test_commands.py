@@ -6,6 +6,7 @@ import os
 import pickle
 import signal
 import subprocess
+import sys
 import threading
 import time
 from datetime import timedelta
@@ -136,6 +137,24 @@ class Commands(InFolder):
         with self.assertRaises(KeyboardInterrupt):
             edgelag.run("plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1)
         self.assertIn("summary", edgelag.run("plan.toml", out="results").tables)
+
+    def test_the_program_ends_with_python(self):
+        """The run would take hours. No code of Python runs after these signals."""
+        script = "import edgelag; edgelag.run('plan.toml', set={'horizon': '10h', 'trials': 1000}, out='results')"
+        lock = Path("results/.edgelag.lock")
+
+        def wait_until(condition):
+            for _ in range(6000):
+                if condition():
+                    return
+                time.sleep(0.01)
+            self.fail("the lock has not changed")
+
+        for number in (signal.SIGTERM, signal.SIGKILL):
+            with subprocess.Popen([sys.executable, "-c", script]) as python:
+                wait_until(lock.exists)
+                python.send_signal(number)
+                wait_until(lambda: not lock.exists())
 
     def test_values_are_toml(self):
         """Python's own parser reads them back."""
