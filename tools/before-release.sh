@@ -15,6 +15,7 @@ tools/fuzz/guided/run.py 900 scenario trace measurements history
 target=$(realpath "${CARGO_TARGET_DIR:-target}")
 export EDGELAG=$target/release/edgelag
 tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
+tools/interruptions.py 100 --edgelag "$EDGELAG"
 
 # This tests the versions for the Node.js in PATH. Repeat it with Node.js 20, or with 22 or later.
 tools/npm/test/integrations/run.sh "$EDGELAG"
