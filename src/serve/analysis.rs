@@ -1,9 +1,13 @@
 //! Explains a stale read of a session by its replay.
 
-use serde_json::{Value, json};
+use std::io;
+use std::sync::Arc;
 
-use super::log::LogEntry;
-use super::session::{OUTSIDE, ReplayScenario, find_file};
+use serde::Serialize;
+use tokio::sync::{Semaphore, oneshot};
+
+use crate::scenario::{OUTSIDE, ServedScenario};
+use crate::store::{StaleRead, StoreClient, StoreError};
 use edgelag_command::failure::CliError;
 use edgelag_command::{cores, on_threads};
 use edgelag_experiment::why::{
@@ -12,49 +16,140 @@ use edgelag_experiment::why::{
 use edgelag_report::why::Why;
 use edgelag_world::{Record, record_trial};
 
-/// Explains a stale read of a session: what happened, and what each remedy does to all reads of the
-/// session.
-pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value, CliError> {
+/// Remedies are tested only if the replay has at most this many operations. Whatever their budget,
+/// they simulate it about 25 times.
+const MAX_OPERATIONS_FOR_REMEDIES: usize = 200_000;
+
+/// What happened to a stale read, and what each remedy does to all reads of its session.
+#[derive(Debug, Serialize)]
+pub(crate) struct Analysis {
+    /// The number of the read in the log.
+    id: u64,
+    verdict: Option<String>,
+    heading: String,
+    events: Vec<String>,
+    changes: Vec<String>,
+    advice: Vec<String>,
+    /// SVG.
+    diagram: String,
+}
+
+#[derive(Debug)]
+pub(crate) enum AnalysisError {
+    Refused(StoreError),
+    Failed(CliError),
+}
+
+/// Runs one analysis at a time on another thread, while the server answers other requests.
+pub(crate) struct Analyst {
+    scenario: Arc<ServedScenario>,
+    turn: Arc<Semaphore>,
+}
+
+impl Analyst {
+    pub(crate) fn new(scenario: Arc<ServedScenario>) -> Analyst {
+        Analyst {
+            scenario,
+            turn: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    /// Explains the stale read with this number. Dropping the future stops the analysis, at the
+    /// latest after the replay in progress.
+    pub(crate) async fn explain(
+        &self,
+        store: &StoreClient,
+        id: u64,
+    ) -> Result<Analysis, AnalysisError> {
+        // Recordings are large, so the next one is copied only when the analysis before has ended.
+        let turn = Arc::clone(&self.turn).acquire_owned().await;
+        let read = store.stale_read(id).await.map_err(AnalysisError::Refused)?;
+
+        let scenario = Arc::clone(&self.scenario);
+        let (sender, receiver) = oneshot::channel();
+        tokio::task::spawn_blocking(move || {
+            let result = analyse(&scenario, read, &|| sender.is_closed());
+            drop(turn);
+            if let Some(result) = result.transpose() {
+                // A client that has left needs no answer.
+                let _ = sender.send(result);
+            }
+        });
+
+        let result = receiver.await.unwrap_or_else(|error| {
+            Err(CliError::io(
+                "explaining the read",
+                &io::Error::other(error),
+            ))
+        });
+        result.map_err(AnalysisError::Failed)
+    }
+}
+
+/// Returns `None` if the analysis was abandoned.
+fn analyse(
+    served: &ServedScenario,
+    read: StaleRead,
+    is_abandoned: &(dyn Fn() -> bool + Sync),
+) -> Result<Option<Analysis>, CliError> {
+    let StaleRead { entry, recording } = read;
+    let replay = recording.replay(served)?;
+    if is_abandoned() {
+        return Ok(None);
+    }
+
     let case = &replay.scenario.cases[0];
     let (observations, history) = record_trial(case, 0).map_err(CliError::user)?;
+    if is_abandoned() {
+        return Ok(None);
+    }
+
+    // Operations from outside begin at different times. In the replay, their clients have traces.
     let is_wanted = |record: &Record| {
-        // Operations from outside begin at different times. In the replay, their clients have
-        // traces.
-        record.begun == read.begun
-            && case.populations[record.client.population]
-                .name
-                .starts_with(OUTSIDE)
+        let clients = &case.populations[record.client.population];
+        record.begun == entry.begun && clients.name.starts_with(OUTSIDE)
     };
-    let record = history.records.iter().position(is_wanted);
-    let record =
-        record.ok_or_else(|| CliError::user("the session was too long to explain this read"))?;
-    let pick = SelectedRead {
+    let Some(record) = history.records.iter().position(is_wanted) else {
+        return Err(CliError::user("the replay of the session lacks this read"));
+    };
+    let selected = SelectedRead {
         record,
         reason: Reason::Chosen,
         among: 1,
         is_part: true,
     };
 
-    let open = |name: &str| find_file(&replay.files, name);
     let single_case = replay.scenario.single_case(0, 0);
     let trial_context = TrialContext {
         case,
         single_case: &single_case,
         trial: 0,
-        files: &open,
+        files: &|name: &str| replay.files.open(name),
     };
-    let mut explanation = Explanation::of(&trial_context, &history, pick);
+    let mut explanation = Explanation::of(&trial_context, &history, selected);
     // The trace has another name for the key.
-    explanation.facts.key_name.clone_from(&read.key);
+    explanation.facts.key_name = entry.key;
 
-    let plan = RemedyPlan::new(
-        &trial_context,
-        &history,
-        &explanation.facts,
-        observations.events,
-        Budget::INTERACTIVE,
-    );
-    let ranking = on_threads(cores(), || plan.rank(&|_| true))?;
+    let mut changes = Vec::new();
+    let mut ranking = None;
+    if history.records.len() > MAX_OPERATIONS_FOR_REMEDIES {
+        changes.push(format!(
+            "No other settings were tested: the session has more than \
+             {MAX_OPERATIONS_FOR_REMEDIES} operations."
+        ));
+    } else {
+        let plan = RemedyPlan::new(
+            &trial_context,
+            &history,
+            &explanation.facts,
+            observations.events,
+            Budget::INTERACTIVE,
+        );
+        ranking = on_threads(cores(), || plan.rank(&|_| !is_abandoned()))?;
+    }
+    if is_abandoned() {
+        return Ok(None);
+    }
 
     let why = Why {
         scenario: "session",
@@ -64,18 +159,14 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
         remedies: ranking.as_ref(),
     };
     let story = why.story(&explanation);
-    let changes: Vec<String> = why
-        .remedy_lines()
-        .into_iter()
-        .map(|line| line.text)
-        .collect();
-    Ok(json!({
-        "id": read.id,
-        "verdict": why.verdict(),
-        "heading": story.heading,
-        "events": story.sentences,
-        "changes": changes,
-        "advice": why.advice(),
-        "diagram": why.diagram(&explanation),
+    changes.extend(why.remedy_lines().into_iter().map(|line| line.text));
+    Ok(Some(Analysis {
+        id: entry.id,
+        verdict: why.verdict(),
+        heading: story.heading,
+        events: story.sentences,
+        changes,
+        advice: why.advice(),
+        diagram: why.diagram(&explanation),
     }))
 }

@@ -2,10 +2,10 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::str::FromStr;
 
 use clap::{Args as ClapArgs, ValueHint};
 
+use crate::clock::Pace;
 use edgelag_command::args::ForceArg;
 use edgelag_command::{Hosts, ScenarioArgs};
 use edgelag_core::base::Span;
@@ -39,35 +39,6 @@ pub struct ServeArgs {
     pub(crate) log: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) force: ForceArg,
-}
-
-/// How simulated time passes.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) enum Pace {
-    /// Only with operations and on request.
-    Manual,
-    /// This many times as fast as real time.
-    Times(f64),
-}
-
-impl FromStr for Pace {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Pace, String> {
-        let factor = || {
-            text.strip_suffix('x')?
-                .parse()
-                .ok()
-                .filter(|factor| (0.001..=10_000.0).contains(factor))
-        };
-        match text {
-            "manual" => Ok(Pace::Manual),
-            "real" => Ok(Pace::Times(1.0)),
-            _ => factor().map(Pace::Times).ok_or_else(|| {
-                "use `manual`, `real`, or a factor from 0.001x to 10000x".to_owned()
-            }),
-        }
-    }
 }
 
 impl ServeArgs {

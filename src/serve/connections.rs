@@ -18,9 +18,11 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 
-use super::rejection::Rejection;
-use super::server::{Answered, Server, failed};
-use super::{binding, control, rest_api};
+use crate::control;
+use crate::http::rejection::Rejection;
+use crate::http::response::{Response, failed};
+use crate::http::server::Server;
+use crate::workers_kv::{binding, rest_api};
 use edgelag_core::base::LocationIx;
 
 /// Maximum number of open connections. Further ones wait.
@@ -37,14 +39,14 @@ const HEAD_BYTES: usize = 64 << 10;
 
 /// The open connections of all ports.
 #[derive(Debug)]
-pub(super) struct Connections {
+pub(crate) struct Connections {
     free: Arc<Semaphore>,
     /// Asks a connection to close if it is idle, the oldest first.
     crowded: Notify,
 }
 
 impl Connections {
-    pub(super) fn new(ports: usize) -> Connections {
+    pub(crate) fn new(ports: usize) -> Connections {
         Connections {
             free: Arc::new(Semaphore::new(max_connections(ports))),
             crowded: Notify::new(),
@@ -68,10 +70,12 @@ impl Connections {
 #[cfg(unix)]
 fn max_connections(ports: usize) -> usize {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
     /// Files that the process opens besides connections and ports.
     const OTHER_FILES: u64 = 128;
     // Each port also holds the connection that waits for a place.
     let others = OTHER_FILES + 2 * ports as u64;
+
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let wanted = (CONNECTIONS + others).min(maximum.unwrap_or(u64::MAX));
     if current.is_some_and(|current| current < wanted) {
@@ -84,6 +88,7 @@ fn max_connections(ports: usize) -> usize {
             },
         );
     }
+
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     files.saturating_sub(others).clamp(1, CONNECTIONS) as usize
 }
@@ -94,31 +99,33 @@ fn max_connections(_ports: usize) -> usize {
 }
 
 /// Accepts connections at a port.
-pub(super) async fn accept(
+pub(crate) async fn accept(
     listener: TcpListener,
     location: Option<LocationIx>,
     server: Arc<Server>,
     connections: Arc<Connections>,
 ) {
     loop {
-        match listener.accept().await {
-            Ok((stream, _)) => {
-                let Some(reserved) = connections.reserve().await else {
-                    return;
-                };
-                let (server, connections) = (Arc::clone(&server), Arc::clone(&connections));
-                tokio::spawn(async move {
-                    serve_connection(stream, location, &server, &connections).await;
-                    drop(reserved);
-                });
-            }
+        let Ok((stream, _)) = listener.accept().await else {
             // The process has too many open files, or the client has gone.
-            Err(_) => sleep(Duration::from_millis(10)).await,
-        }
+            sleep(Duration::from_millis(10)).await;
+            continue;
+        };
+        let Some(reserved) = connections.reserve().await else {
+            return;
+        };
+
+        let server = Arc::clone(&server);
+        let connections = Arc::clone(&connections);
+        tokio::spawn(async move {
+            serve_connection(stream, location, &server, &connections).await;
+            drop(reserved);
+        });
     }
 }
 
-/// Answers the requests of a connection until it is closed or idle.
+/// Answers the requests of a connection until it is closed or idle. If the client closes it, hyper
+/// drops the future of the request in progress, which abandons the work for it.
 async fn serve_connection(
     stream: TcpStream,
     location: Option<LocationIx>,
@@ -128,21 +135,14 @@ async fn serve_connection(
     // Otherwise the end of a long answer could wait for an acknowledgement. The answer is complete
     // even without it.
     let _ = stream.set_nodelay(true);
+
     // Counts the beginning and the end of each request, so it is odd while an answer is computed.
     let activity = AtomicU32::new(0);
     let service = service_fn(async |request| {
         activity.fetch_add(1, Ordering::Relaxed);
-        let mut answer = answer(server, request, location)
-            .await
-            .unwrap_or_else(|rejection| failed(&rejection));
-        // A browser must not run a value as a page of this server.
-        let headers = answer.headers_mut();
-        headers
-            .entry(CONTENT_TYPE)
-            .or_insert(HeaderValue::from_static("application/octet-stream"));
-        headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+        let response = respond(server, request, location).await;
         activity.fetch_add(1, Ordering::Relaxed);
-        Ok::<_, Infallible>(answer)
+        Ok::<_, Infallible>(response)
     });
     let mut connection = pin!(
         http1::Builder::new()
@@ -151,6 +151,7 @@ async fn serve_connection(
             .max_buf_size(HEAD_BYTES)
             .serve_connection(TokioIo::new(stream), service)
     );
+
     loop {
         let before = activity.load(Ordering::Relaxed);
         let mut crowded = pin!(connections.crowded.notified());
@@ -160,10 +161,11 @@ async fn serve_connection(
             Poll::Pending => crowded.as_mut().poll(context).map(|()| false),
         });
         let has_ended = timeout(IDLE_TIMEOUT, ended).await.unwrap_or(false);
-        let is_idle = before.is_multiple_of(2) && before == activity.load(Ordering::Relaxed);
         if has_ended {
             return;
         }
+
+        let is_idle = before.is_multiple_of(2) && before == activity.load(Ordering::Relaxed);
         if is_idle {
             connection.as_mut().graceful_shutdown();
             let _ = timeout(CLOSING_TIMEOUT, connection).await;
@@ -172,22 +174,43 @@ async fn serve_connection(
     }
 }
 
-/// Answers a request by the protocol that its path belongs to.
-async fn answer(
+async fn respond(
     server: &Server,
     request: Request<Incoming>,
     location: Option<LocationIx>,
-) -> Result<Answered, Rejection> {
-    let path = request.uri().path();
+) -> Response {
+    let mut response = match route(server, request, location).await {
+        Ok(response) => response,
+        Err(rejection) => failed(&rejection),
+    };
+
+    // A browser must not run a value as a page of this server.
+    let headers = response.headers_mut();
+    headers
+        .entry(CONTENT_TYPE)
+        .or_insert(HeaderValue::from_static("application/octet-stream"));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    response
+}
+
+/// Answers a request by the protocol that its path belongs to.
+async fn route(
+    server: &Server,
+    request: Request<Incoming>,
+    location: Option<LocationIx>,
+) -> Result<Response, Rejection> {
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
     let is_page = false;
-    let allowed = server.hosts.check(header, is_page);
-    allowed.map_err(|refusal| Rejection::new(StatusCode::FORBIDDEN, refusal))?;
+    if let Err(refusal) = server.hosts.check(header, is_page) {
+        return Err(Rejection::new(StatusCode::FORBIDDEN, refusal));
+    }
+
+    let path = request.uri().path();
     if path.starts_with("/edgelag/") {
-        return control::answer(server, &request).await;
+        control::respond(server, &request).await
+    } else if path.starts_with("/client/v4/") {
+        Ok(rest_api::respond(server, request).await)
+    } else {
+        binding::respond(server, request, location).await
     }
-    if path.starts_with("/client/v4/") {
-        return Ok(rest_api::answer(server, request).await);
-    }
-    binding::answer(server, request, location).await
 }

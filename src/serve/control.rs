@@ -1,102 +1,102 @@
 //! The paths below `/edgelag/`: the clock, the log, and explanations of stale reads.
 
-use hyper::{Method, Request, StatusCode};
+use std::net::SocketAddr;
+
+use hyper::{Method, Request};
 use serde_json::json;
 
-use super::analysis::explain;
-use super::log::LogEntry;
-use super::recording::Recording;
-use super::rejection::Rejection;
-use super::request::Query;
-use super::server::{Answered, Server, json, path_after, session_name};
-use super::store_client::{ClockState, StoreClient, StoreRequest};
-use crate::args::Pace;
+use crate::clock::Pace;
+use crate::http::rejection::Rejection;
+use crate::http::request::{Query, segments};
+use crate::http::response::{Response, json};
+use crate::http::server::{Server, session_name};
+use crate::store::{ClockState, LogEntry};
+use edgelag_command::output::print_message;
 use edgelag_core::base::Span;
 
+/// The longest time that a request can ask for, in seconds. The horizon is usually much closer.
+const MAX_ADVANCE: f64 = 1e9;
+
 /// Answers a request to the session itself.
-pub(super) async fn answer<B>(
+pub(crate) async fn respond<B>(
     server: &Server,
     request: &Request<B>,
-) -> Result<Answered, Rejection> {
+) -> Result<Response, Rejection> {
     let query = Query::of(request.uri())?;
-    let path = path_after(request, 1)?;
-    let store = || server.store(request);
-    match (request.method(), path.join("/").as_str()) {
-        (&Method::GET, "clock") => advance(&store()?, Span::ZERO).await,
-        (&Method::POST, "clock") => {
-            let pace = query
-                .get("pace")
-                .ok_or_else(|| Rejection::bad_request("Missing parameter: pace"))?;
-            let pace: Pace = pace.parse().map_err(Rejection::bad_request)?;
-            store()?
-                .ask(|reply| StoreRequest::SetPace(pace, reply))
-                .await
-                .map(clock)
+    let path = segments(request.uri())?.join("/");
+    match (request.method(), path.as_str()) {
+        (&Method::GET, "edgelag/clock") => {
+            Ok(clock(server.store(request)?.advance(Span::ZERO).await?))
         }
-        (&Method::POST, "advance") => {
-            let seconds = query
-                .get("seconds")
-                .and_then(|text| text.parse::<f64>().ok());
-            let seconds = seconds.filter(|seconds| (0.0..=1e9).contains(seconds));
-            let message = "Send the time to advance, for example ?seconds=30";
-            let seconds = seconds.ok_or_else(|| Rejection::bad_request(message))?;
-            advance(&store()?, Span::from_nanos_f64(seconds * 1e9)).await
+        (&Method::POST, "edgelag/clock") => {
+            let pace = query.get("pace").ok_or_else(|| missing("pace"))?;
+            let pace = pace.parse().map_err(Rejection::bad_request)?;
+            Ok(clock(server.store(request)?.set_pace(pace).await?))
         }
-        (&Method::GET, "log") => {
+        (&Method::POST, "edgelag/advance") => {
+            let span = span_to_advance(&query)?;
+            Ok(clock(server.store(request)?.advance(span).await?))
+        }
+        (&Method::GET, "edgelag/log") => {
             let since = query.number("since")?.unwrap_or(0);
-            store()?
-                .ask(|reply| StoreRequest::Log(since, reply))
-                .await
-                .map(|entries| json(&entries))
+            Ok(json(&server.store(request)?.log(since).await?))
         }
-        (&Method::GET, "map") => {
-            let place = server
-                .places
-                .central(query.get("namespace").or(first_namespace(server)))?;
+        (&Method::GET, "edgelag/map") => {
+            let first = &server.scenario.case.namespaces[0].name;
+            let place = server.central_place(Some(query.get("namespace").unwrap_or(first)))?;
             let key = query.get("key").unwrap_or_default().to_owned();
-            let map = store()?
-                .ask(|reply| StoreRequest::Map(place, key, reply))
-                .await;
-            map.map(|locations| json(&locations))
+            Ok(json(&server.store(request)?.map(place, key).await?))
         }
-        (&Method::GET, "why") => {
-            let id = query
-                .number("id")?
-                .ok_or_else(|| Rejection::bad_request("Missing parameter: id"))?;
-            let (store, request) = (store()?, |reply| StoreRequest::Read(id, reply));
-            let explained = server.analyse(
-                &store,
-                request,
-                |session, (read, recording): (LogEntry, Recording)| {
-                    explain(&recording.replay(session)?, &read)
-                },
-            );
-            explained.await.map(|explanation| json(&explanation))
+        (&Method::GET, "edgelag/why") => {
+            let id = query.number("id")?.ok_or_else(|| missing("id"))?;
+            let store = server.store(request)?;
+            Ok(json(&server.analyst.explain(&store, id).await?))
         }
-        (&Method::POST, "reset") => {
+        (&Method::POST, "edgelag/reset") => {
             server.sessions.reset(&session_name(request)?);
             Ok(json(&json!({})))
         }
-        _ => {
-            let message = "Available: GET clock, POST clock?pace=10x, POST advance?seconds=30, \
-                           GET log?since=0, GET why?id=0, GET map?key=k, POST reset";
-            Err(Rejection::new(StatusCode::NOT_FOUND, message))
-        }
+        _ => Err(Rejection::not_found(
+            "Available: GET clock, POST clock?pace=10x, POST advance?seconds=30, GET log?since=0, \
+             GET why?id=0, GET map?key=k, POST reset",
+        )),
     }
 }
 
-fn first_namespace(server: &Server) -> Option<&str> {
-    server.places.namespace_names().first().map(String::as_str)
+/// Prints a stale read, with the link to its explanation on the server at `address`.
+pub(crate) fn print_stale_read(address: SocketAddr, read: &LogEntry) {
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    query.append_pair("id", &read.id.to_string());
+    if !read.session.is_empty() {
+        query.append_pair("session", &read.session);
+    }
+
+    print_message(&format!(
+        "stale read of {:?} at {} ({}): http://{address}/edgelag/why?{}",
+        read.key,
+        read.location,
+        read.cause().unwrap_or_default(),
+        query.finish()
+    ));
 }
 
-async fn advance(store: &StoreClient, span: Span) -> Result<Answered, Rejection> {
-    store
-        .ask(|reply| StoreRequest::Advance(span, reply))
-        .await
-        .map(clock)
+fn missing(parameter: &str) -> Rejection {
+    Rejection::bad_request(format!("Missing parameter: {parameter}"))
 }
 
-fn clock(ClockState { now, pace }: ClockState) -> Answered {
+fn span_to_advance(query: &Query) -> Result<Span, Rejection> {
+    if let Some(text) = query.get("seconds")
+        && let Ok(seconds) = text.parse::<f64>()
+        && (0.0..=MAX_ADVANCE).contains(&seconds)
+    {
+        return Ok(Span::from_nanos_f64(seconds * 1e9));
+    }
+    Err(Rejection::bad_request(
+        "Send the time to advance, for example ?seconds=30",
+    ))
+}
+
+fn clock(ClockState { now, pace }: ClockState) -> Response {
     let pace = match pace {
         Pace::Manual => "manual".to_owned(),
         Pace::Times(factor) => format!("{factor}x"),

@@ -1,37 +1,28 @@
 //! `edgelag serve`: the simulated store behind the protocol of Workers KV.
 //!
 //! ```text
-//!  Workers, wrangler, tests ──HTTP──► connections ► binding, rest_api, control
-//!                                                  │ requests, by a channel
-//!                                                  ▼
-//!                                     store: for each session, the only thread that uses its
-//!                                            simulation, clock and values
+//!  Workers, wrangler, tests
+//!        │ HTTP
+//!        ▼
+//!  connections ► workers_kv, control     paths, limits of Workers KV; `http` has what they share
+//!        │ StoreClient
+//!        ▼
+//!  store                                 for each session, the only thread that uses its
+//!                                        simulation, clock and values
 //! ```
 
 mod analysis;
 mod args;
-mod binding;
 mod clock;
 mod connections;
 mod control;
-mod kv_limits;
-mod lists;
-mod log;
-mod miniflare;
-mod places;
-mod recording;
-mod rejection;
-mod request;
-mod rest_api;
-mod server;
-mod session;
-mod sessions;
+mod http;
+mod scenario;
 mod store;
-mod store_client;
-mod values;
-mod workerd_config;
+mod workers_kv;
 
-use std::net::TcpListener;
+use std::io;
+use std::net::{SocketAddr, TcpListener};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,16 +33,21 @@ use edgelag_command::failure::CliError;
 use edgelag_command::output::{print_document, print_message};
 use edgelag_command::signals::Signals;
 use edgelag_core::base::LocationIx;
-use log::Log;
-use server::Server;
-use session::Session;
-use sessions::Sessions;
+use http::server::Server;
+use scenario::ServedScenario;
+use store::{Log, Sessions};
+use workers_kv::workerd_config;
 
 /// How often the server checks whether it should end.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-/// An open port, and the location whose requests enter there.
-type Entrance = (TcpListener, Option<LocationIx>);
+/// An open port.
+struct Port {
+    listener: TcpListener,
+    address: SocketAddr,
+    /// Where its requests enter, unless they name a location.
+    location: Option<LocationIx>,
+}
 
 /// Serves until a signal arrives or the simulation fails.
 ///
@@ -59,95 +55,115 @@ type Entrance = (TcpListener, Option<LocationIx>);
 /// The scenario is invalid or cannot be served, a port or the log cannot be opened, or the
 /// simulation fails.
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
-    let session = Arc::new(Session::load(args)?);
+    let scenario = Arc::new(ServedScenario::load(args)?);
     let log_file = args.force.claim_if_given(args.log.as_deref())?;
     let signals = Signals::listen()?;
-    let locations = session
-        .client_locations
-        .iter()
-        .filter(|_| args.port_per_location)
-        .copied()
-        .map(Some);
-    let entrances = (0..).zip([None].into_iter().chain(locations));
-    let entrances = entrances.map(|(offset, location)| Ok((bind(args, offset)?, location)));
-    let entrances: Vec<Entrance> = entrances.collect::<Result<_, CliError>>()?;
-    let address = entrances[0].0.local_addr().unwrap_or(args.address);
-    let log = Log::create(log_file.as_ref(), format!("http://{address}/edgelag/why"))?;
-    let sessions = Arc::new(Sessions::new(Arc::clone(&session), args.clock, log)?);
-    announce(args, &session, &entrances)?;
-    let server = Server::new(Arc::clone(&sessions), Arc::clone(&session), args);
-    let served = run_server(entrances, server, || {
-        sessions.has_failed() || signals.exit_code().is_some()
-    });
-    sessions.finish()?;
+
+    let ports = open_ports(args, &scenario)?;
+    let address = ports[0].address;
+    let log = Log::create(log_file.as_ref(), move |read| {
+        control::print_stale_read(address, read)
+    })?;
+    let sessions = Sessions::new(Arc::clone(&scenario), args.clock, log)?;
+    announce(&scenario, &ports)?;
+
+    let server = Arc::new(Server::new(scenario, sessions, args.hosts.clone()));
+    let served = run_server(ports, &server, &signals);
+    server.sessions.finish()?;
     served.map_err(|error| CliError::io("starting the server", &error))?;
+
     Ok(signals
         .exit_code()
         .map_or(ExitCode::SUCCESS, ExitCode::from))
 }
 
-/// Accepts connections until `has_ended`.
-fn run_server(
-    entrances: Vec<Entrance>,
-    server: Server,
-    has_ended: impl Fn() -> bool,
-) -> std::io::Result<()> {
+/// Accepts connections until a signal arrives or the main session fails.
+fn run_server(ports: Vec<Port>, server: &Arc<Server>, signals: &Signals) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
+    let connections = Arc::new(Connections::new(ports.len()));
+
     let served = runtime.block_on(async {
-        let (server, connections) = (
-            Arc::new(server),
-            Arc::new(Connections::new(entrances.len())),
-        );
-        for (listener, location) in entrances {
-            listener.set_nonblocking(true)?;
-            let listener = tokio::net::TcpListener::from_std(listener)?;
+        for port in ports {
+            port.listener.set_nonblocking(true)?;
+            let listener = tokio::net::TcpListener::from_std(port.listener)?;
             tokio::spawn(accept(
                 listener,
-                location,
-                Arc::clone(&server),
+                port.location,
+                Arc::clone(server),
                 Arc::clone(&connections),
             ));
         }
-        while !has_ended() {
+
+        while !server.sessions.has_failed() && signals.exit_code().is_none() {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
         Ok(())
     });
+
     // Analyses in progress have nobody to report to.
     runtime.shutdown_background();
     served
 }
 
-/// Opens the port that is `offset` after the first one; any free port if the first one is 0.
-fn bind(args: &ServeArgs, offset: u16) -> Result<TcpListener, CliError> {
+/// Opens the port of `--address`, and then those of the locations: the following ones, or any free
+/// ones if the first is 0.
+fn open_ports(args: &ServeArgs, scenario: &ServedScenario) -> Result<Vec<Port>, CliError> {
     let mut address = args.address;
-    if address.port() != 0 {
-        let port = address.port().checked_add(offset);
-        address.set_port(
-            port.ok_or_else(|| CliError::user("there are not enough ports after `--address`"))?,
-        );
+    let mut ports = vec![open_port(address, None)?];
+    if !args.port_per_location {
+        return Ok(ports);
     }
-    TcpListener::bind(address)
-        .map_err(|error| CliError::io(format!("listening on {address}"), &error))
+
+    for &location in &scenario.client_locations {
+        if address.port() != 0 {
+            let Some(next) = address.port().checked_add(1) else {
+                return Err(CliError::user(
+                    "there are not enough ports after `--address`",
+                ));
+            };
+            address.set_port(next);
+        }
+        ports.push(open_port(address, Some(location))?);
+    }
+    Ok(ports)
+}
+
+fn open_port(address: SocketAddr, location: Option<LocationIx>) -> Result<Port, CliError> {
+    let listener = TcpListener::bind(address)
+        .map_err(|error| CliError::io(format!("listening on {address}"), &error))?;
+    Ok(Port {
+        address: listener.local_addr().unwrap_or(address),
+        listener,
+        location,
+    })
 }
 
 /// Prints the address. With a port for each location, the output is a configuration for workerd.
-fn announce(args: &ServeArgs, session: &Session, entrances: &[Entrance]) -> Result<(), CliError> {
-    if !args.address.ip().is_loopback() {
+fn announce(scenario: &ServedScenario, ports: &[Port]) -> Result<(), CliError> {
+    let address = ports[0].address;
+    if !address.ip().is_loopback() {
         print_message(
             "warning: other machines and pages in their browsers can reach this server, which has \
              no authentication",
         );
     }
-    let address = |(listener, _): &Entrance| listener.local_addr().unwrap_or(args.address);
-    let listening = format!("listening on http://{}\n", address(&entrances[0]));
-    let port = |entrance: &Entrance| Some((session.location(entrance.1?), address(entrance)));
-    let ports: Vec<_> = entrances.iter().filter_map(port).collect();
-    if ports.is_empty() {
+
+    let mut locations = Vec::new();
+    for port in ports {
+        if let Some(location) = port.location {
+            locations.push((scenario.location_name(location), port.address));
+        }
+    }
+
+    let listening = format!("listening on http://{address}\n");
+    if locations.is_empty() {
         print_document(&listening)
     } else {
-        print_document(&format!("# {listening}{}", workerd_config::text(&ports)))
+        print_document(&format!(
+            "# {listening}{}",
+            workerd_config::text(&locations)
+        ))
     }
 }

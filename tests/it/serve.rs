@@ -3,6 +3,7 @@
 mod analysis;
 mod attacks;
 mod binding;
+mod bounds;
 mod isolation;
 mod limits;
 mod replay;

@@ -149,6 +149,22 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "tests",
         ],
     ),
+    (
+        "serve",
+        &[
+            // The store.
+            "clock",
+            "args",
+            "scenario",
+            "store",
+            "analysis",
+            // The protocols.
+            "http",
+            "workers_kv",
+            "control",
+            "connections",
+        ],
+    ),
 ];
 
 /// Methods of `World` that lower folders may call, because a request changes hands there.
@@ -234,6 +250,28 @@ fn subsystems_use_lower_subsystems_only() {
                 wrong.extend(
                     upward.map(|used| format!("{name}:{number}: `{own}` is not above `{used}`")),
                 );
+            }
+        }
+    }
+    assert_none(wrong);
+}
+
+/// The order keeps the store from our own protocols. This keeps it from their libraries.
+#[test]
+fn the_store_of_serve_knows_nothing_of_http() {
+    let mut wrong = Vec::new();
+    for (name, text) in files("src/serve", &["rs"]) {
+        let own = subsystem_of(&name);
+        if own == "lib" || position("serve", own) >= position("serve", "http") {
+            continue;
+        }
+
+        for (number, line) in code(&text) {
+            if ["hyper", "http::", "http_body", "tokio::net"]
+                .iter()
+                .any(|word| line.contains(word))
+            {
+                wrong.push(format!("{name}:{number}: {}", line.trim()));
             }
         }
     }

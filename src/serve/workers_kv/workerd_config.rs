@@ -15,7 +15,7 @@ const NO_CACHE: &str = "const noCache :Workerd.Worker = (
 ";
 
 /// The configuration for locations, each with the address of its store.
-pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
+pub(crate) fn text(ports: &[(&str, SocketAddr)]) -> String {
     let mut services = String::new();
     let mut sockets = String::new();
     let mut workers = String::new();
@@ -23,6 +23,7 @@ pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
         // Identifiers of Cap'n Proto contain only letters and digits.
         let name = format!("at{at}");
         let port = usize::from(FIRST_PORT) + at;
+
         let _ = writeln!(
             services,
             "    (name = \"worker-{location}\", worker = .{name}),"
@@ -46,6 +47,7 @@ pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
 "#
         );
     }
+
     format!(
         "# A configuration for workerd. Save it as config.capnp beside worker.js, then run: \
          workerd serve config.capnp

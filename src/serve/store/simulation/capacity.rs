@@ -1,26 +1,23 @@
-//! The limits of a whole namespace: `limits.keys` and `limits.data`, as in Workers KV Instant.
-//! Cloudflare has not published its errors for them, so status and texts are our own.
+//! The limits that the scenario sets for a whole namespace: `limits.keys` and `limits.data`.
 
 use std::collections::BTreeMap;
 
-use hyper::StatusCode;
-
-use super::Store;
-use crate::places::Place;
-use crate::rejection::Rejection;
-use crate::store_client::{Action, Operation};
-use crate::values::Usage;
+use super::Simulation;
+use crate::scenario::Place;
+use crate::store::client::{Action, Operation};
+use crate::store::error::StoreError;
+use crate::store::values::Usage;
 use edgelag_core::case::SystemLimits;
 
-impl Store<'_> {
+impl Simulation<'_> {
     /// Checks that the namespace of a place stays within its limits after the puts among
     /// `operations`.
     pub(super) fn check_capacity(
         &self,
         place: &Place,
         operations: &[Operation],
-    ) -> Result<(), Rejection> {
-        let Some(limits) = &self.session.case.namespaces[place.namespace].limits else {
+    ) -> Result<(), StoreError> {
+        let Some(limits) = &self.scenario.case.namespaces[place.namespace].limits else {
             return Ok(());
         };
 
@@ -50,7 +47,7 @@ impl Store<'_> {
             return Ok(());
         }
 
-        for (name, key) in values.list(&place.name, "", None) {
+        for (name, key) in values.list(place, "", None) {
             let version = self
                 .live
                 .nearest_version(place.namespace, place.location, key);
@@ -65,18 +62,19 @@ impl Store<'_> {
     }
 }
 
-fn check_usage(Usage { keys, bytes }: Usage, limits: &SystemLimits) -> Result<(), Rejection> {
-    let message = if let Some(limit) = limits.keys
+fn check_usage(Usage { keys, bytes }: Usage, limits: &SystemLimits) -> Result<(), StoreError> {
+    if let Some(limit) = limits.keys
         && keys as u64 > limit
     {
-        format!("The namespace would have {keys} keys; the limit is {limit}.")
-    } else if let Some(limit) = limits.data
+        return Err(StoreError::KeyLimit { keys, limit });
+    }
+    if let Some(limit) = limits.data
         && bytes as u64 > limit.as_u64()
     {
-        let limit = limit.as_u64();
-        format!("The namespace would have {bytes} bytes of values; the limit is {limit}.")
-    } else {
-        return Ok(());
-    };
-    Err(Rejection::new(StatusCode::INSUFFICIENT_STORAGE, message))
+        return Err(StoreError::DataLimit {
+            bytes,
+            limit: limit.as_u64(),
+        });
+    }
+    Ok(())
 }

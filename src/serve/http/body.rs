@@ -1,0 +1,146 @@
+//! Reads the bodies of requests.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::BodyExt;
+use hyper::StatusCode;
+use hyper::body::Incoming;
+use serde::de::DeserializeOwned;
+use tokio::time::timeout;
+
+use super::rejection::Rejection;
+use crate::store::MemoryLimit;
+
+/// Maximum time for the body of a request.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The rest of a rejected body is ignored up to this size, so that the client can read the
+/// response.
+const IGNORED_BYTES: usize = 200 << 20;
+
+/// Reads a body of at most `limit` bytes.
+///
+/// Only the bytes that have arrived count against `memory`, and no upload waits for another. So
+/// clients that stall delay nobody.
+pub(crate) async fn read(
+    body: Incoming,
+    limit: usize,
+    memory: MemoryLimit,
+) -> Result<Bytes, Rejection> {
+    match timeout(TIMEOUT, collect(body, limit, memory)).await {
+        Ok(result) => result,
+        Err(_) => Err(Rejection::new(
+            StatusCode::REQUEST_TIMEOUT,
+            "The body did not arrive in time",
+        )),
+    }
+}
+
+/// Reads and parses a body of at most `limit` bytes of JSON.
+pub(crate) async fn read_json<T: DeserializeOwned>(
+    body: Incoming,
+    limit: usize,
+    memory: MemoryLimit,
+) -> Result<T, Rejection> {
+    let bytes = read(body, limit, memory).await?;
+    serde_json::from_slice(&bytes)
+        .map_err(|error| Rejection::bad_request(format!("Invalid request: {error}")))
+}
+
+async fn collect(
+    mut body: Incoming,
+    limit: usize,
+    memory: MemoryLimit,
+) -> Result<Bytes, Rejection> {
+    let mut bytes = Vec::new();
+    let mut size = 0;
+    let mut room = Ok(());
+    while size <= IGNORED_BYTES
+        && let Some(frame) = body.frame().await
+    {
+        let frame = frame.map_err(|_| Rejection::bad_request("The body is incomplete"))?;
+        let Ok(data) = frame.into_data() else {
+            continue;
+        };
+
+        size += data.len();
+        room = room.and_then(|()| memory.check());
+        if size <= limit && room.is_ok() {
+            bytes.extend_from_slice(&data);
+        } else {
+            bytes = Vec::new();
+        }
+    }
+
+    if size > limit {
+        return Err(Rejection::too_large(format!(
+            "Value length of {size} exceeds limit of {limit}."
+        )));
+    }
+    room?;
+    // The store counts the length of a value, so it must not keep spare capacity.
+    Ok(bytes.into_boxed_slice().into())
+}
+
+/// The parts of a `multipart/form-data` body with these names; `None` if the form is broken.
+pub(crate) fn form_parts<'b, const N: usize>(
+    content_type: &str,
+    body: &'b [u8],
+    names: [&str; N],
+) -> Option<[Option<&'b [u8]>; N]> {
+    let mut parameters = content_type.split(';');
+    let boundary = parameters.find_map(|parameter| parameter.trim().strip_prefix("boundary="))?;
+    let separator = format!("\r\n--{}", boundary.trim_matches('"'));
+    let separator = separator.as_bytes();
+
+    let mut found = [None; N];
+    // The first separator has no line break before it.
+    let mut rest = body.strip_prefix(&separator[2..])?;
+    while let Some(remaining_parts) = rest.strip_prefix(b"\r\n") {
+        let (part, after) = split_once(remaining_parts, separator)?;
+        let (head, content) = split_once(part, b"\r\n\r\n")?;
+
+        let head = String::from_utf8_lossy(head);
+        let position = names
+            .iter()
+            .position(|name| head.contains(&format!(" name=\"{name}\"")));
+        if let Some(position) = position {
+            found[position] = Some(content);
+        }
+        rest = after;
+    }
+    Some(found)
+}
+
+/// The bytes before and after the first `separator`.
+fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u8])> {
+    let start = bytes
+        .windows(separator.len())
+        .position(|window| window == separator)?;
+    Some((&bytes[..start], &bytes[start + separator.len()..]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A form as browsers send it (RFC 7578, section 4).
+    #[test]
+    fn forms_are_divided_at_their_boundary() {
+        let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\n\
+                     Content-Type: a/b\r\n\r\n\
+                     one\r\n--x\r\n--xy\r\nContent-Disposition: form-data; name=\"metadata\"\r\n\
+                     \r\n{}\r\n\
+                     --xy--\r\n";
+        let parts = form_parts(
+            "multipart/form-data; boundary=xy",
+            body,
+            ["metadata", "value"],
+        );
+        assert_eq!(parts, Some([Some(&b"{}"[..]), Some(&b"one\r\n--x"[..])]));
+        assert_eq!(
+            form_parts("multipart/form-data; boundary=z", body, ["value"]),
+            None
+        );
+    }
+}

@@ -1,0 +1,112 @@
+//! Decodes paths, queries and headers of HTTP requests.
+
+use hyper::header::HeaderName;
+use hyper::{Request, Uri};
+use percent_encoding::percent_decode_str;
+
+use super::rejection::Rejection;
+
+/// The segments of a path, decoded.
+pub(crate) fn segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
+    uri.path()
+        .trim_start_matches('/')
+        .split('/')
+        .map(decode)
+        .collect()
+}
+
+/// The value of a header; `None` if it is missing or not UTF-8.
+pub(crate) fn header_text<B>(request: &Request<B>, name: HeaderName) -> Option<&str> {
+    let value = request.headers().get(name)?;
+    std::str::from_utf8(value.as_bytes()).ok()
+}
+
+/// The parameters after the question mark of a URL.
+#[derive(Debug)]
+pub(crate) struct Query(Vec<(String, String)>);
+
+impl Query {
+    pub(crate) fn of(uri: &Uri) -> Result<Query, Rejection> {
+        let query = uri.query().unwrap_or_default();
+        // The parser of forms never fails: it keeps broken escapes and replaces invalid UTF-8.
+        decode(query)?;
+
+        let pairs = form_urlencoded::parse(query.as_bytes());
+        Ok(Query(pairs.into_owned().collect()))
+    }
+
+    /// The value of a parameter; `None` if it is missing or empty.
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        let (_, value) = self.0.iter().find(|(other, _)| other == name)?;
+        if value.is_empty() {
+            return None;
+        }
+        Some(value)
+    }
+
+    /// The value of a parameter that is a whole number.
+    pub(crate) fn number(&self, name: &str) -> Result<Option<u64>, Rejection> {
+        let Some(text) = self.get(name) else {
+            return Ok(None);
+        };
+        match text.parse() {
+            Ok(number) => Ok(Some(number)),
+            Err(_) => Err(Rejection::bad_request(format!(
+                "Invalid {name} of {text}. Please specify an integer."
+            ))),
+        }
+    }
+}
+
+/// Decodes percent-encoded text. Unlike a browser, it rejects a `%` that begins no escape.
+fn decode(text: &str) -> Result<String, Rejection> {
+    let has_broken_escape = text
+        .split('%')
+        .skip(1)
+        .any(|after| !begins_with_hex_pair(after));
+    if has_broken_escape {
+        return Err(Rejection::bad_request(
+            "Invalid percent-encoding in the URL",
+        ));
+    }
+
+    match percent_decode_str(text).decode_utf8() {
+        Ok(decoded) => Ok(decoded.into_owned()),
+        Err(_) => Err(Rejection::bad_request("The URL is not UTF-8")),
+    }
+}
+
+fn begins_with_hex_pair(text: &str) -> bool {
+    let [high, low, ..] = text.as_bytes() else {
+        return false;
+    };
+    high.is_ascii_hexdigit() && low.is_ascii_hexdigit()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The encodings of a key with a space, a slash, a question mark and a letter outside ASCII
+    /// (RFC 3986).
+    #[test]
+    fn keys_are_decoded_from_paths_and_queries() {
+        let uri: Uri = "/a%20b%2Fc%3F%C3%BC?prefix=x+y%26z&limit=3&cursor="
+            .parse()
+            .unwrap();
+        assert_eq!(segments(&uri).unwrap(), ["a b/c?ü"]);
+        let query = Query::of(&uri).unwrap();
+        assert_eq!(
+            (query.get("prefix"), query.get("cursor")),
+            (Some("x y&z"), None)
+        );
+        assert_eq!(query.number("limit").unwrap(), Some(3));
+        for broken in ["/%", "/%2", "/%+1", "/%ff"] {
+            assert!(segments(&broken.parse().unwrap()).is_err(), "{broken}");
+        }
+        for broken in ["/?a=%", "/?a=%2&b", "/?%+1", "/?a=%ff"] {
+            assert!(Query::of(&broken.parse().unwrap()).is_err(), "{broken}");
+        }
+        assert_eq!(segments(&"/a+b".parse().unwrap()).unwrap(), ["a+b"]);
+    }
+}

@@ -1,0 +1,44 @@
+//! The forms of responses.
+
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::ext::ReasonPhrase;
+use hyper::header::{CONTENT_TYPE, HeaderValue};
+use serde::Serialize;
+
+use super::rejection::Rejection;
+
+/// A response with its whole body.
+pub(crate) type Response = hyper::Response<Full<Bytes>>;
+
+/// A successful response.
+pub(crate) fn ok(body: impl Into<Bytes>) -> Response {
+    Response::new(Full::new(body.into()))
+}
+
+/// A successful response in JSON.
+pub(crate) fn json(value: &impl Serialize) -> Response {
+    let body = serde_json::to_vec(value).expect("all keys are strings");
+    with_type("application/json", body)
+}
+
+/// A failure as text. Workers see only the reason phrase, so it contains the message, too.
+pub(crate) fn failed(rejection: &Rejection) -> Response {
+    let mut response = with_type(
+        "text/plain; charset=utf-8",
+        format!("{}\n", rejection.message),
+    );
+    *response.status_mut() = rejection.status;
+    if let Ok(reason) = ReasonPhrase::try_from(rejection.message.as_bytes()) {
+        response.extensions_mut().insert(reason);
+    }
+    response
+}
+
+fn with_type(media_type: &'static str, body: impl Into<Bytes>) -> Response {
+    let mut response = ok(body);
+    response
+        .headers_mut()
+        .insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    response
+}

@@ -1,0 +1,95 @@
+//! What all connections share, and how a request names its session and its place.
+
+use std::sync::Arc;
+
+use hyper::Request;
+use hyper::header::HeaderName;
+
+use super::rejection::Rejection;
+use super::request::{Query, header_text};
+use crate::analysis::Analyst;
+use crate::scenario::{Place, ServedScenario, central_place, find_location};
+use crate::store::{MemoryLimit, Sessions, StoreClient};
+use edgelag_command::Hosts;
+use edgelag_core::base::LocationIx;
+
+const LOCATION: HeaderName = HeaderName::from_static("el-location");
+const SESSION: HeaderName = HeaderName::from_static("el-session");
+const NAMESPACE: HeaderName = HeaderName::from_static("el-namespace");
+
+/// Maximum size of the name of a namespace or a session, in bytes.
+const NAME_BYTES: usize = 256;
+
+/// What all connections share.
+pub(crate) struct Server {
+    pub(crate) scenario: Arc<ServedScenario>,
+    pub(crate) sessions: Sessions,
+    pub(crate) analyst: Analyst,
+    pub(crate) hosts: Hosts,
+    pub(crate) memory: MemoryLimit,
+}
+
+impl Server {
+    pub(crate) fn new(scenario: Arc<ServedScenario>, sessions: Sessions, hosts: Hosts) -> Server {
+        Server {
+            analyst: Analyst::new(Arc::clone(&scenario)),
+            memory: MemoryLimit(scenario.max_memory),
+            scenario,
+            sessions,
+            hosts,
+        }
+    }
+
+    /// The session that a request names.
+    pub(crate) fn store<B>(&self, request: &Request<B>) -> Result<StoreClient, Rejection> {
+        Ok(self.sessions.get(&session_name(request)?)?)
+    }
+
+    /// Where a request enters: by its headers, or else at the location of its port.
+    pub(crate) fn place<B>(
+        &self,
+        request: &Request<B>,
+        port_location: Option<LocationIx>,
+    ) -> Result<Place, Rejection> {
+        let location = if let Some(name) = header_text(request, LOCATION) {
+            find_location(&self.scenario.case, name)?
+        } else if let Some(location) = port_location {
+            location
+        } else {
+            return Err(Rejection::bad_request(
+                "No location: send the header EL-Location, or use the ports of --port-per-location",
+            ));
+        };
+
+        let central = self.central_place(header_text(request, NAMESPACE))?;
+        Ok(Place {
+            location,
+            ..central
+        })
+    }
+
+    /// The first replica of a namespace.
+    pub(crate) fn central_place(&self, namespace: Option<&str>) -> Result<Place, Rejection> {
+        check_name(namespace.unwrap_or_default())?;
+        Ok(central_place(&self.scenario.case, namespace)?)
+    }
+}
+
+/// The name of the session of a request, from a header or a parameter; empty for the main one.
+pub(crate) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection> {
+    let query = Query::of(request.uri())?;
+    let name = header_text(request, SESSION)
+        .or(query.get("session"))
+        .unwrap_or_default();
+    check_name(name)?;
+    Ok(name.to_owned())
+}
+
+fn check_name(name: &str) -> Result<(), Rejection> {
+    if name.len() > NAME_BYTES {
+        return Err(Rejection::bad_request(format!(
+            "The name of a namespace or a session can have {NAME_BYTES} bytes"
+        )));
+    }
+    Ok(())
+}

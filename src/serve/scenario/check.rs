@@ -1,0 +1,94 @@
+//! Scenarios that cannot be served.
+
+use crate::args::ServeArgs;
+use edgelag_command::failure::CliError;
+use edgelag_core::case::{Case, Population};
+use edgelag_scenario::Scenario;
+
+/// Rejects a scenario that cannot be served with these arguments.
+pub(super) fn check(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
+    let [case] = &scenario.cases[..] else {
+        return Err(CliError::user(format!(
+            "`serve` needs a single system, but the scenario has {} cases\n  = help: use a \
+             scenario without `sweep`, `variant` and `compare`",
+            scenario.cases.len()
+        )));
+    };
+    check_namespaces(case)?;
+
+    if args.no_traffic {
+        return Ok(());
+    }
+    if let Some(problem) = unsupported_traffic(case) {
+        return Err(CliError::user(format!(
+            "{problem}\n  = help: remove all simulated clients: --no-traffic"
+        )));
+    }
+    check_reads(scenario, args)
+}
+
+fn check_namespaces(case: &Case) -> Result<(), CliError> {
+    for namespace in &case.namespaces {
+        let name = &namespace.name;
+        if namespace.conflicts.merges() {
+            return Err(CliError::user(format!(
+                "the replicas of namespace `{name}` merge concurrent writes; `serve` cannot merge \
+                 values"
+            )));
+        }
+        if namespace.change_stream.is_some() {
+            return Err(CliError::user(format!(
+                "the values of namespace `{name}` arrive from another one, which `serve` does not \
+                 support\n  = help: remove `source`"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Describes the first simulated clients that do more than read single keys at random.
+fn unsupported_traffic(case: &Case) -> Option<String> {
+    if let Some((_, flow)) = case.reported_flows().next() {
+        let name = &flow.name;
+        return Some(format!(
+            "clients `{name}` have `steps`, which `serve` does not simulate"
+        ));
+    }
+
+    for clients in &case.populations {
+        let name = &clients.name;
+        if case.step_of(clients).is_some_and(|step| step.keys > 1) {
+            return Some(format!(
+                "clients `{name}` read several keys at once, which `serve` does not support"
+            ));
+        }
+        if clients.lists_keys() {
+            return Some(format!(
+                "clients `{name}` list keys, which `serve` does not simulate"
+            ));
+        }
+    }
+
+    let name = &case.trace_clients().next()?.name;
+    Some(format!(
+        "clients `{name}` replay a trace, which `serve` does not support"
+    ))
+}
+
+/// Rejects a session with more reads than the scenario allows. A run would simulate a sample.
+fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
+    let clients = scenario.cases[0].populations.iter();
+    let rate: f64 = clients.map(Population::reads_per_second).sum();
+    let reads = rate * args.horizon.as_secs_f64();
+    let limit = scenario.max_operations as f64;
+    if reads <= limit {
+        return Ok(());
+    }
+
+    Err(CliError::user(format!(
+        "the clients of the scenario would read {reads:.1e} times in this session, and `serve` \
+         simulates every read; the limit is {limit:.1e}\n  = help: remove all simulated clients, so \
+         that only your own reads fill the caches: --no-traffic\n  = help: or end the session \
+         earlier: --horizon TIME"
+    )))
+}

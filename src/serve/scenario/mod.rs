@@ -1,0 +1,120 @@
+//! The scenario that is served: the user's scenario, with clients whose operations come from
+//! outside the simulation.
+
+mod check;
+mod places;
+mod settings;
+
+use indexmap::IndexSet;
+
+use crate::args::ServeArgs;
+use edgelag_command::failure::CliError;
+use edgelag_command::source::{self, Loaded};
+use edgelag_core::base::{LocationIx, PopulationIx, SourceFile};
+use edgelag_core::case::Case;
+use edgelag_scenario::{Scenario, Setting, load};
+pub(crate) use places::{Place, UnknownName, central_place, find_location};
+pub(crate) use settings::{OUTSIDE, clients_with};
+
+/// The scenario that all sessions of a server simulate.
+pub(crate) struct ServedScenario {
+    pub(crate) case: Case,
+    /// The merged text, from which a session can be repeated.
+    pub(crate) text: String,
+    pub(crate) files: Files,
+    /// For each namespace, the clients whose operations come from outside.
+    pub(crate) outside: Vec<PopulationIx>,
+    /// The locations where the user's scenario has clients, in its order.
+    pub(crate) client_locations: Vec<LocationIx>,
+    /// `limits.memory`, in bytes.
+    pub(crate) max_memory: usize,
+}
+
+impl ServedScenario {
+    /// Loads the user's scenario and adds the clients.
+    pub(crate) fn load(args: &ServeArgs) -> Result<ServedScenario, CliError> {
+        let Loaded {
+            scenario: original,
+            files: read_files,
+            ..
+        } = source::scenario(&args.scenario)?;
+        check::check(&original, args)?;
+
+        let mut files = Files::default();
+        for file in read_files {
+            files.add(file.name, file.content);
+        }
+        let mut served = files.load(&original.merged_toml, &settings::settings(&original, args))?;
+        let case = served.cases.remove(0);
+
+        Ok(ServedScenario {
+            text: served.merged_toml,
+            files,
+            outside: outside_populations(&case),
+            client_locations: client_locations(&original.cases[0], &case),
+            max_memory: usize::try_from(original.max_memory.as_u64()).unwrap_or(usize::MAX),
+            case,
+        })
+    }
+
+    pub(crate) fn location_name(&self, location: LocationIx) -> &str {
+        &self.case.locations[location].name
+    }
+}
+
+/// For each namespace, the clients whose operations come from outside.
+fn outside_populations(case: &Case) -> Vec<PopulationIx> {
+    let mut populations = Vec::new();
+    for namespace in &case.namespaces {
+        let name = settings::outside_clients(&namespace.name);
+        let position = case
+            .populations
+            .iter()
+            .position(|clients| clients.name == name);
+        populations.extend(position.map(PopulationIx::from_position));
+    }
+    populations
+}
+
+/// The locations of `served` where `original` has clients. The two may number them differently.
+fn client_locations(original: &Case, served: &Case) -> Vec<LocationIx> {
+    let mut names = IndexSet::new();
+    for clients in &original.populations {
+        for &location in &clients.at {
+            names.insert(original.locations[location].name.as_str());
+        }
+    }
+    names
+        .iter()
+        .filter_map(|name| places::location_named(served, name))
+        .collect()
+}
+
+/// The files that a scenario names. They are read once, so later changes on disk have no effect.
+#[derive(Clone, Default)]
+pub(crate) struct Files(Vec<(String, SourceFile)>);
+
+impl Files {
+    pub(crate) fn add(&mut self, name: String, content: SourceFile) {
+        self.0.push((name, content));
+    }
+
+    pub(crate) fn open(&self, wanted: &str) -> Result<SourceFile, String> {
+        match self.0.iter().find(|(name, _)| name == wanted) {
+            Some((_, file)) => Ok(file.clone()),
+            None => Err("it was not read before".to_owned()),
+        }
+    }
+
+    /// Loads a scenario that names only these files.
+    pub(crate) fn load(&self, text: &str, settings: &[String]) -> Result<Scenario, CliError> {
+        let settings: Vec<_> = settings
+            .iter()
+            .map(|setting| Setting::new("serve", setting))
+            .collect();
+        load("session", text.as_bytes(), &settings, &|name| {
+            self.open(name)
+        })
+        .map_err(|errors| CliError::User(format!("{}\n", errors.to_string().trim_end())))
+    }
+}

@@ -1,0 +1,80 @@
+//! Finds locations and namespaces by the names in requests.
+
+use edgelag_core::base::{LocationIx, NamespaceIx};
+use edgelag_core::case::Case;
+use edgelag_core::model::topology::locations_named;
+
+/// An error names at most this many locations.
+const LISTED_LOCATIONS: usize = 30;
+
+/// Where an operation enters.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Place {
+    pub(crate) namespace: NamespaceIx,
+    /// The name that the client uses for the namespace. Each such name has keys of its own.
+    pub(crate) name: String,
+    pub(crate) location: LocationIx,
+}
+
+/// A name that the scenario does not have.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum UnknownName {
+    #[error("unknown location {name}; the scenario has {}", known.join(", "))]
+    Location { name: String, known: Vec<String> },
+    #[error("name a namespace of the scenario: {}", known.join(", "))]
+    Namespace { known: Vec<String> },
+}
+
+/// The location with exactly this name.
+pub(super) fn location_named(case: &Case, name: &str) -> Option<LocationIx> {
+    let position = case
+        .locations
+        .iter()
+        .position(|location| location.name == name);
+    position.map(LocationIx::from_position)
+}
+
+/// The location with this name, or that of a city or another airport.
+pub(crate) fn find_location(case: &Case, name: &str) -> Result<LocationIx, UnknownName> {
+    if let Some(location) = location_named(case, name) {
+        return Ok(location);
+    }
+    for airport in locations_named(name) {
+        if let Some(location) = location_named(case, airport.name) {
+            return Ok(location);
+        }
+    }
+
+    let listed = case.locations.iter().take(LISTED_LOCATIONS);
+    let mut known: Vec<String> = listed.map(|location| location.name.clone()).collect();
+    if case.locations.len() > LISTED_LOCATIONS {
+        known.push("…".to_owned());
+    }
+    Err(UnknownName::Location {
+        name: name.to_owned(),
+        known,
+    })
+}
+
+/// The first replica of the namespace with this name. If the scenario has only one namespace, any
+/// name stands for a store like it.
+pub(crate) fn central_place(case: &Case, name: Option<&str>) -> Result<Place, UnknownName> {
+    let names = case.namespaces.iter().map(|namespace| &namespace.name);
+    let position = if case.namespaces.len() == 1 {
+        Some(0)
+    } else {
+        names.clone().position(|other| Some(other.as_str()) == name)
+    };
+    let Some(position) = position else {
+        return Err(UnknownName::Namespace {
+            known: names.cloned().collect(),
+        });
+    };
+
+    let namespace = &case.namespaces[position];
+    Ok(Place {
+        namespace: NamespaceIx::from_position(position),
+        name: name.unwrap_or(&namespace.name).to_owned(),
+        location: namespace.placement.at[0],
+    })
+}

@@ -1,0 +1,35 @@
+//! Requests that the store refuses. A simulated failure is no error, but the result of an operation.
+
+/// Why the store refuses a request. A refused request has no effect.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum StoreError {
+    #[error("The session ends at its horizon; restart it with a longer --horizon")]
+    BeyondHorizon,
+    #[error("The simulation has ended")]
+    Ended,
+    #[error("No new session: {reason}")]
+    NoNewSession { reason: String },
+    #[error(
+        "The server uses more than its {} MiB of memory; reset sessions, or raise limits.memory",
+        limit >> 20
+    )]
+    OutOfMemory { limit: usize },
+    #[error(
+        "the values that replicas and caches of all sessions may have exceed {} MiB",
+        limit >> 20
+    )]
+    NoRoomForValues { limit: usize },
+    #[error(
+        "the scenario has only {limit} keys, and deleted or missing keys count until no cache \
+         knows them; increase keys.count, or start without simulated clients: --no-traffic"
+    )]
+    NoRoomForKeys { limit: usize },
+    #[error("The namespace would have {keys} keys; the limit is {limit}.")]
+    KeyLimit { keys: usize, limit: u64 },
+    #[error("The namespace would have {bytes} bytes of values; the limit is {limit}.")]
+    DataLimit { bytes: usize, limit: u64 },
+    #[error("The log has no stale read with the id {id}")]
+    NoStaleRead { id: u64 },
+    #[error("the session was too long to explain this read")]
+    NotRecorded,
+}

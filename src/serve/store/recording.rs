@@ -1,0 +1,228 @@
+//! Everything that happened in a session, and the scenario that repeats it: each client replays a
+//! trace of its operations. The replay gives the same answers, so it can explain them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+use super::resources::MemoryLimit;
+use crate::scenario::{Files, Place, ServedScenario, clients_with};
+use edgelag_command::failure::CliError;
+use edgelag_core::base::{KeyId, NamespaceIx, PopulationIx, Span, Time};
+use edgelag_core::case::Population;
+use edgelag_core::model::workload::{ArrivalProcess, OpKind};
+use edgelag_scenario::Scenario;
+use edgelag_world::OutsideOperation;
+
+/// Keys of `[client.NAME]` that a trace replaces.
+const TRAFFIC: [&str; 11] = [
+    "reads", "writes", "updates", "deletes", "lists", "arrivals", "day", "weights", "flash", "mix",
+    "keys",
+];
+/// Maximum size of the traces of a session in memory, in bytes: about four million operations.
+const MAX_BYTES: usize = 128 << 20;
+/// The columns of a trace, of which each population has the first few.
+const COLUMNS: [&str; 6] = ["time", "key", "location", "operation", "expires", "ttl"];
+
+/// The beginning of a session, usually all of it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Recording {
+    /// The operations of each population that has any, by its position.
+    traces: BTreeMap<usize, String>,
+    /// The start of the last operation.
+    end: Time,
+}
+
+/// The scenario that repeats a session, with the files that it names.
+pub(crate) struct Replay {
+    pub(crate) scenario: Scenario,
+    pub(crate) files: Files,
+}
+
+impl Recording {
+    /// Whether it has the operations that began at this time.
+    pub(super) fn covers(&self, time: Time) -> bool {
+        time <= self.end
+    }
+
+    /// The scenario that repeats the recording.
+    pub(crate) fn replay(self, served: &ServedScenario) -> Result<Replay, CliError> {
+        let text = self.scenario_text(served)?;
+
+        let mut files = served.files.clone();
+        for (population, trace) in self.traces {
+            files.add(trace_name(population), trace.into_bytes().into());
+        }
+        Ok(Replay {
+            scenario: files.load(&text, &[])?,
+            files,
+        })
+    }
+
+    /// The scenario whose clients replay their traces.
+    fn scenario_text(&self, served: &ServedScenario) -> Result<String, CliError> {
+        let horizon = format!("horizon={}s", self.end.as_secs_f64().ceil() + 1.0);
+        let scenario = match served.files.load(&served.text, &[horizon]) {
+            Ok(shortened) => shortened,
+            // Faults and bursts after the session are errors with a shorter horizon.
+            Err(_) => served.files.load(&served.text, &[])?,
+        };
+
+        // Keys are numbered in the order of the traces. All keys are first used from outside.
+        let mut populations: Vec<_> = served.case.populations.iter().enumerate().collect();
+        populations.sort_by_key(|(_, clients)| !clients.is_outside());
+
+        let mut tables = toml::Table::new();
+        for (position, clients) in populations {
+            let table = if self.traces.contains_key(&position) {
+                let file = trace_name(position);
+                let trace =
+                    format!("trace = {{ file = \"{file}\", unit = \"ns\", start = \"0\" }}");
+                clients_with(&scenario, clients, &TRAFFIC, &trace)
+            } else if is_closed_loop(clients) {
+                // The replay repeats closed loops by itself.
+                clients_with(&scenario, clients, &[], "")
+            } else {
+                clients_with(&scenario, clients, &TRAFFIC, "arrivals.poisson = \"0/s\"")
+            };
+            tables.insert(clients.name.clone(), table);
+        }
+
+        let mut document: toml::Table = scenario.merged_toml.parse().map_err(CliError::user)?;
+        document.insert("client".to_owned(), tables.into());
+        // The traces already contain the operations that peaks have added.
+        document.remove("peak");
+        Ok(document.to_string())
+    }
+}
+
+fn is_closed_loop(clients: &Population) -> bool {
+    let mut streams = clients.streams.iter();
+    streams.any(|stream| matches!(stream.process, ArrivalProcess::Closed { .. }))
+}
+
+fn trace_name(population: usize) -> String {
+    format!("operations-{population}.csv")
+}
+
+/// Records a session in memory.
+pub(super) struct Recorder<'s> {
+    scenario: &'s ServedScenario,
+    recording: Recording,
+    /// The size of all traces.
+    bytes: usize,
+    /// A recording with a gap would give other answers, so it never resumes.
+    has_stopped: bool,
+    /// The name of each key in traces.
+    key_names: BTreeMap<(NamespaceIx, KeyId), String>,
+    used_names: BTreeSet<String>,
+}
+
+impl<'s> Recorder<'s> {
+    pub(super) fn new(scenario: &'s ServedScenario) -> Recorder<'s> {
+        Recorder {
+            scenario,
+            recording: Recording::default(),
+            bytes: 0,
+            has_stopped: false,
+            key_names: BTreeMap::new(),
+            used_names: BTreeSet::new(),
+        }
+    }
+
+    pub(super) fn recording(&self) -> &Recording {
+        &self.recording
+    }
+
+    /// Gives the number of a key a name in traces, unless it has one. A number keeps it if another
+    /// key gets the number.
+    pub(super) fn name(&mut self, place: &Place, key: &str, number: KeyId) {
+        if self.key_names.contains_key(&(place.namespace, number)) {
+            return;
+        }
+
+        let mut name = escape(key);
+        if place.name != self.scenario.case.namespaces[place.namespace].name {
+            name = format!("{}/{name}", escape(&place.name));
+        }
+        if !self.used_names.insert(name.clone()) {
+            name = format!("{name}@{}", number.0);
+        }
+        self.key_names.insert((place.namespace, number), name);
+    }
+
+    /// Adds operations in order of time, with those of simulated clients.
+    pub(super) fn add(&mut self, operations: Vec<(Time, OutsideOperation)>) {
+        if operations.is_empty() || self.has_stopped {
+            return;
+        }
+        if self.bytes > MAX_BYTES || !MemoryLimit(self.scenario.max_memory).is_far() {
+            self.has_stopped = true;
+            return;
+        }
+
+        for (at, operation) in operations {
+            let columns = self.columns(operation.population);
+            let row = self.row(at, &operation, columns);
+            self.bytes += row.len();
+
+            let trace = self.recording.traces.entry(operation.population.index());
+            trace
+                .or_insert_with(|| COLUMNS[..columns].join(",") + "\n")
+                .push_str(&row);
+            self.recording.end = at;
+        }
+    }
+
+    /// The number of [`COLUMNS`] in the trace of a population.
+    fn columns(&self, population: PopulationIx) -> usize {
+        let case = &self.scenario.case;
+        let clients = &case.populations[population];
+        if !clients.is_outside() {
+            // Simulated clients only read.
+            3
+        } else if case.namespaces[clients.namespace].has_caches() {
+            COLUMNS.len()
+        } else {
+            COLUMNS.len() - 1
+        }
+    }
+
+    /// The line of an operation in the trace of its population.
+    fn row(&self, at: Time, operation: &OutsideOperation, columns: usize) -> String {
+        let namespace = self.scenario.case.populations[operation.population].namespace;
+        let kind = match operation.kind {
+            OpKind::Update => OpKind::Write,
+            other => other,
+        };
+
+        let cells: [&str; COLUMNS.len()] = [
+            &at.as_nanos().to_string(),
+            &self.key_names[&(namespace, operation.key)],
+            self.scenario.location_name(operation.location),
+            kind.name(),
+            &seconds(operation.expires),
+            &seconds(operation.ttl),
+        ];
+        cells[..columns].join(",") + "\n"
+    }
+}
+
+/// The text without characters that have a meaning in CSV files, and without `/` and `@`.
+fn escape(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'_')
+        .remove(b'.')
+        .remove(b'~');
+
+    utf8_percent_encode(text, ESCAPED).to_string()
+}
+
+/// The cell for a duration; empty without one.
+fn seconds(span: Option<Span>) -> String {
+    match span {
+        Some(span) => span.as_secs_f64().to_string(),
+        None => String::new(),
+    }
+}

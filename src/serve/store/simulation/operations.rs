@@ -1,0 +1,255 @@
+//! Gets, puts and deletes from outside: their start and their answers.
+
+use std::sync::Arc;
+
+use super::{Batch, Begun, POLL, Simulation, Unnumbered};
+use crate::clock::Pace;
+use crate::scenario::Place;
+use crate::store::client::{Action, Completed, Operation, Reply};
+use crate::store::error::StoreError;
+use crate::store::log::{Judgement, LogEntry};
+use crate::store::values::{Content, KeyName};
+use edgelag_command::failure::CliError;
+use edgelag_core::base::{Failure, KeyId, NamespaceIx, Time};
+use edgelag_core::model::workload::OpKind;
+use edgelag_world::{Holder, Outcome, OutsideOperation, Record};
+
+/// A get is compared with this number of the last writes to its key. Older ones have been replaced
+/// long before.
+const COMPARED_WRITES: usize = 1_000;
+
+/// An operation for which there is room.
+struct Admitted {
+    operation: Operation,
+    /// What a put stores.
+    content: Option<Content>,
+}
+
+impl Simulation<'_> {
+    /// Begins operations. With a manual clock, time moves until they have ended.
+    pub(super) fn operate(
+        &mut self,
+        place: Place,
+        operations: Vec<Operation>,
+        reply: Reply<Vec<Completed>>,
+    ) -> Result<(), CliError> {
+        if reply.is_abandoned() {
+            return Ok(());
+        }
+        let admitted = match self.admit(&place, operations) {
+            Ok(admitted) => admitted,
+            Err(error) => {
+                reply.send(Err(error));
+                return Ok(());
+            }
+        };
+
+        let mut batch = Batch {
+            place,
+            operations: Vec::new(),
+            reply,
+        };
+        for operation in admitted {
+            batch.operations.push(self.begin(&batch.place, operation));
+        }
+
+        if self.clock.pace() == Pace::Manual {
+            for operation in &batch.operations {
+                self.finish_operation(operation.record, &batch)?;
+                let Record { begun, outcome, .. } = *self.live.record(operation.record);
+                if matches!(outcome, Outcome::Read { behind: 1.., .. }) {
+                    self.take_at_least(begun + POLL)?;
+                }
+            }
+        }
+        self.in_progress.push(batch);
+        Ok(())
+    }
+
+    /// Admits all operations or none. A key of a refused request must get no number: a replay
+    /// numbers only the keys that it meets.
+    fn admit(
+        &self,
+        place: &Place,
+        operations: Vec<Operation>,
+    ) -> Result<Vec<Admitted>, StoreError> {
+        if self.live.now() >= self.horizon() {
+            return Err(StoreError::BeyondHorizon);
+        }
+        self.memory.check()?;
+        self.check_capacity(place, &operations)?;
+
+        let names = operations
+            .iter()
+            .map(|operation| KeyName::new(place, &operation.key));
+        self.values[place.namespace].check_room(&names.collect())?;
+
+        let mut admitted = Vec::new();
+        for operation in operations {
+            let content = match &operation.action {
+                Action::Put(value) => Some(Content::new(value, &self.value_bytes)?),
+                Action::Get { .. } | Action::Delete => None,
+            };
+            admitted.push(Admitted { operation, content });
+        }
+        Ok(admitted)
+    }
+
+    fn begin(&mut self, place: &Place, admitted: Admitted) -> Begun {
+        let Admitted { operation, content } = admitted;
+        let (action, kind, ttl, expires) = match &operation.action {
+            Action::Get { cache_ttl } => ("get", OpKind::Read, *cache_ttl, None),
+            Action::Put(value) => ("put", OpKind::Write, None, value.ttl),
+            Action::Delete => ("delete", OpKind::Delete, None, None),
+        };
+
+        let name = KeyName::new(place, &operation.key);
+        let key = self.values[place.namespace].number(name, self.live.now(), ttl);
+        self.recorder.name(place, &operation.key, key);
+
+        let (_, holder) = self.live.would_return(place.namespace, place.location, key);
+        let record = self.live.begin(OutsideOperation {
+            population: self.scenario.outside[place.namespace],
+            location: place.location,
+            key,
+            kind,
+            ttl,
+            expires,
+        });
+
+        if let Some(content) = content {
+            self.unnumbered.push(Unnumbered {
+                record,
+                content: Arc::new(content),
+            });
+        }
+        if kind != OpKind::Read {
+            let writes = self.writes.entry((place.namespace, key)).or_default();
+            writes.truncate(COMPARED_WRITES - 1);
+            writes.push_front(record);
+        }
+        Begun {
+            record,
+            key: operation.key,
+            action,
+            is_hit: holder != Holder::Replica,
+        }
+    }
+
+    /// Stores each value as soon as its version is known: others may read it before its writer has
+    /// an answer.
+    pub(super) fn store_numbered_values(&mut self) {
+        self.unnumbered.retain(|value| {
+            let record = self.live.record(value.record);
+            if record.version.number() > 0 {
+                let content = Arc::clone(&value.content);
+                self.values[record.namespace].store(record.key, record.version, content);
+                return false;
+            }
+            // After a timeout, the write may still take effect.
+            matches!(
+                record.failure,
+                None | Some(Failure::TimedOut | Failure::Unavailable)
+            )
+        });
+    }
+
+    pub(super) fn has_ended(&self, record: usize) -> bool {
+        self.live.record(record).ended != Time::NEVER
+    }
+
+    /// Answers all batches whose operations have ended.
+    pub(super) fn answer_ended(&mut self) -> Result<(), CliError> {
+        for batch in std::mem::take(&mut self.in_progress) {
+            if !batch
+                .operations
+                .iter()
+                .all(|operation| self.has_ended(operation.record))
+            {
+                self.in_progress.push(batch);
+                continue;
+            }
+
+            let mut results = Vec::new();
+            for operation in batch.operations {
+                results.push(self.complete(&batch.place, operation)?);
+            }
+            batch.reply.send(Ok(results));
+        }
+        Ok(())
+    }
+
+    /// The result of an operation that has ended. Adds it to the log.
+    fn complete(&mut self, place: &Place, operation: Begun) -> Result<Completed, CliError> {
+        let record = *self.live.record(operation.record);
+        let content = if record.kind == OpKind::Read && record.failure.is_none() {
+            self.values[record.namespace]
+                .get(record.key, record.version)
+                .cloned()
+        } else {
+            None
+        };
+
+        let entry = self.log.add(LogEntry {
+            id: 0,
+            session: String::new(),
+            begun: record.begun,
+            at: record.begun.as_secs_f64(),
+            operation: operation.action,
+            location: self.scenario.location_name(record.location).to_owned(),
+            namespace: place.name.clone(),
+            key: operation.key,
+            latency_ms: record.ended.since(record.begun).as_nanos() as f64 / 1e6,
+            failure: record.failure.map(Failure::name),
+            version: record.version.number(),
+            judgement: self.judgement(&record, content.is_some()),
+        })?;
+        Ok(Completed {
+            entry,
+            failure: record.failure,
+            content,
+            is_hit: operation.is_hit,
+        })
+    }
+
+    /// Judges a successful get.
+    fn judgement(&self, record: &Record, found: bool) -> Option<Judgement> {
+        let Outcome::Read {
+            behind,
+            first_missed,
+        } = record.outcome
+        else {
+            return None;
+        };
+        if record.failure.is_some() {
+            return None;
+        }
+
+        Some(Judgement {
+            found,
+            newest: self.newest_committed(record.namespace, record.key, record.begun),
+            stale: behind > 0,
+            behind,
+            overdue: record.begun.since(first_missed).as_secs_f64(),
+            cause: record.cause.map(|cause| cause.name().replace('_', "-")),
+        })
+    }
+
+    /// The number of the newest version of a key that had committed at a time; 0 if none had.
+    pub(super) fn newest_committed(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u32 {
+        let Some(writes) = self.writes.get(&(namespace, key)) else {
+            return 0;
+        };
+
+        let mut newest = 0;
+        for &write in writes {
+            let record = self.live.record(write);
+            if let Outcome::Write { committed } = record.outcome
+                && committed <= at
+            {
+                newest = newest.max(record.version.number());
+            }
+        }
+        newest
+    }
+}

@@ -1,0 +1,123 @@
+//! Questions about the state of a store, which begin no operation in the simulation.
+
+use super::Simulation;
+use crate::scenario::Place;
+use crate::store::client::{ListQuery, ListedKey, MapEntry, Page, StaleRead};
+use crate::store::error::StoreError;
+use crate::store::log::LogEntry;
+use crate::store::values::KeyName;
+use edgelag_core::base::{LocationIx, Span};
+use edgelag_world::Holder;
+
+impl Simulation<'_> {
+    pub(super) fn log_since(&self, id: u64) -> Result<Vec<LogEntry>, StoreError> {
+        self.memory.check()?;
+        Ok(self.log.since(id))
+    }
+
+    pub(super) fn stale_read(&self, id: u64) -> Result<StaleRead, StoreError> {
+        let entry = self.log.find(id).ok_or(StoreError::NoStaleRead { id })?;
+        if !entry
+            .judgement
+            .as_ref()
+            .is_some_and(|judgement| judgement.stale)
+        {
+            return Err(StoreError::NoStaleRead { id });
+        }
+
+        let recording = self.recorder.recording();
+        if !recording.covers(entry.begun) {
+            return Err(StoreError::NotRecorded);
+        }
+        self.memory.check()?;
+        Ok(StaleRead {
+            entry: entry.clone(),
+            recording: recording.clone(),
+        })
+    }
+
+    /// What each location would return for a key now.
+    pub(super) fn map(&self, place: &Place, key: &str) -> Vec<MapEntry> {
+        let namespace = place.namespace;
+        let key = self.values[namespace].find(&KeyName::new(place, key));
+        let newest = key.map_or(0, |key| {
+            self.newest_committed(namespace, key, self.live.now())
+        });
+
+        let mut entries = Vec::new();
+        for (position, location) in self.scenario.case.locations.iter().enumerate() {
+            let (version, holder) = match key {
+                Some(key) => {
+                    let at = LocationIx::from_position(position);
+                    let (version, holder) = self.live.would_return(namespace, at, key);
+                    (version.number(), holder)
+                }
+                None => (0, Holder::Replica),
+            };
+            entries.push(MapEntry {
+                location: location.name.clone(),
+                version,
+                stale: version < newest,
+                from: holder_name(holder),
+            });
+        }
+        entries
+    }
+
+    /// Lists keys. A location returns an earlier page as long as it keeps it.
+    pub(super) fn list(&mut self, query: ListQuery) -> Result<Page, StoreError> {
+        self.memory.check()?;
+        let ttl = self.scenario.case.namespaces[query.place.namespace].list_ttl;
+        if !query.uses_cache || ttl == Span::ZERO {
+            return Ok(self.list_replica(&query));
+        }
+
+        let now = self.live.now();
+        if let Some(page) = self.lists.get(&query, now) {
+            return Ok(page);
+        }
+        let page = self.list_replica(&query);
+        self.lists.insert(query, page.clone(), now + ttl);
+        Ok(page)
+    }
+
+    /// Lists the keys that the replica nearest to a location holds now.
+    fn list_replica(&self, query: &ListQuery) -> Page {
+        let place = &query.place;
+        let values = &self.values[place.namespace];
+
+        let mut keys = Vec::new();
+        for (name, key) in values.list(place, &query.prefix, query.after.as_deref()) {
+            let version = self
+                .live
+                .nearest_version(place.namespace, place.location, key);
+            let Some(content) = values.get(key, version) else {
+                continue;
+            };
+            if keys.len() == query.limit {
+                return Page {
+                    keys,
+                    is_last: false,
+                };
+            }
+            keys.push(ListedKey {
+                name: name.clone(),
+                expiration: content.expiration,
+                metadata: content.metadata.clone(),
+            });
+        }
+        Page {
+            keys,
+            is_last: true,
+        }
+    }
+}
+
+fn holder_name(holder: Holder) -> &'static str {
+    match holder {
+        Holder::LocalCache => "local cache",
+        Holder::EdgeCache => "edge cache",
+        Holder::UpperCache => "upper cache",
+        Holder::Replica => "replica",
+    }
+}

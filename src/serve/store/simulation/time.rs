@@ -1,0 +1,160 @@
+//! Lets simulated time pass, in steps so short that the thread notices requests, and clients that
+//! have left.
+
+use std::time::Duration;
+
+use super::{Advance, Batch, Simulation};
+use crate::clock::Pace;
+use crate::store::client::{ClockState, Reply};
+use crate::store::error::StoreError;
+use edgelag_command::failure::CliError;
+use edgelag_core::base::{Span, Time};
+
+/// How long the simulation may fall behind a running clock while no operation is in progress.
+const MAX_IDLE: Duration = Duration::from_millis(100);
+/// A step simulates the next event, and those within this time after it.
+const STEP: Span = Span::from_nanos(10_000_000);
+/// The number of steps before the next request is handled.
+const STEPS_BETWEEN_REQUESTS: u32 = 100;
+
+impl Simulation<'_> {
+    pub(super) fn horizon(&self) -> Time {
+        self.scenario.case.horizon
+    }
+
+    pub(super) fn clock_state(&self) -> ClockState {
+        ClockState {
+            now: self.live.now().as_secs_f64(),
+            pace: self.clock.pace(),
+        }
+    }
+
+    /// How long the thread may wait for the next request.
+    pub(super) fn idle_time(&self) -> Duration {
+        if !self.advances.is_empty() {
+            return Duration::ZERO;
+        }
+        let Some(present) = self.clock.present() else {
+            return Duration::MAX;
+        };
+        let Some(next) = self.live.next_event() else {
+            return MAX_IDLE;
+        };
+
+        let is_behind = next <= self.horizon() && next < present;
+        let is_awaited = !self.in_progress.is_empty() && self.live.now() < self.horizon();
+        if is_behind || is_awaited {
+            return self.clock.until(next).unwrap_or(MAX_IDLE).min(MAX_IDLE);
+        }
+        MAX_IDLE
+    }
+
+    /// Accepts a request to advance. Simultaneous requests add up.
+    pub(super) fn queue_advance(&mut self, span: Span, reply: Reply<ClockState>) {
+        if span == Span::ZERO {
+            reply.send(Ok(self.clock_state()));
+            return;
+        }
+
+        let from = self
+            .advances
+            .last()
+            .map_or(self.live.now(), |last| last.until);
+        let until = from + span;
+        if until > self.horizon() {
+            reply.send(Err(StoreError::BeyondHorizon));
+        } else {
+            self.advances.push(Advance { until, reply });
+        }
+    }
+
+    /// Simulates a part of the time that the clock or a request has moved ahead.
+    pub(super) fn catch_up(&mut self) -> Result<(), CliError> {
+        self.drop_abandoned_advances();
+        let requested = self.advances.first().map(|advance| advance.until);
+        let Some(goal) = requested.or(self.clock.present()) else {
+            return Ok(());
+        };
+
+        let goal = goal.min(self.horizon());
+        for _ in 0..STEPS_BETWEEN_REQUESTS {
+            let end_of_step = self.live.next_event().map_or(goal, |next| next + STEP);
+            self.advance(end_of_step.min(goal))?;
+            if self.live.now() >= goal {
+                break;
+            }
+        }
+        if self.live.now() >= self.horizon() {
+            // Time stops here, so operations in progress would never end.
+            for batch in std::mem::take(&mut self.in_progress) {
+                self.finish(&batch)?;
+                self.in_progress.push(batch);
+            }
+        }
+
+        let now = self.live.now();
+        if requested.is_some() {
+            self.clock.skip_to(now);
+        }
+        let state = self.clock_state();
+        for advance in self.advances.extract_if(.., |advance| advance.until <= now) {
+            advance.reply.send(Ok(state));
+        }
+        Ok(())
+    }
+
+    /// The time that an abandoned request has not used yet never passes.
+    fn drop_abandoned_advances(&mut self) {
+        let mut from = self.live.now();
+        let mut dropped = Span::ZERO;
+        self.advances.retain_mut(|advance| {
+            let remaining = advance.until.since(from);
+            from = from.max(advance.until);
+            if advance.reply.is_abandoned() {
+                dropped += remaining;
+                return false;
+            }
+            advance.until = advance.until.earlier_by(dropped);
+            true
+        });
+    }
+
+    /// Moves time forward until the operations of a batch have ended, or their client has left.
+    pub(super) fn finish(&mut self, batch: &Batch) -> Result<(), CliError> {
+        for operation in &batch.operations {
+            self.finish_operation(operation.record, batch)?;
+        }
+        Ok(())
+    }
+
+    /// As [`Simulation::finish`], for one operation of the batch.
+    pub(super) fn finish_operation(
+        &mut self,
+        record: usize,
+        batch: &Batch,
+    ) -> Result<(), CliError> {
+        // An operation can wait for hours of simulated traffic, for example in a queue.
+        while !self.has_ended(record)
+            && !batch.reply.is_abandoned()
+            && let Some(next) = self.live.next_event()
+        {
+            self.live.advance(next).map_err(CliError::user)?;
+            self.record();
+        }
+        Ok(())
+    }
+
+    /// Moves a manual clock to a time, unless it is there.
+    pub(super) fn take_at_least(&mut self, until: Time) -> Result<(), CliError> {
+        if self.clock.pace() == Pace::Manual {
+            self.advance(until)?;
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, to: Time) -> Result<(), CliError> {
+        self.live
+            .advance(to.min(self.horizon()))
+            .map_err(CliError::user)
+    }
+}

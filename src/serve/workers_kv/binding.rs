@@ -1,0 +1,128 @@
+//! The protocol between workerd and a KV namespace: one request for each call of a Worker.
+
+use hyper::body::Incoming;
+use hyper::header::{HeaderName, HeaderValue};
+use hyper::{Method, Request, StatusCode};
+use serde_json::json;
+
+use super::limits::VALUE_BYTES;
+use super::miniflare;
+use super::namespace::{Caller, KeyPage, KvNamespace, Upload, expiration_in};
+use crate::http::body;
+use crate::http::rejection::Rejection;
+use crate::http::request::{Query, segments};
+use crate::http::response::{Response, json, ok};
+use crate::http::server::Server;
+use crate::store::Completed;
+use edgelag_core::base::LocationIx;
+
+const METADATA: &str = "cf-kv-metadata";
+/// Maximum size of the body of a bulk get, in bytes; far more than its keys need.
+const BULK_GET_BYTES: usize = 1 << 20;
+
+/// Answers a request of a Worker.
+pub(crate) async fn respond(
+    server: &Server,
+    request: Request<Incoming>,
+    port_location: Option<LocationIx>,
+) -> Result<Response, Rejection> {
+    let request = miniflare::original(request)?;
+    let place = server.place(&request, port_location)?;
+    let namespace = KvNamespace::new(server, place, server.store(&request)?);
+
+    let query = Query::of(request.uri())?;
+    let path = segments(request.uri())?;
+    let path: Vec<&str> = path.iter().map(String::as_str).collect();
+    match (request.method().clone(), &path[..]) {
+        (Method::GET, [""]) => list(&namespace, &query).await,
+        (Method::POST, ["bulk", "get"]) => get_several(&namespace, request.into_body()).await,
+        (Method::GET, [key]) => get(&namespace, key, &query).await,
+        (Method::PUT, [key]) => put(&namespace, key, &query, request).await,
+        (Method::DELETE, [key]) => Ok(with_verdict(ok(""), &namespace.delete(key).await?)),
+        (_, [_]) => Err(Rejection::new(
+            StatusCode::METHOD_NOT_ALLOWED,
+            "Method Not Allowed",
+        )),
+        _ => Err(Rejection::not_found("Not Found")),
+    }
+}
+
+async fn get(namespace: &KvNamespace, key: &str, query: &Query) -> Result<Response, Rejection> {
+    let read = namespace.get(key, query.number("cache_ttl")?).await?;
+    let Some(content) = &read.content else {
+        let mut response = ok("");
+        *response.status_mut() = StatusCode::NOT_FOUND;
+        return Ok(with_verdict(response, &read));
+    };
+
+    let mut response = ok(content.bytes.clone());
+    if let Some(metadata) = &content.metadata {
+        set_header(&mut response, METADATA, metadata);
+    }
+    Ok(with_verdict(response, &read))
+}
+
+async fn put(
+    namespace: &KvNamespace,
+    key: &str,
+    query: &Query,
+    request: Request<Incoming>,
+) -> Result<Response, Rejection> {
+    let metadata = request.headers().get(METADATA);
+    let upload = Upload {
+        metadata: metadata.map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned()),
+        expiration: expiration_in(query)?,
+        bytes: body::read(request.into_body(), VALUE_BYTES, namespace.memory).await?,
+    };
+
+    let write = namespace.put(key, upload).await?;
+    Ok(with_verdict(ok(""), &write))
+}
+
+async fn get_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let request = body::read_json(body, BULK_GET_BYTES, namespace.memory).await?;
+    Ok(json(&namespace.get_several(request).await?))
+}
+
+async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Rejection> {
+    let KeyPage { keys, cursor } = namespace.list(query, Caller::Worker).await?;
+    let page = match cursor {
+        Some(cursor) => json!({ "keys": keys, "list_complete": false, "cursor": cursor }),
+        None => json!({ "keys": keys, "list_complete": true }),
+    };
+    Ok(json(&page))
+}
+
+/// Adds what the simulation knows about an operation.
+fn with_verdict(mut response: Response, operation: &Completed) -> Response {
+    let entry = &operation.entry;
+    if entry.judgement.is_some() {
+        // Workers see no other header than this one, as `cacheStatus` of `getWithMetadata`.
+        let mut status = if operation.is_hit { "HIT" } else { "MISS" }.to_owned();
+        if let Some(cause) = entry.cause() {
+            status += &format!("; stale={cause}");
+        }
+        set_header(&mut response, "cf-cache-status", &status);
+    }
+
+    set_header(&mut response, "el-id", &entry.id.to_string());
+    set_header(
+        &mut response,
+        "el-latency-ms",
+        &entry.latency_ms.to_string(),
+    );
+    set_header(&mut response, "el-version", &entry.version.to_string());
+    if let Some(cause) = entry.cause() {
+        set_header(&mut response, "el-stale", cause);
+    }
+    response
+}
+
+/// Leaves out a value that a header cannot carry, such as metadata with a line break.
+fn set_header(response: &mut Response, name: &'static str, value: &str) {
+    if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
+        response
+            .headers_mut()
+            .insert(HeaderName::from_static(name), value);
+    }
+}

@@ -1,0 +1,189 @@
+//! The limits of requests. The scenario sets them in `quota` and `limits`. Where `limits` says
+//! nothing, those of Workers KV apply, whose protocol this is
+//! (developers.cloudflare.com/kv/platform/limits and the API reference, stored 2026). The texts of
+//! errors are those that miniflare 4.20260426 has for the platform.
+
+use hyper::StatusCode;
+
+use crate::http::rejection::Rejection;
+use edgelag_core::base::Span;
+use edgelag_core::case::SystemLimits;
+
+/// Maximum size of a key in bytes.
+const KEY_BYTES: usize = 512;
+/// Maximum size of a value in bytes.
+pub(super) const VALUE_BYTES: usize = 25 << 20;
+/// Maximum size of metadata in bytes.
+pub(super) const METADATA_BYTES: usize = 1_024;
+/// Minimum time until a value expires, unless the scenario sets `limits.min_expiry`.
+const DEFAULT_MIN_EXPIRY: Span = Span::from_nanos(60_000_000_000);
+/// Minimum `cacheTtl`, unless the scenario sets `limits.min_ttl`.
+const DEFAULT_MIN_TTL: Span = Span::from_nanos(30_000_000_000);
+/// Maximum number of keys in one page of a list.
+pub(super) const LIST_KEYS: usize = 1_000;
+/// Maximum number of keys that a Worker can read at once.
+pub(super) const BULK_GET_KEYS: usize = 100;
+/// Maximum number of keys in a bulk request of the REST API.
+pub(super) const BULK_KEYS: usize = 10_000;
+/// Maximum size of a bulk request of the REST API in bytes.
+pub(super) const BULK_BYTES: usize = 100 << 20;
+
+/// When a value expires.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Expiration {
+    /// Seconds since 1970.
+    At(u64),
+    /// Seconds after the put.
+    After(u64),
+}
+
+impl Expiration {
+    /// The time to live has precedence.
+    pub(super) fn of(at: Option<u64>, ttl: Option<u64>) -> Option<Expiration> {
+        ttl.map(Expiration::After).or(at.map(Expiration::At))
+    }
+}
+
+/// The limits of a namespace that its scenario can change.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    value_bytes: u64,
+    min_ttl: Span,
+    min_expiry: Span,
+}
+
+impl Limits {
+    pub(super) fn of(system: Option<&SystemLimits>) -> Limits {
+        let mut limits = Limits {
+            value_bytes: VALUE_BYTES as u64,
+            min_ttl: DEFAULT_MIN_TTL,
+            min_expiry: DEFAULT_MIN_EXPIRY,
+        };
+        let Some(system) = system else {
+            return limits;
+        };
+
+        if let Some(value) = system.value {
+            limits.value_bytes = value.as_u64();
+        }
+        limits.min_ttl = system.min_ttl.unwrap_or(limits.min_ttl);
+        limits.min_expiry = system.min_expiry.unwrap_or(limits.min_expiry);
+        limits
+    }
+
+    pub(super) fn check_cache_ttl(self, ttl: Span) -> Result<(), Rejection> {
+        if ttl < self.min_ttl {
+            return Err(Rejection::bad_request(format!(
+                "Invalid cache_ttl of {}. Cache TTL must be at least {}.",
+                ttl.as_secs_f64(),
+                self.min_ttl.as_secs_f64()
+            )));
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_value(self, value: &[u8]) -> Result<(), Rejection> {
+        if value.len() as u64 > self.value_bytes {
+            return Err(Rejection::too_large(format!(
+                "Value length of {} exceeds limit of {}.",
+                value.len(),
+                self.value_bytes
+            )));
+        }
+        Ok(())
+    }
+
+    /// The seconds until a value expires, if the limits allow them. `now` is in seconds since 1970.
+    pub(super) fn seconds_until(self, expiration: Expiration, now: u64) -> Result<u64, Rejection> {
+        // The protocol has only whole seconds.
+        let minimum = self.min_expiry.as_nanos().div_ceil(1_000_000_000);
+        let message = match expiration {
+            Expiration::After(0) => {
+                "Invalid expiration_ttl of 0. Please specify integer greater than 0.".to_owned()
+            }
+            Expiration::After(ttl) if ttl < minimum => {
+                format!(
+                    "Invalid expiration_ttl of {ttl}. Expiration TTL must be at least {minimum}."
+                )
+            }
+            Expiration::After(ttl) => return Ok(ttl),
+            Expiration::At(time) if time <= now => format!(
+                "Invalid expiration of {time}. Please specify integer greater than the current \
+                 number of seconds since the UNIX epoch."
+            ),
+            Expiration::At(time) if time - now < minimum => format!(
+                "Invalid expiration of {time}. Expiration times must be at least {minimum} seconds \
+                 in the future."
+            ),
+            Expiration::At(time) => return Ok(time - now),
+        };
+        Err(Rejection::bad_request(message))
+    }
+}
+
+pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
+    if key.is_empty() {
+        return Err(Rejection::bad_request("Key names must not be empty"));
+    }
+    if key == "." || key == ".." {
+        return Err(Rejection::bad_request(format!(
+            "Illegal key name \"{key}\". Please use a different name."
+        )));
+    }
+
+    let length = key.len();
+    if length > KEY_BYTES {
+        return Err(Rejection::new(
+            StatusCode::URI_TOO_LONG,
+            format!("UTF-8 encoded length of {length} exceeds key length limit of {KEY_BYTES}."),
+        ));
+    }
+    Ok(())
+}
+
+pub(super) fn check_metadata(metadata: &str) -> Result<(), Rejection> {
+    let length = metadata.len();
+    if length > METADATA_BYTES {
+        return Err(Rejection::too_large(format!(
+            "Metadata length of {length} exceeds limit of {METADATA_BYTES}."
+        )));
+    }
+    Ok(())
+}
+
+/// Checks the size of a page of a list, which the client has sent as the parameter `name`.
+pub(super) fn check_page_size(name: &str, keys: u64) -> Result<(), Rejection> {
+    let bound = if keys == 0 {
+        "greater than 0".to_owned()
+    } else if keys > LIST_KEYS as u64 {
+        format!("less than {LIST_KEYS}")
+    } else {
+        return Ok(());
+    };
+    Err(Rejection::bad_request(format!(
+        "Invalid {name} of {keys}. Please specify an integer {bound}."
+    )))
+}
+
+pub(super) fn check_bulk_get(keys: usize) -> Result<(), Rejection> {
+    if keys == 0 {
+        return Err(Rejection::bad_request(
+            "You must request a minimum of 1 key",
+        ));
+    }
+    if keys > BULK_GET_KEYS {
+        return Err(Rejection::bad_request(format!(
+            "You can request a maximum of {BULK_GET_KEYS} keys"
+        )));
+    }
+    Ok(())
+}
+
+pub(super) fn check_bulk_write(keys: usize) -> Result<(), Rejection> {
+    if keys > BULK_KEYS {
+        return Err(Rejection::bad_request(format!(
+            "A request can contain at most {BULK_KEYS} keys"
+        )));
+    }
+    Ok(())
+}

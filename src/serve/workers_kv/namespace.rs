@@ -1,0 +1,321 @@
+//! The calls that bindings and the REST API have in common. They check the limits of Workers KV,
+//! and then ask the store.
+
+use base64::Engine;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use super::limits::{self, Expiration, LIST_KEYS, Limits, VALUE_BYTES};
+use crate::clock::unix_seconds;
+use crate::http::rejection::Rejection;
+use crate::http::request::Query;
+use crate::http::server::Server;
+use crate::scenario::Place;
+use crate::store::{
+    Action, Completed, Content, ListQuery, MemoryLimit, NewValue, Operation, StoreClient,
+};
+use edgelag_core::base::Span;
+
+/// A namespace of a session, as clients at one location see it.
+pub(super) struct KvNamespace {
+    store: StoreClient,
+    place: Place,
+    limits: Limits,
+    pub(super) memory: MemoryLimit,
+}
+
+/// A value as a client sends it.
+pub(super) struct Upload {
+    pub(super) bytes: Bytes,
+    /// JSON text.
+    pub(super) metadata: Option<String>,
+    pub(super) expiration: Option<Expiration>,
+}
+
+/// The body of a request for several keys.
+#[derive(Deserialize)]
+pub(super) struct BulkGet {
+    keys: Vec<String>,
+    #[serde(rename = "type")]
+    value_type: Option<String>,
+    #[serde(rename = "withMetadata", default)]
+    with_metadata: bool,
+    /// Seconds, as a number or as text.
+    #[serde(rename = "cacheTtl")]
+    cache_ttl: Option<Value>,
+}
+
+/// How a bulk get returns values.
+#[derive(Clone, Copy)]
+enum ValueType {
+    Text,
+    Json,
+}
+
+/// Who asks for a list.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Caller {
+    Worker,
+    RestApi,
+}
+
+/// A page of a list.
+pub(super) struct KeyPage {
+    pub(super) keys: Vec<KeyInfo>,
+    /// Leads to the next page, if there is one.
+    pub(super) cursor: Option<String>,
+}
+
+/// A key in a list.
+#[derive(Serialize)]
+pub(super) struct KeyInfo {
+    name: String,
+    /// Seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expiration: Option<u64>,
+    /// Workers get it as JSON text inside a string.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    metadata: Option<Value>,
+}
+
+impl KvNamespace {
+    pub(super) fn new(server: &Server, place: Place, store: StoreClient) -> KvNamespace {
+        let system = server.scenario.case.namespaces[place.namespace]
+            .limits
+            .as_ref();
+        KvNamespace {
+            store,
+            place,
+            limits: Limits::of(system),
+            memory: server.memory,
+        }
+    }
+
+    /// `cache_ttl` is in seconds.
+    pub(super) async fn get(
+        &self,
+        key: &str,
+        cache_ttl: Option<u64>,
+    ) -> Result<Completed, Rejection> {
+        self.execute_one(self.checked_get(key, cache_ttl)?).await
+    }
+
+    pub(super) async fn put(&self, key: &str, upload: Upload) -> Result<Completed, Rejection> {
+        self.execute_one(self.checked_put(key, upload)?).await
+    }
+
+    pub(super) async fn delete(&self, key: &str) -> Result<Completed, Rejection> {
+        self.execute_one(checked_delete(key)?).await
+    }
+
+    /// The values of several keys; null for those that were not found.
+    pub(super) async fn get_several(
+        &self,
+        request: BulkGet,
+    ) -> Result<Map<String, Value>, Rejection> {
+        limits::check_bulk_get(request.keys.len())?;
+        let value_type = ValueType::named(request.value_type.as_deref().unwrap_or("text"))?;
+        let cache_ttl = request.cache_ttl.as_ref().map(whole_seconds);
+
+        let mut operations = Vec::new();
+        for key in &request.keys {
+            operations.push(self.checked_get(key, cache_ttl)?);
+        }
+        let reads = self.execute(operations).await?;
+
+        let mut size = 0;
+        for read in &reads {
+            check_success(read)?;
+            size += read
+                .content
+                .as_ref()
+                .map_or(0, |content| content.bytes.len());
+        }
+        if size > VALUE_BYTES {
+            return Err(Rejection::too_large(
+                "Total size of request exceeds the limit of 25MB",
+            ));
+        }
+        // Unlike a single get, the response has a copy of each value until the client has read it.
+        self.memory.check()?;
+
+        let mut values = Map::new();
+        for read in reads {
+            let value = match &read.content {
+                None => Value::Null,
+                Some(content) if request.with_metadata => json!({
+                    "value": value_type.decode(content)?,
+                    "metadata": parse_metadata(content.metadata.as_deref()),
+                }),
+                Some(content) => value_type.decode(content)?,
+            };
+            values.insert(read.entry.key, value);
+        }
+        Ok(values)
+    }
+
+    pub(super) async fn list(&self, query: &Query, caller: Caller) -> Result<KeyPage, Rejection> {
+        let limit_name = match caller {
+            Caller::Worker => "key_count_limit",
+            Caller::RestApi => "limit",
+        };
+        let limit = query.number(limit_name)?.unwrap_or(LIST_KEYS as u64);
+        limits::check_page_size(limit_name, limit)?;
+
+        let list_query = ListQuery {
+            place: self.place.clone(),
+            // A change can take up to 60 s to appear in the list of a Worker
+            // (developers.cloudflare.com/kv/api/list-keys, stored 2025).
+            uses_cache: caller == Caller::Worker,
+            prefix: query.get("prefix").unwrap_or_default().to_owned(),
+            after: query.get("cursor").map(key_of_cursor).transpose()?,
+            limit: limit as usize,
+        };
+        let page = self.store.list(list_query).await?;
+
+        let cursor = match page.keys.last() {
+            Some(last) if !page.is_last => Some(BASE64_URL_SAFE_NO_PAD.encode(&last.name)),
+            _ => None,
+        };
+        let mut keys = Vec::new();
+        for key in page.keys {
+            let metadata = key.metadata.map(|text| match caller {
+                Caller::Worker => Value::String(text),
+                Caller::RestApi => parse_metadata(Some(&text)),
+            });
+            keys.push(KeyInfo {
+                name: key.name,
+                expiration: key.expiration,
+                metadata,
+            });
+        }
+        Ok(KeyPage { keys, cursor })
+    }
+
+    /// Executes operations at the same time. Some may have failed.
+    pub(super) async fn execute(
+        &self,
+        operations: Vec<Operation>,
+    ) -> Result<Vec<Completed>, Rejection> {
+        Ok(self.store.operate(self.place.clone(), operations).await?)
+    }
+
+    async fn execute_one(&self, operation: Operation) -> Result<Completed, Rejection> {
+        let completed = self.execute(vec![operation]).await?.remove(0);
+        check_success(&completed)?;
+        Ok(completed)
+    }
+
+    fn checked_get(&self, key: &str, cache_ttl: Option<u64>) -> Result<Operation, Rejection> {
+        limits::check_key(key)?;
+        let cache_ttl = cache_ttl.map(span_of_seconds);
+        if let Some(ttl) = cache_ttl {
+            self.limits.check_cache_ttl(ttl)?;
+        }
+        Ok(Operation {
+            key: key.to_owned(),
+            action: Action::Get { cache_ttl },
+        })
+    }
+
+    pub(super) fn checked_put(&self, key: &str, upload: Upload) -> Result<Operation, Rejection> {
+        limits::check_metadata(upload.metadata.as_deref().unwrap_or_default())?;
+        limits::check_key(key)?;
+        self.limits.check_value(&upload.bytes)?;
+
+        let mut value = NewValue {
+            bytes: upload.bytes,
+            metadata: upload.metadata,
+            ttl: None,
+            expiration: None,
+        };
+        if let Some(expiration) = upload.expiration {
+            // A Worker computes `expiration` from the real time, also if the clock of the session
+            // has been advanced.
+            let now = unix_seconds();
+            let seconds = self.limits.seconds_until(expiration, now)?;
+            value.ttl = Some(span_of_seconds(seconds));
+            value.expiration = Some(now.saturating_add(seconds));
+        }
+        Ok(Operation {
+            key: key.to_owned(),
+            action: Action::Put(value),
+        })
+    }
+}
+
+pub(super) fn checked_delete(key: &str) -> Result<Operation, Rejection> {
+    limits::check_key(key)?;
+    Ok(Operation {
+        key: key.to_owned(),
+        action: Action::Delete,
+    })
+}
+
+fn check_success(operation: &Completed) -> Result<(), Rejection> {
+    match operation.failure {
+        Some(failure) => Err(failure.into()),
+        None => Ok(()),
+    }
+}
+
+impl ValueType {
+    fn named(name: &str) -> Result<ValueType, Rejection> {
+        match name {
+            "text" => Ok(ValueType::Text),
+            "json" => Ok(ValueType::Json),
+            _ => Err(Rejection::bad_request(format!(
+                "{name:?} is not a valid type. Use \"json\" or \"text\""
+            ))),
+        }
+    }
+
+    fn decode(self, content: &Content) -> Result<Value, Rejection> {
+        match self {
+            ValueType::Text => Ok(String::from_utf8_lossy(&content.bytes).into()),
+            ValueType::Json => serde_json::from_slice(&content.bytes).map_err(|_| {
+                Rejection::bad_request(
+                    "At least one of the requested keys corresponds to a non-json value",
+                )
+            }),
+        }
+    }
+}
+
+/// The expiration in the parameters of a put.
+pub(super) fn expiration_in(query: &Query) -> Result<Option<Expiration>, Rejection> {
+    Ok(Expiration::of(
+        query.number("expiration")?,
+        query.number("expiration_ttl")?,
+    ))
+}
+
+/// Metadata as JSON; null if there is none, or it is no JSON.
+pub(super) fn parse_metadata(metadata: Option<&str>) -> Value {
+    metadata
+        .and_then(|text| serde_json::from_str(text).ok())
+        .unwrap_or_default()
+}
+
+fn key_of_cursor(cursor: &str) -> Result<String, Rejection> {
+    if let Ok(bytes) = BASE64_URL_SAFE_NO_PAD.decode(cursor)
+        && let Ok(key) = String::from_utf8(bytes)
+    {
+        return Ok(key);
+    }
+    Err(Rejection::bad_request("Invalid cursor"))
+}
+
+/// Anything but a whole number counts as 0, which is below the usual minimum.
+fn whole_seconds(value: &Value) -> u64 {
+    match value {
+        Value::String(text) => text.parse().unwrap_or(0),
+        other => other.as_u64().unwrap_or(0),
+    }
+}
+
+fn span_of_seconds(seconds: u64) -> Span {
+    Span::from_nanos(seconds.saturating_mul(1_000_000_000))
+}

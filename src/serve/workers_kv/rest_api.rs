@@ -1,0 +1,268 @@
+//! The paths of Cloudflare's REST API that `wrangler kv` uses. These requests enter at the location
+//! of the first replica.
+
+use std::sync::Arc;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use bytes::Bytes;
+use hyper::body::Incoming;
+use hyper::header::CONTENT_TYPE;
+use hyper::{Method, Request, StatusCode};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::limits::{BULK_BYTES, Expiration, METADATA_BYTES, VALUE_BYTES, check_bulk_write};
+use super::namespace::{
+    Caller, KeyPage, KvNamespace, Upload, checked_delete, expiration_in, parse_metadata,
+};
+use crate::http::body;
+use crate::http::rejection::Rejection;
+use crate::http::request::{Query, header_text, segments};
+use crate::http::response::{Response, json, ok};
+use crate::http::server::Server;
+use crate::store::{Content, Operation};
+
+/// The code of the API for a missing key.
+const KEY_NOT_FOUND: u16 = 10_009;
+/// Maximum size of a form in bytes. It has a few lines around value and metadata.
+const FORM_BYTES: usize = VALUE_BYTES + METADATA_BYTES + 4_096;
+
+/// Answers a request of the REST API.
+pub(crate) async fn respond(server: &Server, request: Request<Incoming>) -> Response {
+    match route(server, request).await {
+        Ok(response) => response,
+        Err(rejection) => failure(&rejection),
+    }
+}
+
+async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, Rejection> {
+    let path = segments(request.uri())?;
+    let path: Vec<&str> = path.iter().map(String::as_str).collect();
+    let [
+        "client",
+        "v4",
+        "accounts",
+        _,
+        "storage",
+        "kv",
+        "namespaces",
+        rest @ ..,
+    ] = &path[..]
+    else {
+        return Err(Rejection::not_found(
+            "Only the paths of KV namespaces are available",
+        ));
+    };
+
+    let method = request.method().clone();
+    let [name, rest @ ..] = rest else {
+        if method == Method::POST {
+            return create_namespace(server, request.into_body()).await;
+        }
+        return list_namespaces(server, &Query::of(request.uri())?);
+    };
+
+    let place = server.central_place(Some(name))?;
+    let namespace = &KvNamespace::new(server, place, server.store(&request)?);
+    match (method, rest) {
+        (Method::GET, ["values", key]) => Ok(ok(get(namespace, key).await?.bytes.clone())),
+        (Method::GET, ["metadata", key]) => {
+            let content = get(namespace, key).await?;
+            Ok(success(&parse_metadata(content.metadata.as_deref())))
+        }
+        (Method::PUT, ["values", key]) => {
+            namespace
+                .put(key, read_upload(server, request).await?)
+                .await?;
+            Ok(success(&Value::Null))
+        }
+        (Method::DELETE, ["values", key]) => {
+            namespace.delete(key).await?;
+            Ok(success(&Value::Null))
+        }
+        (Method::GET, ["keys"]) => list(namespace, &Query::of(request.uri())?).await,
+        (Method::PUT, ["bulk"]) => put_several(namespace, request.into_body()).await,
+        (Method::POST, ["bulk", "get"]) => get_several(namespace, request.into_body()).await,
+        (Method::DELETE, ["bulk"]) | (Method::POST, ["bulk", "delete"]) => {
+            delete_several(namespace, request.into_body()).await
+        }
+        (Method::DELETE, []) => Err(Rejection::bad_request(
+            "The scenario defines the namespaces",
+        )),
+        _ => Err(Rejection::not_found(
+            "This path of the API is not available",
+        )),
+    }
+}
+
+/// A new namespace gets its title as identifier: the scenario defines what it stands for.
+async fn create_namespace(server: &Server, body: Incoming) -> Result<Response, Rejection> {
+    #[derive(Deserialize)]
+    struct NewNamespace {
+        title: String,
+    }
+
+    let NewNamespace { title } = body::read_json(body, BULK_BYTES, server.memory).await?;
+    server.central_place(Some(&title))?;
+    Ok(success(&describe_namespace(&title)))
+}
+
+fn list_namespaces(server: &Server, query: &Query) -> Result<Response, Rejection> {
+    let mut namespaces = Vec::new();
+    if query.number("page")?.unwrap_or(1) <= 1 {
+        for namespace in &server.scenario.case.namespaces {
+            namespaces.push(describe_namespace(&namespace.name));
+        }
+    }
+
+    let count = namespaces.len();
+    let info = json!({ "count": count, "total_count": count, "page": 1, "per_page": 1000 });
+    Ok(success_with_info(&namespaces.into(), &info))
+}
+
+fn describe_namespace(name: &str) -> Value {
+    json!({ "id": name, "title": name, "supports_url_encoding": true })
+}
+
+async fn get(namespace: &KvNamespace, key: &str) -> Result<Arc<Content>, Rejection> {
+    let read = namespace.get(key, None).await?;
+    read.content
+        .ok_or_else(|| Rejection::not_found("get: 'key not found'"))
+}
+
+async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Rejection> {
+    let KeyPage { keys, cursor } = namespace.list(query, Caller::RestApi).await?;
+    let info = json!({ "count": keys.len(), "cursor": cursor.unwrap_or_default() });
+    Ok(success_with_info(&json!(keys), &info))
+}
+
+/// The value of a put: the whole body, or the parts of a form with metadata.
+async fn read_upload(server: &Server, request: Request<Incoming>) -> Result<Upload, Rejection> {
+    let expiration = expiration_in(&Query::of(request.uri())?)?;
+    let content_type = header_text(&request, CONTENT_TYPE)
+        .unwrap_or_default()
+        .to_owned();
+    if !content_type.starts_with("multipart/form-data") {
+        let bytes = body::read(request.into_body(), VALUE_BYTES, server.memory).await?;
+        return Ok(Upload {
+            bytes,
+            metadata: None,
+            expiration,
+        });
+    }
+
+    let form = body::read(request.into_body(), FORM_BYTES, server.memory).await?;
+    let parts = body::form_parts(&content_type, &form, ["value", "metadata"]);
+    let Some([Some(value), metadata]) = parts else {
+        return Err(Rejection::bad_request("The form has no part `value`"));
+    };
+    Ok(Upload {
+        // A slice would keep the whole form in memory.
+        bytes: Bytes::copy_from_slice(value),
+        metadata: metadata.map(|text| String::from_utf8_lossy(text).into_owned()),
+        expiration,
+    })
+}
+
+/// A key and its value in a bulk put.
+#[derive(Deserialize)]
+struct KeyValue {
+    key: String,
+    value: String,
+    #[serde(default)]
+    base64: bool,
+    metadata: Option<Value>,
+    expiration: Option<u64>,
+    expiration_ttl: Option<u64>,
+}
+
+async fn put_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let pairs: Vec<KeyValue> = body::read_json(body, BULK_BYTES, namespace.memory).await?;
+    check_bulk_write(pairs.len())?;
+
+    let mut operations = Vec::new();
+    for pair in pairs {
+        let bytes = if pair.base64 {
+            BASE64_STANDARD
+                .decode(pair.value)
+                .map_err(|_| Rejection::bad_request("Invalid base64"))?
+        } else {
+            pair.value.into_bytes()
+        };
+        let upload = Upload {
+            bytes: bytes.into(),
+            metadata: pair.metadata.map(|metadata| metadata.to_string()),
+            expiration: Expiration::of(pair.expiration, pair.expiration_ttl),
+        };
+        operations.push(namespace.checked_put(&pair.key, upload)?);
+    }
+    write_several(namespace, operations).await
+}
+
+async fn delete_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let keys: Vec<String> = body::read_json(body, BULK_BYTES, namespace.memory).await?;
+    check_bulk_write(keys.len())?;
+
+    let mut operations = Vec::new();
+    for key in &keys {
+        operations.push(checked_delete(key)?);
+    }
+    write_several(namespace, operations).await
+}
+
+/// Executes puts or deletes at the same time, and names the keys for which they failed.
+async fn write_several(
+    namespace: &KvNamespace,
+    operations: Vec<Operation>,
+) -> Result<Response, Rejection> {
+    let mut successful = 0_usize;
+    let mut unsuccessful = Vec::new();
+    for write in namespace.execute(operations).await? {
+        match write.failure {
+            None => successful += 1,
+            Some(_) => unsuccessful.push(write.entry.key),
+        }
+    }
+
+    let result = json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful });
+    Ok(success(&result))
+}
+
+async fn get_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let request = body::read_json(body, BULK_BYTES, namespace.memory).await?;
+    let values = namespace.get_several(request).await?;
+    Ok(success(&json!({ "values": values })))
+}
+
+fn success(result: &Value) -> Response {
+    json(&json!({ "success": true, "errors": [], "messages": [], "result": result }))
+}
+
+fn success_with_info(result: &Value, info: &Value) -> Response {
+    json(&json!({
+        "success": true,
+        "errors": [],
+        "messages": [],
+        "result": result,
+        "result_info": info,
+    }))
+}
+
+fn failure(rejection: &Rejection) -> Response {
+    // The codes of other failures are not published, except 10000, after which wrangler asks for a
+    // new login.
+    let code = match rejection.status {
+        StatusCode::NOT_FOUND => KEY_NOT_FOUND,
+        other => other.as_u16(),
+    };
+
+    let mut response = json(&json!({
+        "success": false,
+        "errors": [{ "code": code, "message": rejection.message }],
+        "messages": [],
+        "result": null,
+    }));
+    *response.status_mut() = rejection.status;
+    response
+}

@@ -1,0 +1,224 @@
+//! Requests take bounded time and memory, and work stops when its client leaves.
+
+use std::io::Write;
+use std::net::TcpStream;
+
+use super::SCENARIO;
+use super::server::{Server, json};
+use crate::edgelag::until;
+
+const MANUAL: &str = "--clock manual --no-traffic";
+
+/// Sends a request or its beginning. Dropping the connection abandons it.
+fn begin(server: &Server, request: &str) -> TcpStream {
+    let mut stream = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
+    stream.write_all(request.as_bytes()).unwrap();
+    stream
+}
+
+/// The time of the main session, in seconds.
+fn now(server: &Server) -> f64 {
+    let clock = server.request("GET", "/edgelag/clock").send().unwrap();
+    json(&clock)["now"].as_f64().unwrap()
+}
+
+/// A server whose simulated clients read 20,000 times a second, so that a day takes many minutes.
+fn busy_server() -> Server {
+    Server::of(
+        &SCENARIO.replace("\"1/s\"", "\"10000/s\""),
+        "--clock manual",
+    )
+}
+
+fn server_with_memory(limit: &str) -> Server {
+    Server::of(&format!("limits.memory = '{limit}'\n{SCENARIO}"), MANUAL)
+}
+
+/// Puts a value into a session. Returns the status.
+fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
+    let request = server
+        .at("CDG", "PUT", key)
+        .with_header("EL-Session", session);
+    request
+        .with_body(vec![b'x'; bytes])
+        .send()
+        .unwrap()
+        .status_code
+}
+
+fn reset(server: &Server, session: &str) {
+    let path = format!("/edgelag/reset?session={session}");
+    assert_eq!(
+        server.request("POST", &path).send().unwrap().status_code,
+        200
+    );
+}
+
+#[test]
+fn an_abandoned_advance_stops_and_its_remaining_time_never_passes() {
+    let server = busy_server();
+    server.put("CDG", "k", "value");
+    let advance = begin(
+        &server,
+        "POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n",
+    );
+    until("time advances", || now(&server) > 1.0);
+    drop(advance);
+
+    until("time stops", || {
+        let before = now(&server);
+        now(&server) == before
+    });
+    let stopped = now(&server);
+    assert!(stopped < 80_000.0, "{stopped}");
+
+    server.advance(1.0);
+    assert!((now(&server) - stopped - 1.0).abs() < 1e-6);
+}
+
+#[test]
+fn an_advance_by_years_is_refused_or_costs_nothing() {
+    let decades = "/edgelag/advance?seconds=1e9";
+    let one_day = Server::start("--clock manual");
+    assert_eq!(
+        one_day.request("POST", decades).send().unwrap().status_code,
+        503
+    );
+    assert_eq!(now(&one_day), 0.0);
+
+    let idle = Server::start(&format!("{MANUAL} --horizon 20000d"));
+    idle.put("CDG", "k", "value");
+    assert_eq!(
+        idle.request("POST", decades).send().unwrap().status_code,
+        200
+    );
+    assert_eq!(idle.get("NRT", "k").as_str().unwrap(), "value");
+}
+
+/// A put that waited for the stalled uploads would end only after their time-out. So they are
+/// still open if it has not waited.
+#[test]
+fn stalled_uploads_delay_no_other_put() {
+    for length in ["Content-Length: 20000000", "Transfer-Encoding: chunked"] {
+        let server = Server::start(MANUAL);
+        let head =
+            format!("PUT /stalled HTTP/1.1\r\nEL-Location: CDG\r\n{length}\r\n\r\nffff\r\nx");
+        let stalled: Vec<TcpStream> = (0..16).map(|_| begin(&server, &head)).collect();
+        // The server has seen the uploads when it answers a later request.
+        now(&server);
+
+        assert_eq!(put(&server, "", "k", 2 << 20), 200);
+        for stream in stalled {
+            stream.set_nonblocking(true).unwrap();
+            assert!(
+                stream.peek(&mut [0]).is_err(),
+                "{length}: an upload has ended"
+            );
+        }
+    }
+}
+
+/// Values may take half of the memory: here 50 MiB, or 12 values of 4 MiB.
+#[test]
+fn all_sessions_share_the_room_for_values() {
+    let server = server_with_memory("100MiB");
+    for session in 0..12 {
+        assert_eq!(put(&server, &session.to_string(), "k", 4 << 20), 200);
+    }
+    assert_eq!(put(&server, "further", "k", 4 << 20), 507);
+    assert_eq!(put(&server, "further", "small", 1), 200);
+
+    reset(&server, "0");
+    until("room", || put(&server, "further", "k", 4 << 20) == 200);
+}
+
+/// 40 values of 25 MiB fit into 1 GiB.
+#[test]
+#[ignore = "slow: 5 s"]
+fn the_values_of_all_sessions_have_at_most_1_gib() {
+    let server = Server::start(MANUAL);
+    for session in 0..40 {
+        assert_eq!(put(&server, &session.to_string(), "k", 25 << 20), 200);
+    }
+    assert_eq!(put(&server, "further", "k", 25 << 20), 507);
+}
+
+/// Reads store no value, but their keys stay in logs and recordings.
+#[test]
+fn reads_cannot_fill_the_memory() {
+    let server = server_with_memory("20MiB");
+    let read = |round: usize| {
+        let keys: Vec<String> = (0..100).map(|key| format!("{round}-{key:0>500}")).collect();
+        server
+            .request("POST", "/bulk/get?session=reads")
+            .with_header("EL-Location", "CDG")
+            .with_body(serde_json::json!({ "keys": keys }).to_string())
+            .send()
+            .unwrap()
+    };
+
+    let mut answers = (0..400).map(read);
+    let refused = answers
+        .find(|answer| answer.status_code != 200)
+        .expect("the limit holds");
+    assert_eq!(refused.status_code, 503);
+    assert!(
+        refused.reason_phrase.contains("limits.memory"),
+        "{}",
+        refused.reason_phrase
+    );
+
+    reset(&server, "reads");
+    until("room", || put(&server, "", "k", 1) == 200);
+}
+
+/// Each request has 100 bytes, and its response 5 MB, which the client never reads.
+#[test]
+fn unread_responses_cannot_fill_the_memory() {
+    let server = server_with_memory("60MiB");
+    assert_eq!(put(&server, "", "k", 5_000_000), 200);
+
+    let request = "POST /bulk/get HTTP/1.1\r\nEL-Location: CDG\r\nContent-Length: 14\r\n\r\n\
+                   {\"keys\":[\"k\"]}";
+    let mut unread = Vec::new();
+    let mut is_refused = false;
+    while !is_refused && unread.len() < 100 {
+        let stream = begin(&server, request);
+        let mut status = [0; 12];
+        stream.peek(&mut status).unwrap();
+        is_refused = &status == b"HTTP/1.1 503";
+        unread.push(stream);
+    }
+    assert!(is_refused);
+
+    drop(unread);
+    until("room", || put(&server, "", "small", 1) == 200);
+}
+
+/// All 100 keys exist, so 11 s have about 220,000 reads.
+#[test]
+#[ignore = "slow: 5 s"]
+fn a_read_of_a_long_session_is_explained_without_remedies() {
+    let server = busy_server();
+    for key in 0..100 {
+        server.put("CDG", &key.to_string(), "old");
+    }
+    server.advance(11.0);
+    server.put("CDG", "0", "new");
+    let stale = server.get("NRT", "0");
+
+    let path = format!("/edgelag/why?id={}", stale.header("EL-Id").unwrap());
+    let why = json(&server.request("GET", &path).send().unwrap());
+    assert!(
+        why["heading"]
+            .to_string()
+            .contains("version 1 instead of version 2"),
+        "{why}"
+    );
+    assert!(
+        why["changes"]
+            .to_string()
+            .contains("No other settings were tested"),
+        "{why}"
+    );
+}
