@@ -11,17 +11,35 @@ function bindingsIn(worker) {
   return ours.map(([name, binding]) => ({ name, options: binding.dev.options }));
 }
 
-async function serverUrl({ url, scenario, args = [] }) {
-  if (process.env.EDGELAG_URL || url) return process.env.EDGELAG_URL || url;
+/** The messages of `warnOnce` so far. Miniflare resolves each binding several times. */
+const warnings = new Set();
+
+function warnOnce(message) {
+  if (!warnings.has(message)) console.warn(`edgelag: ${message}`);
+  warnings.add(message);
+}
+
+async function serverUrl(name, { url, scenario, args = [] }) {
+  // Tests control the time and the schedule of all bindings through this server.
+  const running = process.env.EDGELAG_URL || url;
+  if (running) {
+    if (scenario !== undefined || args.length > 0) {
+      const source = process.env.EDGELAG_URL ? "EDGELAG_URL" : "its url";
+      warnOnce(`binding ${name} uses the server of ${source}, so its scenario and args have no effect`);
+    }
+    return running;
+  }
+
   const onMessage = (line) => console.warn(`edgelag: ${line}`);
   const onStart = ({ url }) => onMessage(`see all KV operations at ${url}/edgelag/log`);
-  return (await sharedServer({ scenario, args: ["--no-traffic", ...args], onMessage }, onStart)).url;
+  const server = await sharedServer({ scenario, args: ["--no-traffic", ...args], onMessage }, onStart);
+  return server.url;
 }
 
 async function resolve({ name, options = {} }) {
   const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
   if (unknown) throw new Error(`edgelag: binding ${name} has the unknown option ${unknown}. Use: ${OPTIONS.join(", ")}`);
-  const url = await serverUrl(options);
+  const url = await serverUrl(name, options);
   const headers = headersOf({ location: "CDG", namespace: name, ...options });
   // Workers in different cities can have bindings with the same name.
   return { name, url, headers, service: `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}` };

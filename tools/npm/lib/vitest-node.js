@@ -3,6 +3,14 @@ import { FOR_TESTS, sharedServer } from "./server.js";
 import { sessionOfTest } from "./vitest.js";
 
 export function staleKV({ scenario, args = [], ...options } = {}) {
-  const url = async () => process.env.EDGELAG_URL || (await sharedServer({ scenario, args: [...FOR_TESTS, ...args] })).url;
-  return sessionOfTest(url, options);
+  return sessionOfTest(() => serverUrl(scenario, args), options);
+}
+
+/** The server of EDGELAG_URL has its own scenario and arguments, so it serves only tests that ask for none. */
+async function serverUrl(scenario, args) {
+  const hasOwnSettings = scenario !== undefined || args.length > 0;
+  if (process.env.EDGELAG_URL && !hasOwnSettings) return process.env.EDGELAG_URL;
+
+  const server = await sharedServer({ scenario, args: [...FOR_TESTS, ...args] });
+  return server.url;
 }

@@ -11,9 +11,9 @@ export interface Options {
   session?: string;
   /** In `test.concurrent`, pass this function of the test's context, so that the store knows its test. */
   onTestFinished?: TestContext["onTestFinished"];
-  /** A scenario file or `preset:NAME`. Default: Workers KV. Only in Node.js; `EDGELAG_URL` has precedence. */
+  /** A scenario file or `preset:NAME`. Default: Workers KV. Only in Node.js, where it starts a server of its own. */
   scenario?: string;
-  /** Further arguments of `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js; `EDGELAG_URL` has precedence. */
+  /** Further arguments of `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js, like `scenario`. */
   args?: string[];
 }
 

@@ -14,6 +14,7 @@ trap 'rm -rf "$folder"' EXIT
 scripts/pack.js "$folder/packages" "$program"
 mkdir "$folder/project"
 awk '/^```js/ { inside = 1; next } inside && /^```/ { exit } inside' ../../docs/src/how-to/test-a-worker.md >"$folder/project/theme.test.js"
+cp test/own-scenario.{js,toml} "$folder/project"
 cd "$folder/project"
 unset EDGELAG_BINARY EDGELAG_URL
 # Without --prefix, npm would use a project in a folder above, if there is one. --legacy-peer-deps saves the look-up of
@@ -23,3 +24,13 @@ NO_COLOR=1 npx vitest run 2>&1 | tee output || true
 for expected in "1 failed" "expected 'light' to be 'dark'" 'Stale read of "theme" in NRT' "Durable Object"; do
   grep -qF "$expected" output || { echo "the output lacks: $expected"; exit 1; }
 done
+
+# A test gets the scenario that it asks for, also if the package has started a server for all tests.
+rm theme.test.js
+mv own-scenario.js own-scenario.test.js
+npx vitest run
+# The suite has no binding, so `edgelag test` ends with code 2 after the first run.
+npx edgelag test -- npx vitest run 2>&1 | tee output || true
+grep -qF "The suite passed" output
+echo 'export default { test: { globalSetup: "edgelag/vitest/setup" } };' >vitest.config.mjs
+npx vitest run

@@ -1,5 +1,6 @@
 // What a suite sees behind the proxy of `edgelag test`. Needs EDGELAG_BINARY.
 import assert from "node:assert/strict";
+import { randomInt, randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { send } from "../lib/test/http.js";
 import { runSchedule } from "../lib/test/run.js";
@@ -91,4 +92,100 @@ test("requests of other sites are refused before they change anything", async ()
     }
   });
   assert.equal(operations, 0);
+});
+
+/** The operations of a test that shares no key with others. Yields after each request; returns what it has read. */
+async function* independentTest(call, name) {
+  const seen = [];
+  const token = `session:${randomUUID()}`;
+  for (let round = 0; round < 4; round++) {
+    for (const key of [`${name}:a`, `${name}:new${round}`, token]) yield await call("PUT", `/${key}`, `${round}`);
+
+    const bulk = JSON.stringify({ keys: [`${name}:a`, token] });
+    for (const request of [["GET", `/${name}:a`], ["GET", `/${token}`], ["GET", `/?prefix=${name}`], ["POST", "/bulk/get", bulk]]) {
+      const { text } = await call(...request);
+      yield seen.push(text.replace(token, "token"));
+    }
+  }
+  return seen;
+}
+
+/** Runs three such tests. `choose(count)` gives the position of the unfinished test that sends the next request. */
+async function interleave(call, choose) {
+  const seen = {};
+  const running = ["x", "y", "z"].map((name) => ({ name, steps: independentTest(call, name) }));
+  while (running.length > 0) {
+    const position = choose(running.length);
+    const { done, value } = await running[position].steps.next();
+    if (done) seen[running.splice(position, 1)[0].name] = value;
+  }
+  return seen;
+}
+
+test("a seed gives independent tests the same answers in any interleaving", async () => {
+  const inOrder = (call) => interleave(call, () => 0);
+  const { keys: known } = await run({ seed: 0, known: undefined, allowed: [] }, inOrder);
+
+  for (const seed of [1, 2]) {
+    const expected = await run({ seed, known }, inOrder);
+    assert.ok(expected.staleReads.length > 0);
+
+    let turn = 0;
+    for (const choose of [(count) => turn++ % count, (count) => randomInt(count)]) {
+      const { seen } = await run({ seed, known }, (call) => interleave(call, choose));
+      assert.deepEqual(seen, expected.seen, `seed ${seed}, ${choose}`);
+    }
+  }
+});
+
+// A server has at most 256 sessions.
+test("hundreds of other keys change neither answers nor explanations", async () => {
+  const steps = (others) => async (call) => {
+    const seen = [];
+    for (let round = 0; round < 8; round++) {
+      await call("PUT", "/a", `${round}`);
+      if (round === 4) for (let key = 0; key < others; key++) await call("PUT", `/other${key}`);
+      seen.push((await call("GET", "/a")).text);
+    }
+    for (let key = 0; key < others; key++) await call("GET", `/other${key}`);
+    return seen;
+  };
+  const known = [["kv", "a"]];
+  const alone = await run({ known }, steps(0));
+  const allowed = alone.staleReads.slice(-1).map((read) => read.id);
+
+  const expected = await run({ known, allowed, explain: true }, steps(0));
+  const crowded = await run({ known, allowed, explain: true }, steps(300));
+  assert.deepEqual(crowded.seen, expected.seen);
+  assert.deepEqual(crowded.staleReads[0].explanation.events, expected.staleReads[0].explanation.events);
+});
+
+// The pauses of 300 operations add up to about 90 s.
+test("the pauses of a schedule let no value expire", () =>
+  run({}, async (call) => {
+    await call("PUT", "/brief?expiration_ttl=60", "x");
+    for (let read = 0; read < 300; read++) await call("GET", "/brief");
+    assert.equal((await call("GET", "/brief")).text, "x");
+  }));
+
+// After two minutes, no cache or replica of Workers KV has an old value.
+test("bindings see the writes of the REST API", async () => {
+  const { staleReads } = await run({}, async (call) => {
+    const namespace = "/client/v4/accounts/a/storage/kv/namespaces/kv";
+    const entries = [
+      { key: "a/ü", value: "eA==", base64: true, metadata: { n: 1 } },
+      { key: "b", value: "y", expiration: Math.floor(Date.now() / 1000) + 3600 },
+      { key: "c", value: "z" },
+    ];
+    await call("PUT", `${namespace}/bulk`, JSON.stringify(entries));
+    await call("POST", `${namespace}/bulk/delete`, '["c"]');
+    await call("PUT", `${namespace}/values/d`, "w");
+    await call("POST", "/edgelag/advance?seconds=120");
+
+    const texts = [];
+    for (const key of ["a%2F%C3%BC", "b", "c", "d"]) texts.push((await call("GET", `/${key}`)).text);
+    assert.deepEqual(texts, ["x", "y", "", "w"]);
+    assert.equal(JSON.parse((await call("GET", "/")).text).keys.length, 3);
+  });
+  assert.deepEqual(staleReads, []);
 });

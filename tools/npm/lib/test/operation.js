@@ -1,50 +1,125 @@
 // What a request of a KV binding does, and how two answers to a read differ.
+import { randomUUID } from "node:crypto";
+
+/** The shortest life of a value in Workers KV, in seconds. */
+const MIN_TTL = 60;
+/** The namespace in a path of the REST API, and what follows it. */
+const REST_PATH = /^\/client\/v4\/accounts\/[^/]*\/storage\/kv\/namespaces\/([^/]+)\/(.+)$/s;
+const KINDS = { GET: "get", PUT: "write", DELETE: "write" };
+
+/** `URL` would remove keys such as `%2E%2E` from the path. */
+function splitPath(path) {
+  const [, pathname, query] = /^([^?]*)\??(.*)$/s.exec(path);
+  return { pathname, query: new URLSearchParams(query) };
+}
 
 /** Returns `{ kind, namespace, keys }`, where the key of a list is its prefix; `undefined` for an invalid request. */
 export function operationOf({ method, path, headers, body }) {
   const namespace = headers["el-namespace"] ?? "kv";
-  // `URL` would remove keys such as `%2E%2E` from the path.
-  const [, name, query] = /^\/?([^?]*)\??(.*)$/s.exec(path);
+  const { pathname, query } = splitPath(path);
+  if (method === "GET" && pathname === "/") return { kind: "list", namespace, keys: [query.get("prefix") ?? ""] };
+
   try {
-    if (method === "GET" && name === "") {
-      return { kind: "list", namespace, keys: [new URLSearchParams(query).get("prefix") ?? ""] };
-    }
-    if (method === "POST" && name === "bulk/get") {
-      const keys = JSON.parse(body).keys.map(String);
+    if (method === "POST" && pathname === "/bulk/get") {
+      const keys = [...new Set(JSON.parse(body).keys.map(String))];
       return keys.length > 0 ? { kind: "bulk get", namespace, keys } : undefined;
     }
-    const kind = { GET: "get", PUT: "write", DELETE: "write" }[method];
-    return kind && { kind, namespace, keys: [decodeURIComponent(name)] };
+
+    const kind = KINDS[method];
+    return kind && { kind, namespace, keys: [decodeURIComponent(pathname.slice(1))] };
   } catch {
     return undefined;
   }
 }
 
-/** What an answer says about each key, as far as the application can see it. */
-export function valuesIn({ kind, keys }, { status, headers, body }) {
-  if (kind === "get") return [status === 404 ? null : { body, metadata: headers["cf-kv-metadata"] }];
-  const parsed = JSON.parse(body);
-  if (kind === "bulk get") return keys.map((key) => parsed[key]);
-  // Two servers can compute `expiration` in different seconds.
-  return [{ keys: parsed.keys.map(({ expiration, ...key }) => key), cursor: parsed.cursor }];
+/** The part of a read that concerns one of its keys. */
+export function requestFor(request, kind, key) {
+  if (kind !== "bulk get") return request;
+  return { ...request, body: Buffer.from(JSON.stringify({ ...JSON.parse(request.body), keys: [key] })) };
 }
 
-/** The answer with the current values, except for `staleKeys`. */
-export function combine({ kind }, lagging, current, staleKeys) {
-  if (staleKeys.length === 0) return current;
-  if (kind !== "bulk get") return lagging;
-  const [old, values] = [lagging, current].map(({ body }) => JSON.parse(body));
-  for (const key of staleKeys) values[key] = old[key];
+/**
+ * A put or delete of one key, as `{ namespace, key, request, ttl }`. `ttl` has the seconds until the value expires, if it
+ * does. The request can be repeated later, because it names no time of day.
+ */
+export function writeOf(request, namespace, key) {
+  const { pathname, query } = splitPath(request.path);
+  const ttl = ttlOf(query.get("expiration_ttl"), query.get("expiration"));
+
+  // An invalid time stays as it is, so that the server's error names it.
+  if (!(ttl >= MIN_TTL)) return { namespace, key, request, ttl };
+  query.set("expiration_ttl", ttl);
+  return { namespace, key, request: { ...request, path: `${pathname}?${query}` }, ttl };
+}
+
+function ttlOf(ttl, expiration) {
+  if (ttl) return Number(ttl);
+  if (expiration) return Number(expiration) - Math.floor(Date.now() / 1000);
+  return undefined;
+}
+
+/** The writes in a valid request of the REST API, each as from `writeOf`. */
+export function restWritesOf(request) {
+  const [, encoded, action] = REST_PATH.exec(splitPath(request.path).pathname) ?? [];
+  if (request.method === "GET" || !action || action === "bulk/get") return [];
+
+  const namespace = decodeURIComponent(encoded);
+  if (action.startsWith("values/")) {
+    return [writeOf(request, namespace, decodeURIComponent(action.slice("values/".length)))];
+  }
+
+  // A bulk request has status 200 also if its writes fail, so each becomes a request of its own.
+  const pathOf = (key) => request.path.replace(/\/bulk(\/delete)?(\?.*)?$/s, () => `/values/${encodeURIComponent(key)}`);
+  return JSON.parse(request.body).map((entry) => {
+    if (request.method !== "PUT") return writeOf({ method: "DELETE", path: pathOf(entry) }, namespace, entry);
+
+    const ttl = ttlOf(entry.expiration_ttl, entry.expiration);
+    const path = pathOf(entry.key) + (ttl ? `?expiration_ttl=${ttl}` : "");
+    return writeOf({ method: "PUT", path, ...formOf(entry) }, namespace, entry.key);
+  });
+}
+
+/** The headers and the body that put an entry of a bulk request. */
+function formOf({ value, base64, metadata }) {
+  const boundary = randomUUID();
+  const part = (name, bytes) => [`--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`, bytes, "\r\n"];
+
+  const pieces = part("value", Buffer.from(value, base64 ? "base64" : "utf8"));
+  if (metadata != null) pieces.push(...part("metadata", JSON.stringify(metadata)));
+  pieces.push(`--${boundary}--\r\n`);
+
+  const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
+  return { headers, body: Buffer.concat(pieces.map((piece) => Buffer.from(piece))) };
+}
+
+/** What an answer says about a key, as far as the application can see it. */
+export function valueIn({ status, headers, body }, kind, key) {
+  if (kind === "get") return status === 404 ? null : { body, metadata: headers["cf-kv-metadata"] };
+
+  const parsed = JSON.parse(body);
+  if (kind === "bulk get") return parsed[key];
+  // Two servers can compute `expiration` in different seconds.
+  return { keys: parsed.keys.map(({ expiration, ...listed }) => listed), cursor: parsed.cursor };
+}
+
+/** The answer with the current values, except for each `{ key, lagging }` of `stale`. */
+export function combine(kind, current, stale) {
+  if (stale.length === 0) return current;
+  if (kind !== "bulk get") return stale[0].lagging;
+
+  const values = JSON.parse(current.body);
+  for (const { key, lagging } of stale) values[key] = valueIn(lagging, kind, key);
   return { ...current, body: Buffer.from(JSON.stringify(values)) };
 }
 
-/** A value of `valuesIn` in a few words. */
+/** A value of `valueIn` in a few words. */
 export function describe(kind, value) {
   if (value === null) return "not found";
-  const text =
-    kind === "get"
-      ? `${value.body}${value.metadata ? ` with metadata ${value.metadata}` : ""}`
-      : JSON.stringify(kind === "list" ? value.keys.map((key) => key.name) : value);
+
+  let text = JSON.stringify(value);
+  if (kind === "list") text = JSON.stringify(value.keys.map((key) => key.name));
+  if (kind === "get") text = value.metadata ? `${value.body} with metadata ${value.metadata}` : `${value.body}`;
+
   // Values can contain commands for the terminal.
   return (text.length > 100 ? `${text.slice(0, 100)}…` : text).replace(/\p{Cc}/gu, " ");
 }

@@ -10,10 +10,9 @@ const LISTED_READS = 10;
 
 const DOUBTS = {
   unrepeatable:
-    "failed once, but passed when it ran again. The suite is flaky, or the order of its operations changes between " +
-    "runs. Run its files one after the other (Vitest: --no-file-parallelism).",
-  unrelated:
-    "fails also without stale reads. The suite is flaky, or a value expired during the pauses of the schedule.",
+    "failed once, but passed when it ran again. The suite is flaky, or parallel tests use the same key. Give each " +
+    "test its own keys, or run the files one after the other (Vitest: --no-file-parallelism).",
+  unrelated: "fails also without stale reads. The suite is flaky, or the scenario makes operations fail.",
 };
 
 /** Returns `{ lines, code }`, and writes diagrams into `folder`. `repeat(seed)` gives the command for a seed. */

@@ -1,7 +1,7 @@
 // A schedule: where and when each operation happens, and which caches other users have filled.
 //
 // Each decision is a hash of the seed, the key, and the number of operations on this key so far. So it stays the same
-// if tests run in another order, or if one of them ends early.
+// if tests run in another order or at the same time, or if one of them ends early.
 import { createHash } from "node:crypto";
 
 /** With few cities, users often return to one that has cached their key. */
@@ -15,7 +15,7 @@ const SHORT_PAUSE = 0.02;
 const prefixOf = (key) => /^[^:/]*[:/]/.exec(key)?.[0] ?? "";
 
 export class Schedule {
-  /** For each key: its name in decisions, its number of operations, and the city of its user. */
+  /** For each key: its `name` in decisions, its `id`, its number of operations, and the city of its user. */
   #keys = new Map();
   /** For each prefix, the number of its random keys so far. */
   #randomKeys = new Map();
@@ -41,15 +41,23 @@ export class Schedule {
    */
   next(space, key) {
     const text = JSON.stringify([space, key]);
-    if (!this.#keys.has(text)) this.#keys.set(text, { name: this.#name(space, key), count: 0, city: 0 });
+    if (!this.#keys.has(text)) this.#keys.set(text, { ...this.#identify(space, key), count: 0, city: 0 });
     const state = this.#keys.get(text);
-    const id = `${state.name} ${state.count++}`;
-    if (this.#draw(id, "move") < this.moving) {
-      state.city = (state.city + 1 + Math.floor(this.#draw(id, "to") * (this.cities.length - 1))) % this.cities.length;
+    const number = state.count++;
+    const draw = (...decision) => this.#draw(`${state.name} ${number}`, ...decision);
+
+    if (draw("move") < this.moving) {
+      const distance = 1 + Math.floor(draw("to") * (this.cities.length - 1));
+      state.city = (state.city + distance) % this.cities.length;
     }
-    const pause = this.#draw(id, "pause") * (this.#draw(id, "long") < LONG_PAUSES ? LONG_PAUSE : SHORT_PAUSE);
-    const readers = this.cities.filter((city) => this.#draw(id, "reader", city) < this.warming);
-    return { id, city: this.cities[state.city], pause, readers };
+
+    const longest = draw("long") < LONG_PAUSES ? LONG_PAUSE : SHORT_PAUSE;
+    return {
+      id: `${state.id} ${number}`,
+      city: this.cities[state.city],
+      pause: draw("pause") * longest,
+      readers: this.cities.filter((city) => draw("reader", city) < this.warming),
+    };
   }
 
   /** All pairs of space and key so far. */
@@ -57,23 +65,24 @@ export class Schedule {
     return [...this.#keys.keys()].map((text) => JSON.parse(text));
   }
 
-  /** A key that the first run did not use probably has a random part, so it is named "the third new `session:` key". */
-  #name(space, key) {
-    if (this.#known.has(JSON.stringify([space, key]))) return JSON.stringify([space, key]);
+  /**
+   * Returns `{ name, id }`. A key that the first run did not use probably has a random part. Its id is "the third new
+   * `session:` key". Parallel tests can change this order, so decisions use only the prefix as its name.
+   */
+  #identify(space, key) {
+    const text = JSON.stringify([space, key]);
+    if (this.#known.has(text)) return { name: text, id: text };
+
     const own = JSON.stringify([space, prefixOf(key)]);
     const prefix = this.#knownPrefixes.has(own) ? own : JSON.stringify([space, ""]);
-    this.#randomKeys.set(prefix, (this.#randomKeys.get(prefix) ?? 0) + 1);
-    return `${prefix}#${this.#randomKeys.get(prefix)}`;
+    const number = (this.#randomKeys.get(prefix) ?? 0) + 1;
+    this.#randomKeys.set(prefix, number);
+    return { name: `${prefix}#`, id: `${prefix}#${number}` };
   }
 
   /** A number from 0 to below 1. */
   #draw(...decision) {
-    return (
-      createHash("sha256")
-        .update(JSON.stringify([this.#seed, ...decision]))
-        .digest()
-        .readUInt32BE() /
-      2 ** 32
-    );
+    const hash = createHash("sha256").update(JSON.stringify([this.#seed, ...decision]));
+    return hash.digest().readUInt32BE() / 2 ** 32;
   }
 }

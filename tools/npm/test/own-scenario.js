@@ -1,0 +1,29 @@
+// A test file for Vitest, which run.sh runs alone, with the global setup, and under `edgelag test`.
+import { staleKV } from "edgelag/vitest";
+import { expect, test } from "vitest";
+
+/** Changes a value that Tokyo has read. Resolves to what Tokyo reads then. */
+async function readAfterChange({ at, advance }) {
+  await at("IAD").put("k", "old");
+  await advance(5);
+  await at("NRT").get("k");
+  await at("IAD").put("k", "new");
+  return at("NRT").get("k");
+}
+
+test("Workers KV is stale", async () => {
+  expect(await readAfterChange(await staleKV())).toBe("old");
+});
+
+test("a single replica is never stale", async () => {
+  expect(await readAfterChange(await staleKV({ scenario: "own-scenario.toml" }))).toBe("new");
+});
+
+test("arguments reach the server", async () => {
+  const { advance } = await staleKV({ args: ["--horizon", "10min"] });
+  await expect(advance(601)).rejects.toThrow(/horizon/);
+});
+
+test("a missing scenario is an error", async () => {
+  await expect(staleKV({ scenario: "missing.toml" })).rejects.toThrow(/missing\.toml/);
+});
