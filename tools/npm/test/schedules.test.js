@@ -34,6 +34,8 @@ test("the session that outlives its sign-out is found, shrunk, drawn and repeate
   const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(found.out);
   assert.match(readFileSync(join(cwd, `edgelag-seed-${seed}.svg`), "utf8"), /<svg[^]*<\/svg>/);
 
+  // Otherwise the second diagram would get another name.
+  rmSync(join(cwd, `edgelag-seed-${seed}.svg`));
   const repeated = await edgelagTest("--seed", seed, ...suite("kv"));
   const withoutToken = ({ out }) => out.replaceAll(/session(:|%3A)[\w-]+/g, "");
   assert.equal(withoutToken(repeated), withoutToken(found));
