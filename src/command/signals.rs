@@ -85,12 +85,31 @@ fn wait_for_end_of(caller: rustix::process::Pid) {
     use rustix::io::Errno;
     use rustix::process::{getppid, test_kill_process};
 
-    // Neither test is enough. A process that has ended exists until its own parent waits for it.
-    // And the caller may have ended already, or have started this program through a script.
+    // A process that has ended is a zombie until its own parent waits for it.
+    let id = caller.as_raw_nonzero();
+    let is_zombie = || process_status(id, "State").is_some_and(|state| state.starts_with('Z'));
+    let has_ended = || test_kill_process(caller) == Err(Errno::SRCH) || is_zombie();
+
+    // A new parent shows the end on all systems, but only if it comes after this line. The parent
+    // need not be the caller, which may have started this program through a script.
     let parent = getppid();
-    while getppid() == parent && test_kill_process(caller) != Err(Errno::SRCH) {
+    while getppid() == parent && !has_ended() {
         thread::sleep(WATCH_INTERVAL);
     }
+}
+
+/// A field of the status of a process; `None` on other systems than Linux.
+#[cfg(unix)]
+fn process_status(process: impl std::fmt::Display, field: &str) -> Option<String> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
+    for line in status.lines() {
+        if let Some((name, value)) = line.split_once(':')
+            && name == field
+        {
+            return Some(value.trim().to_owned());
+        }
+    }
+    None
 }
 
 /// Makes all later signals requests to stop. Further calls do nothing.
@@ -148,17 +167,13 @@ fn install_handlers() -> io::Result<()> {
 fn is_hangup_ignored() -> bool {
     use std::io::IsTerminal;
 
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    for line in status.lines() {
-        if let Some(digits) = line.strip_prefix("SigIgn:")
-            && let Ok(ignored) = u128::from_str_radix(digits.trim(), 16)
-        {
-            return ignored & (1 << (signal::SIGHUP - 1)) != 0;
-        }
+    if let Some(digits) = process_status("self", "SigIgn")
+        && let Ok(ignored) = u128::from_str_radix(&digits, 16)
+    {
+        return ignored & (1 << (signal::SIGHUP - 1)) != 0;
     }
 
-    // Only Linux has that file, and `sigaction` needs unsafe code. But `nohup` also takes the
-    // output away from the terminal.
+    // `sigaction` needs unsafe code. But `nohup` also takes the output away from the terminal.
     !io::stderr().is_terminal()
 }
 

@@ -89,16 +89,22 @@ fn a_run_under_nohup_ignores_a_hangup() {
 /// I7: SIGTERM to Python alone. `sleep` stands for it.
 #[test]
 fn a_run_ends_with_the_parent_that_asks_for_it() {
-    let folder = Folder::with_small();
-    let mut parent = Command::new("sleep").arg("600").spawn().unwrap();
-    let run = long_run(&folder)
-        .env("EDGELAG_PARENT_PID", &parent.id().to_string())
-        .start();
-    until_next_trial(&folder);
+    for stays_zombie in [false, true] {
+        let folder = Folder::with_small();
+        let mut parent = Command::new("sleep").arg("600").spawn().unwrap();
+        let run = long_run(&folder)
+            .env("EDGELAG_PARENT_PID", &parent.id().to_string())
+            .start();
+        until_next_trial(&folder);
 
-    parent.kill().unwrap();
-    parent.wait().unwrap();
-    assert_kept_trials(&Ran::of(run).exits(143), &folder);
+        parent.kill().unwrap();
+        if !stays_zombie {
+            parent.wait().unwrap();
+        }
+        let ran = Ran::of(run);
+        parent.wait().unwrap();
+        assert_kept_trials(&ran.exits(143), &folder);
+    }
 }
 
 /// Starts a run, and waits until it prints its answer. That is longer than a pipe holds, so the run
