@@ -62,7 +62,7 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let ports = open_ports(args, &scenario)?;
     let address = ports[0].address;
     let log = Log::create(log_file.as_ref(), move |read| {
-        control::print_stale_read(address, read)
+        control::print_stale_read(address, read);
     })?;
     let sessions = Sessions::new(Arc::clone(&scenario), args.clock, log)?;
     announce(&scenario, &ports)?;
