@@ -20,7 +20,8 @@ unset EDGELAG_BINARY EDGELAG_URL
 # Without --prefix, npm would use a project in a folder above, if there is one. --legacy-peer-deps saves the look-up of
 # Vitest's many optional peers.
 npm install -D --prefix . --legacy-peer-deps --prefer-offline --no-audit --no-fund ../packages/*.tgz vitest@4.1.12
-NO_COLOR=1 npx vitest run 2>&1 | tee output || true
+# In a debug build, the explanation takes more than 10 s of CPU time.
+NO_COLOR=1 npx vitest run --hookTimeout 300000 2>&1 | tee output || true
 for expected in "1 failed" "expected 'light' to be 'dark'" 'Stale read of "theme" in NRT' "Durable Object"; do
   grep -qF "$expected" output || { echo "the output lacks: $expected"; exit 1; }
 done
@@ -28,9 +29,9 @@ done
 # A test gets the scenario that it asks for, also if the package has started a server for all tests.
 rm theme.test.js
 mv own-scenario.js own-scenario.test.js
-npx vitest run
+npx vitest run --testTimeout 60000
 # The suite has no binding, so `edgelag test` ends with code 2 after the first run.
-npx edgelag test -- npx vitest run 2>&1 | tee output || true
+npx edgelag test -- npx vitest run --testTimeout 60000 2>&1 | tee output || true
 grep -qF "The suite passed" output
 echo 'export default { test: { globalSetup: "edgelag/vitest/setup" } };' >vitest.config.mjs
-npx vitest run
+npx vitest run --testTimeout 60000
