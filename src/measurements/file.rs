@@ -134,9 +134,11 @@ pub(crate) fn sources(
             // Only a validation asks where a server has measured.
             let is_of_one_place =
                 purpose == Purpose::Validation && log.recorder() == Recorder::Server;
-            let place = FilePath(&file.path)
-                .place(places)
-                .filter(|_| is_of_one_place);
+            let place = if is_of_one_place {
+                FilePath(&file.path).place(places)
+            } else {
+                None
+            };
             let location = place.map(|name| location(name, places));
             group = *group_of_log.entry((file.format, location)).or_insert(group);
         }

@@ -153,7 +153,8 @@ fn after_user_agent(text: &str) -> &str {
 /// Spaces separate fields, but not the values of several tries: `0.1, 0.2 : 0.3`.
 fn start_of_last_field(text: &str) -> usize {
     for (at, _) in text.rmatch_indices(' ') {
-        let (before, after) = (&text[..at], &text[at + 1..]);
+        let before = &text[..at];
+        let after = &text[at + 1..];
         if !before.ends_with(',') && !before.ends_with(" :") && !after.starts_with(": ") {
             return at + 1;
         }
