@@ -2,6 +2,8 @@
 
 mod accounting;
 mod formats;
+mod hostile;
+mod specimens;
 mod variations;
 
 use edgelag_core::base::{RngStream, Span, math};

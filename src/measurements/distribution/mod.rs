@@ -9,6 +9,8 @@ pub(crate) use text::Unit;
 
 /// A quantile is only known if at least this many samples lie above it.
 const MIN_SAMPLES_ABOVE: f64 = 10.0;
+/// There is a gap below a sample that is more than this many times the next lower one.
+const MIN_RATIO_OF_GAP: f64 = 2.0;
 /// Shares that differ by less are the same.
 const SHARE_PRECISION: f64 = 1e-9;
 
@@ -75,7 +77,8 @@ impl Distribution {
     /// Of values that occur a whole number of times, in any order; `None` without any.
     ///
     /// Each sample stands in the middle of its share. So the curve is flat over equal samples, and
-    /// has the mean of the samples however far apart they are.
+    /// has the mean of the samples however far apart they are. Across a gap it jumps, because a
+    /// line would invent values between two modes.
     pub(crate) fn of_frequencies(mut samples: Vec<Frequency>) -> Option<Distribution> {
         samples.retain(|sample| sample.count > 0.0);
         samples.sort_by(|a, b| a.value.total_cmp(&b.value));
@@ -90,6 +93,11 @@ impl Distribution {
             let value = equal[0].value;
             let count: f64 = equal.iter().map(|sample| sample.count).sum();
 
+            let previous = curve[curve.len() - 1].value;
+            if value > MIN_RATIO_OF_GAP * previous {
+                curve.push(Quantile::new(below / total, previous));
+                curve.push(Quantile::new(below / total, value));
+            }
             curve.push(Quantile::new((below + 0.5) / total, value));
             if count > 1.0 {
                 curve.push(Quantile::new((below + count - 0.5) / total, value));

@@ -112,7 +112,7 @@ impl Period {
             "the log has {} without requests, {} in all, which the rates leave out: {}/s instead \
              of {}/s",
             pluralize(gaps, "gap"),
-            Span::from_nanos_f64((with_gaps - self.seconds()) * 1e9).format_rounded(3),
+            Span::from_nanos_f64((with_gaps - self.seconds()).round() * 1e9),
             rounded(requests as f64 / self.seconds()),
             rounded(requests as f64 / with_gaps)
         ))

@@ -15,11 +15,8 @@ pub(crate) use lines::{Skip, read_lines, sample_of_lines};
 /// mark. Invalid bytes become U+FFFD, so they damage only their line.
 pub(crate) fn decode(bytes: &[u8]) -> Cow<'_, str> {
     let text = match bytes {
-        [0xFF, 0xFE, rest @ ..] => {
-            let (pairs, _) = rest.as_chunks();
-            let units: Vec<u16> = pairs.iter().copied().map(u16::from_le_bytes).collect();
-            Cow::Owned(String::from_utf16_lossy(&units))
-        }
+        [0xFF, 0xFE, rest @ ..] => decode_utf16(rest, u16::from_le_bytes).into(),
+        [0xFE, 0xFF, rest @ ..] => decode_utf16(rest, u16::from_be_bytes).into(),
         [0xEF, 0xBB, 0xBF, rest @ ..] => String::from_utf8_lossy(rest),
         _ => String::from_utf8_lossy(bytes),
     };
@@ -29,6 +26,12 @@ pub(crate) fn decode(bytes: &[u8]) -> Cow<'_, str> {
         return Cow::Owned(text.replace('\r', "\n"));
     }
     text
+}
+
+fn decode_utf16(bytes: &[u8], unit_of: fn([u8; 2]) -> u16) -> String {
+    let (pairs, _) = bytes.as_chunks();
+    let units: Vec<u16> = pairs.iter().copied().map(unit_of).collect();
+    String::from_utf16_lossy(&units)
 }
 
 /// The beginning of a text from a file, for a message.

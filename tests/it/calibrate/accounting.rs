@@ -1,5 +1,7 @@
 //! Logs whose rates and times are known by construction, with what used to distort them.
 
+use std::ops::Range;
+
 use edgelag_measurements::{MeasurementFile, Purpose};
 
 use super::formats::samples;
@@ -49,7 +51,10 @@ fn an_old_line_does_not_stretch_the_log() {
     let text = line("10.0.0.1", 1, 0, "0.010") + &log();
     assert_has(
         &calibrated("log", &text),
-        &["2001 requests in 201 s", "1 gap"],
+        &[
+            "2001 requests in 201 s",
+            "1 gap without requests, 19days 23h 59m 59s in all",
+        ],
     );
 }
 
@@ -90,7 +95,10 @@ fn equal_times_stay_equal_and_hits_are_not_the_store() {
     };
     assert_has(
         &calibrated("log", &log("0.000", "0.080")),
-        &["p50 0ns", "{ at = 0.8975, value = \"0ns\" }"],
+        &[
+            "p50 0ns, p90 0ns, p95 80ms, mean 8ms",
+            "{ at = 0.9, value = \"0ns\" }, { at = 0.9000001, value = \"80ms\" }",
+        ],
     );
     assert_has(
         &calibrated("log", &log("HIT 0.000", "MISS 0.080")),
@@ -134,6 +142,53 @@ fn logs_of_cdns_have_their_locations() {
         ];
         assert_has(&calibrated("log", &text), &parts);
     }
+}
+
+/// Each of these seconds has 10 requests, each with a key of its own.
+fn part_of_log(address: &str, seconds: Range<usize>) -> String {
+    (10 * seconds.start..10 * seconds.end)
+        .map(|at| line(address, 21, at / 10, "0.010").replace("/k", &format!("/{}", at % 10)))
+        .collect()
+}
+
+/// What `calibrate` says about two files of one log, in both orders.
+#[track_caller]
+fn assert_joined(a: &str, b: &str, parts: &[&str]) {
+    let folder = Folder::empty().file("a", a).file("b", b);
+    for files in ["a b", "b a"] {
+        let ran = folder.edgelag(&format!("calibrate {files}")).run().exits(0);
+        assert_has(&ran.stdout(), parts);
+    }
+}
+
+#[test]
+fn files_of_one_log_are_joined() {
+    let part = |seconds| part_of_log("10.0.0.1", seconds);
+    let whole = "\"10/s\"    # 2000 requests in 200 s";
+
+    assert_joined(&part(0..100), &part(100..200), &[whole]);
+    assert_joined(&part(0..100), &part(900..1000), &[whole, "1 gap"]);
+}
+
+#[test]
+fn requests_in_two_files_count_once() {
+    let part = |seconds| part_of_log("10.0.0.1", seconds);
+    let whole = "\"10/s\"    # 2000 requests in 200 s";
+
+    for (a, b, repeated) in [
+        (0..200, 0..200, "2000 requests of"),
+        (0..200, 50..100, "500 requests of"),
+    ] {
+        assert_joined(&part(a), &part(b), &[whole, repeated, "count once"]);
+    }
+}
+
+/// Both have answered a request for the key 0 in each second.
+#[test]
+fn equal_requests_at_two_servers_count_twice() {
+    let one = part_of_log("10.0.0.1", 0..200);
+    let other = one.replace("GET /", "GET /b").replace("/b0", "/0");
+    assert_joined(&one, &other, &["\"20/s\"    # 4000 requests in 200 s"]);
 }
 
 /// A stray quote, a lost half or foreign text in one line of ten.

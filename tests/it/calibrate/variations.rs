@@ -2,12 +2,14 @@
 
 use std::io::Write;
 
+use edgelag_measurements::{MeasurementFile, Places, Purpose, fragment};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use snapbox::str;
 
 use super::calibrated;
 use super::formats::{lines, millis, samples};
+use super::specimens::specimens;
 use crate::edgelag::Folder;
 use crate::snapshot::{Transcript, assert_text, stored};
 
@@ -30,6 +32,26 @@ fn line_ends_and_a_truncated_end_change_nothing() {
             calibrated(name, &text[..text.len() - 20]).contains(" samples: "),
             "{name}"
         );
+    }
+}
+
+/// PowerShell writes UTF-16, and Excel a byte order mark.
+#[test]
+fn the_encoding_changes_nothing() {
+    for (name, text) in specimens() {
+        let result = |bytes: &[u8]| {
+            let file = MeasurementFile::read(name, bytes, Purpose::Calibration).expect(name);
+            let result = fragment(vec![file], &Places::new());
+            result.map_or_else(|error| error.to_string(), |fragment| fragment.text)
+        };
+        let expected = result(text.as_bytes());
+
+        let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        assert_eq!(result(marked.as_bytes()), expected, "{name}");
+        for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+            let bytes: Vec<u8> = marked.encode_utf16().flat_map(to_bytes).collect();
+            assert_eq!(result(&bytes), expected, "{name}");
+        }
     }
 }
 
