@@ -29,6 +29,32 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "measurements",
+        &[
+            "error",
+            "text",
+            // What was measured.
+            "places",
+            "distribution",
+            "observation",
+            "measured",
+            "outcome",
+            "histograms",
+            "request_log",
+            // Files.
+            "reading",
+            "formats",
+            "file",
+            // Histories.
+            "history",
+            "verify",
+            "visibility",
+            // The results.
+            "fragment",
+            "observations",
+        ],
+    ),
+    (
         "world",
         &[
             // What all subsystems share.
