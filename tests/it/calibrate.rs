@@ -1,6 +1,7 @@
 //! From measurements to a scenario, and back to the measured times.
 
 mod accounting;
+mod damage;
 mod formats;
 mod hostile;
 mod specimens;

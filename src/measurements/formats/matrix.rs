@@ -10,8 +10,8 @@ use crate::error::Defect;
 use crate::measured::Measured;
 use crate::places::Ends;
 use crate::reading::{Format, Input, Reading};
-use crate::text::LineCount;
 use crate::text::table::{Table, words};
+use crate::text::{LineCount, Skip, read_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "matrix of round trips",
@@ -91,5 +91,23 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     if !has_unit && !input.text.contains("ms") {
         measured.note("the file has no unit; edgelag assumes round trips in ms");
     }
-    Ok(Reading::new(LineCount::all_read(input.text), measured))
+    Ok(Reading::new(count_lines(input.text), measured))
+}
+
+/// The parser takes any line of a single field for a row without values. Only a triangle has such
+/// a row, and there it is the name of a column.
+fn count_lines(text: &str) -> LineCount {
+    let table = Table::new(text);
+    let columns: BTreeSet<&str> = table.iter().flat_map(|table| &table.columns).collect();
+
+    let mut is_in_quotes = false;
+    read_lines(text, |line| {
+        // A name in quotes can have several lines.
+        is_in_quotes ^= line.matches('"').count() % 2 == 1;
+        let name = line.trim().trim_matches('"').to_lowercase();
+        if is_in_quotes || line.contains([',', ';', '\t']) || columns.contains(name.as_str()) {
+            return Ok(());
+        }
+        Err(Skip::unreadable("the row has a single field"))
+    })
 }

@@ -91,12 +91,20 @@ fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
         if line.starts_with("Start:") {
             return Ok(());
         }
-        if !line.trim_start().starts_with(|c: char| c.is_ascii_digit()) || fields.len() < 3 {
+        let is_hub =
+            line.trim_start().starts_with(|c: char| c.is_ascii_digit()) && fields.len() >= 3;
+        if !is_hub && columns.is_empty() {
+            return Err(Skip::Unneeded("text before the report"));
+        }
+        if !is_hub && line.starts_with(' ') {
             return Err(Skip::Unneeded("further addresses of a hub"));
         }
 
         // If the last hub is damaged, the one before it must not pass for the destination.
         last_hub = None;
+        if !is_hub {
+            return Err(Skip::unreadable("the number of a hub is missing"));
+        }
         last_hub = Some(parse_hub(&columns, &fields)?);
         Ok(())
     });

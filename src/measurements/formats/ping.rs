@@ -77,19 +77,26 @@ struct Run<'l> {
     host: &'l str,
     probes: Probes,
     first_number: Option<usize>,
+    /// Answers after the total belong to another run, whose first line is missing.
+    has_ended: bool,
 }
 
 fn read(input: &Input) -> Reading {
     let mut runs: Vec<Run> = Vec::new();
     let lines = read_lines(input.text, |line| {
-        match (Line::parse(line)?, runs.last_mut()) {
+        let current = runs.last_mut().filter(|run| !run.has_ended);
+        match (Line::parse(line)?, current) {
             (Line::Start { host }, _) => runs.push(Run {
                 host,
                 probes: Probes::default(),
                 first_number: None,
+                has_ended: false,
             }),
             (_, None) => return Err(Skip::unreadable("no earlier line names the host")),
-            (Line::Total { sent }, Some(run)) => run.probes.sent = sent,
+            (Line::Total { sent }, Some(run)) => {
+                run.probes.sent = sent;
+                run.has_ended = true;
+            }
             (Line::Answer { nanos, number }, Some(run)) => {
                 run.probes.times.push(nanos);
                 if let Some(number) = number {

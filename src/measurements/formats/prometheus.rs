@@ -289,8 +289,13 @@ impl Query {
 
 fn read(input: &Input) -> Result<Reading, Defect> {
     let response: Response = json::read_document(input.text)?;
-    let mut measured = Measured::default();
+    let is_in_order = |series: &Series| series.values.is_sorted_by_key(|sample| sample.at);
+    if !response.data.result.iter().all(is_in_order) {
+        let reason = "a sample of a series is earlier than the one before it";
+        return Err(Defect::Invalid(reason.to_owned()));
+    }
 
+    let mut measured = Measured::default();
     let (family, used) = first_histogram(&response.data.result, &mut measured);
     if !used.is_empty() {
         let query = Query::guess(family, &used);

@@ -45,6 +45,12 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     let lines = table.read_rows(|row| {
         let line: Line = row.parse()?;
         let command = line.test.split(' ').next().unwrap_or_default();
+        if !command
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "_.".contains(c))
+        {
+            return Err(Skip::invalid(command, "a command"));
+        }
         let operation = Operation::named(command);
         if operation == Operation::Any {
             return Err(Skip::Unneeded("other commands"));

@@ -150,6 +150,12 @@ impl<'l> Summary<'l> {
             if results.count == Some(0.0) {
                 continue;
             }
+            if results.count.is_none() {
+                measured.warn(format!(
+                    "`{name}` has no `Operations`, so the rate lacks them"
+                ));
+            }
+
             let times =
                 Distribution::of_percentiles(results.percentiles, results.mean, results.count);
             let group = Group::anywhere(Operation::named(name));

@@ -147,8 +147,8 @@ impl RequestLog {
     /// Joins the files of one log, such as those of several days or servers. Returns how many
     /// requests of each were left out because earlier files have them.
     ///
-    /// Two servers can log equal requests by chance. So they are only left out of a file that is
-    /// mostly a copy of earlier ones, or contains most of them.
+    /// Two servers can log equal requests by chance. So they are only left out of a file that, in
+    /// the time that it shares with earlier ones, is mostly a copy of them or contains most of them.
     pub(crate) fn join(recorder: Recorder, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
         const MIN_COPIED_SHARE: f64 = 0.8;
 
@@ -172,7 +172,7 @@ impl RequestLog {
             }
 
             let repeated = entries.len() - new_entries.len();
-            let smaller = entries.len().min(whole.entries.len());
+            let smaller = max_repeated(&entries, &whole.entries);
             let is_copy = repeated as f64 >= MIN_COPIED_SHARE * smaller as f64;
             left_out.push(if is_copy { repeated } else { 0 });
 
@@ -296,6 +296,20 @@ impl Entry {
             time_bits: time.map(f64::to_bits),
         }
     }
+}
+
+/// How many requests two logs can share: those of the one with fewer in the time that both cover.
+fn max_repeated(a: &[Entry], b: &[Entry]) -> usize {
+    let first = |log: &[Entry]| log.iter().map(|it| it.at).fold(f64::INFINITY, f64::min);
+    let last = |log: &[Entry]| log.iter().map(|it| it.at).fold(0.0, f64::max);
+    let shared = first(a).max(first(b))..=last(a).min(last(b));
+
+    // One file of a log ends in the second in which the next one begins, which shows no copy.
+    if shared.start() >= shared.end() {
+        return a.len().min(b.len());
+    }
+    let count = |log: &[Entry]| log.iter().filter(|it| shared.contains(&it.at)).count();
+    count(a).min(count(b))
 }
 
 /// The index of a name, which is added if it is new. An empty name is none.

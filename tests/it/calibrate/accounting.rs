@@ -2,9 +2,6 @@
 
 use std::ops::Range;
 
-use edgelag_measurements::{MeasurementFile, Purpose};
-
-use super::formats::samples;
 use super::{calibrated, try_calibrate};
 use crate::edgelag::Folder;
 
@@ -178,6 +175,8 @@ fn requests_in_two_files_count_once() {
     for (a, b, repeated) in [
         (0..200, 0..200, "2000 requests of"),
         (0..200, 50..100, "500 requests of"),
+        (0..150, 100..200, "500 requests of"),
+        (0..110, 100..200, "100 requests of"),
     ] {
         assert_joined(&part(a), &part(b), &[whole, repeated, "count once"]);
     }
@@ -189,43 +188,4 @@ fn equal_requests_at_two_servers_count_twice() {
     let one = part_of_log("10.0.0.1", 0..200);
     let other = one.replace("GET /", "GET /b").replace("/b0", "/0");
     assert_joined(&one, &other, &["\"20/s\"    # 4000 requests in 200 s"]);
-}
-
-/// A stray quote, a lost half or foreign text in one line of ten.
-#[test]
-fn each_line_of_a_damaged_file_is_read_or_reported() {
-    let damages: [fn(&str) -> String; 3] = [
-        |line| format!("\"{line}"),
-        |line| line.chars().take(line.len() / 2).collect(),
-        |_| "Killed".to_owned(),
-    ];
-
-    let mut with_unreadable_lines = 0;
-    for (name, text) in samples() {
-        for damage in damages {
-            let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
-            for line in lines.iter_mut().skip(5).step_by(10) {
-                *line = damage(line);
-            }
-            let damaged = lines.join("\n");
-
-            let file =
-                MeasurementFile::read(name, damaged.as_bytes(), Purpose::Calibration).unwrap();
-            let count = file.lines();
-            assert_eq!(
-                count.read() + count.unneeded() + count.unreadable(),
-                lines.len(),
-                "{name}"
-            );
-            if count.unreadable() > 0 {
-                with_unreadable_lines += 1;
-                let warnings = try_calibrate(name, &damaged).unwrap().warnings.join("\n");
-                assert_has(
-                    &warnings,
-                    &[&format!("{} of {} lines", count.unreadable(), lines.len())],
-                );
-            }
-        }
-    }
-    assert!(with_unreadable_lines >= 20, "{with_unreadable_lines}");
 }

@@ -1,6 +1,6 @@
 //! Logs with one histogram for each interval and tag (`.hlog`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
@@ -56,10 +56,18 @@ impl Interval {
 fn read(input: &Input) -> Reading {
     let mut decoder = Decoder::for_file(input.text.len());
     let mut intervals = Vec::new();
+    let mut seen = BTreeSet::new();
     let lines = read_lines(input.text, |line| {
-        if !line.starts_with('#') && !line.starts_with(HEADER) {
-            intervals.push(Interval::parse(line, &mut decoder)?);
+        if line.starts_with('#') || line.starts_with(HEADER) {
+            return Ok(());
         }
+        // The time of an interval counts once, so its requests must, too.
+        if seen.contains(line) {
+            return Err(Skip::Unneeded("copies of earlier intervals"));
+        }
+
+        intervals.push(Interval::parse(line, &mut decoder)?);
+        seen.insert(line);
         Ok(())
     });
     intervals.sort_by(|a, b| a.start.total_cmp(&b.start));

@@ -1,0 +1,327 @@
+//! The law of damaged files. If one line in ten is damaged, a file of any format is refused, or:
+//!
+//! - each line is read, or reported as skipped;
+//! - no rate changes by more than a fifth, unless there is a new warning;
+//! - the same holds for each operation's rate and each typical time, if the damage can be seen.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edgelag_measurements::{LineCount, MeasurementFile, Places, Purpose, fragment};
+use toml::{Table, Value};
+
+use super::specimens::specimens;
+use super::try_calibrate;
+
+const MAX_CHANGE: f64 = 0.2;
+/// Rates are written with three digits.
+const ROUNDING: f64 = 0.005;
+/// One of this many lines is damaged.
+const STEP: usize = 10;
+
+struct Damage {
+    name: &'static str,
+    effect: Effect,
+    /// From a line with its end, and a number below [`STEP`] that varies the damage.
+    apply: fn(&str, usize) -> String,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Effect {
+    /// Nothing of the line remains, so it cannot count as read.
+    Destroys,
+    /// The line no longer looks like the others.
+    Garbles,
+    /// Each line can still be valid.
+    ChangesLines,
+    /// Only a comparison with other lines can show it.
+    ChangesNumber,
+}
+
+const DAMAGES: [Damage; 11] = [
+    Damage {
+        name: "foreign text",
+        effect: Effect::Destroys,
+        apply: |_, _| "Killed\n".to_owned(),
+    },
+    Damage {
+        name: "zeros after a crash",
+        effect: Effect::Destroys,
+        apply: |line, _| "\0".repeat(line.len()) + "\n",
+    },
+    Damage {
+        name: "a stray quote",
+        effect: Effect::Garbles,
+        apply: |line, _| format!("\"{line}"),
+    },
+    Damage {
+        name: "a lost beginning",
+        effect: Effect::Garbles,
+        apply: |line, _| line[line.floor_char_boundary(line.len() / 2)..].to_owned(),
+    },
+    Damage {
+        name: "a lost end",
+        effect: Effect::Garbles,
+        apply: |line, _| format!("{}\n", &line[..line.floor_char_boundary(line.len() / 2)]),
+    },
+    Damage {
+        name: "a lost line break",
+        effect: Effect::Garbles,
+        apply: |line, _| line.trim_end().to_owned(),
+    },
+    Damage {
+        name: "a lost line",
+        effect: Effect::ChangesLines,
+        apply: |_, _| String::new(),
+    },
+    Damage {
+        name: "a repeated line",
+        effect: Effect::ChangesLines,
+        apply: |line, _| line.repeat(2),
+    },
+    Damage {
+        name: "a wrong digit",
+        effect: Effect::ChangesNumber,
+        apply: |line, nth| with_first_digit(line, nth, |digit| ((digit + 1) % 10).to_string()),
+    },
+    Damage {
+        name: "a repeated digit",
+        effect: Effect::ChangesNumber,
+        apply: |line, nth| with_first_digit(line, nth, |digit| format!("{digit}{digit}")),
+    },
+    Damage {
+        name: "a lost digit",
+        effect: Effect::ChangesNumber,
+        apply: |line, nth| with_first_digit(line, nth, |_| String::new()),
+    },
+];
+
+/// Replaces the first digit of the `nth` number of a line. After the last number comes the first.
+fn with_first_digit(line: &str, nth: usize, replace: fn(u8) -> String) -> String {
+    let bytes = line.as_bytes();
+    let begins_number =
+        |&at: &usize| bytes[at].is_ascii_digit() && (at == 0 || !bytes[at - 1].is_ascii_digit());
+
+    let mut damaged = line.to_owned();
+    if let Some(at) = (0..bytes.len()).filter(begins_number).cycle().nth(nth) {
+        damaged.replace_range(at..=at, &replace(bytes[at] - b'0'));
+    }
+    damaged
+}
+
+impl Damage {
+    /// Damages the line with the index `first`, and each tenth after it.
+    fn of_text(&self, text: &str, first: usize) -> String {
+        let mut lines: Vec<String> = text.split_inclusive('\n').map(str::to_owned).collect();
+        for line in lines.iter_mut().skip(first).step_by(STEP) {
+            *line = (self.apply)(line, first);
+        }
+        lines.concat()
+    }
+}
+
+/// What a user learns from a file. Numbers have the paths of their keys as names.
+#[derive(Default)]
+struct Calibration {
+    lines: LineCount,
+    /// `None` if nothing in the file is of use.
+    text: Option<String>,
+    warnings: Vec<String>,
+    /// Per second, like `rates_of_operations`.
+    rates: BTreeMap<String, f64>,
+    rates_of_operations: BTreeMap<String, f64>,
+    /// In nanoseconds.
+    typical_times: BTreeMap<String, f64>,
+}
+
+impl Calibration {
+    /// `None` if the file cannot be read.
+    fn of(name: &str, text: &str) -> Option<Calibration> {
+        let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration).ok()?;
+        let mut calibration = Calibration {
+            lines: file.lines().clone(),
+            ..Calibration::default()
+        };
+
+        if let Ok(fragment) = fragment(vec![file], &Places::new()) {
+            calibration.add_numbers("", &fragment.text.parse().expect(&fragment.text));
+            calibration.text = Some(fragment.text);
+            calibration.warnings = fragment.warnings;
+        }
+        Some(calibration)
+    }
+
+    fn add_numbers(&mut self, path: &str, table: &Table) {
+        if let Some(arrivals) = table.get("arrivals") {
+            let rate = arrivals["poisson"].as_str().unwrap().trim_end_matches("/s");
+            let rate: f64 = rate.parse().unwrap();
+            self.rates.insert(path.to_owned(), rate);
+
+            let mix = table.get("mix").and_then(Value::as_table);
+            for (operation, share) in mix.into_iter().flatten() {
+                let name = format!("{path}.{operation}");
+                self.rates_of_operations.insert(name, rate * number(share));
+            }
+            return;
+        }
+
+        for (key, value) in table {
+            let path = format!("{path}.{key}");
+            if let Some(nanos) = typical_time(value) {
+                self.typical_times.insert(path, nanos);
+            } else if let Some(inner) = value.as_table() {
+                self.add_numbers(&path, inner);
+            }
+        }
+    }
+
+    /// A warning that the intact file has, too, says nothing about the damage, even if its numbers
+    /// differ.
+    fn has_new_warning(&self, intact: &Calibration) -> bool {
+        let words = |warning: &String| warning.replace(|c: char| !c.is_alphabetic(), "");
+        let known: BTreeSet<String> = intact.warnings.iter().map(words).collect();
+        self.warnings.iter().any(|it| !known.contains(&words(it)))
+    }
+}
+
+fn number(value: &Value) -> f64 {
+    value.clone().try_into().unwrap()
+}
+
+/// The median of a distribution of times, or the least time if that is all it has.
+fn typical_time(value: &Value) -> Option<f64> {
+    if let Some(text) = value.as_str() {
+        let has_unit = text.ends_with('s');
+        return edgelag_core::base::parse_measured_nanos(text, 1.0).filter(|_| has_unit);
+    }
+    let Some(knots) = value.get("quantiles") else {
+        return typical_time(value.get("p50").or_else(|| value.get("by"))?);
+    };
+
+    let knots = knots.as_array()?;
+    let above = knots.iter().position(|knot| number(&knot["at"]) >= 0.5)?;
+    let [low, high] = [&knots[above - 1], &knots[above]];
+    let progress = (0.5 - number(&low["at"])) / (number(&high["at"]) - number(&low["at"]));
+    let [low, high] = [typical_time(&low["value"])?, typical_time(&high["value"])?];
+    Some(low + progress * (high - low))
+}
+
+/// Describes the numbers that differ too much. One that is missing is 0.
+fn changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f64>) -> Vec<String> {
+    let mut changes = Vec::new();
+    for (name, before) in before {
+        let after = after.get(name).copied().unwrap_or(0.0);
+        if (after - before).abs() > (MAX_CHANGE + ROUNDING) * before {
+            changes.push(format!("{name} is {after} instead of {before}"));
+        }
+    }
+    changes
+}
+
+/// How the account of the lines of a damaged `text` breaks the law.
+fn faults_of_account(text: &str, damaged: &Calibration, destroyed: usize) -> Vec<String> {
+    let mut faults = Vec::new();
+    let lines = &damaged.lines;
+    let total = text.lines().count();
+    let skipped = lines.unneeded() + lines.unreadable();
+    if lines.read() + skipped != total || skipped < destroyed {
+        faults.push(format!("of {total} lines: {lines:?}"));
+    }
+
+    let Some(fragment) = &damaged.text else {
+        return faults;
+    };
+    if skipped > 0 && !fragment.contains(&format!("{} of {total} lines read", lines.read())) {
+        faults.push(format!("{skipped} skipped lines are not reported"));
+    }
+    let warning = format!("{} of {total} lines cannot be read", lines.unreadable());
+    if lines.unreadable() > 0 && !damaged.warnings.concat().contains(&warning) {
+        faults.push(format!("no warning says: {warning}"));
+    }
+    faults
+}
+
+fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -> Vec<String> {
+    if damaged.text.is_none() || damaged.has_new_warning(intact) {
+        return Vec::new();
+    }
+
+    let mut found = changes(&intact.rates, &damaged.rates);
+    if matches!(effect, Effect::Destroys | Effect::Garbles) {
+        let rates = &damaged.rates_of_operations;
+        found.extend(changes(&intact.rates_of_operations, rates));
+
+        // A time that is missing misleads nobody.
+        let mut times = intact.typical_times.clone();
+        times.retain(|name, _| damaged.typical_times.contains_key(name));
+        found.extend(changes(&times, &damaged.typical_times));
+    }
+    found
+}
+
+#[test]
+fn damage_to_one_line_in_ten_is_harmless_or_reported() {
+    let mut faults = Vec::new();
+    for (name, text) in specimens() {
+        let intact = Calibration::of(name, &text).expect(name);
+        assert_eq!(intact.lines.unreadable(), 0, "{name}");
+
+        for damage in &DAMAGES {
+            for first in 0..STEP.min(text.lines().count()) {
+                let damaged_text = damage.of_text(&text, first);
+                let Some(damaged) = Calibration::of(name, &damaged_text) else {
+                    continue;
+                };
+                let destroyed = match damage.effect {
+                    Effect::Destroys => text.lines().skip(first).step_by(STEP).count(),
+                    _ => 0,
+                };
+
+                let mut found = faults_of_account(&damaged_text, &damaged, destroyed);
+                found.extend(silent_changes(&intact, &damaged, damage.effect));
+                let case = format!("{name}, {} from line {}", damage.name, first + 1);
+                faults.extend(found.iter().map(|fault| format!("{case}: {fault}")));
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+/// To refuse everything would obey the law, and so would a result in which the test finds nothing.
+#[test]
+fn a_log_with_some_foreign_lines_still_gives_its_numbers() {
+    let mut with_rates = 0;
+    for (name, text) in specimens() {
+        // A JSON value of many lines is read as a whole, or not at all.
+        let is_document = serde_json::from_str::<serde_json::Value>(&text).is_ok();
+        if is_document || text.lines().count() < 50 {
+            continue;
+        }
+
+        let intact = Calibration::of(name, &text).expect(name);
+        let damaged = Calibration::of(name, &DAMAGES[0].of_text(&text, 5)).expect(name);
+        assert!(!damaged.typical_times.is_empty(), "{name}");
+        assert_eq!(changes(&intact.rates, &damaged.rates), [""; 0], "{name}");
+        with_rates += usize::from(!damaged.rates.is_empty());
+    }
+    assert!(with_rates >= 14, "{with_rates}");
+}
+
+#[test]
+fn every_format_has_a_specimen() {
+    let mut results = String::new();
+    for (name, text) in specimens() {
+        results += &match try_calibrate(name, &text) {
+            Ok(fragment) => fragment.text.replace(&format!("# {name}: "), "format: "),
+            Err(error) => error.to_string().replace(')', "\n"),
+        };
+    }
+
+    let refusal = try_calibrate("letter", "Dear Sir").unwrap_err().to_string();
+    let (_, formats) = refusal.split_once("known formats are ").unwrap();
+    for format in formats.split(", ") {
+        assert!(
+            results.contains(&format!("format: {format}\n")),
+            "add a file of the format `{format}` to `specimens`"
+        );
+    }
+}
