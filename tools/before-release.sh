@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tests that .ci/run leaves out: long statistics, the engine for browsers, a Slurm cluster, Dask,
 # Ray, MPI, Cloudflare's tools, predictions beside real stores, and coverage-guided fuzzing. Run them before a release, and when the
-# model changes. They take about two hours, and need root on a Debian machine, actionlint and the target wasm32-unknown-unknown.
+# model changes. They take about two hours, and need root on a Debian machine, actionlint, cargo-fuzz and the target wasm32-unknown-unknown.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

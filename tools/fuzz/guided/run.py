@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs libFuzzer on each target, and prints its executions, CPU seconds and findings.
+"""Builds each target with cargo-fuzz, runs it, and prints its executions, CPU seconds and findings.
 
 A finding is a panic, a hang, or more than 1 GiB of memory. The exit code is 1 if there is any.
 The corpus grows from run to run, below the target folder.
@@ -26,16 +26,6 @@ HANG_SECONDS = 30
 # libFuzzer ends at each finding, and is started again. More findings are mostly the same defect.
 MAX_FINDINGS = 5
 
-# The instrumentation of `cargo fuzz --sanitizer none`, which needs no nightly compiler.
-RUSTFLAGS = [
-    "--cfg=fuzzing",
-    "-Cpasses=sancov-module",
-    "-Cllvm-args=-sanitizer-coverage-level=4",
-    "-Cllvm-args=-sanitizer-coverage-inline-8bit-counters",
-    "-Cllvm-args=-sanitizer-coverage-pc-table",
-    "-Cllvm-args=-sanitizer-coverage-trace-compares",
-]
-
 # The first inputs of each target. Of Rust files, these are the texts with several lines.
 SEEDS = {
     "scenario": ["scenarios/**/*.toml", "src/scenario/presets/*.toml", "tools/fuzz/corpus/*.toml", "tests/it/**/*.rs"],
@@ -57,13 +47,14 @@ ESCAPES = {"n": "\n", "t": "\t", "r": "\r"}
 
 def build(target):
     """Builds a target, and returns its program."""
-    # With --target, build scripts and macros are not instrumented.
     host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
-    command = ["cargo", "build", "--release", "--target", host, "--target-dir", WORK / "build", "--bin", target]
+    # Without a sanitizer, it needs no nightly compiler.
+    command = ["cargo", "fuzz", "build", target, "--sanitizer=none", "--codegen-units=16"]
+    command += ["--fuzz-dir", HERE, "--target", host, "--target-dir", WORK / "build"]
     if target in NEED_SIMULATOR:
         command.append("--features=simulator")
 
-    subprocess.run(command, cwd=HERE, env={**os.environ, "RUSTFLAGS": " ".join(RUSTFLAGS)}, check=True)
+    subprocess.run(command, cwd=ROOT, check=True)
     return WORK / "build" / host / "release" / target
 
 
