@@ -55,4 +55,4 @@ pub use trials::{
     CaseId, CaseTrials, MAX_ANALYSES, Plan, RunError, TrialId, decode, each_trial, encode,
     matches_case,
 };
-pub use validation::{Conformity, Validated, overall as overall_validation, predict};
+pub use validation::{Conformity, Validated, Validation, predict};

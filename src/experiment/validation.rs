@@ -65,26 +65,39 @@ impl Validated {
     /// dozens of values at once. They agree if the difference is tolerated, or if their 95 %
     /// intervals overlap.
     pub fn new(measured: Observation, predicted: Estimate) -> Validated {
-        let metric = Metric::from_name(measured.metric);
-        let unit = metric.map_or(MetricUnit::Seconds, |metric| metric.unit);
-
-        let relative_tolerance = RELATIVE_TOLERANCE * predicted.value;
-        let tolerance = match unit {
-            MetricUnit::Number => SHARE_TOLERANCE,
-            MetricUnit::Seconds if measured.metric == MetricName::Latency.name() => {
-                relative_tolerance.max(LATENCY_TOLERANCE_SECONDS)
-            }
-            MetricUnit::Seconds => relative_tolerance.max(VISIBILITY_TOLERANCE_SECONDS),
-            _ => relative_tolerance,
-        };
-
-        let verdict = judge(&measured.estimate, &predicted, tolerance);
+        let tolerance = tolerance(&measured, &predicted);
         Validated {
+            unit: measured.unit(),
+            verdict: judge(&measured.estimate, &predicted, tolerance),
             measured,
             predicted,
-            unit,
-            verdict,
         }
+    }
+
+    /// Whether the values would differ, had enough operations been simulated to bound the prediction.
+    fn awaits_more_trials(&self) -> bool {
+        if is_bounded(&self.predicted) {
+            return false;
+        }
+        let as_it_stands = Estimate {
+            interval: None,
+            ..self.predicted
+        };
+        let tolerance = tolerance(&self.measured, &self.predicted);
+        judge(&self.measured.estimate, &as_it_stands, tolerance) == Conformity::Fail
+    }
+}
+
+/// The difference that does not matter, in the unit of the values.
+fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
+    let relative = RELATIVE_TOLERANCE * predicted.value;
+    match measured.unit() {
+        MetricUnit::Number => SHARE_TOLERANCE,
+        MetricUnit::Seconds if measured.metric == MetricName::Latency.name() => {
+            relative.max(LATENCY_TOLERANCE_SECONDS)
+        }
+        MetricUnit::Seconds => relative.max(VISIBILITY_TOLERANCE_SECONDS),
+        _ => relative,
     }
 }
 
@@ -148,7 +161,8 @@ pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate
             Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
                 latency_percentile(outcome, measured, share)
             }
-            _ => from_summary(&summary, measured),
+            _ => from_summary(&summary, measured)
+                .or_else(|| by_construction(outcome, &summary, measured)),
         }?;
 
         // The interval is as wide as that of the simulated operations, whatever they stand for.
@@ -176,6 +190,22 @@ fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimat
         return None;
     }
     Some(row.estimate)
+}
+
+/// Summaries leave out what cannot vary, but a measurement can still contradict it: without caches
+/// no read is a hit, and if nothing can fail, each request is answered.
+fn by_construction(
+    outcome: &CaseTrials,
+    summary: &CaseSummary,
+    measured: &Observation,
+) -> Option<Estimate> {
+    let metric = Metric::from_name(measured.metric)?.id;
+    let value = match metric {
+        MetricName::HitRatio if !outcome.case.namespaces[0].has_caches() => 0.0,
+        MetricName::Availability if summary.of_metric(metric).next().is_none() => 1.0,
+        _ => return None,
+    };
+    Some(Estimate::without_interval(value, outcome.trials.len(), 0))
 }
 
 /// A percentile of the latency, also one that the summary does not have, such as p75.
@@ -212,18 +242,44 @@ fn latency_percentile(
     Some(estimate)
 }
 
-/// The verdict on all values. A simulation fits if nothing differs, and if at least half of the
-/// values of each metric, operation and location have enough samples.
-pub fn overall(values: &[Validated]) -> Conformity {
-    if values.iter().any(|value| value.verdict == Conformity::Fail) {
-        return Conformity::Fail;
+/// All that was measured, beside what the simulation predicts.
+#[derive(Clone, Debug, Default)]
+pub struct Validation {
+    /// The values with a prediction. Those that are alike follow each other.
+    pub values: Vec<Validated>,
+    /// The values without one, such as the latency at a location without clients.
+    pub unpredicted: Vec<Observation>,
+}
+
+impl Validation {
+    /// Compares a measured value with its prediction, if it has one.
+    pub fn add(&mut self, measured: Observation, predicted: Option<Estimate>) {
+        match predicted {
+            Some(predicted) => self.values.push(Validated::new(measured, predicted)),
+            None => self.unpredicted.push(measured),
+        }
     }
 
-    let mut groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
-    if !values.is_empty() && groups.all(mostly_agree) {
-        Conformity::Pass
-    } else {
-        Conformity::Inconclusive
+    /// A simulation fits if it predicts each value, nothing differs or looks as if it did, and at
+    /// least half of the values of each metric, operation and location have enough samples.
+    pub fn verdict(&self) -> Conformity {
+        let values = &self.values;
+        if values.iter().any(|value| value.verdict == Conformity::Fail) {
+            return Conformity::Fail;
+        }
+        if values.is_empty() || !self.unpredicted.is_empty() {
+            return Conformity::Inconclusive;
+        }
+        if values.iter().any(Validated::awaits_more_trials) {
+            return Conformity::Inconclusive;
+        }
+
+        let mut groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
+        if groups.all(mostly_agree) {
+            Conformity::Pass
+        } else {
+            Conformity::Inconclusive
+        }
     }
 }
 

@@ -33,7 +33,7 @@ mod verify;
 mod visibility;
 
 pub use error::ReadError;
-pub use file::MeasurementFile;
+pub use file::{MeasurementFile, unused_places};
 pub use fragment::{Fragment, fragment, toml_string};
 pub use history::{History, HistoryError, Name, Record, SkipReason, SkippedRows};
 pub use measured::Purpose;

@@ -1,6 +1,6 @@
 //! A measured value that a simulation can predict.
 
-use edgelag_core::case::MetricName;
+use edgelag_core::case::{Metric, MetricName, MetricUnit};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
 use serde::Serialize;
@@ -26,6 +26,11 @@ impl Observation {
         self.metric == other.metric
             && self.operation == other.operation
             && self.location == other.location
+    }
+
+    /// The unit of the value, as in `edgelag list metrics`.
+    pub fn unit(&self) -> MetricUnit {
+        Metric::from_name(self.metric).map_or(MetricUnit::Seconds, |metric| metric.unit)
     }
 
     /// The statistic `rate` of a metric of reads.

@@ -35,7 +35,7 @@ pub use part::Part;
 pub use text::format::with_unit;
 pub use text::numbers::with_separators;
 pub use text::shell::{seed_and_trials, shell_quote};
-pub use validation::{measured_name, validation, validation_chart, validation_json};
+pub use validation::{validation, validation_chart, validation_json};
 pub use verification::Verification;
 
 /// Earlier versions wrote these tables and charts. A run replaces them like its own.

@@ -179,21 +179,21 @@ fn differences_have_their_reasons() {
             50_000,
             1,
             "The store was saturated while you measured",
-            "Requests waited there for 132 ms to 132 ms",
+            "Requests waited there for 132 ms on average",
         ),
         (
             |round_trip, share| as_modelled(1.5 * round_trip, share),
             50_000,
             1,
             "in one place only: reads in SIN",
-            "All take longer by the same time: check the round trips",
+            "All take longer than predicted, by the same time: check the round",
         ),
         (
             |round_trip, share| as_modelled(round_trip + 15.0, share),
             50_000,
             1,
             "does not fit: reads in FRA, reads in SIN",
-            "All take longer by the same time: check how long the store needs",
+            "All take longer than predicted, by the same time: check how long",
         ),
         // A lost packet is sent again after 200 ms.
         (
@@ -413,13 +413,9 @@ error: the scenario has no location `writer`
     }
     // No write arrives, so its delay is unknown, which is no agreement.
     let never = run("--place writer=FRA --set network.rtt.constant=500s").exits(1);
-    let never = never
-        .stderr_eq(str![[r#"
-note: the simulation does not predict SIN write visible p50
-note: the simulation does not predict SIN write visible p90
-
-"#]])
-        .stdout();
+    let never = never.stdout();
+    let without_prediction = never.lines().filter(|line| line.contains(" none "));
+    assert_eq!(without_prediction.count(), 2, "{never}");
     assert!(!never.contains('✓'), "{never}");
     let header = "client,op,key,value,start_ns,end_ns,ok,version\n";
     let folder = folder.file("empty.csv", header);
@@ -447,10 +443,6 @@ fn a_simulation_can_be_nearer_than_the_store() {
             "part.csv",
             "location,operation,count,p10_ms,p50_ms\nFRA,read,9000,1.05,6.93\n\
              SIN,read,9000,0.1,86.9\n",
-        )
-        .file(
-            "hits.csv",
-            "location,operation,count,p50_ms,hit_ratio\nSIN,read,9000,86.9,0.5\n",
         );
     let replicas = "namespace.kv.replicas=[\"FRA\",\"SIN\"]";
     let replication =
@@ -470,15 +462,75 @@ fn a_simulation_can_be_nearer_than_the_store() {
             "{output}"
         );
     }
-    let ran = folder.edgelag("validate s.toml hits.csv").run().exits(0);
-    let output = ran
-        .stderr_eq(str![[r#"
-note: hits.csv: edgelag assumes that clients measured these times
-note: the simulation does not predict SIN hit ratio
+}
 
-"#]])
-        .stdout();
-    assert!(output.contains(": 1 value agrees."), "{output}");
+/// The latency of reads in Singapore fits in each file. What else was measured must count, too.
+#[test]
+fn nothing_fits_beside_a_value_that_is_not_predicted() {
+    let fitting = "SIN,read,9000,86.9";
+    let validate = |columns: &str, rows: &str| {
+        Folder::empty()
+            .file("s.toml", SCENARIO)
+            .file(
+                "m.csv",
+                format!("location,operation,count,p50_ms{columns}\n{fitting}{rows}\n"),
+            )
+            .edgelag("validate s.toml m.csv")
+            .run()
+    };
+
+    // Without caches, the scenario predicts no hits.
+    validate(",hit_ratio", ",0").exits(0);
+    let output = validate(",hit_ratio", ",0.5").exits(1).stdout();
+    assert!(output.contains("not fit: SIN hit ratio."), "{output}");
+
+    let output = validate("", "\nSIN,delete,9000,5000").exits(3).stdout();
+    assert!(output.contains("does not predict SIN"), "{output}");
+}
+
+#[test]
+fn failed_requests_contradict_a_scenario_without_faults() {
+    let mut log = "offset,response-time,status-code\n".to_owned();
+    for request in 0..2000 {
+        let status = if request % 10 == 0 { 503 } else { 200 };
+        log += &format!("{request},0.087,{status}\n");
+    }
+
+    let folder = Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file("SIN.csv", log);
+    let ran = folder.edgelag("validate s.toml SIN.csv").run().exits(1);
+    assert!(
+        ran.stdout().contains("SIN availability"),
+        "{}",
+        ran.stdout()
+    );
+}
+
+/// A short simulation cannot bound p99.9, but the median alone must not make it fit.
+#[test]
+fn a_far_percentile_that_is_undecided_is_no_fit() {
+    let row = "location,operation,count,p50_ms,p99.9_ms\nSIN,read,9000000,86.9,9000\n";
+    let folder = Folder::empty().file("s.toml", SCENARIO).file("m.csv", row);
+    let ran = folder
+        .edgelag("validate s.toml m.csv --set horizon=2s")
+        .run();
+
+    let output = ran.exits(3).stdout();
+    assert!(output.contains("1 value agrees"), "{output}");
+    assert!(output.contains("add `--trials`"), "{output}");
+}
+
+/// Otherwise the file would be compared with all locations together, without a word.
+#[test]
+fn a_place_that_names_nothing_gets_a_note() {
+    let ran = Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file("far.csv", "operation,count,p50_ms\nread,9000,86.9\n")
+        .edgelag("validate s.toml far.csv --place fra.csv=SIN")
+        .run();
+    let notes = ran.stderr();
+    assert!(notes.contains("no place `fra.csv`"), "{notes}");
 }
 
 /// A difference that chance may explain is no agreement if the intervals are apart.

@@ -110,13 +110,15 @@ impl CommonQueue {
         } else {
             "busy"
         };
+        let (shortest, longest) = (seconds(self.shortest_wait), seconds(self.longest_wait));
+        let wait = if shortest == longest {
+            shortest
+        } else {
+            format!("{shortest} to {longest}")
+        };
         vec![
             format!("The store was {load} while you measured, so the simulation does not fit."),
-            format!(
-                "Requests waited there for {} to {} on average, from near and far alike.",
-                seconds(self.shortest_wait),
-                seconds(self.longest_wait)
-            ),
+            format!("Requests waited there for {wait} on average."),
             "Measure with less traffic, or give the scenario that traffic and the real number of \
              `servers`."
                 .to_owned(),
@@ -145,6 +147,9 @@ fn cause(group: Group, groups: &[Group]) -> String {
 
     if group.is_of(MetricName::StaleRate) || group.is_of(MetricName::TVisibility) {
         "Writes spread at another speed: check `replication`, `network` and the TTLs.".to_owned()
+    } else if group.is_of(MetricName::Availability) {
+        "Another share of the requests fails: check the faults (`fault`), timeouts and retries."
+            .to_owned()
     } else {
         "Check the TTLs and keys of caches (`cache`, `keys`).".to_owned()
     }
@@ -207,7 +212,7 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
     } else {
         "check how long the store needs (`service`)"
     };
-    format!("All take {direction} by the same time: {advice}.")
+    format!("All take {direction} than predicted, by the same time: {advice}.")
 }
 
 /// Whether all percentiles up to p90 exceed their prediction by about `shift` seconds. Higher ones

@@ -90,7 +90,7 @@ impl<'v> Group<'v> {
 }
 
 /// The name of a measured value in tables and messages: `AMS read p50`, `SIN hit ratio`.
-pub fn measured_name(measured: &Observation) -> String {
+pub(super) fn measured_name(measured: &Observation) -> String {
     let stat = &measured.stat;
     let what = match measured.metric {
         "latency" => format!("{} {stat}", measured.operation),

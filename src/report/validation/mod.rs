@@ -5,6 +5,7 @@ mod causes;
 mod chart;
 mod groups;
 
+use itertools::Itertools;
 use serde_json::json;
 
 use crate::charts::Chart;
@@ -12,19 +13,19 @@ use crate::part::Part;
 use crate::text::format::{format_estimate, formatter, percentage_points};
 use crate::text::grid::{Cell, Grid};
 use edgelag_core::case::{MetricUnit, Stat};
-use edgelag_experiment::{Conformity, Validated, overall_validation};
-use groups::groups;
-pub use groups::measured_name;
+use edgelag_experiment::{Conformity, Observation, Validated, Validation};
+use groups::{groups, measured_name};
 
 /// The sentences and the table of a comparison with measurements.
-pub fn validation(title: &str, values: &[Validated]) -> Part {
+pub fn validation(title: &str, validation: &Validation) -> Part {
     let headings = ["", "measured", "predicted", "difference"];
     let mut rows = vec![headings.into_iter().map(Cell::from).collect()];
-    rows.extend(values.iter().map(table_row));
+    rows.extend(validation.values.iter().map(table_row));
+    rows.extend(validation.unpredicted.iter().map(row_without_prediction));
 
     Part {
         title: title.to_owned(),
-        lines: sentences(values),
+        lines: sentences(validation),
         table: Some(Grid::new(rows)),
         ..Part::default()
     }
@@ -32,32 +33,54 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
 
 /// The measured values against the predicted ones, with the verdict as title. Of many values it
 /// shows those that fit worst, and counts the others.
-pub fn validation_chart(title: &str, values: &[Validated]) -> Chart {
-    chart::chart(sentences(values).swap_remove(0), title, values)
+pub fn validation_chart(title: &str, validation: &Validation) -> Chart {
+    let verdict = sentences(validation).swap_remove(0);
+    chart::chart(verdict, title, &validation.values)
 }
 
 /// The verdict, its sentences and all values as JSON.
-pub fn validation_json(values: &[Validated]) -> String {
+pub fn validation_json(validation: &Validation) -> String {
     let document = json!({
-        "verdict": overall_validation(values),
-        "sentences": sentences(values),
-        "values": values,
+        "verdict": validation.verdict(),
+        "sentences": sentences(validation),
+        "values": validation.values,
+        "unpredicted": validation.unpredicted,
     });
     format!("{document:#}\n")
 }
 
 /// The verdict, followed by causes or advice.
-fn sentences(values: &[Validated]) -> Vec<String> {
-    let counts = agreement_counts(values);
+fn sentences(validation: &Validation) -> Vec<String> {
+    let counts = agreement_counts(&validation.values);
 
-    match overall_validation(values) {
+    match validation.verdict() {
         Conformity::Pass => vec![format!("The simulation fits your measurements: {counts}.")],
+        Conformity::Inconclusive if !validation.unpredicted.is_empty() => vec![
+            format!(
+                "It is unknown whether the simulation fits: it does not predict {}. Of the rest, \
+                 {counts}.",
+                first_names(&validation.unpredicted)
+            ),
+            "Give the scenario clients that do these operations there, and more than one trial."
+                .to_owned(),
+        ],
         Conformity::Inconclusive => vec![
             format!("Too few samples to tell whether the simulation fits: {counts}."),
             "Measure for longer; if the predicted intervals are wide, add `--trials`.".to_owned(),
         ],
-        Conformity::Fail => causes::differences(&groups(values)),
+        Conformity::Fail => causes::differences(&groups(&validation.values)),
     }
+}
+
+/// `SIN write p50, SIN write p90 and 4 more`.
+fn first_names(values: &[Observation]) -> String {
+    const MAX_NAMES: usize = 2;
+
+    let names = values.iter().take(MAX_NAMES).map(measured_name).join(", ");
+    if values.len() <= MAX_NAMES {
+        return names;
+    }
+    format!("{names} and {} more", values.len() - MAX_NAMES)
 }
 
 /// `5 values agree, too few samples for 2`.
@@ -87,6 +110,16 @@ fn table_row(value: &Validated) -> Vec<Cell> {
         format_estimate(&value.measured.estimate, format_value).into(),
         format_estimate(&value.predicted, format_value).into(),
         format!("{} {}", difference(value), value.verdict.symbol()).into(),
+    ]
+}
+
+fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
+    let format_value = formatter(measured.unit(), Stat::Rate);
+    vec![
+        measured_name(measured).into(),
+        format_estimate(&measured.estimate, format_value).into(),
+        "none".into(),
+        Conformity::Inconclusive.symbol().into(),
     ]
 }
 

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use edgelag_core::case::Case;
-use edgelag_experiment::{Validated, overall_validation, predict, run};
+use edgelag_experiment::{Validation, predict, run};
 use edgelag_measurements::{Observation, Observations, Purpose, observations};
-use edgelag_report::{measured_name, validation, validation_chart, validation_json};
+use edgelag_report::{validation, validation_chart, validation_json};
 use edgelag_scenario::Scenario;
 
 use crate::args::{CardFormat, ExecutionArgs, ValidateArgs, places};
@@ -35,10 +35,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let scenario = &subject.loaded.scenario;
     let case = only_case(scenario)?;
     let places = places(&args.place);
-    let locator = Locator {
-        case,
-        places: &places,
-    };
+    let mut locator = Locator::new(case, &places);
 
     let (histories, other_files): (Vec<PathBuf>, Vec<PathBuf>) = args
         .files
@@ -63,7 +60,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         scenario,
         source: &mut subject.sources[0],
         edits: &args.edits,
-        locator: &locator,
+        locator: &mut locator,
     };
 
     let predict_all = || -> Result<Vec<Prediction>, CliError> {
@@ -82,9 +79,10 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let predictions = predictions?;
 
     print_warnings(&warnings);
-    let values = compare(predictions)?;
-    write_card(args, chart.as_ref(), &subject.loaded, &values)?;
-    Ok(exit_code(overall_validation(&values)))
+    print_warnings(&locator.warnings());
+    let compared = compare(predictions)?;
+    write_card(args, chart.as_ref(), &subject.loaded, &compared)?;
+    Ok(exit_code(compared.verdict()))
 }
 
 /// Measurements name neither a case nor a namespace, so there must be no choice.
@@ -129,26 +127,20 @@ fn predict_values(
     Ok(predictions)
 }
 
-/// Compares each measured value with its prediction, and prints a note for those that have none.
-fn compare(predictions: Vec<Prediction>) -> Result<Vec<Validated>, CliError> {
-    let mut values = Vec::new();
+/// Compares each measured value with its prediction. At least one must have a prediction.
+fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
+    let mut compared = Validation::default();
     for prediction in predictions {
-        match prediction.predicted {
-            Some(predicted) => values.push(Validated::new(prediction.measured, predicted)),
-            None => print_message(&format!(
-                "note: the simulation does not predict {}",
-                measured_name(&prediction.measured)
-            )),
-        }
+        compared.add(prediction.measured, prediction.predicted);
     }
 
-    if values.is_empty() {
-        let help = "measure latencies of clients, hit ratios or shares of stale reads";
+    if compared.values.is_empty() {
+        let help = "give it clients that do the measured operations, at the measured locations";
         return Err(CliError::user(format!(
             "the files have no value that the scenario predicts\n  = help: {help}"
         )));
     }
-    Ok(values)
+    Ok(compared)
 }
 
 /// Prints the comparison, and writes its chart if the arguments ask for one.
@@ -156,10 +148,10 @@ fn write_card(
     args: &ValidateArgs,
     chart: Option<&OutputFile>,
     loaded: &Loaded,
-    values: &[Validated],
+    compared: &Validation,
 ) -> Result<(), CliError> {
     if let Some(chart) = chart {
-        chart.write(validation_chart(&loaded.scenario.title, values).to_svg())?;
+        chart.write(validation_chart(&loaded.scenario.title, compared).to_svg())?;
     }
 
     let title = match args.format {
@@ -167,10 +159,10 @@ fn write_card(
         CardFormat::Markdown => &loaded.scenario.title,
         _ => "",
     };
-    let card = validation(title, values);
+    let card = validation(title, compared);
     match args.format {
         CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n")),
-        CardFormat::Json => print_json(&validation_json(values)),
+        CardFormat::Json => print_json(&validation_json(compared)),
         CardFormat::Markdown => print_document(&card.to_markdown()),
     }
 }

@@ -1,8 +1,10 @@
 //! Pairs what was measured with what the scenario predicts for the same location.
 
+use std::collections::BTreeSet;
+
 use edgelag_core::case::Case;
 use edgelag_core::stats::Estimate;
-use edgelag_measurements::{Observation, Places, location};
+use edgelag_measurements::{Observation, Places, location, unused_places};
 
 use crate::failure::CliError;
 
@@ -15,14 +17,33 @@ pub(super) struct Prediction {
 
 /// Translates the names of places in measurements into the locations of a case.
 pub(super) struct Locator<'a> {
-    pub(super) case: &'a Case,
+    case: &'a Case,
     /// The values of `--place`.
-    pub(super) places: &'a Places,
+    places: &'a Places,
+    /// The keys of `places` that it was asked for.
+    located: BTreeSet<&'a str>,
 }
 
-impl Locator<'_> {
+impl<'a> Locator<'a> {
+    pub(super) fn new(case: &'a Case, places: &'a Places) -> Locator<'a> {
+        Locator {
+            case,
+            places,
+            located: BTreeSet::new(),
+        }
+    }
+
+    /// A warning for each `--place` that nothing has needed so far: probably a typing error.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        unused_places(self.places, &self.located)
+    }
+
     /// The location that a name or an address stands for, as the scenario spells it.
-    pub(super) fn locate(&self, name: &str) -> Result<String, CliError> {
+    pub(super) fn locate(&mut self, name: &str) -> Result<String, CliError> {
+        if let Some((key, _)) = self.places.get_key_value(name) {
+            self.located.insert(key);
+        }
+
         let place = location(name, self.places);
         for known in &self.case.locations {
             if known.name.eq_ignore_ascii_case(&place) {

@@ -26,16 +26,16 @@ const FIRST_TRIAL: TrialArgs = TrialArgs {
 };
 
 /// A scenario whose clients are replaced by the operations of histories.
-pub(super) struct Replay<'a> {
+pub(super) struct Replay<'a, 'l> {
     /// It has one case with one namespace.
     pub(super) scenario: &'a Scenario,
     /// The text and the changes that `scenario` was loaded from.
     pub(super) source: &'a mut Source,
     pub(super) edits: &'a OverrideArgs,
-    pub(super) locator: &'a Locator<'a>,
+    pub(super) locator: &'a mut Locator<'l>,
 }
 
-impl Replay<'_> {
+impl Replay<'_, '_> {
     /// The values that the history in a file shows, each with its prediction.
     pub(super) fn predict(&mut self, path: &Path) -> Result<Vec<Prediction>, CliError> {
         let file = display_path(path);
@@ -71,7 +71,7 @@ impl Replay<'_> {
 
     /// Runs the operations as a trace with the name `file`, and judges the simulated history.
     fn simulate(&mut self, history: &History, file: &str) -> Result<Vec<Observation>, CliError> {
-        let trace = self.to_trace(history)?;
+        let trace = self.trace_of(history)?;
         self.source.add_file(file.to_owned(), trace);
 
         let mut edits = self.edits.clone();
@@ -90,7 +90,7 @@ impl Replay<'_> {
         judged(&simulated).map_err(CliError::user)
     }
 
-    fn to_trace(&self, history: &History) -> Result<String, CliError> {
+    fn trace_of(&mut self, history: &History) -> Result<String, CliError> {
         let mut trace = "location,operation,key,time\n".to_owned();
         for operation in &history.operations {
             // A simulated key has its initial value from the start.
