@@ -2,7 +2,9 @@
 //! something happens, and clients in closed loops.
 //!
 //! The budget only counts, so it changes no result. Each world has one of its own, and the event
-//! loop checks it after each batch of events.
+//! loop checks it after each batch of events. The limits hold for the whole trial: if several worlds
+//! share its work, their budgets are added and checked again, so the outcome does not depend on the
+//! number of threads.
 
 use std::collections::BTreeMap;
 
@@ -71,7 +73,7 @@ impl RepeatingTimer {
     }
 }
 
-/// What a world has spent.
+/// What a world has spent, or all worlds of a trial together.
 #[derive(Debug, Default)]
 pub(crate) struct Budget {
     timers: u64,
@@ -89,7 +91,23 @@ impl Budget {
         self.closed_loop_operations += 1;
     }
 
-    /// Returns an error if the world has spent more than the limits of the trial allow.
+    /// Adds what another world has spent on its part of the same trial.
+    pub(crate) fn add_part(&mut self, part: &Budget) {
+        for (&(namespace, timer), &count) in &part.by_timer {
+            let total = self.by_timer.entry((namespace, timer)).or_default();
+            if timer == RepeatingTimer::Rebuild {
+                // Each world simulates all faults, and so the same rebuilds.
+                *total = count.max(*total);
+            } else {
+                *total += count;
+            }
+        }
+
+        self.timers = self.by_timer.values().sum();
+        self.closed_loop_operations += part.closed_loop_operations;
+    }
+
+    /// Returns an error if more was spent than the limits of the trial allow.
     pub(crate) fn check(&self, trial: &Trial, now: Time) -> Result<(), TrialError> {
         let most = trial.case.limits.operations;
         if self.closed_loop_operations > most {

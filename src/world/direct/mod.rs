@@ -23,6 +23,7 @@ use std::collections::VecDeque;
 use slab::Slab;
 
 use crate::World;
+use crate::budget::Budget;
 use crate::client::selection::Selection;
 use crate::direct::late_answers::UnfinishedRead;
 use crate::direct::operations::ComputedRead;
@@ -88,35 +89,57 @@ fn run_key_groups(
         let mut world = World::with_selection(trial, Part::Everything, selection);
         world.stations.count_load(|_| true, count);
 
-        run_world(world, &|done| on_progress(done / f64::from(count)))
+        run_part(world, &|done| on_progress(done / f64::from(count)))
     });
 
     let mut total: Option<Observations> = None;
+    let mut spent = Budget::default();
     for result in results {
         let Some(part) = result? else {
             return Ok(None);
         };
+        spent.add_part(&part.spent);
         match &mut total {
-            Some(total) => total.add_part(&part),
-            None => total = Some(part),
+            Some(total) => total.add_part(&part.observations),
+            None => total = Some(part.observations),
         }
     }
+
+    spent.check(trial, trial.case.horizon)?;
     Ok(total)
 }
 
 /// Runs a world in order of time. Returns `None` if only the general execution can give the right
 /// result.
 pub(crate) fn run_world(
-    mut world: World,
+    world: World,
     on_progress: &OnProgress,
 ) -> Result<Option<Observations>, TrialError> {
+    let finished = run_part(world, on_progress)?;
+    Ok(finished.map(|part| part.observations))
+}
+
+/// What a world has measured and spent on its part of a trial.
+struct FinishedPart {
+    observations: Observations,
+    spent: Budget,
+}
+
+/// As [`run_world`], for a world that may be one of several.
+fn run_part(
+    mut world: World,
+    on_progress: &OnProgress,
+) -> Result<Option<FinishedPart>, TrialError> {
     world.enable_shortcuts();
     world.run(on_progress)?;
 
     if world.has_given_up() {
         return Ok(None);
     }
-    Ok(Some(world.finish()))
+    Ok(Some(FinishedPart {
+        spent: std::mem::take(&mut world.context.budget),
+        observations: world.finish(),
+    }))
 }
 
 impl World<'_> {

@@ -11,6 +11,7 @@ use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
 use crate::client::replay::Replay;
 use crate::client::replayed_reads::ReplayedReads;
 use crate::client::selection::Selection;
+use crate::direct::FinishedPart;
 use crate::direct::by_location::drawn_reads::DrawnReads;
 use crate::direct::by_location::parallel_fold::parallel_fold;
 use crate::event::{Event, WriteThroughId};
@@ -38,7 +39,7 @@ pub(crate) fn run(
     let share_of_step = 1.0 / (groups.len() + 1) as f64;
     let on_progress = |done: f64| on_progress(done * share_of_step);
 
-    let (mut observations, log) = run_writes(trial, &on_progress)?;
+    let (writes, log) = run_writes(trial, &on_progress)?;
 
     let replayed_reads: Vec<_> = (0..trial.case.populations.len())
         .map(PopulationIx::from_position)
@@ -54,6 +55,13 @@ pub(crate) fn run(
         },
     )?;
 
+    let mut spent = writes.spent;
+    for reads in &workers {
+        spent.add_part(&reads.world.context.budget);
+    }
+    spent.check(trial, trial.case.horizon)?;
+
+    let mut observations = writes.observations;
     let mut served = vec![Vec::new(); log.namespaces.len()];
     for reads in workers {
         observations.add_part(&reads.world.finish());
@@ -77,7 +85,7 @@ struct TrialLog {
 fn run_writes(
     trial: &Trial,
     on_progress: &OnProgress,
-) -> Result<(Observations, TrialLog), TrialError> {
+) -> Result<(FinishedPart, TrialLog), TrialError> {
     let mut world = World::new(trial, Part::Writes);
     world.run(on_progress)?;
 
@@ -100,7 +108,11 @@ fn run_writes(
             None => ObservedWrites::default(),
         },
     };
-    Ok((observations, log))
+    let writes = FinishedPart {
+        observations,
+        spent: world.context.budget,
+    };
+    Ok((writes, log))
 }
 
 /// Counts how long each followed write took to reach the reading locations.
