@@ -1,20 +1,20 @@
 //! Explains a stale read of a session by its replay.
 
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use serde::Serialize;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::scenario::{OUTSIDE, ServedScenario};
-use crate::store::{StaleRead, StoreClient, StoreError};
+use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 use edgelag_command::failure::CliError;
 use edgelag_command::{cores, on_threads};
 use edgelag_experiment::why::{
     Budget, Explanation, Reason, RemedyPlan, SelectedRead, TrialContext,
 };
 use edgelag_report::why::Why;
-use edgelag_world::{Record, record_trial};
+use edgelag_world::{Record, TrialError, record_trial_while};
 
 /// Remedies are tested only if the replay has at most this many operations. Whatever their budget,
 /// they simulate it about 25 times.
@@ -54,8 +54,8 @@ impl Analyst {
         }
     }
 
-    /// Explains the stale read with this number. Dropping the future stops the analysis, at the
-    /// latest after the replay in progress.
+    /// Explains the stale read with this number. The analysis stops if the future is dropped, or
+    /// if the server exceeds its memory.
     pub(crate) async fn explain(
         &self,
         store: &StoreClient,
@@ -68,7 +68,7 @@ impl Analyst {
         let scenario = Arc::clone(&self.scenario);
         let (sender, receiver) = oneshot::channel();
         tokio::task::spawn_blocking(move || {
-            let result = analyse(&scenario, read, &|| sender.is_closed());
+            let result = analyse_within_memory(&scenario, read, &|| sender.is_closed());
             drop(turn);
             if let Some(result) = result.transpose() {
                 // A client that has left needs no answer.
@@ -76,40 +76,66 @@ impl Analyst {
             }
         });
 
-        let result = receiver.await.unwrap_or_else(|error| {
-            Err(CliError::io(
-                "explaining the read",
-                &io::Error::other(error),
-            ))
-        });
-        result.map_err(AnalysisError::Failed)
+        receiver.await.unwrap_or_else(|error| {
+            let error = CliError::io("explaining the read", &io::Error::other(error));
+            Err(AnalysisError::Failed(error))
+        })
     }
 }
 
 /// Returns `None` if the analysis was abandoned.
-fn analyse(
+///
+/// The size of a recording does not bound that of its replay: closed loops are not recorded, but
+/// simulated again.
+fn analyse_within_memory(
     served: &ServedScenario,
     read: StaleRead,
     is_abandoned: &(dyn Fn() -> bool + Sync),
+) -> Result<Option<Analysis>, AnalysisError> {
+    // The refusal is kept, because stopping frees the memory that has caused it.
+    let refusal = OnceLock::new();
+    let is_wanted = || {
+        if let Err(error) = MemoryLimit(served.max_memory).check() {
+            refusal.get_or_init(|| error);
+        }
+        refusal.get().is_none() && !is_abandoned()
+    };
+
+    let result = analyse(served, read, &is_wanted);
+    match refusal.into_inner() {
+        Some(error) => Err(AnalysisError::Refused(error)),
+        None => result.map_err(AnalysisError::Failed),
+    }
+}
+
+/// Returns `None` if the analysis is no longer wanted.
+fn analyse(
+    served: &ServedScenario,
+    read: StaleRead,
+    is_wanted: &(dyn Fn() -> bool + Sync),
 ) -> Result<Option<Analysis>, CliError> {
     let StaleRead { entry, recording } = read;
     let replay = recording.replay(served)?;
-    if is_abandoned() {
+    if !is_wanted() {
         return Ok(None);
     }
 
     let case = &replay.scenario.cases[0];
-    let (observations, history) = record_trial(case, 0).map_err(CliError::user)?;
-    if is_abandoned() {
+    let (observations, history) = match record_trial_while(case, 0, is_wanted) {
+        Ok(recorded) => recorded,
+        Err(TrialError::Cancelled) => return Ok(None),
+        Err(error) => return Err(CliError::user(error)),
+    };
+    if !is_wanted() {
         return Ok(None);
     }
 
     // Operations from outside begin at different times. In the replay, their clients have traces.
-    let is_wanted = |record: &Record| {
+    let is_the_read = |record: &Record| {
         let clients = &case.populations[record.client.population];
         record.begun == entry.begun && clients.name.starts_with(OUTSIDE)
     };
-    let Some(record) = history.records.iter().position(is_wanted) else {
+    let Some(record) = history.records.iter().position(is_the_read) else {
         return Err(CliError::user("the replay of the session lacks this read"));
     };
     let selected = SelectedRead {
@@ -145,9 +171,9 @@ fn analyse(
             observations.events,
             Budget::INTERACTIVE,
         );
-        ranking = on_threads(cores(), || plan.rank(&|_| !is_abandoned()))?;
+        ranking = on_threads(cores(), || plan.rank(&|_| is_wanted()))?;
     }
-    if is_abandoned() {
+    if !is_wanted() {
         return Ok(None);
     }
 

@@ -135,5 +135,6 @@ pub fn trace_trial(
     namespace: NamespaceIx,
     key: KeyId,
 ) -> Result<TracedTrial, TrialError> {
-    run_recorded(case, trial, Some(Tracer::of_steps(namespace, key)))
+    let tracer = Tracer::of_steps(namespace, key);
+    run_recorded(case, trial, Some(tracer), &|| true)
 }

@@ -69,8 +69,8 @@ pub use execution::Execution;
 pub use live::{Holder, Live, OutsideOperation, live};
 pub use observer::{HypotheticalRead, Question};
 pub use runs::{
-    TracedKey, ask, record_trial, record_trial_until, run_trial, trace_key, trace_key_alone,
-    trace_key_until,
+    TracedKey, ask, record_trial, record_trial_until, record_trial_while, run_trial, trace_key,
+    trace_key_alone, trace_key_until,
 };
 pub use session::history::{BrokenFlow, ChangeVersions, History, Outcome, Record, Status};
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};

@@ -145,7 +145,20 @@ fn even_out_periods(trial: &Trial, observations: &mut Observations) {
 /// # Errors
 /// If the trial exceeds a limit.
 pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), TrialError> {
-    let recorded = run_recorded(case, trial, None)?;
+    record_trial_while(case, trial, &|| true)
+}
+
+/// As [`record_trial`], but asks regularly whether the recording `is_wanted`. Once that has
+/// returned `false`, it must keep doing so.
+///
+/// # Errors
+/// If `is_wanted` returns `false`, or if the trial exceeds a limit.
+pub fn record_trial_while(
+    case: &Case,
+    trial: u32,
+    is_wanted: &(dyn Fn() -> bool + Sync),
+) -> Result<(Observations, History), TrialError> {
+    let recorded = run_recorded(case, trial, None, is_wanted)?;
     Ok((recorded.observations, recorded.history))
 }
 
@@ -276,16 +289,18 @@ pub(crate) fn run_recorded(
     case: &Case,
     trial: u32,
     tracer: Option<Tracer>,
+    is_wanted: &(dyn Fn() -> bool + Sync),
 ) -> Result<TracedTrial, TrialError> {
-    let trial = settled_trial(case, trial);
+    let on_progress = |_| is_wanted();
+    let trial = full_load::settled(Trial::new(case, trial, &on_progress), &on_progress);
     let mut world = recorded_world(&trial);
     world.context.tracer = tracer.map(Box::new);
-    world.run(&|_| true)?;
+    world.run(&on_progress)?;
 
     let trace = take_trace(&mut world);
     let history = world.take_history();
     let mut observations = world.finish_with(&history);
-    complete(&trial, &mut observations, &|_| true)?;
+    complete(&trial, &mut observations, &on_progress)?;
     Ok(TracedTrial {
         observations,
         history,

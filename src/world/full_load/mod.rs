@@ -53,10 +53,14 @@ type Congested<'a> = BTreeMap<Resource, (Queue<'a>, LoadEstimate)>;
 
 /// Prepares a trial whose worlds all see the waits and refusals of its measured run.
 pub(crate) fn settled_trial(case: &Case, number: u32) -> Trial<'_> {
-    let mut trial = Trial::new(case, number, &|_| true);
+    settled(Trial::new(case, number, &|_| true), &|_| true)
+}
+
+/// As [`settled_trial`], for a trial that can be cancelled. Its next world then reports that.
+pub(crate) fn settled<'a>(mut trial: Trial<'a>, on_progress: &OnProgress) -> Trial<'a> {
     if trial.full_load.is_some() {
         // If there is no steady load, the measured run has said so. This trial shows its last pass.
-        let _ = run(&mut trial, Execution::Direct, &|_| true);
+        let _ = run(&mut trial, Execution::Direct, on_progress);
     }
     trial
 }

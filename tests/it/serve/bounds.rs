@@ -195,6 +195,33 @@ fn unread_responses_cannot_fill_the_memory() {
     until("room", || put(&server, "", "small", 1) == 200);
 }
 
+/// The session does not record closed loops, so it stays small. Its replay records their 300,000
+/// operations, and does not fit.
+#[test]
+fn an_explanation_cannot_fill_the_memory() {
+    let closed_loops = SCENARIO.replace(
+        "arrivals.poisson = \"1/s\"",
+        "arrivals.closed = { clients = 100, think = '10ms' }",
+    );
+    let server = Server::of(
+        &format!("limits.memory = '20MiB'\n{closed_loops}"),
+        "--clock manual",
+    );
+    for key in 0..100 {
+        server.put("CDG", &key.to_string(), "old");
+    }
+    server.advance(30.0);
+    server.put("CDG", "0", "new");
+    let stale = server.get("NRT", "0");
+
+    let path = format!("/edgelag/why?id={}", stale.header("EL-Id").unwrap());
+    let refused = server.request("GET", &path).send().unwrap();
+    assert_eq!(refused.status_code, 503, "{}", refused.reason_phrase);
+    assert!(refused.reason_phrase.contains("limits.memory"));
+
+    assert_eq!(put(&server, "", "1", 1), 200);
+}
+
 /// All 100 keys exist, so 11 s have about 220,000 reads.
 #[test]
 #[ignore = "slow: 5 s"]
