@@ -158,3 +158,31 @@ fn an_empty_collection_removes_the_inherited_one() {
         }
     }
 }
+
+/// `"off"` needs no base: in a file, in a setting, and on one side of a comparison.
+#[test]
+fn tables_of_cases_can_be_off_without_a_base() {
+    let plain = "horizon = '1s'\n\
+        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
+        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }\n";
+
+    for (key, entries) in [
+        ("sweep", "seed = [1, 2]"),
+        ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
+        ("compare", "systems = ['workers-kv', 'consul']"),
+    ] {
+        let off = format!("{plain}{key} = 'off'");
+        assert_eq!(crate::lab::load(&off).cases.len(), 1, "{key}");
+
+        let folder = Folder::empty()
+            .file("plain.toml", plain)
+            .file("off.toml", off)
+            .file("on.toml", format!("{plain}{key} = {{ {entries} }}"));
+        for command in [
+            format!("check on.toml --set {key}=off"),
+            "run plain.toml off.toml".to_owned(),
+        ] {
+            folder.edgelag(&command).run().exits(0);
+        }
+    }
+}

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
-use edgelag_world::{Execution, record_trial, run_trial};
+use edgelag_world::{Execution, TrialError, record_trial, record_trial_while, run_trial};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -163,6 +163,86 @@ fn every_repeating_timer_is_limited() {
         ] {
             let error = result.expect_err(&system).to_string();
             assert!(error.contains(remedy), "{system}: {error}");
+        }
+    }
+}
+
+/// The least limit that lets the general execution finish is also the least for the direct one,
+/// whether its threads share locations or, with faults, keys. Every group of keys simulates the
+/// same rebuild, which must count once.
+#[test]
+fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
+    let quorum = "replication.quorum = { r = 1, w = 1 }";
+    let refresh = "cache.edge = { ttl = '60s', refresh_every = '1s' }";
+    let cut_off = "[fault.x]\nwhat.cut-off.at = 'SIN'\nat = '0s'\nfor = '10s'";
+    let lost_disk =
+        "[fault.y]\nwhat.site-down = { at = 'SIN', disk = 'lost' }\nat = '1s'\nfor = '1s'";
+
+    for system in [
+        format!("{quorum}\n{refresh}"),
+        format!("replication.gossip.every = '100ms'\n{refresh}"),
+        format!("{quorum}\n{refresh}\n{cut_off}\n{lost_disk}"),
+        format!("replication.quorum = {{ r = 1, w = 2, hints.retry = '1s' }}\n{cut_off}"),
+    ] {
+        let scenario = load(&format!(
+            "horizon = '20s'\nnetwork.rtt.constant = '20ms'\n\
+             [client.users]\nat = ['FRA', 'IAD', 'NRT', 'LHR']\nnamespace = 'kv'\n\
+             reads = '10/s'\nwrites = '1/s'\n\
+             [namespace.kv]\nkeys.count = 8\nreplicas = ['FRA', 'IAD', 'SIN']\n{system}"
+        ));
+        let finishes = |limit: u64, execution: Execution, threads: usize| {
+            let mut case = scenario.cases[0].clone();
+            case.limits.timers = Some(limit);
+            run_trial(&case, 0, execution, threads, &|_| true).is_ok()
+        };
+
+        let limits: Vec<u64> = (0..1 << 14).collect();
+        let least = limits.partition_point(|&limit| !finishes(limit, Execution::General, 1));
+        assert!((1..limits.len()).contains(&least), "{system}: {least}");
+
+        for threads in [1, 2, 4] {
+            let outcomes =
+                [least - 1, least].map(|at| finishes(limits[at], Execution::Direct, threads));
+            assert_eq!(outcomes, [false, true], "{system}: {threads} threads");
+        }
+    }
+}
+
+/// A recording of 1,000 hours of a closed loop would not fit into any memory.
+#[test]
+fn a_recording_can_be_cancelled() {
+    let scenario = load(
+        "horizon = '1000h'\ntrials = 1\n\
+         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
+         [client.users]\nat = 'FRA'\nnamespace = 'kv'\n\
+         arrivals.closed = { clients = 1, think = '10ms' }",
+    );
+
+    let questions = AtomicU32::new(0);
+    let is_wanted = || questions.fetch_add(1, Ordering::Relaxed) < 3;
+    let result = record_trial_while(&scenario.cases[0], 0, &is_wanted);
+    assert_eq!(result.err(), Some(TrialError::Cancelled));
+}
+
+/// By hand: 2 cases of 10 trials share 100,000 operations, so each trial has 5,000.
+#[test]
+fn all_cases_share_the_limit_of_operations() {
+    for (cases, size) in [
+        ("sweep.seed = [1, 2]", "1"),
+        ("sweep.seed = [1, 2]", "{ low = 1, mid = 2, high = 3 }"),
+        ("variant = { a = {}, b.namespace.kv.keys.count = 2 }", "1"),
+    ] {
+        let scenario = load(&format!(
+            "horizon = '1h'\ntrials = 10\nlimits.operations = 100000\n{cases}\n\
+             namespace.kv = {{ keys.count = {size}, replicas = ['FRA'], replication.single = {{}} }}\n\
+             [client.users]\nat = 'FRA'\nnamespace = 'kv'\n\
+             arrivals.closed = {{ clients = 1, think = '1ns' }}"
+        ));
+
+        for case in &scenario.cases {
+            let result = run_trial(case, 0, Execution::Direct, 1, &|_| true);
+            let error = result.map(drop).expect_err(cases).to_string();
+            assert!(error.contains("more than 5000 operations"), "{error}");
         }
     }
 }

@@ -86,7 +86,19 @@ pub(super) fn parse_with_bases(
     files: &Files,
 ) -> Result<Document, LoadError> {
     let document = Document::from_bytes(name, bytes)?;
-    resolve_extends(document, files, Chain::starting_at_file(name))
+    let mut document = resolve_extends(document, files, Chain::starting_at_file(name))?;
+    remove_switched_off_cases(&mut document);
+    Ok(document)
+}
+
+/// Removes `sweep`, `variant` and `compare` where they are `"off"`. Whether these tables exist
+/// decides how the scenario is loaded, before anything is deserialized.
+pub(super) fn remove_switched_off_cases(document: &mut Document) {
+    for key in TABLES_OF_CASES {
+        if document.get(key).is_some_and(Node::is_off) {
+            document.take(key);
+        }
+    }
 }
 
 /// Removes the key `extends` from the document, and layers the document over the base that this key
@@ -103,7 +115,7 @@ fn resolve_extends(
     };
     let base = read_base(&extends, &document, files, chain)?;
 
-    // Whether these tables exist decides how the scenario is loaded.
+    // An empty table has served to remove the inherited one. Without a base, it is a mistake.
     let mut merged = merge_into_base(base, document);
     for key in TABLES_OF_CASES {
         if has_none_of(&merged, key) {

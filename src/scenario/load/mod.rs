@@ -31,6 +31,7 @@ mod warnings;
 mod workloads;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use edgelag_core::base::Bytes;
 use edgelag_core::base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
@@ -269,7 +270,7 @@ fn load_sweep(
 ) -> Result<Scenario, Diagnostics> {
     sweep::add_combinations_of_replicas(document)?;
     let merged_toml = document.to_toml();
-    let sweep_table = document.take(SWEEP).filter(|sweep| !sweep.is_off());
+    let sweep_table = document.take(SWEEP);
     goal_keys::check_former_keys(document)?;
     check_counts(document)?;
     let mut limits = read_limits(document)?;
@@ -387,12 +388,26 @@ fn read_limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
 }
 
 /// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
-/// once, each site learns its mean load, and each sample the weights of its futures.
+/// once, the cases share the limit of operations, each site learns its mean load, and each sample
+/// the weights of its futures.
 fn finish_cases(cases: &mut [Case]) {
     traces::share_content(cases);
+    divide_limit_of_operations(cases);
     for case in cases {
         set_mean_busy(case);
         case.take_weights_of_futures();
+    }
+}
+
+/// Gives each case an equal share of `limits.operations`, which holds for the whole run. Each case
+/// has already divided it among its trials.
+fn divide_limit_of_operations(cases: &mut [Case]) {
+    let count = cases.len() as u64;
+    for case in cases {
+        case.limits.operations /= count;
+        for future in Arc::make_mut(&mut case.uncertainty.realisations) {
+            future.limits.operations /= count;
+        }
     }
 }
 

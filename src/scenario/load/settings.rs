@@ -2,7 +2,7 @@
 
 use edgelag_core::base::Problem;
 
-use super::base::CHOICES;
+use super::base::{CHOICES, remove_switched_off_cases};
 use super::goal_keys::{MAXIMISE, MINIMISE, REQUIRE, remove_replaced_objective};
 use super::misspelt_tables::TableNames;
 use super::short_keys::{check_is_no_inner_key, full_paths};
@@ -221,6 +221,8 @@ pub(super) fn apply_settings_with(
         .and_then(|()| names_before.check_created_tables(document))
         .and_then(|()| names_before.check_switched_off_tables(document))
         .map_err(|errors| document.failure(errors))?;
+
+    remove_switched_off_cases(document);
     Ok(applied)
 }
 

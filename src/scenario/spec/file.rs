@@ -154,7 +154,7 @@ pub(crate) struct LimitsSpec {
 }
 
 impl LimitsSpec {
-    /// The limits of each of this many trials.
+    /// The limits of each of this many trials, if their case is the only one of its run.
     pub(crate) fn of_trial(self, trials: u32) -> TrialLimits {
         TrialLimits {
             waiting: self.waiting,
