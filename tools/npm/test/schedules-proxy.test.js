@@ -168,6 +168,36 @@ test("the pauses of a schedule let no value expire", () =>
     assert.equal((await call("GET", "/brief")).text, "x");
   }));
 
+// After 50 s, the pauses let the value expire in the lagging store only; after 61 s, it has expired in both.
+for (const [seconds, brief] of [
+  [50, ["new-brief"]],
+  [61, []],
+]) {
+  test(`lists are stale also ${seconds} s after the put of a value that lasts 60 s`, async () => {
+    const { seen, staleReads } = await run({}, async (call) => {
+      await call("PUT", "/new-brief?expiration_ttl=60", "x");
+      await call("POST", `/edgelag/advance?seconds=${seconds}`);
+      for (let read = 0; read < 60; read++) await call("GET", "/?prefix=new");
+
+      const lists = [];
+      for (let round = 0; round < 8; round++) {
+        await call("PUT", `/new${round}`, "y");
+        lists.push(JSON.parse((await call("GET", "/?prefix=new")).text).keys.map((key) => key.name));
+      }
+      return lists;
+    });
+
+    for (const names of seen) {
+      const listed = names.filter((name) => name === "new-brief");
+      assert.deepEqual(listed, brief);
+      assert.deepEqual(names, names.toSorted());
+    }
+    const incomplete = seen.filter((names, round) => names.length < brief.length + round + 1);
+    assert.ok(incomplete.length > 0);
+    assert.equal(staleReads.length, incomplete.length);
+  });
+}
+
 // After two minutes, no cache or replica of Workers KV has an old value.
 test("bindings see the writes of the REST API", async () => {
   const { staleReads } = await run({}, async (call) => {

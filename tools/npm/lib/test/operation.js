@@ -1,8 +1,11 @@
 // What a request of a KV binding does, and how two answers to a read differ.
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 
 /** The shortest life of a value in Workers KV, in seconds. */
 const MIN_TTL = 60;
+/** The most keys in one page of a list. */
+const MAX_PAGE = 1000;
 /** The namespace in a path of the REST API, and what follows it. */
 const REST_PATH = /^\/client\/v4\/accounts\/[^/]*\/storage\/kv\/namespaces\/([^/]+)\/(.+)$/s;
 const KINDS = { GET: "get", PUT: "write", DELETE: "write" };
@@ -100,6 +103,29 @@ export function valueIn({ status, headers, body }, kind, key) {
   if (kind === "bulk get") return parsed[key];
   // Two servers can compute `expiration` in different seconds.
   return { keys: parsed.keys.map(({ expiration, ...listed }) => listed), cursor: parsed.cursor };
+}
+
+/**
+ * The lagging answer to a read, with what the current answer says about the `expired` keys. The two stores have different
+ * clocks, so a difference in those keys is no staleness.
+ */
+export function withoutExpiry({ request, kind, key, lagging, current, expired }) {
+  if (kind !== "list") return expired.has(key) ? current : lagging;
+
+  const isExpired = ({ name }) => expired.has(name);
+  const [laggingExpired, currentExpired] = [lagging, current].map((answer) => valueIn(answer, kind).keys.filter(isExpired));
+  if (isDeepStrictEqual(laggingExpired, currentExpired)) return lagging;
+
+  const laggingPage = JSON.parse(lagging.body);
+  const currentPage = JSON.parse(current.body);
+  const keys = [...laggingPage.keys.filter((listed) => !isExpired(listed)), ...currentPage.keys.filter(isExpired)];
+  keys.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
+
+  // Other keys would move the end of a full page, and only a store can make the cursor for it.
+  const limit = Number(splitPath(request.path).query.get("key_count_limit") ?? MAX_PAGE);
+  if (laggingPage.cursor || currentPage.cursor || keys.length > limit) return current;
+
+  return { ...lagging, body: Buffer.from(JSON.stringify({ ...laggingPage, keys })) };
 }
 
 /** The answer with the current values, except for each `{ key, lagging }` of `stale`. */

@@ -4,7 +4,7 @@
 // The simulated store has a timeline for each key and each list. So tests that share no key cannot affect each other.
 import { isDeepStrictEqual } from "node:util";
 import { Store } from "./http.js";
-import { combine, describe, operationOf, requestFor, restWritesOf, valueIn, writeOf } from "./operation.js";
+import { combine, describe, operationOf, requestFor, restWritesOf, valueIn, withoutExpiry, writeOf } from "./operation.js";
 import { Sessions, Timeline, WRITE_INTERVAL } from "./timeline.js";
 
 /** The only location of current.toml. */
@@ -103,13 +103,16 @@ export class Stores {
     const stale = [];
     for (const key of keys) {
       const { timeline, step } = await this.#begin(operation, key);
-      const lagging = await timeline.send(requestFor(request, kind, key), step.city);
-      if (!isAnswered(lagging)) return lagging;
+      const answer = await timeline.send(requestFor(request, kind, key), step.city);
+      if (!isAnswered(answer)) return answer;
 
-      const got = valueIn(lagging, kind, key);
       const expected = valueIn(current, kind, key);
-      if (isDeepStrictEqual(got, expected) || !this.#allows(step.id)) continue;
-      if (await timeline.hasExpiredValue()) continue;
+      if (isDeepStrictEqual(valueIn(answer, kind, key), expected) || !this.#allows(step.id)) continue;
+
+      const expired = await timeline.expiredKeys();
+      const lagging = withoutExpiry({ request, kind, key, lagging: answer, current, expired });
+      const got = valueIn(lagging, kind, key);
+      if (isDeepStrictEqual(got, expected)) continue;
 
       const read = {
         id: step.id,

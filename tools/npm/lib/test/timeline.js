@@ -84,10 +84,14 @@ export class Timeline {
     return answer;
   }
 
-  /** Whether a value may have expired. Pauses and delays move only this clock, so it can still be current. */
-  async hasExpiredValue() {
+  /** The keys whose values may have expired. Pauses and delays move only this clock, so they can still be current. */
+  async expiredKeys() {
     const now = await this.#now();
-    return [...this.#expiries.values()].some((expiry) => expiry <= now);
+    const expired = new Set();
+    for (const [key, expiry] of this.#expiries) {
+      if (expiry <= now) expired.add(key);
+    }
+    return expired;
   }
 
   /** Asks the server about the session, without changing it. */
