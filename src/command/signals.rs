@@ -1,4 +1,4 @@
-//! Ends a command in an orderly way after Ctrl-C, SIGTERM, SIGHUP or an exceeded limit.
+//! Ends a command in an orderly way after Ctrl-C, another signal or an exceeded limit.
 //!
 //! A signal ends the program at once until it has something to lose. From the first call of
 //! `defer` on, a signal is only a request to stop, which the command reads from [`Signals`].
@@ -143,9 +143,14 @@ fn install_handlers() -> io::Result<()> {
 
 #[cfg(unix)]
 fn install_handlers() -> io::Result<()> {
-    let mut signals = vec![signal::SIGINT, signal::SIGTERM];
-    if !is_hangup_ignored() {
-        signals.push(signal::SIGHUP);
+    use signal::{SIGALRM, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGVTALRM, SIGXCPU};
+
+    // All signals of POSIX that end a program, except those of crashes, profilers and failed I/O.
+    let mut signals = vec![SIGINT, SIGQUIT, SIGTERM];
+    for signal in [SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGVTALRM, SIGXCPU] {
+        if !is_ignored(signal) {
+            signals.push(signal);
+        }
     }
     for signal in signals {
         flag::register_usize(signal, Arc::clone(&RECEIVED), signal as usize)?;
@@ -153,7 +158,7 @@ fn install_handlers() -> io::Result<()> {
 
     // Without this thread, a command still stops at the first request. One that needs threads
     // reports their lack itself.
-    let mut interrupts = signal_hook::iterator::Signals::new([signal::SIGINT])?;
+    let mut interrupts = signal_hook::iterator::Signals::new([SIGINT])?;
     let _ = thread::Builder::new().spawn(move || {
         for _ in &mut interrupts {
             exit_on_repeated_ctrl_c();
@@ -162,19 +167,20 @@ fn install_handlers() -> io::Result<()> {
     Ok(())
 }
 
-/// Whether the program is to outlive its terminal, as under `nohup`. A handler would undo that.
+/// Whether the caller wants the program to survive a signal, as `nohup` does. A handler would undo
+/// that.
 #[cfg(unix)]
-fn is_hangup_ignored() -> bool {
+fn is_ignored(signal: std::ffi::c_int) -> bool {
     use std::io::IsTerminal;
 
     if let Some(digits) = process_status("self", "SigIgn")
         && let Ok(ignored) = u128::from_str_radix(&digits, 16)
     {
-        return ignored & (1 << (signal::SIGHUP - 1)) != 0;
+        return ignored & (1 << (signal - 1)) != 0;
     }
 
     // `sigaction` needs unsafe code. But `nohup` also takes the output away from the terminal.
-    !io::stderr().is_terminal()
+    signal == signal::SIGHUP && !io::stderr().is_terminal()
 }
 
 /// The way out of a command that cannot stop, for example because nobody reads its output.
@@ -196,7 +202,7 @@ pub struct Signals {
 }
 
 impl Signals {
-    /// From now on, SIGINT, SIGTERM and SIGHUP do not end the program: the caller has to look at
+    /// From now on, signals such as SIGTERM do not end the program: the caller has to look at
     /// [`exit_code`](Self::exit_code).
     ///
     /// # Errors

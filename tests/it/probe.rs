@@ -328,7 +328,17 @@ fn no_process_of_a_command_is_left() {
 /// I5. The limit is longer than a test may take.
 #[test]
 fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
-    for (name, code) in [("-HUP", 129), ("-INT", 130), ("-TERM", 143)] {
+    for (name, code) in [
+        ("-HUP", 129),
+        ("-INT", 130),
+        ("-QUIT", 131),
+        ("-ALRM", 142),
+        ("-TERM", 143),
+        ("-XCPU", 152),
+        ("-VTALRM", 154),
+        ("-USR1", if cfg!(target_os = "linux") { 138 } else { 158 }),
+        ("-USR2", if cfg!(target_os = "linux") { 140 } else { 159 }),
+    ] {
         let get = format!("test -e value-3 && {{ {START_SLEEPER}; wait; }}; {GET}");
         let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), &get);
         let probe = probe_of(&folder, "--writes 9999 --write-every 100ms --limit 1h").start();
