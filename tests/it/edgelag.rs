@@ -178,6 +178,12 @@ impl Edgelag {
         self
     }
 
+    /// Redirects standard error.
+    pub(crate) fn stderr_to(mut self, stream: impl Into<Stdio>) -> Edgelag {
+        self.command.stderr(stream);
+        self
+    }
+
     /// Starts the command.
     pub(crate) fn start(mut self) -> Child {
         let mut child = self.command.spawn().expect("the command was built");

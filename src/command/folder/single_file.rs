@@ -23,7 +23,7 @@ enum Target {
     Nothing,
     /// A regular file, or a broken link.
     File,
-    /// A pipe or a device. It is written to, not replaced.
+    /// A pipe, a device, or the file behind standard output or error. It is written to, not replaced.
     Stream,
 }
 
@@ -61,7 +61,7 @@ impl OutputFile {
     ) -> Result<(), CliError> {
         let write_error = &self.write_error();
         if target(&self.path).map_err(write_error)? == Target::Stream {
-            let mut stream = File::create(&self.path).map_err(write_error)?;
+            let mut stream = open_stream(&self.path).map_err(write_error)?;
             return write_buffered(&mut stream, write).map_err(write_error);
         }
 
@@ -91,10 +91,11 @@ impl OutputFile {
     /// # Errors
     /// As [`write`](Self::write).
     pub fn open_to_append(&self) -> Result<File, CliError> {
-        // A reader of a pipe would take the first `close` as the end.
-        if self.check()? != Target::Stream {
-            self.write([])?;
+        if self.check()? == Target::Stream {
+            return open_stream(&self.path).map_err(self.write_error());
         }
+
+        self.write([])?;
         let file = File::options().append(true).open(&self.path);
         file.map_err(self.write_error())
     }
@@ -102,9 +103,13 @@ impl OutputFile {
     /// Fails if the path leads to something that must stay.
     fn check(&self) -> Result<Target, CliError> {
         let target = target(&self.path).map_err(self.write_error())?;
-        if target == Target::File {
-            check_replaceable(&self.path, Origin::Unknown, self.foreign_files)?;
-        }
+        let foreign_files = match target {
+            Target::Nothing => return Ok(target),
+            Target::File => self.foreign_files,
+            // It needs no `--force`, but the shell may have connected it to an input.
+            Target::Stream => ForeignFiles::Replace,
+        };
+        check_replaceable(&self.path, Origin::Unknown, foreign_files)?;
         Ok(target)
     }
 
@@ -145,12 +150,45 @@ fn without_detours(path: &Path) -> PathBuf {
 fn target(path: &Path) -> io::Result<Target> {
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_dir() => Err(is_a_directory()),
+        Ok(_) if standard_stream_at(path).is_some() => Ok(Target::Stream),
         Ok(metadata) if metadata.is_file() => Ok(Target::File),
         Ok(_) => Ok(Target::Stream),
         Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
         Err(_) if path.is_symlink() => Ok(Target::File),
         Err(_) => Ok(Target::Nothing),
     }
+}
+
+/// Opens a [`Target::Stream`]. For a named pipe, this waits until it has a reader.
+fn open_stream(path: &Path) -> io::Result<File> {
+    match standard_stream_at(path) {
+        Some(stream) => Ok(stream),
+        None => File::options().write(true).open(path),
+    }
+}
+
+/// Standard output or standard error, if the path leads to the same file. To open that file again
+/// would lose the position at which the shell wants the output, as with `-o /dev/stdout >> log`.
+#[cfg(unix)]
+fn standard_stream_at(path: &Path) -> Option<File> {
+    use std::os::fd::AsFd;
+    use std::os::unix::fs::MetadataExt;
+
+    let wanted = fs::metadata(path).ok()?;
+    for descriptor in [io::stdout().as_fd(), io::stderr().as_fd()] {
+        if let Ok(stream) = descriptor.try_clone_to_owned().map(File::from)
+            && let Ok(found) = stream.metadata()
+            && (found.dev(), found.ino()) == (wanted.dev(), wanted.ino())
+        {
+            return Some(stream);
+        }
+    }
+    None
+}
+
+#[cfg(not(unix))]
+fn standard_stream_at(_path: &Path) -> Option<File> {
+    None
 }
 
 /// Creates and removes a file in the innermost existing folder of a path.

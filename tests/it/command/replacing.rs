@@ -248,6 +248,41 @@ fn a_file_behind_standard_input_is_an_input() {
     assert_eq!(folder.text("small.toml"), SMALL);
 }
 
+/// Opens a file as `>>` does.
+fn appending_to(folder: &Folder, name: &str) -> fs::File {
+    let file = fs::File::options().append(true).open(folder.at(name));
+    file.unwrap()
+}
+
+#[test]
+fn a_file_behind_standard_output_or_error_is_continued() {
+    const EXPORT: &str = "history export small.toml";
+    let history = Folder::with_small().edgelag(EXPORT).run().exits(0).stdout();
+
+    for out in ["/dev/stdout", "/dev/stdout --force", "log", "/dev/stderr"] {
+        let folder = Folder::with_small().file("log", MINE);
+        let export = folder.edgelag(&format!("{EXPORT} -o {out}"));
+        let log = appending_to(&folder, "log");
+        let export = match out {
+            "/dev/stderr" => export.stderr_to(log),
+            _ => export.stdout_to(log),
+        };
+
+        export.run().exits(0);
+        assert!(folder.text("log") == format!("{MINE}{history}"), "{out}");
+    }
+}
+
+#[test]
+fn an_input_behind_standard_output_is_not_continued() {
+    let folder = Folder::with_small();
+    let export = folder.edgelag("history export small.toml -o /dev/stdout --force");
+    let input = appending_to(&folder, "small.toml");
+
+    export.stdout_to(input).run().exits(2);
+    assert_eq!(folder.text("small.toml"), SMALL);
+}
+
 #[test]
 fn the_manifest_that_validate_reads_is_an_input() {
     let folder = inputs();
