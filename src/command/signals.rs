@@ -11,7 +11,7 @@
     reason = "when and why a command stops does not affect results"
 )]
 
-use std::io;
+use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
@@ -189,6 +189,23 @@ fn exit_on_repeated_ctrl_c() {
 
     if FIRST.get_or_init(Instant::now).elapsed() > SAME_REQUEST_WITHIN {
         std::process::exit((EXIT_CODE_BASE + CTRL_C).into());
+    }
+}
+
+/// A writer that fails after a deferred signal, for output that is not worth waiting for.
+pub(crate) struct UntilSignal<W>(pub(crate) W);
+
+impl<W: Write> Write for UntilSignal<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if signal_exit_code().is_some() {
+            // After `ErrorKind::Interrupted`, callers would try again.
+            return Err(io::Error::other("interrupted by a signal"));
+        }
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
     }
 }
 

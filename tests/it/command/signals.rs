@@ -145,29 +145,38 @@ fn a_later_ctrl_c_ends_a_command_that_cannot_stop() {
     assert_eq!(run.wait().unwrap().code(), Some(130));
 }
 
-/// All commands write single files in the same way; this one takes long enough to be hit.
+/// Of all single files, only a history takes long enough to be hit.
 #[test]
-fn a_signal_leaves_no_half_written_file() {
+fn a_signal_stops_an_export_and_leaves_no_half_written_file() {
     let folder = Folder::with_small();
     let export = |out: &str| {
         let export = folder.edgelag(&format!("history export small.toml -o {out}"));
         export.set("horizon=2000s")
     };
     export("whole.csv").run().exits(0);
+    let whole = folder.bytes("whole.csv");
+    let size = |name: &str| fs::metadata(folder.at(name)).map_or(0, |file| file.len());
 
     let child = export("hit.csv").start();
     until("a third file with content", || {
-        let has_content =
-            |name: &&String| fs::metadata(folder.at(name)).is_ok_and(|file| file.len() > 0);
-        folder.names("").iter().filter(has_content).count() > 2
+        let names = folder.names("");
+        names.iter().filter(|name| size(name) > 0).count() > 2
     });
     signal(child.id(), "-TERM");
+    // The temporary file is hidden, so its name is the first.
+    let first = folder.names("").remove(0);
+    let was_early = (1..whole.len() as u64 / 2).contains(&size(&first)) && first.starts_with('.');
     let code = Ran::of(child).code();
 
-    // On a busy machine, the signal can come after the end.
-    assert!(code == 143 || code == 0, "{code}");
-    assert_eq!(folder.names(""), ["hit.csv", "small.toml", "whole.csv"]);
-    assert!(folder.bytes("hit.csv") == folder.bytes("whole.csv"));
+    // On a busy machine, the signal can come after the last line, or after the end.
+    if !was_early && folder.at("hit.csv").exists() {
+        assert!(code == 143 || code == 0, "{code}");
+        assert_eq!(folder.names(""), ["hit.csv", "small.toml", "whole.csv"]);
+        assert!(folder.bytes("hit.csv") == whole);
+    } else {
+        assert_eq!(code, 143);
+        assert_eq!(folder.names(""), ["small.toml", "whole.csv"]);
+    }
 }
 
 /// The ranking would take many seconds.
