@@ -57,13 +57,15 @@ struct Port {
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let scenario = Arc::new(ServedScenario::load(args)?);
     let log_file = args.force.claim_if_given(args.log.as_deref())?;
-    let signals = Signals::listen()?;
 
     let ports = open_ports(args, &scenario)?;
     let address = ports[0].address;
     let log = Log::create(log_file.as_ref(), move |read| {
         control::print_stale_read(address, read);
     })?;
+
+    // Not earlier: a log that is a pipe waits for its reader, and a signal must end that wait.
+    let signals = Signals::listen()?;
     let sessions = Sessions::new(Arc::clone(&scenario), args.clock, log)?;
     announce(&scenario, &ports)?;
 

@@ -194,3 +194,26 @@ fn an_interrupted_explanation_leaves_nothing() {
         assert_eq!(folder.names(""), ["small.toml"]);
     }
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_signal_ends_a_server_whose_log_has_no_reader() {
+    let folder = Folder::with_small();
+    let mkfifo = Command::new("mkfifo").arg(folder.at("pipe")).status();
+    assert!(mkfifo.unwrap().success());
+
+    let mut server = folder
+        .edgelag("serve small.toml --address 127.0.0.1:0 --log pipe")
+        .start();
+    until("the port, which is opened before the log", || {
+        let descriptors = fs::read_dir(format!("/proc/{}/fd", server.id())).unwrap();
+        descriptors
+            .flatten()
+            .filter_map(|descriptor| fs::read_link(descriptor.path()).ok())
+            .any(|file| file.to_string_lossy().starts_with("socket:"))
+    });
+
+    signal(server.id(), "-TERM");
+    until("the end", || server.try_wait().unwrap().is_some());
+    Ran::of(server).exits(143);
+}
