@@ -273,6 +273,19 @@ fn a_failed_read_is_counted_and_is_no_empty_read() {
     verify.run().exits(0);
 }
 
+/// The store is always fresh, whether it prints its newest version last or first.
+#[test]
+fn the_newest_of_several_versions_counts() {
+    for get in [GET, "sort -r value"] {
+        let folder = store_with("echo $2 >> value", get);
+        probe_of(&folder, SHORT).run().exits(0);
+
+        let history = History::read(folder.text("probe.csv")).unwrap();
+        let stale = visibility(&history).unwrap()["SIN"].stale().unwrap();
+        assert_eq!(stale.value, 0.0, "{get}");
+    }
+}
+
 /// I5. Each command works only for the first value.
 #[test]
 fn a_probe_that_measures_nothing_fails() {

@@ -292,17 +292,23 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// The version of the value in an output, which may contain other text.
+    /// The newest version in an output. It may contain other text, and earlier versions, as the
+    /// answer of a store with siblings or with a log does.
     fn version_in(&self, output: &str) -> Option<u64> {
-        let (_, rest) = output.split_once(&self.value_prefix())?;
-        let digits = rest.split(|c: char| !c.is_ascii_digit()).next()?;
-        digits.parse().ok()
+        let prefix = self.value_prefix();
+        let after_prefixes = output.split(&prefix).skip(1);
+        after_prefixes.filter_map(leading_number).max()
     }
 
     /// A value is this text, followed by its version.
     fn value_prefix(&self) -> String {
         format!("{}-version-", self.key)
     }
+}
+
+fn leading_number(text: &str) -> Option<u64> {
+    let digits = text.split(|c: char| !c.is_ascii_digit()).next()?;
+    digits.parse().ok()
 }
 
 fn beginning_of(output: &str) -> String {
