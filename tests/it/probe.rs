@@ -338,6 +338,29 @@ fn no_process_of_a_command_is_left() {
     }
 }
 
+/// The sleeper is in a process group of its own. The command waits for it until the limit, leaves
+/// it with the output open, or leaves it as a daemon.
+#[cfg(target_os = "linux")]
+#[test]
+fn no_process_outside_the_group_of_a_command_is_left() {
+    for wrapper in ["timeout 600", "setsid"] {
+        let start = format!("{wrapper} sh sleeper 2>/dev/null");
+        let started = "until test -s sleepers; do sleep 0.1; done";
+
+        for (get, code) in [
+            (format!("test -e seen && {start}; touch seen; {GET}"), 2),
+            (format!("{start} & {started}; {GET}"), 0),
+            (format!("{start} >/dev/null & {started}; {GET}"), 0),
+        ] {
+            let sleeper = "echo $$ >> sleepers; exec sleep 600";
+            let folder = store_with(PUT, &get).file("sleeper", sleeper);
+            let probe = probe_of(&folder, &format!("{SHORT} --limit 3s"));
+            probe.run().exits(code);
+            assert_no_sleeper_is_left(&folder);
+        }
+    }
+}
+
 /// I5. The limit is longer than a test may take.
 #[test]
 fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {

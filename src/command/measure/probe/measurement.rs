@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use edgelag_core::model::workload::OpKind;
 
+use super::mark::Mark;
 use super::operation::{Measurement, TimedOperation, Value};
 use super::process::{Failure, Output, Process};
 use crate::args::{ProbeArgs, StoreCommand};
@@ -27,7 +28,7 @@ const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 /// How much of an unexpected output a message shows.
 const MAX_QUOTED_CHARACTERS: usize = 200;
 
-/// A measurement with the commands of the user.
+/// A measurement with the commands of the user. Dropping it kills what they have left running.
 pub(super) struct Probe<'a> {
     args: &'a ProbeArgs,
     signals: &'a Signals,
@@ -35,6 +36,9 @@ pub(super) struct Probe<'a> {
     pub(super) key: String,
     /// How long the measurement takes unless a signal ends it.
     pub(super) length: Duration,
+    mark: Mark,
+    /// How many commands have been started.
+    commands: AtomicU64,
 }
 
 /// The reads at one location. They are numbered, and due at multiples of `--read-every`.
@@ -48,10 +52,13 @@ struct ReadSchedule<'a> {
 
 impl<'a> Probe<'a> {
     pub(super) fn new(args: &'a ProbeArgs, signals: &'a Signals) -> Probe<'a> {
+        let key = format!("edgelag-probe-{:016x}", random());
         Probe {
             args,
             signals,
-            key: format!("edgelag-probe-{:016x}", random()),
+            mark: Mark::new(&key),
+            commands: AtomicU64::new(0),
+            key,
             length: args.write_every * args.writes,
         }
     }
@@ -274,7 +281,9 @@ impl<'a> Probe<'a> {
     /// Starts a command on the key. If it writes, its value is that of `version`.
     fn start(&self, command: &StoreCommand, version: u64, errors: Stdio) -> io::Result<Process> {
         let value = format!("{}{version}", self.value_prefix());
-        Process::start(&command.words_for(&self.key, &value), errors)
+        let words = command.words_for(&self.key, &value);
+        let number = self.commands.fetch_add(1, Ordering::Relaxed);
+        Process::start(&words, self.mark.part(number), errors)
     }
 
     /// During the measurement, a command that could not be started is a failed operation.
@@ -303,6 +312,12 @@ impl<'a> Probe<'a> {
     /// A value is this text, followed by its version.
     fn value_prefix(&self) -> String {
         format!("{}-version-", self.key)
+    }
+}
+
+impl Drop for Probe<'_> {
+    fn drop(&mut self) {
+        self.mark.kill_processes();
     }
 }
 

@@ -1,5 +1,6 @@
 //! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
 
+mod mark;
 mod measurement;
 mod operation;
 mod problems;

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use thiserror::Error;
 
+use super::mark::Mark;
 use crate::signals::Signals;
 
 /// A longer output is cut off.
@@ -42,33 +43,45 @@ pub(super) enum Failure {
     Interrupted,
 }
 
-/// A running program. Dropping it kills the program and all processes that it has started.
+/// A running program. Dropping it kills the program and its process group.
 pub(super) struct Process {
     child: Child,
+    mark: Mark,
     started: Instant,
 }
 
 impl Process {
     /// Starts the program that is the first of `words`, and sends its standard error to `errors`.
-    pub(super) fn start(words: &[String], errors: Stdio) -> io::Result<Process> {
+    pub(super) fn start(words: &[String], mark: Mark, errors: Stdio) -> io::Result<Process> {
         let mut command = Command::new(&words[0]);
         command
             .args(&words[1..])
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(errors);
+        mark.put_on(&mut command);
         // Its children inherit the group. It also keeps Ctrl-C from looking like a failing store.
         #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
 
         Ok(Process {
             child: command.spawn()?,
+            mark,
             started: Instant::now(),
         })
     }
 
     /// Waits until the program has succeeded, at most until `limit` after its start.
     pub(super) fn finish(mut self, limit: Duration, signals: &Signals) -> Result<Output, Failure> {
+        let result = self.wait(limit, signals);
+        // Commands that hang must not pile up until the end of the probe.
+        if matches!(result, Err(Failure::TimedOut)) {
+            self.mark.kill_processes();
+        }
+        result
+    }
+
+    fn wait(&mut self, limit: Duration, signals: &Signals) -> Result<Output, Failure> {
         let stdout = self.child.stdout.take().expect("it is a pipe");
         let reader = read_in_background(stdout)?;
 
@@ -81,6 +94,7 @@ impl Process {
             // A process that the program has left in the background would keep the output open.
             if self.child.try_wait()?.is_some() {
                 self.kill();
+                self.mark.kill_processes();
             }
         };
 
