@@ -8,6 +8,7 @@
 //! process notices if the server ends.
 
 use std::io::{self, Read, Write};
+use std::path::PathBuf;
 use std::process::{self, Child, Command, ExitCode, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -52,7 +53,7 @@ pub(super) fn ask(request: &[u8], is_wanted: impl Fn() -> bool) -> Result<Vec<u8
         return Err(EngineError::Abandoned);
     }
 
-    let mut engine = Command::new(env::current_exe()?)
+    let mut engine = Command::new(this_program()?)
         .args(["play", "--answer"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -71,6 +72,16 @@ pub(super) fn ask(request: &[u8], is_wanted: impl Fn() -> bool) -> Result<Vec<u8
         _ if status.success() || output.is_err() => output,
         _ => Err(EngineError::Crashed),
     }
+}
+
+/// The path that starts this program again.
+fn this_program() -> io::Result<PathBuf> {
+    if cfg!(target_os = "linux") {
+        // The link leads to the running program even after an update has replaced its file. The
+        // text of the link, which `current_exe` returns, then leads nowhere.
+        return Ok(PathBuf::from("/proc/self/exe"));
+    }
+    env::current_exe()
 }
 
 /// Sends the request, and waits until the process closes its output.

@@ -26,7 +26,12 @@ struct Server {
 impl Server {
     fn start() -> Server {
         let folder = Folder::empty();
-        let mut process = folder.edgelag("play --address 127.0.0.1:0").start();
+        let process = folder.edgelag("play --address 127.0.0.1:0").start();
+        Server::of(process, folder)
+    }
+
+    /// Waits until the process has printed its address.
+    fn of(mut process: Child, folder: Folder) -> Server {
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let line = lines.next().unwrap().unwrap();
         Server {
@@ -127,6 +132,28 @@ fn no_engine_outlives_a_killed_server() {
     until("the engine has ended", || {
         std::fs::read_to_string(&status).map_or(true, |text| text.contains("(zombie)"))
     });
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_server_answers_after_its_program_is_replaced() {
+    use std::process::{Command, Stdio};
+
+    // A link is cheaper than a copy, but has to be on the same file system.
+    let installation = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let program = installation.path().join("edgelag");
+    std::fs::hard_link(env!("CARGO_BIN_EXE_edgelag"), &program).unwrap();
+
+    let mut play = Command::new(&program);
+    play.args(["play", "--address", "127.0.0.1:0"]);
+    let process = play.stdout(Stdio::piped()).spawn().unwrap();
+    let server = Server::of(process, Folder::empty());
+
+    std::fs::remove_file(&program).unwrap();
+    std::fs::write(&program, "another version").unwrap();
+
+    let check = json!({ "request": "check", "name": "x", "text": SMALL });
+    assert_eq!(server.ask(&check), super::ask(&check));
 }
 
 #[test]
