@@ -38,6 +38,17 @@ pub(crate) enum ProgressDisplay {
     Nothing,
 }
 
+impl ProgressDisplay {
+    /// What the flags `--quiet` and `--no-progress` ask for.
+    pub(crate) fn from_flags(quiet: bool, no_progress: bool) -> ProgressDisplay {
+        if quiet || no_progress {
+            ProgressDisplay::Nothing
+        } else {
+            ProgressDisplay::Bar
+        }
+    }
+}
+
 /// The progress of a run.
 pub(crate) struct Progress {
     bar: ProgressBar,

@@ -54,11 +54,7 @@ impl OutputArgs {
     }
 
     pub(crate) fn progress_display(&self) -> ProgressDisplay {
-        if self.quiet || self.no_progress {
-            ProgressDisplay::Nothing
-        } else {
-            ProgressDisplay::Bar
-        }
+        ProgressDisplay::from_flags(self.quiet, self.no_progress)
     }
 
     /// Opens the results folder. Files of others in it are an error without `--force`.

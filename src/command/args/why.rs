@@ -80,11 +80,7 @@ pub struct WhyArgs {
 
 impl WhyArgs {
     pub(crate) fn progress_display(&self) -> ProgressDisplay {
-        if self.quiet || self.no_progress {
-            ProgressDisplay::Nothing
-        } else {
-            ProgressDisplay::Bar
-        }
+        ProgressDisplay::from_flags(self.quiet, self.no_progress)
     }
 }
 

@@ -48,15 +48,14 @@ pub fn each_trial(
         let run = |&job: &TrialId| {
             let case = &plan.cases[job.case];
             let threads = threads_per_trial(case, threads, batch.len());
-            let is_needed = || lock().as_ref().is_none_or(|(failed, _)| job < *failed);
-            let on_progress = |done| on_progress(done) && is_needed();
+            let on_progress = |done| on_progress(done) && precedes(job, lock().as_ref());
 
             match run_job(case, job.trial, plan.execution, threads, &on_progress) {
                 Ok(observations) => on_finished(job, observations),
                 Err(TrialError::Cancelled) => {}
                 Err(TrialError::Overrun(overrun)) => {
                     let mut first = lock();
-                    if first.as_ref().is_none_or(|(failed, _)| job < *failed) {
+                    if precedes(job, first.as_ref()) {
                         *first = Some((job, overrun));
                     }
                 }
@@ -69,6 +68,11 @@ pub fn each_trial(
         Some((_, overrun)) => Err(overrun.into()),
         None => Ok(()),
     }
+}
+
+/// Whether a trial comes before the one that has exceeded a limit, or none has.
+fn precedes(job: TrialId, overrun: Option<&(TrialId, Box<Overrun>)>) -> bool {
+    overrun.is_none_or(|(failed, _)| job < *failed)
 }
 
 /// The threads of each trial, if `trials` of them share `threads`.

@@ -69,7 +69,8 @@ impl<'a> Probe<'a> {
         let put = &self.args.put;
         let start = Instant::now();
         let output = self
-            .try_out(put, Stdio::inherit())?
+            .start_first(put, Stdio::inherit())?
+            .finish(self.args.limit, self.signals)
             .map_err(|failure| CliError::user(format!("the command of --put {failure}")))?;
 
         for get in &self.args.get {
@@ -94,7 +95,8 @@ impl<'a> Probe<'a> {
         let mut errors = Stdio::inherit();
 
         loop {
-            let result = match self.try_out(get, errors)? {
+            let process = self.start_first(get, errors)?;
+            let result = match process.finish(self.args.limit, self.signals) {
                 Ok(output) if self.version_in(&output.text).is_some() => return Ok(()),
                 Ok(output) => format!("printed {:?}", beginning_of(&output.text)),
                 Err(failure) => failure.to_string(),
@@ -116,19 +118,10 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Runs a command before the measurement, when one that cannot be started is still an error.
-    fn try_out(
-        &self,
-        command: &StoreCommand,
-        errors: Stdio,
-    ) -> Result<Result<Output, Failure>, CliError> {
-        match self.start(command, 0, errors) {
-            Ok(process) => Ok(process.finish(self.args.limit, self.signals)),
-            Err(error) => Err(CliError::user(format!(
-                "cannot run `{}`: {error}",
-                command.program()
-            ))),
-        }
+    /// Starts a command for the first value. Unlike later, it is an error if that is impossible.
+    fn start_first(&self, command: &StoreCommand, errors: Stdio) -> Result<Process, CliError> {
+        self.start(command, 0, errors)
+            .map_err(|error| CliError::user(format!("cannot run `{}`: {error}", command.program())))
     }
 
     /// Writes and reads until the time is over, or a signal arrives.
