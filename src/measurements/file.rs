@@ -170,6 +170,11 @@ fn evaluate(mut files: Vec<MeasurementFile>, purpose: Purpose) -> Source {
         };
         let lines = file.lines();
 
+        for warning in &file.reading.measured.warnings {
+            if !measured.warnings.contains(warning) {
+                measured.warn(warning);
+            }
+        }
         accounts.push(format!("{prefix}{}", lines.summary()));
         accounts.extend(lines.describe_unneeded());
         if let Some(unreadable) = lines.describe_unreadable() {

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use crate::distribution::{Distribution, Frequency};
 use crate::measured::{Group, Measured, Purpose, TimeKind, Traffic};
-use crate::outcome::{Outcome, OutcomeCounts};
+use crate::outcome::{CacheStatus, Outcome, OutcomeCounts};
 
 /// One histogram of a file.
 pub(crate) struct Histogram {
     pub(crate) group: Group,
     /// Monitoring systems keep a histogram for each status of the answer.
     pub(crate) outcome: Outcome,
+    pub(crate) cache: Option<CacheStatus>,
     /// Upper bounds in nanoseconds, each with the count of its own bucket.
     pub(crate) buckets: Vec<Frequency>,
     /// The sum of all times in nanoseconds, if known.
@@ -18,8 +19,10 @@ pub(crate) struct Histogram {
 }
 
 /// The histograms of a file, added up by place and operation.
-#[derive(Default)]
 pub(crate) struct Histograms {
+    purpose: Purpose,
+    /// How many requests have no time here, because a cache has answered them.
+    hits_left_out: f64,
     by_group: BTreeMap<Group, Total>,
 }
 
@@ -33,11 +36,23 @@ struct Total {
 }
 
 impl Histograms {
+    pub(crate) fn new(purpose: Purpose) -> Histograms {
+        Histograms {
+            purpose,
+            hits_left_out: 0.0,
+            by_group: BTreeMap::new(),
+        }
+    }
+
     pub(crate) fn add(&mut self, histogram: Histogram) {
         let total = self.by_group.entry(histogram.group).or_default();
         let count = histogram.buckets.iter().map(|bucket| bucket.count).sum();
         total.outcomes.add(histogram.outcome, count);
         if histogram.outcome != Outcome::Answered {
+            return;
+        }
+        if self.purpose == Purpose::Calibration && histogram.cache == Some(CacheStatus::Hit) {
+            self.hits_left_out += count;
             return;
         }
 
@@ -56,7 +71,7 @@ impl Histograms {
     }
 
     /// Adds the times, and the traffic if the histograms cover a known number of seconds.
-    pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>, purpose: Purpose) {
+    pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>) {
         let mut traffic = seconds.map(Traffic::during);
         let mut outcomes = BTreeMap::new();
 
@@ -68,7 +83,14 @@ impl Histograms {
             outcomes.insert(group, total.outcomes);
         }
 
-        OutcomeCounts::report(&outcomes, measured, purpose);
+        OutcomeCounts::report(&outcomes, measured, self.purpose);
+        if self.hits_left_out > 0.0 {
+            measured.warn(format!(
+                "a cache answered {:.0} requests; the rates include them, but the times of the \
+                 store do not",
+                self.hits_left_out
+            ));
+        }
         measured.traffic = traffic;
     }
 }
@@ -82,7 +104,7 @@ impl Total {
         }
 
         let has_mean = !self.lacks_a_sum && self.sum > 0.0;
-        let mean = has_mean.then(|| self.sum / self.outcomes.answered);
+        let mean = has_mean.then(|| self.sum / self.buckets.values().sum::<f64>());
         Distribution::of_buckets(&buckets, mean)
     }
 }

@@ -1,4 +1,4 @@
-//! Whether requests succeeded. Errors are often answered fast, so their times describe no store.
+//! How requests ended. Errors and cache hits are answered fast, so their times describe no store.
 
 use std::collections::BTreeMap;
 
@@ -24,6 +24,37 @@ impl Outcome {
             0..100 | 408 | 429 | 499.. => Outcome::Failed,
             400.. => Outcome::ClientError,
             _ => Outcome::Answered,
+        }
+    }
+}
+
+/// Whether a cache answered a request without waiting for the store.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum CacheStatus {
+    Hit,
+    Miss,
+}
+
+impl CacheStatus {
+    /// From the words of nginx (`$upstream_cache_status`), Cloudflare (`CacheCacheStatus`) and
+    /// CloudFront (`x-edge-result-type`). A revalidation waits for the store, so it is a miss.
+    pub(crate) fn named(word: &str) -> Option<CacheStatus> {
+        const HITS: [&str; 4] = ["hit", "stale", "updating", "originshieldhit"];
+        const MISSES: [&str; 6] = [
+            "miss",
+            "expired",
+            "revalidated",
+            "refreshhit",
+            "bypass",
+            "dynamic",
+        ];
+
+        if HITS.iter().any(|hit| word.eq_ignore_ascii_case(hit)) {
+            Some(CacheStatus::Hit)
+        } else if MISSES.iter().any(|miss| word.eq_ignore_ascii_case(miss)) {
+            Some(CacheStatus::Miss)
+        } else {
+            None
         }
     }
 }

@@ -3,6 +3,7 @@
 mod accounting;
 mod damage;
 mod formats;
+mod guesses;
 mod hostile;
 mod specimens;
 mod variations;

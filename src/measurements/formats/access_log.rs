@@ -6,10 +6,11 @@ use std::net::IpAddr;
 use jiff::Timestamp;
 
 use crate::measured::{Measured, Operation};
-use crate::outcome::Outcome;
+use crate::outcome::{CacheStatus, Outcome};
 use crate::reading::{Format, Input, Reading};
-use crate::request_log::{CacheStatus, Recorder, Request, RequestLog};
-use crate::text::number::{MICROSECOND, SECOND, amount};
+use crate::request_log::{Recorder, Request, RequestLog};
+use crate::text::number::{MICROSECOND, SECOND, amount, duration};
+use crate::text::table::words;
 use crate::text::{Skip, excerpt, read_lines, sample_of_lines};
 
 pub(super) const FORMAT: Format = Format {
@@ -42,12 +43,7 @@ fn read(input: &Input) -> Reading {
 
     let mut measured = Measured::default();
     match time_field {
-        Some(field) => measured.note(format!(
-            "times are taken from the field like `{}`, in {}; the round trip to the client is not \
-             in them",
-            field.example,
-            field.unit.name()
-        )),
+        Some(field) => field.explain(&mut measured),
         None => measured.note(
             "this log has no times; add `$upstream_response_time` (nginx) or `%D` (Apache) to its \
              format",
@@ -73,6 +69,16 @@ struct Line<'l> {
 struct Field<'l> {
     name: Option<&'l str>,
     value: &'l str,
+}
+
+impl Field<'_> {
+    /// Whether its name says that it is not the time of the request.
+    fn is_named_otherwise(&self) -> bool {
+        const OTHERS: [&str; 8] = ["length", "bytes", "size", "port", "id", "pid", "ttl", "age"];
+
+        let mut words = words(self.name.unwrap_or_default());
+        words.any(|word| OTHERS.iter().any(|other| word.eq_ignore_ascii_case(other)))
+    }
 }
 
 impl<'l> Line<'l> {
@@ -166,14 +172,20 @@ fn start_of_last_field(text: &str) -> usize {
 enum TimeUnit {
     /// nginx writes seconds with three decimals.
     Seconds,
-    /// Apache writes whole microseconds.
+    /// Traefik writes the unit after each time: `12ms`.
+    Written,
+    /// Apache writes whole microseconds, which look like any size, port or counter.
     Microseconds,
 }
 
 impl TimeUnit {
+    /// Those that are least likely to be anything else come first.
+    const ALL: [TimeUnit; 3] = [TimeUnit::Seconds, TimeUnit::Written, TimeUnit::Microseconds];
+
     fn name(self) -> &'static str {
         match self {
             TimeUnit::Seconds => "seconds",
+            TimeUnit::Written => "its own unit",
             TimeUnit::Microseconds => "microseconds",
         }
     }
@@ -186,12 +198,14 @@ impl TimeUnit {
         let mut sum = 0.0;
         for one_try in value.split([',', ':']).map(str::trim) {
             let decimals = one_try.split_once('.').map(|(_, digits)| digits.len());
-            let unit = match (self, decimals) {
-                (TimeUnit::Seconds, Some(3..)) => SECOND,
-                (TimeUnit::Microseconds, None) => MICROSECOND,
+            sum += match (self, decimals) {
+                (TimeUnit::Seconds, Some(3..)) => amount(one_try).ok()? * SECOND,
+                (TimeUnit::Written, _) if one_try.ends_with('s') => {
+                    duration(one_try, SECOND).ok()?
+                }
+                (TimeUnit::Microseconds, None) => amount(one_try).ok()? * MICROSECOND,
                 _ => return None,
             };
-            sum += amount(one_try).ok()? * unit;
         }
         (sum <= MAX_NANOS).then_some(sum)
     }
@@ -223,7 +237,7 @@ impl TimeField {
             .collect();
 
         let mut candidates = Vec::new();
-        for unit in [TimeUnit::Seconds, TimeUnit::Microseconds] {
+        for unit in TimeUnit::ALL {
             for position in 0..TimeField::MAX_POSITIONS {
                 let fields = sample.iter().filter_map(|fields| fields.get(position));
                 if let Some(example) = example_of_time(fields, unit) {
@@ -248,6 +262,22 @@ impl TimeField {
         })
     }
 
+    fn explain(&self, measured: &mut Measured) {
+        measured.note(format!(
+            "times are taken from the field like `{}`, in {}; the round trip to the client is not \
+             in them",
+            self.example,
+            self.unit.name()
+        ));
+        if self.unit == TimeUnit::Microseconds {
+            measured.warn(format!(
+                "the times are a guess: field {} from the end of each line is read as microseconds \
+                 (`%D` of Apache). If it is a size, a port or a counter, they are wrong",
+                self.position + 1
+            ));
+        }
+    }
+
     fn of(&self, fields: &[Field]) -> Option<f64> {
         self.unit.parse(fields.get(self.position)?.value)
     }
@@ -265,12 +295,13 @@ fn example_of_time<'f, 'l>(
     let mut times = 0;
     let mut others = 0;
     for field in fields.filter(|field| field.value != "-") {
-        let Some(nanos) = unit.parse(field.value) else {
+        let nanos = unit.parse(field.value);
+        let Some(nanos) = nanos.filter(|_| !field.is_named_otherwise()) else {
             others += 1;
             continue;
         };
         times += 1;
-        if unit == TimeUnit::Seconds || nanos >= MIN_LONGEST_NANOS {
+        if unit != TimeUnit::Microseconds || nanos >= MIN_LONGEST_NANOS {
             example = example.or(Some(field));
         }
     }

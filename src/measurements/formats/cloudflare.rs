@@ -5,9 +5,9 @@ use serde::Deserialize;
 
 use crate::error::Defect;
 use crate::measured::{Measured, Operation};
-use crate::outcome::Outcome;
+use crate::outcome::{CacheStatus, Outcome};
 use crate::reading::{Format, Input, Reading};
-use crate::request_log::{CacheStatus, Recorder, Request, RequestLog};
+use crate::request_log::{Recorder, Request, RequestLog};
 use crate::text::number::{MILLISECOND, SECOND, timestamp, unix_seconds};
 use crate::text::{Skip, json};
 

@@ -4,10 +4,10 @@
 use csv::StringRecord;
 use serde::Deserialize;
 
-use crate::measured::{Measured, Operation};
-use crate::outcome::Outcome;
+use crate::measured::{Measured, Operation, Purpose};
+use crate::outcome::{CacheStatus, Outcome};
 use crate::reading::{Format, Input, Reading};
-use crate::request_log::{CacheStatus, Recorder, Request, RequestLog};
+use crate::request_log::{Recorder, Request, RequestLog};
 use crate::text::number::{SECOND, amount, duration, timestamp};
 use crate::text::table::Row;
 use crate::text::{Skip, read_lines, sample_of_lines};
@@ -34,6 +34,7 @@ struct Line<'l> {
     x_edge_location: &'l str,
     cs_method: &'l str,
     cs_uri_stem: Option<&'l str>,
+    cs_uri_query: Option<&'l str>,
     sc_status: u16,
     sc_bytes: Option<&'l str>,
     x_edge_result_type: Option<&'l str>,
@@ -44,6 +45,7 @@ struct Line<'l> {
 fn read(input: &Input) -> Reading {
     let mut requests = RequestLog::new(Recorder::Edge);
     let mut columns = StringRecord::new();
+    let mut has_queries = false;
 
     let lines = read_lines(input.text, |line| {
         if let Some(names) = line.strip_prefix(FIELDS) {
@@ -58,9 +60,18 @@ fn read(input: &Input) -> Reading {
         let fields: StringRecord = line.split('\t').collect();
         let line: Line = Row::new(&columns, &fields)?.parse()?;
         requests.add(line.request()?);
+        has_queries |= given(line.cs_uri_query).is_some();
         Ok(())
     });
-    Reading::new(lines, Measured::default()).with_requests(requests)
+
+    let mut measured = Measured::default();
+    if has_queries && input.purpose == Purpose::Calibration {
+        measured.warn(
+            "keys are paths without `cs-uri-query`, as CloudFront caches by default; if the query \
+             selects the value, there are more keys",
+        );
+    }
+    Reading::new(lines, measured).with_requests(requests)
 }
 
 impl<'l> Line<'l> {

@@ -11,8 +11,8 @@ use serde::de::IgnoredAny;
 use crate::distribution::Frequency;
 use crate::error::Defect;
 use crate::histograms::{Histogram, Histograms};
-use crate::measured::{Group, Measured, Operation};
-use crate::outcome::Outcome;
+use crate::measured::{Group, Measured, Operation, Purpose};
+use crate::outcome::{CacheStatus, Outcome};
 use crate::reading::{Format, Input, Reading};
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
 use crate::text::{LineCount, excerpt, json};
@@ -124,6 +124,12 @@ impl Labels {
         labels
     }
 
+    /// From a label such as `cache` or `upstream_cache_status`.
+    fn cache_status(&self) -> Option<CacheStatus> {
+        let mut labels = self.0.iter().filter(|(name, _)| name.contains("cache"));
+        labels.find_map(|(_, value)| CacheStatus::named(value))
+    }
+
     fn histogram(&self, buckets: Vec<Frequency>, sum: Option<f64>) -> Histogram {
         let place = self.any_of(&["pop", "region", "location", "zone", "datacenter", "dc"]);
         let word = self.any_of(&["method", "http_request_method", "operation", "op", "verb"]);
@@ -136,6 +142,7 @@ impl Labels {
             outcome: status
                 .filter(|&status| status >= 100)
                 .map_or(Outcome::Answered, Outcome::of_status),
+            cache: self.cache_status(),
             buckets,
             sum,
         }
@@ -175,33 +182,98 @@ impl Series {
         }
     }
 
+    /// From each sample to the next.
+    fn steps(&self) -> impl Iterator<Item = Step> {
+        self.samples().tuple_windows().map(|(before, after)| Step {
+            end: after.at,
+            before: before.value.0,
+            after: after.value.0,
+        })
+    }
+
     /// A decrease of a counter is a restart from 0, as in Prometheus's own `increase`.
     fn increase(&self) -> f64 {
-        let values = self.samples().map(|sample| sample.value.0);
-        let steps = values.tuple_windows().map(|(before, after)| {
-            if after < before {
-                after
+        let increases = self.steps().map(|step| {
+            if step.falls() {
+                step.after
             } else {
-                after - before
+                step.after - step.before
             }
         });
-        steps.sum()
+        increases.sum()
     }
 
     fn restarts(&self) -> usize {
-        let values = self.samples().map(|sample| sample.value.0);
-        let pairs = values.tuple_windows();
-        pairs.filter(|(before, after)| after < before).count()
+        self.steps().filter(Step::falls).count()
+    }
+}
+
+/// Two successive values of a series.
+struct Step {
+    /// The time of the second one.
+    end: f64,
+    before: f64,
+    after: f64,
+}
+
+impl Step {
+    fn falls(&self) -> bool {
+        self.after < self.before
+    }
+}
+
+/// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not to
+/// 0. So that step tells nothing, and is left out of all series.
+struct Sums {
+    /// The bits of the times at which those steps end.
+    restarts: BTreeSet<u64>,
+    /// The length of the other steps.
+    seconds: f64,
+}
+
+impl Sums {
+    /// `None` unless the series nearly always rise, which neither rates nor increases do.
+    fn of(all: &[&Series], times: &[f64]) -> Option<Sums> {
+        const MIN_RISES_PER_RESTART: usize = 4;
+
+        let mut restarts = BTreeSet::new();
+        let mut rises = BTreeSet::new();
+        for step in all.iter().flat_map(|series| series.steps()) {
+            if step.falls() {
+                restarts.insert(step.end.to_bits());
+            } else if step.after > step.before {
+                rises.insert(step.end.to_bits());
+            }
+        }
+        let rises = rises.difference(&restarts).count();
+        if times.len() <= 2 || rises == 0 || rises < MIN_RISES_PER_RESTART * restarts.len() {
+            return None;
+        }
+
+        let mut seconds = 0.0;
+        for (start, end) in times.iter().tuple_windows() {
+            if !restarts.contains(&end.to_bits()) {
+                seconds += end - start;
+            }
+        }
+        Some(Sums { restarts, seconds })
+    }
+
+    fn increase(&self, series: &Series) -> f64 {
+        let steps = series.steps();
+        let steps = steps.filter(|step| !self.restarts.contains(&step.end.to_bits()));
+        steps.map(|step| step.after - step.before).sum()
     }
 }
 
 /// What the values of an answer are. The query is not in the file.
-#[derive(Clone, Copy, PartialEq)]
 enum Query {
     /// Counters since the start of the server, at one instant.
     Totals,
     /// Counters at many instants.
     Counters { seconds: f64 },
+    /// Sums of counters at many instants.
+    Sums(Sums),
     /// `rate(…[5m])`, at this many instants.
     Rates { instants: usize },
     /// `increase(…[1h])`, at this many instants.
@@ -221,15 +293,18 @@ impl Query {
         let times: Vec<f64> = times.dedup().collect();
 
         // A function removes the name, but so does `sum by (le)` of counters.
-        let never_decrease = all.iter().all(|series| series.restarts() == 0);
-        let is_growing = all.iter().any(|series| series.increase() > 0.0);
         let counts: Vec<f64> = all.iter().flat_map(|series| series.counts()).collect();
         let are_whole = counts.iter().all(|count| count.fract() == 0.0);
-        let are_summed = times.len() > 2 && are_whole && never_decrease && is_growing;
+        if family.is_none()
+            && are_whole
+            && let Some(sums) = Sums::of(all, &times)
+        {
+            return Query::Sums(sums);
+        }
 
         let instants = times.len().max(1);
         match times[..] {
-            [first, .., last] if family.is_some() || are_summed => Query::Counters {
+            [first, .., last] if family.is_some() => Query::Counters {
                 seconds: last - first,
             },
             _ if family.is_some() => Query::Totals,
@@ -241,27 +316,29 @@ impl Query {
     }
 
     /// How long the counted requests took to arrive.
-    fn seconds(self) -> Option<f64> {
+    fn seconds(&self) -> Option<f64> {
         match self {
             Query::Totals => None,
-            Query::Counters { seconds } => Some(seconds),
+            Query::Counters { seconds } => Some(*seconds),
+            Query::Sums(sums) => Some(sums.seconds),
             Query::Rates { .. } => Some(Query::RATE_WINDOW),
             Query::Increases { .. } => Some(Query::INCREASE_WINDOW),
         }
     }
 
     /// What a series has counted in that time.
-    fn amount(self, series: &Series) -> f64 {
+    fn amount(&self, series: &Series) -> f64 {
         let sum: f64 = series.samples().map(|sample| sample.value.0).sum();
         match self {
             Query::Totals => sum,
             Query::Counters { .. } => series.increase(),
-            Query::Rates { instants } => sum / instants as f64 * Query::RATE_WINDOW,
-            Query::Increases { instants } => sum / instants as f64,
+            Query::Sums(sums) => sums.increase(series),
+            Query::Rates { instants } => sum / *instants as f64 * Query::RATE_WINDOW,
+            Query::Increases { instants } => sum / *instants as f64,
         }
     }
 
-    fn explain(self, all: &[&Series], measured: &mut Measured) {
+    fn explain(&self, all: &[&Series], measured: &mut Measured) {
         match self {
             Query::Totals => measured.note(
                 "counters at one instant have no duration, so there is no rate; query \
@@ -272,6 +349,15 @@ impl Query {
             }
             Query::Increases { .. } => {
                 measured.warn("rates assume increase(…[1h]); the file does not name the window");
+            }
+            Query::Sums(sums) => {
+                measured.warn("these seem to be sums of counters, not rates or increases");
+                if !sums.restarts.is_empty() {
+                    measured.warn(format!(
+                        "the sums show {}; the step to each is left out",
+                        pluralize(sums.restarts.len(), "restart")
+                    ));
+                }
             }
             Query::Counters { .. } => {
                 let restarts = all.iter().map(|series| series.restarts()).max();
@@ -299,11 +385,11 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     let (family, used) = first_histogram(&response.data.result, &mut measured);
     if !used.is_empty() {
         let query = Query::guess(family, &used);
-        let unit = nanos_per_unit(family, &used);
         query.explain(&used, &mut measured);
+        let unit = unit_in_name(family).unwrap_or_else(|| guess_unit(&used, &mut measured));
 
-        let histograms = collect(&used, query, unit)?;
-        histograms.add_to(&mut measured, query.seconds(), input.purpose);
+        let histograms = collect(&used, &query, unit, input.purpose)?;
+        histograms.add_to(&mut measured, query.seconds());
     }
     Ok(Reading::new(LineCount::all_read(input.text), measured))
 }
@@ -347,27 +433,33 @@ fn first_histogram<'s>(
     (family, used)
 }
 
-/// The unit of the bounds, from the name of the metric.
-fn nanos_per_unit(family: Option<&str>, all: &[&Series]) -> f64 {
+/// The unit of the bounds in nanoseconds, if the name of the metric has it.
+fn unit_in_name(family: Option<&str>) -> Option<f64> {
+    family?.rsplit('_').find_map(|word| match word {
+        "seconds" => Some(SECOND),
+        "milliseconds" | "ms" => Some(MILLISECOND),
+        "microseconds" | "us" => Some(MICROSECOND),
+        _ => None,
+    })
+}
+
+/// The unit of the bounds in nanoseconds, by their size.
+fn guess_unit(all: &[&Series], measured: &mut Measured) -> f64 {
     /// No histogram of requests goes up to this many seconds.
     const MAX_SECONDS: f64 = 1000.0;
-
-    let words: BTreeSet<&str> = family.unwrap_or_default().split('_').collect();
-    if words.contains("seconds") {
-        return SECOND;
-    }
-    if words.contains("microseconds") || words.contains("us") {
-        return MICROSECOND;
-    }
 
     let has_high_bounds = all.iter().any(|series| {
         matches!(series.role(), Role::Bucket(bound) if bound.is_finite() && bound >= MAX_SECONDS)
     });
-    if words.contains("milliseconds") || words.contains("ms") || has_high_bounds {
-        MILLISECOND
+    let (unit, name) = if has_high_bounds {
+        (MILLISECOND, "milliseconds")
     } else {
-        SECOND
-    }
+        (SECOND, "seconds")
+    };
+    measured.warn(format!(
+        "the file does not name the unit of the buckets; edgelag assumes {name}"
+    ));
+    unit
 }
 
 /// The series of one classic histogram.
@@ -378,8 +470,13 @@ struct Classic {
     sum: Option<f64>,
 }
 
-fn collect(all: &[&Series], query: Query, unit: f64) -> Result<Histograms, Defect> {
-    let mut histograms = Histograms::default();
+fn collect(
+    all: &[&Series],
+    query: &Query,
+    unit: f64,
+    purpose: Purpose,
+) -> Result<Histograms, Defect> {
+    let mut histograms = Histograms::new(purpose);
     let mut classics: BTreeMap<Labels, Classic> = BTreeMap::new();
     for series in all {
         let labels = series.metric.of_histogram();
@@ -440,7 +537,7 @@ impl Classic {
 }
 
 impl NativeHistogram {
-    fn to_histogram(&self, labels: &Labels, query: Query, unit: f64) -> Result<Histogram, Defect> {
+    fn to_histogram(&self, labels: &Labels, query: &Query, unit: f64) -> Result<Histogram, Defect> {
         let scale = match query {
             Query::Rates { .. } => Query::RATE_WINDOW,
             _ => 1.0,

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use edgelag_core::case::MetricName;
 
+use super::RequestLog;
 use super::period::Period;
-use super::{CacheStatus, RequestLog};
 use crate::measured::{Measured, Operation};
 use crate::observation::{Observation, plain_estimate, share_estimate};
+use crate::outcome::CacheStatus;
 
 #[derive(Default)]
 struct Lookups {

@@ -12,8 +12,10 @@ use rustc_hash::FxHashMap;
 
 use crate::distribution::Distribution;
 use crate::measured::{Group, Measured, Operation, Purpose, RequestCounts, Traffic};
-use crate::outcome::{Outcome, OutcomeCounts};
-use period::{HOURS_PER_DAY, Period, hour_of_day};
+use crate::outcome::{CacheStatus, Outcome, OutcomeCounts};
+use crate::text::excerpt;
+use crate::text::number::rounded;
+use period::{HOURS_PER_DAY, MIN_REQUESTS_FOR_RATES, Period, hour_of_day};
 
 /// One request. In a file, `Name` is text; in a log, it is the index of that text.
 #[derive(Clone, Copy, Debug)]
@@ -44,37 +46,6 @@ impl<Name> Request<Name> {
             bytes: None,
             time: None,
             cache: None,
-        }
-    }
-}
-
-/// Whether a cache answered a request without waiting for the store.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum CacheStatus {
-    Hit,
-    Miss,
-}
-
-impl CacheStatus {
-    /// From the words of nginx (`$upstream_cache_status`), Cloudflare (`CacheCacheStatus`) and
-    /// CloudFront (`x-edge-result-type`). A revalidation waits for the store, so it is a miss.
-    pub(crate) fn named(word: &str) -> Option<CacheStatus> {
-        const HITS: [&str; 4] = ["hit", "stale", "updating", "originshieldhit"];
-        const MISSES: [&str; 6] = [
-            "miss",
-            "expired",
-            "revalidated",
-            "refreshhit",
-            "bypass",
-            "dynamic",
-        ];
-
-        if HITS.iter().any(|hit| word.eq_ignore_ascii_case(hit)) {
-            Some(CacheStatus::Hit)
-        } else if MISSES.iter().any(|miss| word.eq_ignore_ascii_case(miss)) {
-            Some(CacheStatus::Miss)
-        } else {
-            None
         }
     }
 }
@@ -210,6 +181,7 @@ impl RequestLog {
         let has_cache = self.entries.iter().any(|entry| entry.cache.is_some());
         if self.shows_traffic && (purpose == Purpose::Calibration || has_cache) {
             measured.warnings.extend(period.warnings(&moments));
+            measured.warnings.extend(self.describe_absences(&period));
         }
         self.report_outcomes(measured, purpose);
         caches::add_hit_ratios(&self, &period, measured);
@@ -263,6 +235,49 @@ impl RequestLog {
             traffic.by_place.insert(place.map(str::to_owned), counts);
         }
         traffic
+    }
+
+    /// All rates are means over the whole period, which is wrong for a place whose files cover only
+    /// a part of it. The log cannot tell that from users who come and go.
+    fn describe_absences(&self, period: &Period) -> Option<String> {
+        /// Smaller senders are single users.
+        const MIN_SHARE_OF_REQUESTS: f64 = 0.05;
+        const MIN_SHARE_OF_TIME: f64 = 0.8;
+
+        let mut moments_by_place: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
+        for entry in &self.entries {
+            if let Some(place) = self.place_of(entry) {
+                moments_by_place.entry(place).or_default().push(entry.at);
+            }
+        }
+
+        let mut rates = Vec::new();
+        for (place, moments) in moments_by_place {
+            let requests = moments.len() as f64;
+            if moments.len() < MIN_REQUESTS_FOR_RATES
+                || requests < MIN_SHARE_OF_REQUESTS * self.entries.len() as f64
+            {
+                continue;
+            }
+            let seconds = Period::of(&moments)?.seconds();
+            if seconds > 0.0 && seconds < MIN_SHARE_OF_TIME * period.seconds() {
+                rates.push(format!(
+                    "{} has {}/s instead of {}/s",
+                    excerpt(place),
+                    rounded(requests / period.seconds()),
+                    rounded(requests / seconds)
+                ));
+            }
+        }
+
+        if rates.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "some places have requests in only a part of the log, but rates are means over all of \
+             it: {}",
+            rates.join(", ")
+        ))
     }
 
     fn key_uses(&self) -> Vec<u64> {

@@ -19,6 +19,10 @@ const MIN_GAP_SHARE: f64 = 0.1;
 /// and this many times the mean time between requests. A Poisson process has one such gap in 500
 /// million.
 const MIN_GAP_IN_MEANS: f64 = 20.0;
+/// Shorter pauses, in seconds, are those of any server, and of a load generator that starts.
+const MIN_PAUSE: f64 = 2.0;
+/// With fewer requests, any change of the rate can be chance.
+pub(super) const MIN_REQUESTS_FOR_RATES: usize = 100;
 
 pub(super) fn hour_of_day(at: f64) -> usize {
     (at / HOUR) as usize % HOURS_PER_DAY
@@ -98,7 +102,9 @@ impl Period {
     /// What makes the mean rate of these requests misleading.
     pub(super) fn warnings(&self, moments: &[f64]) -> impl Iterator<Item = String> + use<> {
         let about_gaps = self.describe_gaps(moments.len());
-        about_gaps.into_iter().chain(self.describe_peak(moments))
+        let about_peak = self.describe_peak(moments);
+        let about_rate = about_peak.or_else(|| self.describe_bursts(moments));
+        about_gaps.into_iter().chain(about_rate)
     }
 
     fn describe_gaps(&self, requests: usize) -> Option<String> {
@@ -120,12 +126,11 @@ impl Period {
 
     /// Compares the mean rate with that of the shortest time that has half of the requests.
     fn describe_peak(&self, moments: &[f64]) -> Option<String> {
-        const MIN_REQUESTS: usize = 100;
         const MIN_EXCESS: f64 = 0.1;
         /// The rate of such a half varies by chance, by less than this over √requests.
         const CHANCE: f64 = 4.0;
 
-        if moments.len() < MIN_REQUESTS {
+        if moments.len() < MIN_REQUESTS_FOR_RATES {
             return None;
         }
         let half = moments.len() / 2;
@@ -146,6 +151,40 @@ impl Period {
             )
         })
     }
+
+    /// Many pauses, each too short for a gap, can still take most of the time.
+    fn describe_bursts(&self, moments: &[f64]) -> Option<String> {
+        /// A Poisson process spends 0.05 % of its time in such pauses.
+        const MIN_PAUSE_IN_MEANS: f64 = 10.0;
+        const MIN_IDLE_SHARE: f64 = 0.25;
+
+        if moments.len() < MIN_REQUESTS_FOR_RATES {
+            return None;
+        }
+        let requests = moments.len() as f64;
+        let min_pause = MIN_PAUSE.max(MIN_PAUSE_IN_MEANS * self.seconds() / requests);
+
+        let mut pauses = 0;
+        let mut idle = 0.0;
+        for (&before, &after) in moments.iter().zip(&moments[1..]) {
+            let pause = self.recorded_until(after) - self.recorded_until(before) - self.resolution;
+            if pause > min_pause {
+                pauses += 1;
+                idle += pause;
+            }
+        }
+
+        let busy = self.seconds() - idle;
+        if idle < MIN_IDLE_SHARE * self.seconds() || busy <= 0.0 {
+            return None;
+        }
+        Some(format!(
+            "the traffic is uneven: between {}, the requests came at {}/s, but the mean is {}/s",
+            pluralize(pauses, "pause"),
+            rounded(requests / busy),
+            rounded(requests / self.seconds())
+        ))
+    }
 }
 
 /// The indices of the first request after each gap, in ascending order.
@@ -155,9 +194,8 @@ fn requests_after_gaps(moments: &[f64], resolution: f64) -> Vec<usize> {
     }
     let pause_before = |at: usize| moments[at] - moments[at - 1] - resolution;
 
-    // Shorter pauses are those of any server, and of a load generator that starts.
     let mut candidates: Vec<usize> = (1..moments.len())
-        .filter(|&at| pause_before(at) > 2.0)
+        .filter(|&at| pause_before(at) > MIN_PAUSE)
         .collect();
     candidates.sort_by(|&a, &b| pause_before(b).total_cmp(&pause_before(a)));
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::period::Period;
-use super::{CacheStatus, Entry, Recorder, RequestLog, warm_up};
+use super::{Entry, Recorder, RequestLog, warm_up};
 use crate::distribution::Distribution;
 use crate::measured::{Group, Measured, TimeKind};
-use crate::outcome::Outcome;
+use crate::outcome::{CacheStatus, Outcome};
 use crate::text::number::median;
 
 /// A median of fewer times says little.

@@ -6,7 +6,7 @@ use super::{calibrated, try_calibrate};
 use crate::edgelag::Folder;
 
 /// A request at this second after 8:00 on a day of December, followed by the user's own fields.
-fn line(address: &str, day: u32, second: usize, own: &str) -> String {
+pub(super) fn line(address: &str, day: u32, second: usize, own: &str) -> String {
     format!(
         "{address} - - [{day:02}/Dec/2026:08:{:02}:{:02} +0000] \"GET /k HTTP/1.1\" 200 512 \"-\" \"c\" {own}\n",
         second / 60,
@@ -22,7 +22,7 @@ fn log() -> String {
 }
 
 #[track_caller]
-fn assert_has(text: &str, parts: &[&str]) {
+pub(super) fn assert_has(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "no {part}\n{text}");
     }

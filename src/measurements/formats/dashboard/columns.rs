@@ -148,7 +148,7 @@ fn measure_of_time(word: &str) -> Option<Measure> {
     })
 }
 
-/// A number in a cell, such as `8 req/s`, `1.2K`, `97 %` or `40_000`.
+/// A number in a cell, such as `8 req/s`, `1.2K`, `97 %` or `1e3`.
 #[derive(Clone, Copy)]
 pub(super) struct Number {
     pub(super) value: f64,
@@ -163,9 +163,10 @@ pub(super) enum Suffix {
 }
 
 impl Number {
+    /// The cell has a decimal point, if any, and no separators.
     pub(super) fn parse(cell: &str) -> Result<Number, Skip> {
         let invalid = || Skip::invalid(cell, "a number");
-        let end = cell.find(|c: char| !c.is_ascii_digit() && !"._,".contains(c));
+        let end = cell.find(|c: char| !c.is_ascii_digit() && c != '.');
         let (digits, rest) = cell.split_at(end.unwrap_or(cell.len()));
         if let Ok(value) = cell.parse()
             && is_amount(value)
@@ -187,23 +188,10 @@ impl Number {
             _ => return Err(invalid()),
         };
 
-        let value = with_decimal_point(digits)
-            .parse::<f64>()
-            .map_err(|_| invalid())?
-            * factor;
+        let value = digits.parse::<f64>().map_err(|_| invalid())? * factor;
         if !is_amount(value) {
             return Err(invalid());
         }
         Ok(Number { value, suffix })
     }
-}
-
-/// A comma before three digits separates thousands; any other one is a decimal comma.
-fn with_decimal_point(digits: &str) -> String {
-    let separates_thousands = digits.split_once(',').is_some_and(|(before, after)| {
-        let group = after.split([',', '.']).next().unwrap_or_default();
-        before != "0" && group.len() == 3
-    });
-    let comma = if separates_thousands { "" } else { "." };
-    digits.replace('_', "").replace(',', comma)
 }

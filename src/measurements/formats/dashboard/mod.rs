@@ -3,5 +3,6 @@
 
 pub(super) mod cloudwatch;
 mod columns;
+mod decimal_mark;
 pub(super) mod table;
 mod windows;

@@ -1,10 +1,12 @@
 //! A table of percentiles, shares and rates: the CSV of a Grafana panel, or one made by hand.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use edgelag_core::base::words::pluralize;
 use itertools::Itertools;
 
 use super::columns::{Column, Number, Suffix};
+use super::decimal_mark::{DecimalMark, plain};
 use super::windows::{Measure, Weight, Window, Windows};
 use crate::error::Defect;
 use crate::measured::{Group, Measured, Operation, Traffic};
@@ -43,6 +45,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     let layout = Layout::of(&table, &mut measured)?;
     let mut windows = Windows::default();
     let mut rates: BTreeMap<Group, Vec<f64>> = BTreeMap::new();
+    let mut rows_without_requests = 0;
 
     let lines = table.read_rows(|row| {
         let row = layout.parse(row)?;
@@ -52,12 +55,23 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         if row.windows.is_empty() {
             return Err(Skip::Unneeded("no values"));
         }
+        if matches!(row.weight, Weight::Count(0.0) | Weight::Rate(0.0)) {
+            let mut values = row.windows.values().flat_map(|it| it.values.values());
+            rows_without_requests += usize::from(values.any(|&value| value > 0.0));
+            return Err(Skip::Unneeded("no requests"));
+        }
         for (operation, window) in row.windows {
             windows.add(Group::new(row.group.place.as_deref(), operation), window);
         }
         Ok(())
     });
 
+    if rows_without_requests > 0 {
+        measured.warn(format!(
+            "skipped {} with values, but 0 requests",
+            pluralize(rows_without_requests, "row")
+        ));
+    }
     windows.add_to(&mut measured);
     add_traffic(rates, &mut measured);
     Ok(Reading::new(lines, measured))
@@ -85,6 +99,8 @@ struct Layout {
     scales: Vec<Scale>,
     /// Whether the name of the column of requests says that it has rates.
     has_rates: bool,
+    /// `None` if no cell shows it, or if cells disagree.
+    decimal_mark: Option<DecimalMark>,
 }
 
 /// How a column states a part of the reads.
@@ -139,14 +155,16 @@ impl Layout {
                 unused.iter().join(", ")
             ));
         }
+        let decimal_mark = decimal_mark(table, &columns, has_rates);
         let scales = (0..columns.len()).map(|at| match columns[at] {
-            Column::Part(_) => Scale::of_column(table, at),
+            Column::Part(_) => Scale::of_column(table, at, decimal_mark),
             _ => Scale::Share,
         });
         Ok(Layout {
             scales: scales.collect(),
             columns,
             has_rates,
+            decimal_mark,
         })
     }
 
@@ -162,9 +180,10 @@ impl Layout {
         let mut windows: BTreeMap<Operation, Window> = BTreeMap::new();
 
         for (at, cell) in row.fields.iter().enumerate() {
-            if MISSING.contains(&cell) {
+            if MISSING.contains(&cell) || !self.columns[at].has_values() {
                 continue;
             }
+            let cell = &plain(cell, self.decimal_mark)?;
             let (own_operation, measure, value) = match self.columns[at] {
                 Column::Time {
                     measure,
@@ -188,9 +207,6 @@ impl Layout {
 
         for window in windows.values() {
             window.check()?;
-        }
-        if matches!(weight, Weight::Count(0.0) | Weight::Rate(0.0)) {
-            windows.clear();
         }
         Ok(ParsedRow {
             group,
@@ -218,7 +234,7 @@ impl Layout {
             return Ok(Weight::Unknown);
         };
 
-        let number = Number::parse(cell)?;
+        let number = Number::parse(&plain(cell, self.decimal_mark)?)?;
         match number.suffix {
             Suffix::Percent => Err(Skip::invalid(cell, "a number of requests")),
             Suffix::None if !self.has_rates => Ok(Weight::Count(number.value)),
@@ -227,12 +243,35 @@ impl Layout {
     }
 }
 
+/// The mark on which all numbers of a table agree.
+fn decimal_mark(table: &Table, columns: &[Column], has_rates: bool) -> Option<DecimalMark> {
+    let mut marks = BTreeSet::new();
+    let mut has_count_with_comma = false;
+    table.read_rows(|row| {
+        for (&column, cell) in columns.iter().zip(row.fields) {
+            if column.has_values() || column == Column::Requests {
+                marks.extend(DecimalMark::shown_by(cell));
+            }
+            let is_bare = cell.ends_with(|c: char| c.is_ascii_digit());
+            let is_count = column == Column::Requests && !has_rates && is_bare;
+            has_count_with_comma |= is_count && cell.contains(',');
+        }
+        Ok(())
+    });
+
+    // A count is whole, so its comma separates thousands.
+    if marks.is_empty() && has_count_with_comma {
+        return Some(DecimalMark::Point);
+    }
+    marks.into_iter().exactly_one().ok()
+}
+
 impl Scale {
     /// The name of a column and all its cells decide, never a single cell.
-    fn of_column(table: &Table, at: usize) -> Scale {
+    fn of_column(table: &Table, at: usize, decimal_mark: Option<DecimalMark>) -> Scale {
         let mut numbers = Vec::new();
         table.read_rows(|row| {
-            numbers.push(Number::parse(&row.fields[at])?);
+            numbers.push(Number::parse(&plain(&row.fields[at], decimal_mark)?)?);
             Ok(())
         });
 

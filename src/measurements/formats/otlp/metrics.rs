@@ -10,7 +10,7 @@ use crate::distribution::Frequency;
 use crate::error::Defect;
 use crate::histograms::{Histogram, Histograms};
 use crate::measured::{Group, Measured, Operation};
-use crate::outcome::Outcome;
+use crate::outcome::{CacheStatus, Outcome};
 use crate::reading::{Format, Input, Reading};
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
 use crate::text::{Skip, excerpt, json};
@@ -83,7 +83,6 @@ struct Series {
 }
 
 /// The histograms of the first metric that has times.
-#[derive(Default)]
 struct Export {
     metric: Option<String>,
     other_metrics: BTreeSet<String>,
@@ -93,7 +92,13 @@ struct Export {
 }
 
 fn read(input: &Input) -> Result<Reading, Defect> {
-    let mut export = Export::default();
+    let mut export = Export {
+        metric: None,
+        other_metrics: BTreeSet::new(),
+        resources: BTreeMap::new(),
+        deltas: Histograms::new(input.purpose),
+        latest: BTreeMap::new(),
+    };
     let lines = json::read_values(input.text, |batch| export.add_batch(&batch))?;
 
     let mut measured = Measured::default();
@@ -113,7 +118,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     for histogram in export.latest.into_values() {
         histograms.add(histogram);
     }
-    histograms.add_to(&mut measured, None, input.purpose);
+    histograms.add_to(&mut measured, None);
     Ok(Reading::new(lines, measured))
 }
 
@@ -215,9 +220,13 @@ impl DataPoint {
             "rpc.method",
         ]);
         let status = self.attributes.status();
+        let cache = self
+            .attributes
+            .text(&["cache", "cache.status", "cache_status"]);
         Ok(Histogram {
             group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
             outcome: status.map_or(Outcome::Answered, Outcome::of_status),
+            cache: cache.and_then(CacheStatus::named),
             buckets,
             sum: self.sum.map(|sum| sum * unit).filter(|sum| sum.is_finite()),
         })

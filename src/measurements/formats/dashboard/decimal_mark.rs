@@ -1,0 +1,63 @@
+//! Whether `1,200` is 1200 or 1.2. Dashboards write numbers in the language of their user.
+
+use crate::text::{Skip, excerpt};
+
+/// What stands before the fraction of a number. The other one separates thousands.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum DecimalMark {
+    Point,
+    Comma,
+}
+
+impl DecimalMark {
+    /// The only mark with which the number in a cell is valid; `None` if it is with both or neither.
+    pub(super) fn shown_by(cell: &str) -> Option<DecimalMark> {
+        let with_point = DecimalMark::Point.rewrite(cell);
+        let with_comma = DecimalMark::Comma.rewrite(cell);
+        match (with_point, with_comma) {
+            (Some(_), None) => Some(DecimalMark::Point),
+            (None, Some(_)) => Some(DecimalMark::Comma),
+            _ => None,
+        }
+    }
+
+    /// The cell with a decimal point and no separators; `None` if it cannot have this mark.
+    fn rewrite(self, cell: &str) -> Option<String> {
+        let (mark, separator) = match self {
+            DecimalMark::Point => ('.', ','),
+            DecimalMark::Comma => (',', '.'),
+        };
+        let end = cell.find(|c: char| !c.is_ascii_digit() && !"._,".contains(c));
+        let (number, unit) = cell.split_at(end.unwrap_or(cell.len()));
+        let (whole, fraction) = number.split_once(mark).unwrap_or((number, ""));
+        if fraction.contains(['.', ',']) {
+            return None;
+        }
+
+        if let Some((first, rest)) = whole.split_once(separator) {
+            let begins_well = (1..=3).contains(&first.len()) && !first.starts_with('0');
+            if !begins_well || rest.split(separator).any(|group| group.len() != 3) {
+                return None;
+            }
+        }
+        Some(number.replace([separator, '_'], "").replace(mark, ".") + unit)
+    }
+}
+
+/// A cell with a decimal point and no separators. If the cell does not show its mark, that of its
+/// table decides. Without either, a point is a decimal point, and a comma is refused.
+pub(super) fn plain(cell: &str, of_table: Option<DecimalMark>) -> Result<String, Skip> {
+    let mark = DecimalMark::shown_by(cell).or(of_table);
+    let text = mark.unwrap_or(DecimalMark::Point).rewrite(cell);
+    let text = text.ok_or_else(|| Skip::invalid(cell, "a number"))?;
+
+    if mark.is_none() && cell.contains(',') && !text.contains(',') {
+        return Err(Skip::unreadable(format!(
+            "the comma in `{}` is ambiguous; write `{}` or `{}`",
+            excerpt(cell),
+            excerpt(&text),
+            excerpt(&cell.replace(',', "."))
+        )));
+    }
+    Ok(text)
+}
