@@ -188,3 +188,51 @@ fn values_of_no_requests_are_reported() {
         assert_eq!(said.concat().contains("skipped 1 row"), is_said);
     }
 }
+
+#[test]
+fn a_rate_per_minute_is_not_taken_for_one_per_second() {
+    let read = |name: &str| {
+        let text = format!("location,{name},p50_ms\nFRA,600,10\n");
+        MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration)
+    };
+    for name in ["requests_per_minute", "requests per day", "requests/min"] {
+        let error = read(name).err().expect(name).to_string();
+        assert_has(&error, &["a rate per second"]);
+    }
+    assert!(read("requests_per_second").is_ok());
+}
+
+#[test]
+fn only_a_mean_of_times_is_a_latency() {
+    let said = |name: &str| warnings(&[&format!("p50_ms,p99_ms,{name}\n10,90,20\n")]);
+    for name in ["avg_cpu", "mean connections"] {
+        assert_has(&said(name), &[&format!("not used: `{name}`")]);
+    }
+    for name in ["avg", "mean_ms", "average latency"] {
+        assert!(!said(name).contains("not used"), "{name}");
+    }
+}
+
+#[test]
+fn times_without_a_unit_are_reported() {
+    for (text, is_said) in [
+        ("p50,p99\n0.35,0.9\n", true),
+        ("p50,p99\n0.35s,0.9s\n", false),
+        ("p50_s,p99_s\n0.35,0.9\n", false),
+    ] {
+        assert_eq!(warnings(&[text]).contains("are in ms"), is_said, "{text}");
+    }
+}
+
+#[test]
+fn the_round_trip_is_the_typical_time_in_any_column() {
+    for (names, cells) in [
+        ("stddev_ms,mean_ms", "4,160"),
+        ("jitter_ms,loss,rtt_ms", "3,0,160"),
+        ("timeout_ms,rtt_ms", "5000,160"),
+        ("min_rtt_ms,avg_rtt_ms,max_rtt_ms", "100,160,300"),
+    ] {
+        let text = format!("source,destination,{names}\nFRA,SIN,{cells}\n");
+        assert_has(&calibrated("rtt.csv", &text), &["\"160ms\""]);
+    }
+}

@@ -389,13 +389,13 @@ fn value_columns_of_matrix(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
         .collect()
 }
 
-/// The columns of percentiles, or else the first column of times.
+/// The columns of percentiles, or else the column of times that is most likely the typical one.
 fn value_columns_of_list(
     titles: &[ColumnTitle],
     from: usize,
     to: usize,
 ) -> Result<Vec<ValueColumn>, MatrixError> {
-    let mut candidates = titles
+    let candidates = titles
         .iter()
         .enumerate()
         .filter(|&(index, _)| index != from && index != to);
@@ -409,9 +409,19 @@ fn value_columns_of_list(
     }
 
     let (index, title) = candidates
-        .find(|(_, title)| title.names_a_time() || title.unit_nanos().is_some())
+        .filter(|(_, title)| title.names_a_time() || title.unit_nanos().is_some())
+        .min_by_key(|(_, title)| title.kind_of_time())
         .ok_or(MatrixError::Column("rtt_ms"))?;
     Ok(vec![title.value_column(index, MEDIAN)])
+}
+
+/// What a title says about its times. The first kind is the best one to take for the round trip.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum KindOfTime {
+    Typical,
+    Unstated,
+    Extreme,
+    Variation,
 }
 
 /// The header of one column, as words in lower case: `RTT p99.9 (ms)` has three.
@@ -446,6 +456,18 @@ impl ColumnTitle {
 
     fn names_a_time(&self) -> bool {
         self.has_any(&["ms", "latency", "median", "rtt"])
+    }
+
+    fn kind_of_time(&self) -> KindOfTime {
+        if self.has_any(&["stddev", "stdev", "std", "mdev", "jitter"]) {
+            KindOfTime::Variation
+        } else if self.has_any(&["min", "minimum", "best", "max", "maximum", "worst"]) {
+            KindOfTime::Extreme
+        } else if self.has_any(&["median", "mean", "avg", "average", "rtt", "latency"]) {
+            KindOfTime::Typical
+        } else {
+            KindOfTime::Unstated
+        }
     }
 
     /// The unit that the last word names, in nanoseconds: 1e6 for `rtt_ms`. `None` if the last word

@@ -2,6 +2,7 @@
 
 use edgelag_core::base::parse_measured_nanos;
 use edgelag_core::dist::PercentileKey;
+use itertools::Itertools;
 
 use super::windows::Measure;
 use crate::measured::Operation;
@@ -50,6 +51,9 @@ impl Column {
             ]) {
                 return Column::Unknown;
             }
+            if measure == Measure::Mean && !is_mean_of_times(name) {
+                return Column::Unknown;
+            }
             return Column::of_time(name, measure);
         }
 
@@ -82,15 +86,11 @@ impl Column {
 
     fn of_time(name: &str, measure: Measure) -> Column {
         let mut operations = words(name).map(|word| Operation::named(word.trim_end_matches('s')));
-        let unit = words(name)
-            .rev()
-            .filter(|word| word.starts_with(char::is_alphabetic) && !word.starts_with("min"))
-            .find_map(unit_named);
 
         Column::Time {
             measure,
             operation: operations.find(|&operation| operation != Operation::Any),
-            unit: unit.unwrap_or(MILLISECOND),
+            unit: unit_in(name).unwrap_or(MILLISECOND),
         }
     }
 
@@ -117,6 +117,39 @@ impl Column {
             Column::Time { .. } | Column::Part(_) | Column::OriginRequests
         )
     }
+}
+
+/// Dashboards average many things, so only a bare `avg`, or one that speaks of time, is a latency.
+fn is_mean_of_times(name: &str) -> bool {
+    const OF_TIMES: [&str; 6] = ["latency", "time", "duration", "response", "elapsed", "rtt"];
+
+    let is_neutral = |word: &str| {
+        let operation = Operation::named(word.trim_end_matches('s'));
+        measure_of_time(word).is_some() || operation != Operation::Any
+    };
+    unit_in(name).is_some()
+        || words(name).any(|word| OF_TIMES.contains(&word))
+        || words(name).all(is_neutral)
+}
+
+/// The unit of time in the name of a column, in nanoseconds. `min` may mean the minimum.
+pub(super) fn unit_in(name: &str) -> Option<f64> {
+    words(name)
+        .rev()
+        .filter(|word| word.starts_with(char::is_alphabetic) && !word.starts_with("min"))
+        .find_map(unit_named)
+}
+
+/// Whether a name says that its column counts per minute, or per a longer period.
+pub(super) fn has_long_period(name: &str) -> bool {
+    const PERIODS: [&str; 9] = [
+        "m", "min", "minute", "h", "hr", "hour", "day", "week", "month",
+    ];
+
+    let name = name.replace('/', " per ");
+    words(&name)
+        .tuple_windows()
+        .any(|(first, second)| first == "per" && PERIODS.contains(&second))
 }
 
 fn unit_named(word: &str) -> Option<f64> {

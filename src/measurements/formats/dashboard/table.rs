@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use edgelag_core::base::words::pluralize;
 use itertools::Itertools;
 
-use super::columns::{Column, Number, Suffix};
+use super::columns::{Column, Number, Suffix, has_long_period, unit_in};
 use super::decimal_mark::{DecimalMark, plain};
 use super::windows::{Measure, Weight, Window, Windows};
 use crate::error::Defect;
@@ -137,6 +137,14 @@ impl Layout {
                 column = Column::Unknown;
             }
 
+            let is_counted = matches!(column, Column::Requests | Column::OriginRequests);
+            if is_counted && has_long_period(name) {
+                let name = excerpt(name);
+                return Err(Defect::Invalid(format!(
+                    "the column `{name}` must have a rate per second, or a count"
+                )));
+            }
+
             match column {
                 Column::Unknown => unused.push(format!("`{}`", excerpt(name))),
                 Column::Requests => {
@@ -155,6 +163,10 @@ impl Layout {
                 unused.iter().join(", ")
             ));
         }
+        if has_times_without_unit(table, &columns) {
+            measured.warn("edgelag assumes that times without a unit are in ms");
+        }
+
         let decimal_mark = decimal_mark(table, &columns, has_rates);
         let scales = (0..columns.len()).map(|at| match columns[at] {
             Column::Part(_) => Scale::of_column(table, at, decimal_mark),
@@ -241,6 +253,23 @@ impl Layout {
             Suffix::None | Suffix::PerSecond => Ok(Weight::Rate(number.value)),
         }
     }
+}
+
+/// Whether a time has a unit neither in its cell nor in the name of its column.
+fn has_times_without_unit(table: &Table, columns: &[Column]) -> bool {
+    let mut lacks_unit = Vec::new();
+    for (name, column) in table.columns.iter().zip(columns) {
+        lacks_unit.push(matches!(column, Column::Time { .. }) && unit_in(name).is_none());
+    }
+
+    let mut is_found = false;
+    table.read_rows(|row| {
+        for (&lacks_unit, cell) in lacks_unit.iter().zip(row.fields) {
+            is_found |= lacks_unit && cell.ends_with(|c: char| c.is_ascii_digit());
+        }
+        Ok(())
+    });
+    is_found
 }
 
 /// The mark on which all numbers of a table agree.
