@@ -196,7 +196,7 @@ fn a_rate_per_minute_is_not_taken_for_one_per_second() {
         MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration)
     };
     for name in ["requests_per_minute", "requests per day", "requests/min"] {
-        let error = read(name).err().expect(name).to_string();
+        let error = read(name).expect_err(name).to_string();
         assert_has(&error, &["a rate per second"]);
     }
     assert!(read("requests_per_second").is_ok());
