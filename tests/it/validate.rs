@@ -500,11 +500,11 @@ fn failed_requests_contradict_a_scenario_without_faults() {
         .file("s.toml", SCENARIO)
         .file("SIN.csv", log);
     let ran = folder.edgelag("validate s.toml SIN.csv").run().exits(1);
-    assert!(
-        ran.stdout().contains("SIN availability"),
-        "{}",
-        ran.stdout()
-    );
+
+    // One request in ten has failed, and the scenario lets none fail.
+    let output = ran.stdout();
+    let row = output.lines().rfind(|line| line.contains("availability"));
+    assert!(row.unwrap().ends_with("10 points ✗"), "{output}");
 }
 
 /// A short simulation cannot bound p99.9, but the median alone must not make it fit.
