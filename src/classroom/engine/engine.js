@@ -35,7 +35,9 @@ class ServerEngine {
       if (!response.ok) return { failure: (await response.text()).trim() };
       return await response.json();
     } catch (error) {
-      return signal.aborted ? null : { failure: `edgelag does not answer; run \`edgelag play\` again (${error.message})` };
+      return signal.aborted
+        ? null
+        : { failure: `edgelag does not answer; run \`edgelag play\` again (${error.message})` };
     }
   }
 

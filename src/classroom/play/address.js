@@ -21,7 +21,10 @@ async function through(bytes, stream) {
 /** The part of the address after `#`. */
 async function addressOf({ name, text }, library) {
   if (library.get(name)?.text === text) return `#${encodeURIComponent(name)}`;
-  const packed = await through(new TextEncoder().encode(text), new CompressionStream("deflate-raw"));
+  const packed = await through(
+    new TextEncoder().encode(text),
+    new CompressionStream("deflate-raw"),
+  );
   const base64 = btoa(Array.from(packed, (byte) => String.fromCharCode(byte)).join(""));
   const data = base64.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
   return `#${encodeURIComponent(name)}~${data}`;
@@ -33,8 +36,12 @@ async function scenarioAt(address, library) {
     const [scenario] = address.slice(1).split("&");
     const [name, data] = scenario.split("~");
     if (data === undefined) return library.get(decodeURIComponent(name)) ?? null;
-    const bytes = Uint8Array.from(atob(data.replaceAll("-", "+").replaceAll("_", "/")), (c) => c.charCodeAt(0));
-    const text = new TextDecoder().decode(await through(bytes, new DecompressionStream("deflate-raw")));
+    const bytes = Uint8Array.from(atob(data.replaceAll("-", "+").replaceAll("_", "/")), (c) =>
+      c.charCodeAt(0),
+    );
+    const text = new TextDecoder().decode(
+      await through(bytes, new DecompressionStream("deflate-raw")),
+    );
     return { name: decodeURIComponent(name), text };
   } catch {
     return null;

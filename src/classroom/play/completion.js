@@ -8,7 +8,8 @@ function alternatives(schema, definitions) {
   if (!schema || schema === true) return [];
   if (schema.$ref) return alternatives(definitions[schema.$ref.split("/").pop()], definitions);
   const parts = schema.allOf ?? schema.anyOf ?? schema.oneOf;
-  const own = schema.properties || schema.additionalProperties || schema.enum || schema.const ? [schema] : [];
+  const own =
+    schema.properties || schema.additionalProperties || schema.enum || schema.const ? [schema] : [];
   return [...own, ...(parts ?? []).flatMap((part) => alternatives(part, definitions))];
 }
 
@@ -24,7 +25,9 @@ function schemasAt(root, path) {
 
 /** The dotted parts of a key. Quotes around names are removed. */
 function keyParts(key) {
-  return (key.match(/"[^"]*"|'[^']*'|[^.\s]+/g) ?? []).map((part) => part.replace(/^["']|["']$/g, ""));
+  return (key.match(/"[^"]*"|'[^']*'|[^.\s]+/g) ?? []).map((part) =>
+    part.replace(/^["']|["']$/g, ""),
+  );
 }
 
 /**
@@ -54,7 +57,13 @@ function contextAt(text, at) {
   }
   for (const assignment of open) path.push(...keyParts(assignment.split("=")[0]));
   const value = part.match(/^\s*([^=]+?)\s*=\s*("?)([\w:.-]*)$/);
-  if (value) return { path: [...path, ...keyParts(value[1])], typed: value[3], quote: value[2], isValue: true };
+  if (value)
+    return {
+      path: [...path, ...keyParts(value[1])],
+      typed: value[3],
+      quote: value[2],
+      isValue: true,
+    };
   const key = part.match(/^\s*((?:[\w-]+\.)*)([\w-]*)$/);
   return key && { path: [...path, ...keyParts(key[1])], typed: key[2], quote: "", isValue: false };
 }
@@ -93,7 +102,12 @@ function keys(schema) {
 class Completion {
   constructor(editor, schema, systems) {
     Object.assign(this, { editor, schema, systems, found: [], at: 0, context: null });
-    this.list = h("ul", { id: "suggestions", role: "listbox", "aria-label": "Suggestions", hidden: true });
+    this.list = h("ul", {
+      id: "suggestions",
+      role: "listbox",
+      "aria-label": "Suggestions",
+      hidden: true,
+    });
     editor.layers.append(this.list);
     const { field } = editor;
     field.setAttribute("aria-controls", "suggestions");
@@ -126,7 +140,11 @@ class Completion {
       return;
     }
     const item = ({ text, about }, at) => {
-      const id = { id: `suggestion-${at}`, role: "option", "aria-selected": String(at === this.at) };
+      const id = {
+        id: `suggestion-${at}`,
+        role: "option",
+        "aria-selected": String(at === this.at),
+      };
       const choose = (event) => {
         event.preventDefault();
         this.accept(at);

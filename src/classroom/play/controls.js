@@ -38,16 +38,23 @@ class Controls {
       this.shown = paths;
       this.rows = new Map(controls.map((control) => [control.path, this.row(control, controls)]));
       const rows = [...this.rows.values()].map((row) => row.element);
-      const more = rows.splice(controls.filter((control) => control.is_named).length || FIRST_CONTROLS);
+      const more = rows.splice(
+        controls.filter((control) => control.is_named).length || FIRST_CONTROLS,
+      );
       const others =
-        more.length > 0 && h("details", {}, h("summary", {}, counted(more.length, "more setting")), ...more);
+        more.length > 0 &&
+        h("details", {}, h("summary", {}, counted(more.length, "more setting")), ...more);
       this.host.replaceChildren(...rows, ...(others ? [others] : []));
     }
-    controls.forEach((control) => this.rows.get(control.path).update(control, control.path === moving));
+    controls.forEach((control) =>
+      this.rows.get(control.path).update(control, control.path === moving),
+    );
   }
 
   row(control, controls) {
-    const isAmbiguous = controls.some((other) => other !== control && other.label === control.label);
+    const isAmbiguous = controls.some(
+      (other) => other !== control && other.label === control.label,
+    );
     const isSwitch = control.label === "Fault";
     const name = isSwitch || isAmbiguous ? [`${control.label} `, bdi(control.of)] : [control.label];
     return isSwitch ? this.switch(control, name) : this.slider(control, name);
@@ -56,12 +63,20 @@ class Controls {
   switch(control, name) {
     let present = control;
     const change = (event) => this.onMove(present, Number(event.target.checked), true);
-    const input = h("input", { type: "checkbox", role: "switch", "data-path": control.path, onchange: change });
+    const input = h("input", {
+      type: "checkbox",
+      role: "switch",
+      "data-path": control.path,
+      onchange: change,
+    });
     const update = (now) => {
       present = now;
       input.checked = now.at === 1;
     };
-    return { element: h("label", { class: "control switch" }, input, h("span", {}, ...name)), update };
+    return {
+      element: h("label", { class: "control switch" }, input, h("span", {}, ...name)),
+      update,
+    };
   }
 
   slider(control, name) {
@@ -74,7 +89,14 @@ class Controls {
       this.onMove(present, at, isFinal);
     };
     const events = { oninput: move(false), onchange: move(true) };
-    const input = h("input", { type: "range", id, min: 0, step: 1, "data-path": control.path, ...events });
+    const input = h("input", {
+      type: "range",
+      id,
+      min: 0,
+      step: 1,
+      "data-path": control.path,
+      ...events,
+    });
     const describe = (choice) => {
       output.textContent = choice.label;
       input.setAttribute("aria-valuetext", choice.label);
@@ -97,7 +119,10 @@ class Controls {
       describe(presentChoice(now));
     };
     const heading = h("div", { class: "heading" }, h("label", { for: id }, ...name), output);
-    return { element: h("div", { class: "control" }, heading, h("div", { class: "line" }, input, sweep)), update };
+    return {
+      element: h("div", { class: "control" }, heading, h("div", { class: "line" }, input, sweep)),
+      update,
+    };
   }
 }
 
@@ -105,10 +130,15 @@ class Controls {
 function fillScenarios(select, { lessons, examples, systems }, onChoose) {
   const solved = solvedLessons();
   const mark = (name) => (solved.has(name) ? " ✓" : "");
-  const option = ({ name, title }) => h("option", { value: name }, `${cut(title || name, 90)}${mark(name)}`);
+  const option = ({ name, title }) =>
+    h("option", { value: name }, `${cut(title || name, 90)}${mark(name)}`);
   select.replaceChildren(
     h("option", { value: "", disabled: true }, "Your scenario"),
-    h("optgroup", { label: "Lessons" }, ...lessons.map((it, at) => option({ ...it, title: `${at + 1}. ${it.title}` }))),
+    h(
+      "optgroup",
+      { label: "Lessons" },
+      ...lessons.map((it, at) => option({ ...it, title: `${at + 1}. ${it.title}` })),
+    ),
     h("optgroup", { label: "Examples" }, ...examples.map(option)),
     h("optgroup", { label: "Systems" }, ...systems.map(option)),
   );

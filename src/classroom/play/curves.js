@@ -21,7 +21,12 @@ function curveChart({ figure, dots }, control) {
     };
   };
 
-  const setting = { name: `${control.label}, in the steps of its control`, quantity, tone, points: dots.map(point) };
+  const setting = {
+    name: `${control.label}, in the steps of its control`,
+    quantity,
+    tone,
+    points: dots.map(point),
+  };
   return { name: "curve", title: `${name} by ${control.label}`, subtitle: "", plot: { setting } };
 }
 
@@ -38,7 +43,14 @@ function chartElement(svg) {
 /** One chart, below a list from which to choose its figure. */
 class CurveView {
   constructor({ ask, onPick, onChoose }) {
-    Object.assign(this, { ask, onChoose, picked: null, wanted: null, drawn: null, isDrawing: false });
+    Object.assign(this, {
+      ask,
+      onChoose,
+      picked: null,
+      wanted: null,
+      drawn: null,
+      isDrawing: false,
+    });
     const onchange = () => {
       this.picked = this.list.value;
       onPick();
@@ -77,7 +89,8 @@ class CurveView {
 
   async content({ figure, dots }, chart) {
     const texts = new Set(dots.map(({ row }) => figure.write(row.value)));
-    if (texts.size === 1) return h("p", {}, `The same at all ${dots.length} settings: ${[...texts][0]}.`);
+    if (texts.size === 1)
+      return h("p", {}, `The same at all ${dots.length} settings: ${[...texts][0]}.`);
 
     const answer = await this.ask({ request: "draw", chart });
     if (!answer?.svg) {
@@ -99,7 +112,10 @@ class Curves {
   constructor(host, { ask, onChoose }) {
     const onPick = () => this.show(this.curves, this.control);
     this.host = host;
-    this.views = Array.from({ length: MOST_CURVES }, () => new CurveView({ ask, onPick, onChoose }));
+    this.views = Array.from(
+      { length: MOST_CURVES },
+      () => new CurveView({ ask, onPick, onChoose }),
+    );
     this.note = h("p", { class: "fine" });
     host.append(...this.views.map(({ element }) => element), this.note);
   }

@@ -11,7 +11,13 @@ function coloured(text) {
   let end = 0;
   for (const match of text.matchAll(TOKENS)) {
     parts.push(text.slice(end, match.index));
-    parts.push(h("span", { class: CLASSES[match.slice(1).findIndex((group) => group !== undefined)] }, match[0]));
+    parts.push(
+      h(
+        "span",
+        { class: CLASSES[match.slice(1).findIndex((group) => group !== undefined)] },
+        match[0],
+      ),
+    );
     end = match.index + match[0].length;
   }
   return [...parts, text.slice(end), "\n"];
@@ -25,7 +31,10 @@ function marked(text, errors) {
     if (!place || place[0] < end) continue;
     const lineEnd = text.indexOf("\n", place[0]) < 0 ? text.length : text.indexOf("\n", place[0]);
     const stop = Math.min(Math.max(place[1], place[0] + 1), Math.max(lineEnd, place[0] + 1));
-    parts.push(text.slice(end, place[0]), h("mark", {}, text.slice(place[0], stop).replace("\n", " \n")));
+    parts.push(
+      text.slice(end, place[0]),
+      h("mark", {}, text.slice(place[0], stop).replace("\n", " \n")),
+    );
     parts.push(text.slice(stop, lineEnd), h("span", { class: "message" }, `  ${cut(message, 90)}`));
     end = Math.max(stop, lineEnd);
   }
@@ -39,8 +48,18 @@ class Editor {
     this.lines = h("pre", { class: "lines", "aria-hidden": "true" });
     this.colours = h("pre", { "aria-hidden": "true" });
     this.marks = h("pre", { class: "marks", "aria-hidden": "true" });
-    const help = { "aria-label": "Scenario text", "aria-describedby": "errors", spellcheck: "false", wrap: "off" };
-    this.field = h("textarea", { id: "editor", autocapitalize: "off", autocomplete: "off", ...help });
+    const help = {
+      "aria-label": "Scenario text",
+      "aria-describedby": "errors",
+      spellcheck: "false",
+      wrap: "off",
+    };
+    this.field = h("textarea", {
+      id: "editor",
+      autocapitalize: "off",
+      autocomplete: "off",
+      ...help,
+    });
     this.field.addEventListener("input", () => {
       this.draw([]);
       this.onEdit(this.text);
@@ -66,7 +85,9 @@ class Editor {
 
   draw(errors) {
     const { text } = this;
-    const wrong = new Set(errors.filter((e) => e.place).map((e) => text.slice(0, e.place[0]).split("\n").length));
+    const wrong = new Set(
+      errors.filter((e) => e.place).map((e) => text.slice(0, e.place[0]).split("\n").length),
+    );
     const numbers = text
       .split("\n")
       .map((_, at) => (wrong.has(at + 1) ? h("b", {}, `${at + 1}\n`) : `${at + 1}\n`));

@@ -13,8 +13,20 @@ const FIGURES = [
   { name: "Edge hits", key: ["read", "hit_ratio", "rate"], write: percent },
   { name: "Reads answered", key: ["read", "availability", "rate"], write: percent, unless: 1 },
   { name: "Writes answered", key: ["write", "availability", "rate"], write: percent, unless: 1 },
-  { name: "Lost writes", key: ["write", "lost_writes", "rate"], write: percent, unless: 0, tone: "failed" },
-  { name: "Lost updates", key: ["update", "lost_updates", "rate"], write: percent, unless: 0, tone: "failed" },
+  {
+    name: "Lost writes",
+    key: ["write", "lost_writes", "rate"],
+    write: percent,
+    unless: 0,
+    tone: "failed",
+  },
+  {
+    name: "Lost updates",
+    key: ["update", "lost_updates", "rate"],
+    write: percent,
+    unless: 0,
+    tone: "failed",
+  },
   { name: "Broken flows", key: ["*", "broken", "rate"], write: percent, tone: "failed" },
   { name: "Flow p99", key: ["*", "flow_time", "p99"], write: latency },
   { name: "Monthly cost", key: ["*", "cost", "per_month"], write: dollars },
@@ -22,21 +34,26 @@ const FIGURES = [
 
 /** How to write values with this unit and statistic. */
 function writerOf(unit, stat) {
-  return { s: seconds, USD: dollars, "1/s": perSecond }[unit] ?? (stat === "rate" ? percent : short);
+  return (
+    { s: seconds, USD: dollars, "1/s": perSecond }[unit] ?? (stat === "rate" ? percent : short)
+  );
 }
 
 /** The cases and namespaces of results. */
 function groupsOf(estimates) {
   const groups = new Map();
   for (const { case: label, namespace } of estimates) {
-    if (namespace !== EVERYWHERE) groups.set(JSON.stringify([label, namespace]), { case: label, namespace });
+    if (namespace !== EVERYWHERE)
+      groups.set(JSON.stringify([label, namespace]), { case: label, namespace });
   }
   return [...groups.values()];
 }
 
 /** The estimates of the key figures for a case and namespace, by name. */
 function keyFigures(estimates, group) {
-  const ours = estimates.filter((row) => row.case === group.case && row.namespace === group.namespace);
+  const ours = estimates.filter(
+    (row) => row.case === group.case && row.namespace === group.namespace,
+  );
   const found = FIGURES.map(({ name, key }) => {
     const row = ours.find((it) => it.op === key[0] && it.metric === key[1] && it.stat === key[2]);
     return [name, row?.value === null ? undefined : row];
@@ -53,7 +70,9 @@ function overlap(a, b) {
 /** The ends of an interval, with their unit once. */
 function intervalText({ value, ci_lo: lo, ci_hi: hi }, write) {
   const words = intervalInWords(value, lo, hi, write);
-  return words.startsWith("95 %") ? withOneUnit(write(lo), write(hi), (from, to) => `${from} to ${to}`) : words;
+  return words.startsWith("95 %")
+    ? withOneUnit(write(lo), write(hi), (from, to) => `${from} to ${to}`)
+    : words;
 }
 
 /** The line below a figure. A local answer needs a reason more than an interval. */
@@ -75,7 +94,13 @@ const GOAL_WORDS = {
   "read.p99": "time per read (p99)",
   "write.p99": "time per change (p99)",
 };
-const COMPARISONS = { "<": "below", "<=": "at most", ">": "above", ">=": "at least", "==": "exactly" };
+const COMPARISONS = {
+  "<": "below",
+  "<=": "at most",
+  ">": "above",
+  ">=": "at least",
+  "==": "exactly",
+};
 
 /** The function that writes the values of a goal's figure. */
 function writerOfGoal({ unit, is_share: isShare }) {
@@ -85,7 +110,9 @@ function writerOfGoal({ unit, is_share: isShare }) {
 /** A goal in plain words. */
 function goalInWords(check) {
   const { goal, figure, label, operator, limit, namespace, phase } = check;
-  const details = [goal.includes("namespace") && namespace, phase && "during the fault"].filter(Boolean);
+  const details = [goal.includes("namespace") && namespace, phase && "during the fault"].filter(
+    Boolean,
+  );
   const what = `${GOAL_WORDS[figure] ?? label}${details.length > 0 ? ` (${details.join(", ")})` : ""}`;
   return `${what} must be ${COMPARISONS[operator]} ${writerOfGoal(check)(limit)}`;
 }
@@ -95,7 +122,9 @@ function showGoals(host, goals, isLesson) {
   const item = (check) => {
     const { goal, status, value, ci_lo: lo, ci_hi: hi } = check;
     const text = value !== null && ` now ${withInterval(value, lo, hi, writerOfGoal(check))}`;
-    const name = isLesson ? h("span", { title: goal }, `${goalInWords(check)};`) : h("code", {}, goal);
+    const name = isLesson
+      ? h("span", { title: goal }, `${goalInWords(check)};`)
+      : h("code", {}, goal);
     return h("li", { "data-status": status }, h("b", {}, status), " ", name, text);
   };
   host.replaceChildren(...goals.map(item));
@@ -128,17 +157,20 @@ function showFigures(host, { now, before, shown, isFinal, earlierSetting }) {
   }
   host.classList.toggle("first", !isFinal);
   host.classList.toggle("outdated", Boolean(earlierSetting));
-  const cards = FIGURES.filter(({ name }) => shown.has(name) && now.has(name)).map(({ name, write }) => {
-    const [row, earlier] = [now.get(name), before?.get(name)];
-    return h(
-      "div",
-      { class: "tile", "data-figure": name, "data-value": row.value },
-      h("h3", {}, name),
-      h("p", { class: "value" }, write(row.value)),
-      h("p", { class: "interval" }, earlierSetting ? `for ${earlierSetting}` : note(row, write)),
-      earlier && h("p", { class: "before" }, `${direction(row, earlier)} before: ${write(earlier.value)}`),
-    );
-  });
+  const cards = FIGURES.filter(({ name }) => shown.has(name) && now.has(name)).map(
+    ({ name, write }) => {
+      const [row, earlier] = [now.get(name), before?.get(name)];
+      return h(
+        "div",
+        { class: "tile", "data-figure": name, "data-value": row.value },
+        h("h3", {}, name),
+        h("p", { class: "value" }, write(row.value)),
+        h("p", { class: "interval" }, earlierSetting ? `for ${earlierSetting}` : note(row, write)),
+        earlier &&
+          h("p", { class: "before" }, `${direction(row, earlier)} before: ${write(earlier.value)}`),
+      );
+    },
+  );
   host.replaceChildren(...cards);
 }
 

@@ -21,7 +21,8 @@ function markSolved(name) {
 
 /** Paragraphs, with `code` between backticks. */
 function paragraphs(text, attributes = {}) {
-  const parts = (line) => line.split("`").map((part, at) => (at % 2 === 1 ? h("code", {}, part) : part));
+  const parts = (line) =>
+    line.split("`").map((part, at) => (at % 2 === 1 ? h("code", {}, part) : part));
   return text
     .trim()
     .split(/\n\s*\n/)
@@ -156,7 +157,12 @@ class Lessons {
       this.reveal();
     };
     const option = (text, at) =>
-      h("label", {}, h("input", { type: "radio", name: "prediction", value: at + 1, required: true }), h("span", {}, text));
+      h(
+        "label",
+        {},
+        h("input", { type: "radio", name: "prediction", value: at + 1, required: true }),
+        h("span", {}, text),
+      );
     const input = {
       type: "number",
       name: "prediction",
@@ -165,7 +171,9 @@ class Lessons {
       required: true,
       "aria-label": "Prediction",
     };
-    const fields = number ? [h("label", {}, h("input", input), ` ${number.unit}`)] : choice.options.map(option);
+    const fields = number
+      ? [h("label", {}, h("input", input), ` ${number.unit}`)]
+      : choice.options.map(option);
     return h(
       "form",
       { id: "prediction", onsubmit: submit },
@@ -180,7 +188,9 @@ class Lessons {
         "result",
         this.verdict(lesson),
         this.misunderstanding(lesson),
-        this.first?.files ? [this.comparison(lesson), ...this.figures(lesson)] : "The simulation is running.",
+        this.first?.files
+          ? [this.comparison(lesson), ...this.figures(lesson)]
+          : "The simulation is running.",
       ),
       this.first && part("finding", paragraphs(lesson.finding), this.formula(lesson)),
       part(
@@ -201,14 +211,24 @@ class Lessons {
 
   verdict({ prediction: { number, choice } }) {
     if (this.prediction === null) return null;
-    const said = number ? `${this.prediction} ${number.unit}`.trim() : choice.options[this.prediction - 1];
-    return h("p", { class: choice ? "said choice" : "said" }, "You predicted: ", h("b", {}, said), this.isRight ? " ✓" : " ✗");
+    const said = number
+      ? `${this.prediction} ${number.unit}`.trim()
+      : choice.options[this.prediction - 1];
+    return h(
+      "p",
+      { class: choice ? "said choice" : "said" },
+      "You predicted: ",
+      h("b", {}, said),
+      this.isRight ? " ✓" : " ✗",
+    );
   }
 
   /** The prediction and the answer as two bars. */
   comparison({ prediction: { number }, figure, predicted_setting: isSetting }) {
     if (!number || this.prediction === null) return null;
-    const simulated = num(rowOf(this.first.files[SUMMARY], figure[0]).value) * ({ "%": 100, ms: 1000 }[number.unit] ?? 1);
+    const simulated =
+      num(rowOf(this.first.files[SUMMARY], figure[0]).value) *
+      ({ "%": 100, ms: 1000 }[number.unit] ?? 1);
     const answer = isSetting ? ["Answer", number.right] : ["Simulation", simulated];
     const most = Math.max(this.prediction, answer[1]) || 1;
     const row = ([name, value]) => {
@@ -237,7 +257,12 @@ class Lessons {
         `${wanted.label}: `,
         h("b", {}, value),
         interval && h("span", { class: "fine" }, ` (${interval})`),
-        known && h("span", { class: "theory" }, `Formula: ${writerOf(known.unit, known.stat)(known.value)}`),
+        known &&
+          h(
+            "span",
+            { class: "theory" },
+            `Formula: ${writerOf(known.unit, known.stat)(known.value)}`,
+          ),
       );
     };
     const heading = (text) => h("p", { class: "setting" }, text);
@@ -256,7 +281,8 @@ class Lessons {
   /** The formula follows the explanation in words, and opens on request. */
   formula({ figure }) {
     const known = figure.map((wanted) => findRow(this.first.formulas ?? [], wanted)).find(Boolean);
-    const text = known && h("p", { class: "fine formula" }, `${known.expression}; ${known.symbols}.`);
+    const text =
+      known && h("p", { class: "fine formula" }, `${known.expression}; ${known.symbols}.`);
     return known && h("details", {}, h("summary", {}, "The formula"), text);
   }
 
@@ -267,7 +293,11 @@ class Lessons {
       ...paragraphs(lesson.summary),
       h("p", {}, "Guarantee at stake: ", h("b", {}, lesson.guarantee)),
       next &&
-        h("button", { type: "button", id: "next", onclick: () => this.onNext(next.name) }, `Next: ${next.title}`),
+        h(
+          "button",
+          { type: "button", id: "next", onclick: () => this.onNext(next.name) },
+          `Next: ${next.title}`,
+        ),
     ].filter(Boolean);
   }
 }
@@ -280,7 +310,9 @@ function part(name, ...children) {
 /** The row of a table for the estimate that a lesson asks for; undefined if there is none. */
 function rowOf(table, wanted) {
   const [header, ...rows] = parseCsv(table);
-  const named = rows.map((cells) => Object.fromEntries(header.map((name, at) => [name, cells[at]])));
+  const named = rows.map((cells) =>
+    Object.fromEntries(header.map((name, at) => [name, cells[at]])),
+  );
   return findRow(named, wanted);
 }
 
@@ -288,7 +320,9 @@ function rowOf(table, wanted) {
 function findRow(rows, { metric, op, stat, location = EVERYWHERE, namespace }) {
   const isOurs = (row) => (namespace ? row.namespace === namespace : row.namespace !== EVERYWHERE);
   const key = [metric, op, stat, location].join("\n");
-  return rows.find((row) => isOurs(row) && [row.metric, row.op, row.stat, row.location].join("\n") === key);
+  return rows.find(
+    (row) => isOurs(row) && [row.metric, row.op, row.stat, row.location].join("\n") === key,
+  );
 }
 
 /** The value, and its interval if it has one. */
@@ -297,5 +331,8 @@ function estimateOf(row) {
   const [value, lo, hi] = [row.value, row.ci_lo, row.ci_hi].map(num);
   const write = writerOf(row.unit, row.stat);
   if (value === null) return ["beyond the horizon"];
-  return [write(value), lo !== null && hi !== null && intervalText({ value, ci_lo: lo, ci_hi: hi }, write)];
+  return [
+    write(value),
+    lo !== null && hi !== null && intervalText({ value, ci_lo: lo, ci_hi: hi }, write),
+  ];
 }

@@ -38,8 +38,21 @@ class Playground {
   /** Forgets the settings tried so far. */
   reset() {
     // `edition` counts the edits by hand: only runs of the same edition belong to one curve.
-    Object.assign(this, { tried: [], shown: new Set(), choices: new Map(), moved: null, edition: 0, group: 0 });
-    Object.assign(this, { present: null, before: null, pendingMove: null, isMoving: false, lastMove: null });
+    Object.assign(this, {
+      tried: [],
+      shown: new Set(),
+      choices: new Map(),
+      moved: null,
+      edition: 0,
+      group: 0,
+    });
+    Object.assign(this, {
+      present: null,
+      before: null,
+      pendingMove: null,
+      isMoving: false,
+      lastMove: null,
+    });
     for (const id of ["figures", "goals"]) byId(id).replaceChildren();
     this.curves.show([], null);
   }
@@ -132,7 +145,11 @@ class Playground {
     document.documentElement.classList.toggle("invalid", errors.length > 0);
     if (errors.length === 0) return;
     this.runs.stop();
-    this.report(errors.length === 1 ? "The scenario has an error" : `The scenario has ${errors.length} errors`);
+    this.report(
+      errors.length === 1
+        ? "The scenario has an error"
+        : `The scenario has ${errors.length} errors`,
+    );
   }
 
   report(text) {
@@ -148,7 +165,8 @@ class Playground {
     if (!isPresent && earlier) return;
     this.tried = [...this.tried.filter((other) => other.scenario.text !== scenario.text), entry];
     if (isPresent) {
-      if (this.present?.isFinal && this.present.scenario.text !== scenario.text) this.before = this.present;
+      if (this.present?.isFinal && this.present.scenario.text !== scenario.text)
+        this.before = this.present;
       if (this.before?.scenario.text === scenario.text) this.before = null;
       this.present = entry;
     }
@@ -166,7 +184,9 @@ class Playground {
     const choice = control && presentChoice(control);
     const isMoved = choice && choice.size !== this.lastMove.control.choices[this.lastMove.at].size;
     if (text === this.scenario.text && !(this.isMoving && isMoved)) return null;
-    return isMoved && edition === this.edition ? `${control.label} ${choice.label}` : "the earlier setting";
+    return isMoved && edition === this.edition
+      ? `${control.label} ${choice.label}`
+      : "the earlier setting";
   }
 
   /** Draws the figures of the latest run. */
@@ -183,7 +203,13 @@ class Playground {
     const now = keyFigures(present.estimates, group);
     const last = before && keyFigures(present.isFinal ? before.estimates : before.quick, group);
     const { earlierSetting } = this;
-    showFigures(byId("figures"), { now, before: last, shown: this.shown, isFinal: present.isFinal, earlierSetting });
+    showFigures(byId("figures"), {
+      now,
+      before: last,
+      shown: this.shown,
+      isFinal: present.isFinal,
+      earlierSetting,
+    });
     this.showCurves(group);
     showGoals(byId("goals"), present.goals, this.lessons.entry !== null);
     document.documentElement.classList.toggle("moved", earlierSetting !== null);
@@ -196,14 +222,18 @@ class Playground {
       ? counted(present.trials, "trial")
       : `${present.trials} of ${checked.trials} trials`;
     this.report(`${trials}, with 95 % intervals`);
-    if (present.isFinal) byId("effect").textContent = last && what ? changeInWords(what, now, last) : "";
+    if (present.isFinal)
+      byId("effect").textContent = last && what ? changeInWords(what, now, last) : "";
   }
 
   /** Shows the figures over the settings of the control that was moved last. */
   showCurves(group) {
     const control = this.present.scenario.checked.controls.find(({ path }) => path === this.moved);
     const figures = control ? FIGURES.filter(({ name }) => this.shown.has(name)) : [];
-    const curves = figures.map((figure) => ({ figure, dots: this.dots(control, group, figure.name) }));
+    const curves = figures.map((figure) => ({
+      figure,
+      dots: this.dots(control, group, figure.name),
+    }));
     this.curves.show(curves, control);
   }
 
@@ -219,10 +249,14 @@ class Playground {
   dots(control, group, name) {
     const others = ({ checked }) =>
       JSON.stringify(
-        checked.controls.filter(({ path }) => path !== control.path).map((it) => presentChoice(it).value),
+        checked.controls
+          .filter(({ path }) => path !== control.path)
+          .map((it) => presentChoice(it).value),
       );
     const same = others(this.present.scenario);
-    const runs = this.tried.filter(({ scenario }) => scenario.edition === this.edition && others(scenario) === same);
+    const runs = this.tried.filter(
+      ({ scenario }) => scenario.edition === this.edition && others(scenario) === same,
+    );
     const isQuick = runs.some((run) => run.trials < run.scenario.checked.trials);
     const dots = runs.flatMap((run) => {
       const own = run.scenario.checked.controls.find(({ path }) => path === control.path);
@@ -279,7 +313,8 @@ class Playground {
       return;
     }
     this.moved = path;
-    if (changed.text !== text) await this.change({ name, text: changed.text }, `${label} ${choice.label}`);
+    if (changed.text !== text)
+      await this.change({ name, text: changed.text }, `${label} ${choice.label}`);
     if (isFinal) this.save(true);
   }
 
@@ -301,8 +336,15 @@ class Playground {
       if (checked.errors) continue;
       const trials = Math.min(FIRST_TRIALS, checked.trials);
       const run = await this.sweeper.ask({ request: "run", name, text: other, trials });
-      if (this.scenario.name !== name || this.edition !== edition || this.moved !== control.path) return;
-      const scenario = { name, text: other, checked, what: `${control.label} ${choice.label}`, edition };
+      if (this.scenario.name !== name || this.edition !== edition || this.moved !== control.path)
+        return;
+      const scenario = {
+        name,
+        text: other,
+        checked,
+        what: `${control.label} ${choice.label}`,
+        edition,
+      };
       if (!run.failure) this.add(scenario, { trials, isFinal: false, ...run }, false);
     }
   }
@@ -341,7 +383,9 @@ function addButtons(page) {
     field.select();
     const isCopied = document.execCommand("copy");
     field.remove();
-    const copied = isFile ? "Copied: append it to the address of any copy of this page" : "Link copied";
+    const copied = isFile
+      ? "Copied: append it to the address of any copy of this page"
+      : "Link copied";
     byId("share").textContent = isCopied ? copied : "The link is in the address bar";
   });
   byId("csv").addEventListener("click", () => {
@@ -358,7 +402,11 @@ function addButtons(page) {
   };
   byId("svg").addEventListener("click", () => {
     if (page.present)
-      download(`${page.scenario.name}.svg`, new XMLSerializer().serializeToString(draw()), "image/svg+xml");
+      download(
+        `${page.scenario.name}.svg`,
+        new XMLSerializer().serializeToString(draw()),
+        "image/svg+xml",
+      );
   });
   byId("png").addEventListener("click", async () => {
     if (page.present) download(`${page.scenario.name}.png`, await pngOf(draw()), "image/png");

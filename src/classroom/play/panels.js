@@ -40,10 +40,14 @@ function shown(element) {
 
 /** One key of one trial as a moving picture, with an explanation of each stale read that is selected. */
 async function showWorld(element, { scenario: { name, text } }, ask) {
-  element.replaceChildren(h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…"));
+  element.replaceChildren(
+    h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…"),
+  );
   const recording = await ask({ request: "record", name, text });
   if (!recording || recording.failure) {
-    element.replaceChildren(h("p", { class: "notice" }, recording?.failure ?? "The recording was stopped."));
+    element.replaceChildren(
+      h("p", { class: "notice" }, recording?.failure ?? "The recording was stopped."),
+    );
     return false;
   }
   const [world, why] = [h("div"), h("div", { id: "why", "aria-live": "polite" })];
@@ -58,7 +62,13 @@ async function showWorld(element, { scenario: { name, text } }, ask) {
     if (!read) return;
     // First what happened, then the remedies, which takes longer.
     for (const withRemedies of [false, true]) {
-      const answer = await ask({ request: "explain", name, text, ...read, with_remedies: withRemedies });
+      const answer = await ask({
+        request: "explain",
+        name,
+        text,
+        ...read,
+        with_remedies: withRemedies,
+      });
       if (latest !== read) return;
       if (answer && !answer.failure) why.replaceChildren(...explained(answer));
       if (!withRemedies) why.scrollIntoView({ block: "nearest" });
@@ -77,7 +87,8 @@ function explained({ heading, sentences, svg, verdict, remedies }) {
   const story = sentences.map((text) => h("p", {}, text));
   if (!verdict) return [image, ...story];
 
-  const remedy = ({ text, is_recommended }) => h("p", { class: is_recommended ? "recommended" : "" }, text);
+  const remedy = ({ text, is_recommended }) =>
+    h("p", { class: is_recommended ? "recommended" : "" }, text);
   return [h("h3", {}, verdict), ...remedies.map(remedy), image, ...story];
 }
 
@@ -85,14 +96,23 @@ class Panels {
   constructor(host, ask) {
     Object.assign(this, { ask, run: null, drawn: new Map(), isChosen: false, isOutdated: false });
     const tab = ({ id, title }) => {
-      const controls = { id: `${id}-tab`, role: "tab", "aria-controls": id, onclick: () => this.choose(id) };
+      const controls = {
+        id: `${id}-tab`,
+        role: "tab",
+        "aria-controls": id,
+        onclick: () => this.choose(id),
+      };
       return h("button", { type: "button", ...controls }, title);
     };
     this.tabs = PANELS.map(tab);
     this.parts = PANELS.map(({ id }) =>
       h("div", { id, role: "tabpanel", "aria-labelledby": `${id}-tab`, class: "panel" }),
     );
-    const list = h("div", { role: "tablist", class: "tabs", onkeydown: (event) => this.key(event) }, ...this.tabs);
+    const list = h(
+      "div",
+      { role: "tablist", class: "tabs", onkeydown: (event) => this.key(event) },
+      ...this.tabs,
+    );
     host.append(list, ...this.parts);
     this.select(PANELS[0].id);
   }

@@ -19,7 +19,8 @@ function brokenInto(text, width, size, most) {
   const lines = [""];
   for (const word of text.split(/\s+/)) {
     const longer = `${lines.at(-1)} ${word}`.trim();
-    if (textWidth(longer, size, true) <= width || lines.length === most) lines[lines.length - 1] = longer;
+    if (textWidth(longer, size, true) <= width || lines.length === most)
+      lines[lines.length - 1] = longer;
     else lines.push(word);
   }
   return lines.map((line) => fitted(line, width, size, true));
@@ -32,7 +33,11 @@ function picture({ title, settings }) {
   const { backgroundColor: paper, color: ink } = getComputedStyle(document.body);
   const soft = getComputedStyle(byId("state")).color;
   const text = (content, x, y, size, fill, more = {}) =>
-    s("text", { x, y, fill, "font-size": size, "font-family": "system-ui, sans-serif", ...more }, content);
+    s(
+      "text",
+      { x, y, fill, "font-size": size, "font-family": "system-ui, sans-serif", ...more },
+      content,
+    );
   const bold = { "font-weight": 650 };
   const lines = brokenInto(title, inner, 44, 2);
   const parts = lines.map((line, at) => text(line, margin, 96 + 52 * at, 44, ink, bold));
@@ -43,7 +48,9 @@ function picture({ title, settings }) {
   if (curve) {
     const left = width - margin - PICTURE.curve;
     const place = { x: left, y: below + 48, width: PICTURE.curve, height: height - below - 84 };
-    parts.push(text(fitted(curve.ariaLabel, PICTURE.curve, 20, true), left, below + 40, 20, ink, bold));
+    parts.push(
+      text(fitted(curve.ariaLabel, PICTURE.curve, 20, true), left, below + 40, 20, ink, bold),
+    );
     parts.push(fill(withStyles(curve), { ...place, preserveAspectRatio: "xMinYMin" }, []));
   }
 
@@ -61,7 +68,9 @@ function picture({ title, settings }) {
     parts.push(text(line(".interval", 17), x, y + 118, 17, soft));
   });
 
-  parts.push(text("edgelag playground: simulated, with 95 % intervals", margin, height - 36, 18, soft));
+  parts.push(
+    text("edgelag playground: simulated, with 95 % intervals", margin, height - 36, 18, soft),
+  );
   const size = { xmlns: SVG, width, height, viewBox: `0 0 ${width} ${height}` };
   return s("svg", size, s("rect", { width, height, fill: paper }), ...parts);
 }

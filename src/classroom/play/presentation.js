@@ -74,7 +74,8 @@ class Presentation {
 
   /** Presenters send PageUp and PageDown. In fields, arrow keys keep their meaning. */
   key(event) {
-    if (!this.isOn || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (!this.isOn || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey)
+      return;
     const isField = event.target.matches("input, select, textarea");
     const steps = { PageDown: 1, PageUp: -1, ...(isField ? {} : { ArrowRight: 1, ArrowLeft: -1 }) };
     if (event.key === "Escape") this.leave();

@@ -13,7 +13,13 @@ class Runs {
   /** Calls `onRun` after each round, and `onFailure` with a message. */
   constructor(parts, { onRun, onFailure }) {
     this.engine = createEngine(parts);
-    Object.assign(this, { onRun, onFailure, wanted: null, isRunning: false, isInterruptible: false });
+    Object.assign(this, {
+      onRun,
+      onFailure,
+      wanted: null,
+      isRunning: false,
+      isInterruptible: false,
+    });
   }
 
   /** The expected time of the first round, in seconds. */
@@ -58,7 +64,11 @@ class Runs {
       this.wanted = this.wanted === scenario ? null : this.wanted;
       this.onFailure(answer.failure);
     } else {
-      this.onRun(scenario, { trials: more.trials ?? checked.trials, isFinal: !more.trials, ...answer });
+      this.onRun(scenario, {
+        trials: more.trials ?? checked.trials,
+        isFinal: !more.trials,
+        ...answer,
+      });
     }
   }
 }
