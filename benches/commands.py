@@ -43,7 +43,9 @@ def usage_of(program, command):
     """User and system time of one run, and its peak memory. `command` is a list of arguments."""
     with tempfile.TemporaryDirectory() as out:
         arguments = [program, *command, "--threads", "1", "--quiet", "--out", out]
-        process = subprocess.Popen(arguments, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        process = subprocess.Popen(
+            arguments, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        )
         _, status, usage = os.wait4(process.pid, 0)
     if status:
         raise SystemExit(f"failed: edgelag {' '.join(map(str, command))}")
@@ -57,7 +59,9 @@ def cpu_seconds(program, command):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--before", type=Path, help="a program to compare with")
     options = parser.parse_args()
 
@@ -65,10 +69,16 @@ def main():
     print("| command | CPU s |" + (" before | ratio |" if before else ""))
     print("|---|---|" + ("---|---|" if before else ""))
     for command in COMMANDS:
-        runs = [(cpu_seconds(EDGELAG, command), cpu_seconds(before, command) if before else 0) for _ in range(RUNS)]
+        runs = [
+            (cpu_seconds(EDGELAG, command), cpu_seconds(before, command) if before else 0)
+            for _ in range(RUNS)
+        ]
         now, then = (statistics.median(column) for column in zip(*runs))
         name = command.replace("scenarios/", "").replace(".toml", "")
-        print(f"| `{name}` | {now:.2f} |" + (f" {then:.2f} | {now / then:.2f} |" if before else ""), flush=True)
+        print(
+            f"| `{name}` | {now:.2f} |" + (f" {then:.2f} | {now / then:.2f} |" if before else ""),
+            flush=True,
+        )
 
 
 if __name__ == "__main__":

@@ -29,7 +29,9 @@ CONSTANT = 0.15
 SAMPLED_RATIO = 2
 
 
-def store(name="kv", cities=10, keys=10_000, rate=10_000, writes=0.01, ttl="1s", users=None, kind="write"):
+def store(
+    name="kv", cities=10, keys=10_000, rate=10_000, writes=0.01, ttl="1s", users=None, kind="write"
+):
     """A namespace with its clients. `rate` and `users` are totals over all cities."""
     sessions = f"sessions.users = {users // cities}" if users else ""
     return f"""
@@ -59,8 +61,15 @@ network.rtt.geo.profile = "backbone"
 
 
 def cases(count):
-    sweep = f'[sweep]\n"namespace.kv.cache.edge.ttl" = {{ from = "1s", to = "4s", steps = {count} }}\n'
-    return head(cities=2, horizon=10, trials=2) + f"limits.cases = {count}\n" + store(cities=2, rate=10) + sweep
+    sweep = (
+        f'[sweep]\n"namespace.kv.cache.edge.ttl" = {{ from = "1s", to = "4s", steps = {count} }}\n'
+    )
+    return (
+        head(cities=2, horizon=10, trials=2)
+        + f"limits.cases = {count}\n"
+        + store(cities=2, rate=10)
+        + sweep
+    )
 
 
 def namespaces(count):
@@ -80,7 +89,11 @@ AXES = {
     "namespaces": (2_500, namespaces, LINEAR),
     "cities": (75, lambda n: head(cities=n, trials=2) + store(cities=n, rate=500 * n), LINEAR),
     "keys": (25_000_000, lambda n: head() + store(keys=n, rate=100_000), LINEAR),
-    "users": (5_000, lambda n: head() + store(keys=100, rate=5 * n, writes=0.05, ttl="5s", users=n), LINEAR),
+    "users": (
+        5_000,
+        lambda n: head() + store(keys=100, rate=5 * n, writes=0.05, ttl="5s", users=n),
+        LINEAR,
+    ),
     "horizon": (500, lambda n: head(horizon=n) + store(kind="update"), CONSTANT),
     # Without updates, writes run before reads. That is faster, but holds them all, up to a limit.
     "horizon-by-location": (500, lambda n: head(horizon=n) + store(), LINEAR),

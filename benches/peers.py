@@ -69,26 +69,47 @@ class Comparison:
 
 def cache(policy):
     return Comparison(
-        f"cache-{policy}", f"reads through a bounded cache, {policy.upper()}",
-        "benches/peers/cache.toml", ["--set", f"site.all.cache.eviction={policy}"], CACHE_READS,
-        "libcachesim", ["cache.py", policy, str(KEYS)], CACHE_READS,
-        ("hit_ratio", "rate"), 0.01, drawing=["cache.py", "draw", str(CACHE_READS), str(KEYS)],
+        f"cache-{policy}",
+        f"reads through a bounded cache, {policy.upper()}",
+        "benches/peers/cache.toml",
+        ["--set", f"site.all.cache.eviction={policy}"],
+        CACHE_READS,
+        "libcachesim",
+        ["cache.py", policy, str(KEYS)],
+        CACHE_READS,
+        ("hit_ratio", "rate"),
+        0.01,
+        drawing=["cache.py", "draw", str(CACHE_READS), str(KEYS)],
     )
 
 
 def trace(name, work, file):
     return Comparison(
-        name, work, "benches/peers/trace.toml", ["--set", f"client.users.trace.file={file}"], TRACE_ROWS,
-        "libcachesim", ["cache.py", "lru", str(TRACE)], TRACE_ROWS,
-        ("hit_ratio", "rate"), 1e-6,
+        name,
+        work,
+        "benches/peers/trace.toml",
+        ["--set", f"client.users.trace.file={file}"],
+        TRACE_ROWS,
+        "libcachesim",
+        ["cache.py", "lru", str(TRACE)],
+        TRACE_ROWS,
+        ("hit_ratio", "rate"),
+        1e-6,
     )
 
 
 def pbs(name, work, scenario, delays):
     return Comparison(
-        name, f"pairs of a write and a read (PBS), {work}", scenario, [], PAIRS,
-        "numpy", ["pbs.py", delays, str(NUMPY_PAIRS)], NUMPY_PAIRS,
-        ("fresh_at_commit", "rate"), 0.002,
+        name,
+        f"pairs of a write and a read (PBS), {work}",
+        scenario,
+        [],
+        PAIRS,
+        "numpy",
+        ["pbs.py", delays, str(NUMPY_PAIRS)],
+        NUMPY_PAIRS,
+        ("fresh_at_commit", "rate"),
+        0.002,
     )
 
 
@@ -98,29 +119,53 @@ COMPARISONS = [
     cache("sieve"),
     cache("s3-fifo"),
     trace("trace", "rows of a CSV trace through an LRU cache", TRACE),
-    trace("trace-packed", "the same with the file compressed by gzip; the peer reads it uncompressed", f"{TRACE}.gz"),
+    trace(
+        "trace-packed",
+        "the same with the file compressed by gzip; the peer reads it uncompressed",
+        f"{TRACE}.gz",
+    ),
     pbs("pbs-exponential", "exponential delays", "scenarios/bench/pbs.toml", "exponential"),
     pbs("pbs-lnkd-ssd", "LNKD-SSD", "scenarios/bench/pbs-lnkd-ssd.toml", "lnkd-ssd"),
     Comparison(
-        "queue", "jobs of an M/M/1 queue, load 0.8", "benches/peers/queue.toml", [], JOBS,
-        "SimPy", ["mm1.py", str(SIMPY_JOBS)], SIMPY_JOBS, ("latency", "mean"), 0.1,
+        "queue",
+        "jobs of an M/M/1 queue, load 0.8",
+        "benches/peers/queue.toml",
+        [],
+        JOBS,
+        "SimPy",
+        ["mm1.py", str(SIMPY_JOBS)],
+        SIMPY_JOBS,
+        ("latency", "mean"),
+        0.1,
     ),
     Comparison(
-        "store", "reads of a cached store in three cities", "benches/peers/store.toml", [], STORE_READS,
-        "SimPy", ["store.py", str(SIMPY_STORE_READS)], SIMPY_STORE_READS, ("stale_rate", "rate"), 0.05,
+        "store",
+        "reads of a cached store in three cities",
+        "benches/peers/store.toml",
+        [],
+        STORE_READS,
+        "SimPy",
+        ["store.py", str(SIMPY_STORE_READS)],
+        SIMPY_STORE_READS,
+        ("stale_rate", "rate"),
+        0.05,
     ),
 ]
 
 
 def main():
-    chosen = [it for it in COMPARISONS if not sys.argv[1:] or it.name.startswith(tuple(sys.argv[1:]))]
+    chosen = [
+        it for it in COMPARISONS if not sys.argv[1:] or it.name.startswith(tuple(sys.argv[1:]))
+    ]
     if not chosen:
         sys.exit(f"unknown comparison; there are: {', '.join(it.name for it in COMPARISONS)}")
     if not EDGELAG.exists():
         sys.exit(f"{EDGELAG} does not exist; build it first: cargo build --release")
     install()
     draw()
-    print(f"{processor()}, {platform.system()}, {datetime.date.today()}; medians of {RUNS} runs, one thread\n")
+    print(
+        f"{processor()}, {platform.system()}, {datetime.date.today()}; medians of {RUNS} runs, one thread\n"
+    )
     print("| work | edgelag, M/s | peer, M/s | ratio | result: edgelag, peer |")
     print("|---|---|---|---|---|", flush=True)
     differ = [it.name for it in chosen if not compare(it)]
@@ -135,7 +180,10 @@ def install():
         return
     print("Installing the peers into target/peers …", file=sys.stderr)
     shutil.rmtree(PEERS, ignore_errors=True)
-    for command in ([sys.executable, "-m", "venv", PEERS], [PYTHON, "-m", "pip", "install", "-q", *PACKAGES]):
+    for command in (
+        [sys.executable, "-m", "venv", PEERS],
+        [PYTHON, "-m", "pip", "install", "-q", *PACKAGES],
+    ):
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode != 0:
             shutil.rmtree(PEERS, ignore_errors=True)
@@ -148,7 +196,9 @@ def draw():
     for operations, file in ((CACHE_READS, KEYS), (TRACE_ROWS, TRACE)):
         if not file.exists():
             print(f"Drawing {file.relative_to(ROOT)} …", file=sys.stderr)
-            subprocess.run([PYTHON, WORK / "cache.py", "draw", str(operations), str(file)], check=True)
+            subprocess.run(
+                [PYTHON, WORK / "cache.py", "draw", str(operations), str(file)], check=True
+            )
 
 
 def compare(it):
@@ -160,24 +210,45 @@ def compare(it):
         start, _ = run([PYTHON, WORK / it.program[0]])
         seconds, printed = run([PYTHON, WORK / it.program[0], *it.program[1:]])
         alone.append((seconds - start) / it.peer_operations)
-        drawing = run([PYTHON, WORK / it.drawing[0], *it.drawing[1:]])[0] - start if it.drawing else 0
+        drawing = (
+            run([PYTHON, WORK / it.drawing[0], *it.drawing[1:]])[0] - start if it.drawing else 0
+        )
         peer.append(alone[-1] + drawing / it.peer_operations)
     ratio = statistics.median(theirs / ours for ours, theirs in zip(edgelag, peer))
     speed = lambda costs: f"{1e-6 / statistics.median(costs):.2f}"
     peers_speed = speed(peer) + (f" ({speed(alone)})" if it.drawing else "")
-    print(f"| {it.work} | {speed(edgelag)} | {it.library} {peers_speed} | {ratio:.2f} "
-          f"| {it.metric[0]} {result:.4g}, {float(printed):.4g} |", flush=True)
+    print(
+        f"| {it.work} | {speed(edgelag)} | {it.library} {peers_speed} | {ratio:.2f} "
+        f"| {it.metric[0]} {result:.4g}, {float(printed):.4g} |",
+        flush=True,
+    )
     return abs(result / float(printed) - 1) <= it.tolerance
 
 
 def run_edgelag(it):
     """CPU seconds and the compared result of a run."""
     with tempfile.TemporaryDirectory() as out:
-        command = [EDGELAG, "run", ROOT / it.scenario, "-q", "--threads", "1", "-o", out, *it.options]
+        command = [
+            EDGELAG,
+            "run",
+            ROOT / it.scenario,
+            "-q",
+            "--threads",
+            "1",
+            "-o",
+            out,
+            *it.options,
+        ]
         seconds, _ = run(command)
         with open(Path(out) / "summary.csv", newline="") as file:
-            rows = [row for row in csv.DictReader(file) if row["location"] == "*" and row["op"] == "read"]
-    return seconds, next(float(row["value"]) for row in rows if (row["metric"], row["stat"]) == it.metric)
+            rows = [
+                row
+                for row in csv.DictReader(file)
+                if row["location"] == "*" and row["op"] == "read"
+            ]
+    return seconds, next(
+        float(row["value"]) for row in rows if (row["metric"], row["stat"]) == it.metric
+    )
 
 
 def run(command):

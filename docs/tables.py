@@ -5,8 +5,9 @@
 
 import csv
 import re
-import tomllib
 from pathlib import Path
+
+import tomllib
 
 ROOT = Path(__file__).resolve().parent.parent
 ARRANGEMENTS = ROOT / "tools/validation/arrangements"
@@ -17,7 +18,12 @@ PBS_FIGURES = {
     "read latency p99.9": ("read", "latency", "p99.9", "ms", 1000),
     "write latency p99.9": ("write", "latency", "p99.9", "ms", 1000),
 }
-PBS_PLACES = {"LNKD-SSD": "lnkd-ssd", "LNKD-DISK": "lnkd-disk", "YMMR": "ymmr", "WAN": "[wan-1,wan-2,wan-3]"}
+PBS_PLACES = {
+    "LNKD-SSD": "lnkd-ssd",
+    "LNKD-DISK": "lnkd-disk",
+    "YMMR": "ymmr",
+    "WAN": "[wan-1,wan-2,wan-3]",
+}
 # A row of a card, and the rest of a metric that was too long for one line.
 CARD_FIGURE = re.compile(r"^ (\S.*?) {2,}(.+?) {2,}(.+?) {2,}(?:! )?([-+]?\d+ %)$")
 # The rest of a metric, of an estimate, or of both.
@@ -40,15 +46,26 @@ def real_systems():
         visibility = metrics.get("t-visibility, RMS difference")
         scenario = (ARRANGEMENTS / f"{path.parent.name}.toml").read_text()
         differing = [name for name, values in metrics.items() if values[-1] != "agrees"]
-        rows.append([
-            tomllib.loads(scenario)["title"],
-            *predicted_and_measured(metrics.get("stale reads")),
-            *predicted_and_measured(metrics.get("read latency p99")),
-            f"{visibility[3]} % ({visibility[1]} %)" if visibility else "",
-            f"{len(metrics) - len(differing)} of {len(metrics)}",
-            f"{'; '.join(differing)}. {known_differences(scenario)}" if differing else ""])
-    head = ["arrangement", "stale reads: predicted", "measured", "read p99: predicted", "measured",
-            "t-visibility: RMS difference (of random errors alone)", "metrics that agree", "differences"]
+        rows.append(
+            [
+                tomllib.loads(scenario)["title"],
+                *predicted_and_measured(metrics.get("stale reads")),
+                *predicted_and_measured(metrics.get("read latency p99")),
+                f"{visibility[3]} % ({visibility[1]} %)" if visibility else "",
+                f"{len(metrics) - len(differing)} of {len(metrics)}",
+                f"{'; '.join(differing)}. {known_differences(scenario)}" if differing else "",
+            ]
+        )
+    head = [
+        "arrangement",
+        "stale reads: predicted",
+        "measured",
+        "read p99: predicted",
+        "measured",
+        "t-visibility: RMS difference (of random errors alone)",
+        "metrics that agree",
+        "differences",
+    ]
     return markdown(head, rows)
 
 
@@ -97,16 +114,25 @@ def pbs():
     with open(ROOT / "target/guide/pbs/summary.csv", newline="") as file:
         found = {
             (row["case"], row["op"], row["metric"], row["stat"]): float(row["value"])
-            for row in csv.DictReader(file) if row["location"] == "*"}
+            for row in csv.DictReader(file)
+            if row["location"] == "*"
+        }
     rows = {}
     with open(ROOT / "docs/pbs.csv", newline="") as file:
         for row in csv.DictReader(file):
             op, metric, stat, unit, factor = PBS_FIGURES[row["metric"]]
             case = f"at={PBS_PLACES[row['fit']]} r={row['r']} w={row['w']}"
             published, value = float(row["published"]), found[case, op, metric, stat] * factor
-            cells = rows.setdefault((row["fit"], row["r"], row["w"]), dict.fromkeys(PBS_FIGURES, ""))
-            cells[row["metric"]] = f"{published:.4g} / {value:.4g} {unit} ({round(100 * (value / published - 1)):+} %)"
-    return markdown(["fit", "R", "W", *PBS_FIGURES], [[*quorum, *cells.values()] for quorum, cells in rows.items()])
+            cells = rows.setdefault(
+                (row["fit"], row["r"], row["w"]), dict.fromkeys(PBS_FIGURES, "")
+            )
+            cells[row["metric"]] = (
+                f"{published:.4g} / {value:.4g} {unit} ({round(100 * (value / published - 1)):+} %)"
+            )
+    return markdown(
+        ["fit", "R", "W", *PBS_FIGURES],
+        [[*quorum, *cells.values()] for quorum, cells in rows.items()],
+    )
 
 
 def presets():

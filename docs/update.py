@@ -24,7 +24,9 @@ from tables import TABLES
 ROOT = Path(__file__).resolve().parent.parent
 IMAGES = ROOT / "docs/src/images"
 PICTURE_SOURCES = [ROOT / "results/published", ROOT / "target/guide"]
-BLOCK = re.compile(r"^```sh\n(.*?)^```$|^(<!-- output: (.*?) -->\n\n?```text\n)(.*?)^```$", re.M | re.S)
+BLOCK = re.compile(
+    r"^```sh\n(.*?)^```$|^(<!-- output: (.*?) -->\n\n?```text\n)(.*?)^```$", re.M | re.S
+)
 QUOTE = re.compile(r"^(<!-- (published|tables): (\S+) (.*?) -->\n```\w+\n).*?^```$", re.M | re.S)
 TABLE = re.compile(r"^(<!-- table: (\S+) -->\n\n)(?:\|.*\n)*", re.M)
 
@@ -35,8 +37,14 @@ def run(commands, binary):
     if "cargo " in commands:
         return ""
     path = f"{binary.parent}:{os.environ['PATH']}"
-    ran = subprocess.run(["bash", "-c", commands], cwd=ROOT, env={**os.environ, "PATH": path}, text=True,
-                         stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    ran = subprocess.run(
+        ["bash", "-c", commands],
+        cwd=ROOT,
+        env={**os.environ, "PATH": path},
+        text=True,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    )
     if ran.returncode not in (0, 1, 3):
         sys.exit(f"exit code {ran.returncode} of:\n{commands}{ran.stderr}")
     return ran.stdout
@@ -53,13 +61,15 @@ def excerpt(output, parts):
         paragraph = paragraphs[int(number) - 1]
         first, _, final = (lines or f"1-{len(paragraph)}").partition("-")
         first, final = int(first), int(final or first)
-        text = paragraph[first - 1:final]
+        text = paragraph[first - 1 : final]
         if first > 1:
             text.insert(0, "…")
         if final < len(paragraph):
             text.append("…")
         if int(number) == last:
-            shown[-1] += "\n" + "\n".join(text[1:] if shown[-1].endswith("…") and text[0] == "…" else text)
+            shown[-1] += "\n" + "\n".join(
+                text[1:] if shown[-1].endswith("…") and text[0] == "…" else text
+            )
         else:
             shown.append("\n".join(text))
         last = int(number)
@@ -68,7 +78,10 @@ def excerpt(output, parts):
 
 def scenario_tables(text, names):
     """The tables of a scenario that have these names, each with its keys."""
-    tables = {table.split("]", 1)[0].lstrip("["): table.strip() for table in re.split(r"^(?=\[)", text, flags=re.M)}
+    tables = {
+        table.split("]", 1)[0].lstrip("["): table.strip()
+        for table in re.split(r"^(?=\[)", text, flags=re.M)
+    }
     return "\n\n".join(tables[name] for name in names) + "\n"
 
 
@@ -99,8 +112,12 @@ def updated(page, binary):
 
 def main():
     arguments = argparse.ArgumentParser(description=__doc__.split("\n", 1)[0])
-    arguments.add_argument("--check", action="store_true", help="write nothing; exit code 1 if a page is out of date")
-    arguments.add_argument("--edgelag", type=Path, default=ROOT / "target/debug/edgelag", help="the program to run")
+    arguments.add_argument(
+        "--check", action="store_true", help="write nothing; exit code 1 if a page is out of date"
+    )
+    arguments.add_argument(
+        "--edgelag", type=Path, default=ROOT / "target/debug/edgelag", help="the program to run"
+    )
     options = arguments.parse_args()
     shutil.rmtree(ROOT / "target/guide", ignore_errors=True)
     old = []

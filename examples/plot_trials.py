@@ -11,7 +11,11 @@ import matplotlib.pyplot as plt
 import pandas as pd
 from scipy import stats
 
-trials = pd.read_csv(sys.argv[1]).fillna({"case": ""}).query("location == '*' and phase == '*' and op == 'read'")
+trials = (
+    pd.read_csv(sys.argv[1])
+    .fillna({"case": ""})
+    .query("location == '*' and phase == '*' and op == 'read'")
+)
 panels = [("stale_rate", "rate", 100, "stale reads (%)"), ("latency", "p99", 1000, "read p99 (ms)")]
 figure, all_axes = plt.subplots(1, 2, sharey=True, figsize=(9, 4), layout="constrained")
 for axes, (metric, stat, scale, label) in zip(all_axes, panels):

@@ -165,7 +165,9 @@ class Run:
 
 def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> str:
     """Interrupts the run, and returns the phase that the signal has hit. `expected` are the results of a short run."""
-    process = run.start(interruption.way, (f"--signal={interruption.signal.name}", f"{interruption.moment:.4f}"))
+    process = run.start(
+        interruption.way, (f"--signal={interruption.signal.name}", f"{interruption.moment:.4f}")
+    )
     time.sleep(interruption.moment)
     finished = run.saved_trials()
     if interruption.way != "timeout":
@@ -192,7 +194,11 @@ def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> s
     if saved[: len(finished)] != finished:
         raise Violation(f"{len(finished)} trials had finished, but {len(saved)} are saved")
     # The Python module raises an exception instead.
-    if saved and interruption.way != "python" and f"interrupted: {len(saved)} of" not in run.messages():
+    if (
+        saved
+        and interruption.way != "python"
+        and f"interrupted: {len(saved)} of" not in run.messages()
+    ):
         raise Violation(f"no message says that {len(saved)} trials are saved")
 
     if not saved:
@@ -237,14 +243,23 @@ def check_way(way: str, count: int, program: Path, chance: random.Random) -> int
             finally:
                 run.kill()
 
-    print(f"{way}: " + ", ".join(f"{times} {outcome}" for outcome, times in sorted(outcomes.items())), flush=True)
+    print(
+        f"{way}: " + ", ".join(f"{times} {outcome}" for outcome, times in sorted(outcomes.items())),
+        flush=True,
+    )
     return outcomes["violations"]
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("count", type=int, metavar="N", help="interruptions for each way to start edgelag")
-    parser.add_argument("--edgelag", type=Path, default=TOOLS.parent / "target/debug/edgelag", help="the program")
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument(
+        "count", type=int, metavar="N", help="interruptions for each way to start edgelag"
+    )
+    parser.add_argument(
+        "--edgelag", type=Path, default=TOOLS.parent / "target/debug/edgelag", help="the program"
+    )
     options = parser.parse_args()
 
     # Children would inherit signals that a background job or `nohup` ignores. A handler is not inherited.

@@ -84,7 +84,11 @@ def split(points):
     points = unwrapped(points)
     for turn in (-360, 0, 360):
         west, east = -180 - turn, 180 - turn
-        piece = clipped(clipped(points, lambda x: x >= west, west), lambda x: x <= east, east) if points else []
+        piece = (
+            clipped(clipped(points, lambda x: x >= west, west), lambda x: x <= east, east)
+            if points
+            else []
+        )
         if piece:
             yield [(x + turn, y) for x, y in piece]
 

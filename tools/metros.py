@@ -41,14 +41,49 @@ SECOND = {"EWR", "HIO", "PKX", "SHA"}
 
 # Other names of areas: codes of metropolitan areas, airports that are no built-in locations, and usual names.
 ALIASES = {
-    "ARN": "STO", "BKK": "DMK", "BLR": "Bengaluru", "BOG": "Bogotá", "CDG": "PAR;ORY", "CGK": "JKT", "CNF": "BHZ",
-    "COK": "Kochi", "DEL": "Delhi", "DFW": "DAL;Dallas", "DME": "MOW;SVO;VKO", "DTW": "DTT", "DUS": "Düsseldorf",
-    "DXB": "DWC", "EZE": "BUE;AEP", "FCO": "ROM;CIA", "FRA": "Frankfurt", "GIG": "RIO;SDU", "GRU": "SAO;CGH;São Paulo",
-    "IAD": "WAS;DCA;BWI;Washington DC", "IAH": "HOU", "ICN": "SEL;GMP", "IST": "SAW", "JFK": "NYC;LGA;New York City",
-    "KBP": "IEV", "KEF": "REK", "KHH": "Kaohsiung", "KIX": "OSA;ITM", "LED": "Saint Petersburg",
-    "LHR": "LON;LGW;STN;LTN;LCY", "MXP": "MIL;LIN", "NRT": "TYO;HND", "ORD": "CHI;MDW", "OTP": "BUH", "PEK": "BJS",
-    "RDU": "Raleigh", "SFO": "OAK", "STL": "St. Louis", "TPE": "TSA", "TXL": "BER", "YUL": "YMQ;Montréal",
-    "YYZ": "YTO;YTZ", "ZRH": "Zürich",
+    "ARN": "STO",
+    "BKK": "DMK",
+    "BLR": "Bengaluru",
+    "BOG": "Bogotá",
+    "CDG": "PAR;ORY",
+    "CGK": "JKT",
+    "CNF": "BHZ",
+    "COK": "Kochi",
+    "DEL": "Delhi",
+    "DFW": "DAL;Dallas",
+    "DME": "MOW;SVO;VKO",
+    "DTW": "DTT",
+    "DUS": "Düsseldorf",
+    "DXB": "DWC",
+    "EZE": "BUE;AEP",
+    "FCO": "ROM;CIA",
+    "FRA": "Frankfurt",
+    "GIG": "RIO;SDU",
+    "GRU": "SAO;CGH;São Paulo",
+    "IAD": "WAS;DCA;BWI;Washington DC",
+    "IAH": "HOU",
+    "ICN": "SEL;GMP",
+    "IST": "SAW",
+    "JFK": "NYC;LGA;New York City",
+    "KBP": "IEV",
+    "KEF": "REK",
+    "KHH": "Kaohsiung",
+    "KIX": "OSA;ITM",
+    "LED": "Saint Petersburg",
+    "LHR": "LON;LGW;STN;LTN;LCY",
+    "MXP": "MIL;LIN",
+    "NRT": "TYO;HND",
+    "ORD": "CHI;MDW",
+    "OTP": "BUH",
+    "PEK": "BJS",
+    "RDU": "Raleigh",
+    "SFO": "OAK",
+    "STL": "St. Louis",
+    "TPE": "TSA",
+    "TXL": "BER",
+    "YUL": "YMQ;Montréal",
+    "YYZ": "YTO;YTZ",
+    "ZRH": "Zürich",
 }
 
 
@@ -73,7 +108,9 @@ def city_of(place, cities):
 
 
 def main():
-    cities = [city for city in json.loads(Path(sys.argv[1]).read_text("utf-8")) if city["population"]]
+    cities = [
+        city for city in json.loads(Path(sys.argv[1]).read_text("utf-8")) if city["population"]
+    ]
     with open(ROOT / "tools/places/agglomerations.csv", encoding="utf-8", newline="") as file:
         agglomerations = {row["location"]: row for row in csv.DictReader(file)}
     areas = {}
@@ -88,7 +125,12 @@ def main():
         municipal = min(round(float(city["population"]) / 1000), LISTED_BY_UN)
         known = agglomerations.pop(codes[0], {"thousands": municipal, "source": "SimpleMaps 2023"})
         thousands = int(known["thousands"])
-        lines.append((-thousands, f"{';'.join(codes)},{thousands},{known['source']},{ALIASES.get(codes[0], '')}\n"))
+        lines.append(
+            (
+                -thousands,
+                f"{';'.join(codes)},{thousands},{known['source']},{ALIASES.get(codes[0], '')}\n",
+            )
+        )
     if agglomerations:
         sys.exit(f"no main location of an area: {', '.join(agglomerations)}")
     text = "locations,thousands,source,aliases\n" + "".join(line for _, line in sorted(lines))

@@ -59,7 +59,9 @@ def edges():
             continue
         airport = by_icao[BY_ICAO[code]] if code in BY_ICAO else by_iata.get(code)
         if airport is None:
-            raise SystemExit(f"{code}: no coordinates; add it to BY_ICAO or BY_HAND, with its source")
+            raise SystemExit(
+                f"{code}: no coordinates; add it to BY_ICAO or BY_HAND, with its source"
+            )
         city = city_served.get(code, airport["city"])
         yield code, "edge", city, airport["country"], airport["lat"], airport["lon"]
 
@@ -81,7 +83,9 @@ def line(region_of, name, kind, city, country, lat, lon):
 
 def main():
     if airportsdata.__version__ != PACKAGE:
-        raise SystemExit(f"airportsdata {airportsdata.__version__} is installed, {PACKAGE} is meant")
+        raise SystemExit(
+            f"airportsdata {airportsdata.__version__} is installed, {PACKAGE} is meant"
+        )
     region_of = {row["country"]: row["region"] for row in rows("country_region.csv")}
     places = sorted([*edges(), *clouds()])
     names = [place[0] for place in places]

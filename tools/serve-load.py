@@ -7,6 +7,7 @@ Start the server with `--clock real --no-traffic`. First puts the keys, 1 KiB ea
 from two locations, and prints by how much answers are later than the simulated latency. A request that has to wait for a
 free client counts from the time at which it was due. `--idle` opens connections that never send anything.
 """
+
 import argparse
 import asyncio
 import json
@@ -14,7 +15,9 @@ import resource
 import time
 import urllib.request
 
-parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+parser = argparse.ArgumentParser(
+    description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+)
 parser.add_argument("address", nargs="?", default="127.0.0.1:9100")
 parser.add_argument("--rate", type=int, default=1000, help="requests per second")
 parser.add_argument("--seconds", type=int, default=60)
@@ -80,7 +83,9 @@ async def main():
             ids.add(number)
         return elapsed_ms - float(headers.get("el-latency-ms", 0))
 
-    await asyncio.gather(*(send("PUT", key, locations[0], time.perf_counter()) for key in range(args.keys)))
+    await asyncio.gather(
+        *(send("PUT", key, locations[0], time.perf_counter()) for key in range(args.keys))
+    )
     print(f"put {args.keys} keys of 1 KiB")
     # A key accepts one write per second.
     await asyncio.sleep(1.5)
@@ -94,19 +99,28 @@ async def main():
         if (wait := due - time.perf_counter()) > 0:
             await asyncio.sleep(wait)
         method = "PUT" if number % 10 == 0 else "GET"
-        task = asyncio.create_task(timed(method, number * 7919 % args.keys, locations[number % 2], due))
+        task = asyncio.create_task(
+            timed(method, number * 7919 % args.keys, locations[number % 2], due)
+        )
         running.add(task)
         task.add_done_callback(running.discard)
     await asyncio.gather(*running)
     elapsed = time.perf_counter() - begun
     late.sort()
-    shares = {name: late[int(len(late) * share)] for name, share in [("median", 0.5), ("p99", 0.99), ("p99.9", 0.999)]}
-    print(f"{len(late)} requests in {elapsed:.1f} s; later than simulated by " + ", ".join(
-        f"{name} {ms:.2f} ms" for name, ms in shares.items()))
+    shares = {
+        name: late[int(len(late) * share)]
+        for name, share in [("median", 0.5), ("p99", 0.99), ("p99.9", 0.999)]
+    }
+    print(
+        f"{len(late)} requests in {elapsed:.1f} s; later than simulated by "
+        + ", ".join(f"{name} {ms:.2f} ms" for name, ms in shares.items())
+    )
     total = args.keys + args.rate * args.seconds
     logged = len(control("log")) - earlier
     if len(ids) != total or logged != total:
-        problems.append(f"sent {total} requests, received {len(ids)} answers, the server has logged {logged}")
+        problems.append(
+            f"sent {total} requests, received {len(ids)} answers, the server has logged {logged}"
+        )
     print("\n".join(problems[:10]) or "each request was answered once, with its own value")
     for _, writer in idle:
         writer.close()

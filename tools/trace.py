@@ -44,8 +44,17 @@ def moment(rng, longitude):
 def main():
     rng = random.Random(SEED)
     popularity = [1 / (rank + 1) for rank in range(DOCUMENTS)]
-    sizes = [int(math.exp(6 + 1.2 * math.sqrt(-2 * math.log(1 - rng.random()))
-                          * math.cos(math.tau * rng.random()))) for _ in range(DOCUMENTS)]
+    sizes = [
+        int(
+            math.exp(
+                6
+                + 1.2
+                * math.sqrt(-2 * math.log(1 - rng.random()))
+                * math.cos(math.tau * rng.random())
+            )
+        )
+        for _ in range(DOCUMENTS)
+    ]
     cities = list(CITIES)
     rows = []
     for _ in range(ROWS):

@@ -1,7 +1,7 @@
 """A bounded cache in libcachesim, for benches/peers.py.
 
-    cache.py draw READS FILE     draws Zipf-distributed keys into a trace: CSV, also compressed, or libcachesim's format
-    cache.py POLICY FILE         replays a trace and prints the hit ratio
+cache.py draw READS FILE     draws Zipf-distributed keys into a trace: CSV, also compressed, or libcachesim's format
+cache.py POLICY FILE         replays a trace and prints the hit ratio
 """
 
 import gzip
@@ -46,7 +46,11 @@ def replay(policy, file):
     cache = POLICIES[policy](cache_size=ENTRIES, hashpower=18)
     if file.endswith(".csv"):
         columns = libcachesim.ReaderInitParam(
-            has_header=True, has_header_set=True, delimiter=",", obj_id_is_num=True, obj_id_is_num_set=True,
+            has_header=True,
+            has_header_set=True,
+            delimiter=",",
+            obj_id_is_num=True,
+            obj_id_is_num_set=True,
             ignore_obj_size=True,
         )
         columns.time_field, columns.obj_id_field = 1, 2

@@ -16,8 +16,8 @@ import pathlib
 import statistics
 import sys
 import tempfile
-import tomllib
 
+import tomllib
 from testbed import clock, http
 from testbed.processes import Processes
 from validate import HERE, load_arrangement
@@ -25,37 +25,61 @@ from validate import HERE, load_arrangement
 POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default="postgresql")
 DELAY = 'shifted = { by = "95ms", rest.exponential.mean = "5ms" }'
 NETWORK = "[network.legs]\n" + "".join(
-    f"{leg}.{DELAY}\n" for leg in ("request", "response", "write_request", "write_ack"))
-REPLICAS = 'replicas = ["FRA", "SIN"]\nreplication.primary-backup = { primary = "FRA", fan_out = "log" }\n'
+    f"{leg}.{DELAY}\n" for leg in ("request", "response", "write_request", "write_ack")
+)
+REPLICAS = (
+    'replicas = ["FRA", "SIN"]\nreplication.primary-backup = { primary = "FRA", fan_out = "log" }\n'
+)
 # nginx counts whole seconds: `proxy_cache_valid 1s` ends at the second full second after a fill. Reads then miss for 200 ms,
 # and the last of them fills the cache 200 ms later. So an entry lives 1.6 s.
-CACHE = 'replicas = ["FRA"]\nreplication.single = {}\ncache.edge = { ttl = "1.6s", coalesce = false }\n'
+CACHE = (
+    'replicas = ["FRA"]\nreplication.single = {}\ncache.edge = { ttl = "1.6s", coalesce = false }\n'
+)
 PINGS = 100
 
 
 async def run(*command, folder):
     """Runs a program while the servers of this process answer. Returns its output."""
-    process = await asyncio.create_subprocess_exec(*map(str, command), cwd=folder, stdout=asyncio.subprocess.PIPE)
+    process = await asyncio.create_subprocess_exec(
+        *map(str, command), cwd=folder, stdout=asyncio.subprocess.PIPE
+    )
     return (await process.communicate())[0].decode()
 
 
 async def redis(stores, folder):
     """Measures service times into a file. Returns its name, and the commands that write and read."""
     primary, replica = (stores.servers[at].port for at in ("FRA", "SIN"))
-    times = await run("redis-benchmark", "-p", primary, *"-c 1 -n 5000 -t get,set --csv".split(), folder=folder)
+    times = await run(
+        "redis-benchmark", "-p", primary, *"-c 1 -n 5000 -t get,set --csv".split(), folder=folder
+    )
     (folder / "times.csv").write_text(times)
-    return "times.csv", f"redis-cli -p {primary} set {{key}} {{value}}", f"redis-cli -p {replica} get {{key}}"
+    return (
+        "times.csv",
+        f"redis-cli -p {primary} set {{key}} {{value}}",
+        f"redis-cli -p {replica} get {{key}}",
+    )
 
 
 async def postgres(stores, folder):
     await stores.local.query("CREATE TABLE probe (key text PRIMARY KEY, value text)")
-    primary, replica = (f"-h 127.0.0.1 -U postgres -p {stores.servers[at].port}" for at in ("FRA", "SIN"))
+    primary, replica = (
+        f"-h 127.0.0.1 -U postgres -p {stores.servers[at].port}" for at in ("FRA", "SIN")
+    )
     (folder / "read.sql").write_text("SELECT version FROM item WHERE key = 0")
-    await run(POSTGRES / "pgbench", *primary.split(), *"-n -t 2000 -f read.sql --log postgres".split(), folder=folder)
+    await run(
+        POSTGRES / "pgbench",
+        *primary.split(),
+        *"-n -t 2000 -f read.sql --log postgres".split(),
+        folder=folder,
+    )
     put = "INSERT INTO probe VALUES ('{key}', '{value}') ON CONFLICT (key) DO UPDATE SET value = '{value}'"
     get = "SELECT value FROM probe WHERE key = '{key}'"
     [times] = folder.glob("pgbench_log.*")
-    return times.name, f'{POSTGRES}/psql -X {primary} -c "{put}"', f'{POSTGRES}/psql -XAt {replica} -c "{get}"'
+    return (
+        times.name,
+        f'{POSTGRES}/psql -X {primary} -c "{put}"',
+        f'{POSTGRES}/psql -XAt {replica} -c "{get}"',
+    )
 
 
 async def nginx(stores, folder):
@@ -69,14 +93,24 @@ async def nginx(stores, folder):
     columns = "time_namelookup", "time_connect", "time_pretransfer", "time_starttransfer"
     row = ",".join(f"%{{{column}}}" for column in columns) + "\n"
     pages = f"http://127.0.0.1:{stores.origin.port}/[1-500]"
-    times = await run("curl", "-s", "-H", "Connection: close", "-o", "/dev/null", "-w", row, pages, folder=folder)
+    times = await run(
+        "curl", "-s", "-H", "Connection: close", "-o", "/dev/null", "-w", row, pages, folder=folder
+    )
     (folder / "times.csv").write_text(",".join(columns) + "\n" + times)
     cache = stores.caches["SIN"].port
-    return "times.csv", f"curl -sf http://127.0.0.1:{port}/{{key}}/{{value}}", f"curl -sf http://127.0.0.1:{cache}/{{key}}"
+    return (
+        "times.csv",
+        f"curl -sf http://127.0.0.1:{port}/{{key}}/{{value}}",
+        f"curl -sf http://127.0.0.1:{cache}/{{key}}",
+    )
 
 
 # For each arrangement: its namespace, what the user writes by hand, and how the user measures.
-STORES = {"redis-replica": ("store", REPLICAS, redis), "postgres": ("store", REPLICAS, postgres), "nginx-ttl": ("pages", CACHE, nginx)}
+STORES = {
+    "redis-replica": ("store", REPLICAS, redis),
+    "postgres": ("store", REPLICAS, postgres),
+    "nginx-ttl": ("pages", CACHE, nginx),
+}
 
 
 async def ping(port):
@@ -85,7 +119,9 @@ async def ping(port):
     for number in range(1, PINGS + 1):
         start = clock.now()
         await echo.get("/")
-        lines.append(f"64 bytes from FRA: icmp_seq={number} ttl=64 time={(clock.now() - start) * 1e3:.1f} ms")
+        lines.append(
+            f"64 bytes from FRA: icmp_seq={number} ttl=64 time={(clock.now() - start) * 1e3:.1f} ms"
+        )
     return "\n".join(lines) + "\n"
 
 
@@ -115,9 +151,12 @@ async def go(stores, folder, options):
     (folder / "store.toml").write_text(
         f'extends = "measured.toml"\nhorizon = "1min"\n[namespace.store]\nkeys.count = 1\n{by_hand}'
         '[client.users]\nat = ["FRA", "SIN"]\nnamespace = "store"\narrivals.poisson = "1/s"\n'
-        f'access = "{command_time(folder / "probe.csv")}ns"\n')
+        f'access = "{command_time(folder / "probe.csv")}ns"\n'
+    )
     print(await edgelag("validate", "store.toml", "probe.csv"))
-    values = json.loads(await edgelag("validate", "store.toml", "probe.csv", "--format", "json"))["values"]
+    values = json.loads(await edgelag("validate", "store.toml", "probe.csv", "--format", "json"))[
+        "values"
+    ]
     return next(value for value in values if value["measured"]["metric"] == "stale_rate")
 
 
@@ -139,9 +178,15 @@ def agrees(name, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("store", nargs="+", choices=STORES)
-    parser.add_argument("--writes", type=int, default=100, help="writes of the probe, one per second")
-    parser.add_argument("--out", type=pathlib.Path, help="keep the files in a new folder per store in OUT")
-    parser.add_argument("--edgelag", type=pathlib.Path, default=HERE.parent.parent / "target/release/edgelag")
+    parser.add_argument(
+        "--writes", type=int, default=100, help="writes of the probe, one per second"
+    )
+    parser.add_argument(
+        "--out", type=pathlib.Path, help="keep the files in a new folder per store in OUT"
+    )
+    parser.add_argument(
+        "--edgelag", type=pathlib.Path, default=HERE.parent.parent / "target/release/edgelag"
+    )
     options = parser.parse_args()
     options.edgelag = options.edgelag.resolve()
     return 0 if all([agrees(name, options) for name in options.store]) else 1

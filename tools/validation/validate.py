@@ -10,8 +10,8 @@ import argparse
 import importlib.util
 import pathlib
 import sys
-import tomllib
 
+import tomllib
 from testbed import clock, prediction, report
 from testbed.arrangement import Arrangement
 from testbed.estimates import GROUPS
@@ -27,7 +27,12 @@ ARRANGEMENTS = HERE / "arrangements"
 SHORT = {"redis-replica": 20, "nginx-ttl": 40}
 # Arrangements that are measured several times, each time with new programs: a run has only one fault, and what
 # happens in it is random.
-RUNS = {"etcd-five-killed": 30, "nginx-origin-errors": 10, "redis-sentinel": 10, "redis-sentinel-fenced": 10}
+RUNS = {
+    "etcd-five-killed": 30,
+    "nginx-origin-errors": 10,
+    "redis-sentinel": 10,
+    "redis-sentinel-fenced": 10,
+}
 # Arrangements whose hit ratio and requests to the origin are compared too.
 WITH_TRAFFIC = {"caffeine-refresh", "caffeine-sliding", "nginx-origin-errors"}
 
@@ -54,11 +59,23 @@ def parse_options():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("arrangement", nargs="*", help="arrangements to validate")
     parser.add_argument("--all", action="store_true", help="validate all arrangements")
-    parser.add_argument("--short", action="store_true", help="validate two arrangements in about a minute")
+    parser.add_argument(
+        "--short", action="store_true", help="validate two arrangements in about a minute"
+    )
     parser.add_argument("--list", action="store_true", help="list the arrangements")
-    parser.add_argument("--seconds", type=float, help="duration of the measurement [default: horizon of the scenario]")
-    parser.add_argument("--out", type=pathlib.Path, help="write tables to a folder per arrangement in OUT")
-    parser.add_argument("--edgelag", default=HERE.parent.parent / "target/release/edgelag", help="the edgelag program")
+    parser.add_argument(
+        "--seconds",
+        type=float,
+        help="duration of the measurement [default: horizon of the scenario]",
+    )
+    parser.add_argument(
+        "--out", type=pathlib.Path, help="write tables to a folder per arrangement in OUT"
+    )
+    parser.add_argument(
+        "--edgelag",
+        default=HERE.parent.parent / "target/release/edgelag",
+        help="the edgelag program",
+    )
     options = parser.parse_args()
     if not (options.arrangement or options.all or options.short or options.list):
         parser.error("name an arrangement, or use --all, --short or --list")
@@ -84,8 +101,10 @@ def load_arrangement(name):
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return next(
-        item for item in vars(module).values()
-        if isinstance(item, type) and issubclass(item, Arrangement) and item.__module__ == name)
+        item
+        for item in vars(module).values()
+        if isinstance(item, type) and issubclass(item, Arrangement) and item.__module__ == name
+    )
 
 
 def agrees_briefly(name, options, duration):
@@ -109,7 +128,9 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
     if duration <= seconds(scenario.get("warmup", "0s")):
         raise Refused(f"{name} needs more than its warm-up of {scenario['warmup']}")
     with precise_timers() as priority:
-        measurements = [measure_once(name, duration, seed + run) for run in range(RUNS.get(name, 1))]
+        measurements = [
+            measure_once(name, duration, seed + run) for run in range(RUNS.get(name, 1))
+        ]
     settings = {**measurements[0].services, "horizon": f"{duration}s"}
     trials = max(GROUPS, len(measurements))
     if has_flows(scenario):
@@ -117,8 +138,14 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
         result = report.of_flows(scenario, predicted, measurements, duration, priority, confidence)
     else:
         predicted = prediction.trials(options.edgelag, path, settings, trials)
-        traffic = prediction.traffic(options.edgelag, path, settings, trials) if name in WITH_TRAFFIC else None
-        result = report.create(scenario, predicted, measurements, duration, priority, confidence, traffic)
+        traffic = (
+            prediction.traffic(options.edgelag, path, settings, trials)
+            if name in WITH_TRAFFIC
+            else None
+        )
+        result = report.create(
+            scenario, predicted, measurements, duration, priority, confidence, traffic
+        )
     result.print()
     if options.out:
         result.write(options.out / name)

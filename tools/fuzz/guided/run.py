@@ -28,7 +28,12 @@ MAX_FINDINGS = 5
 
 # The first inputs of each target. Of Rust files, these are the texts with several lines.
 SEEDS = {
-    "scenario": ["scenarios/**/*.toml", "src/scenario/presets/*.toml", "tools/fuzz/corpus/*.toml", "tests/it/**/*.rs"],
+    "scenario": [
+        "scenarios/**/*.toml",
+        "src/scenario/presets/*.toml",
+        "tools/fuzz/corpus/*.toml",
+        "tests/it/**/*.rs",
+    ],
     "trace": ["tools/fuzz/corpus/*.csv", "tests/it/replay*.rs", "tools/fuzz/guided/seeds/trace/*"],
     "measurements": [
         "scenarios/measured/*",
@@ -37,7 +42,11 @@ SEEDS = {
         "tests/it/calibrate/**/*",
         "tools/fuzz/guided/seeds/trace/*",
     ],
-    "history": ["src/measurements/history/*.rs", "tests/it/histories/**/*.rs", "tools/fuzz/guided/seeds/history/*"],
+    "history": [
+        "src/measurements/history/*.rs",
+        "tests/it/histories/**/*.rs",
+        "tools/fuzz/guided/seeds/history/*",
+    ],
 }
 NEED_SIMULATOR = {"scenario", "trace"}
 
@@ -93,7 +102,18 @@ def write_dictionary():
     """Lists the keys of scenarios, and values at the ends of their ranges."""
     reference = (ROOT / "docs/src/reference/scenario.md").read_text()
     words = set(re.findall(r"`([a-z][a-z_-]+)`", reference))
-    words |= {'"1ns"', '"0s"', '"100y"', '"1e15/s"', '"100%"', "65535", "4294967295", "1e308", "nan", "inf"}
+    words |= {
+        '"1ns"',
+        '"0s"',
+        '"100y"',
+        '"1e15/s"',
+        '"100%"',
+        "65535",
+        "4294967295",
+        "1e308",
+        "nan",
+        "inf",
+    }
 
     path = WORK / "scenario.dict"
     path.write_text("".join(json.dumps(word) + "\n" for word in sorted(words)))
@@ -131,7 +151,9 @@ def fuzz(target, seconds, more_folders):
     cpu_before = cpu_seconds_of_children()
     deadline = time.monotonic() + seconds
     while (remaining := round(deadline - time.monotonic())) > 0 and len(findings) < MAX_FINDINGS:
-        ran = subprocess.run([*command, f"-max_total_time={remaining}"], stderr=subprocess.PIPE, errors="replace")
+        ran = subprocess.run(
+            [*command, f"-max_total_time={remaining}"], stderr=subprocess.PIPE, errors="replace"
+        )
         (WORK / f"{target}.log").write_text(ran.stderr)
         executions += sum(map(int, re.findall(r"number_of_executed_units: (\d+)", ran.stderr)))
         if ran.returncode == 0:
@@ -144,7 +166,10 @@ def fuzz(target, seconds, more_folders):
         findings.append(finding)
 
     cpu_seconds = cpu_seconds_of_children() - cpu_before
-    print(f"{target}: {executions:,} executions, {cpu_seconds:.0f} CPU seconds, {len(findings)} findings", flush=True)
+    print(
+        f"{target}: {executions:,} executions, {cpu_seconds:.0f} CPU seconds, {len(findings)} findings",
+        flush=True,
+    )
     for finding in findings:
         print(finding, flush=True)
     return len(findings)
@@ -154,14 +179,18 @@ def describe_finding(program, ran):
     reason = re.search(r"panicked at .*\n.*|libFuzzer: .*", ran.stderr)
     reason = reason[0].replace("\n", " ") if reason else f"exit code {ran.returncode}"
     saved = re.search(r"Test unit written to (.*)", ran.stderr)
-    return f"  {reason}\n    reproduce it: {program} {saved[1] if saved else '(no input was saved)'}"
+    return (
+        f"  {reason}\n    reproduce it: {program} {saved[1] if saved else '(no input was saved)'}"
+    )
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seconds", type=int, help="time for each target, without its build")
     parser.add_argument("targets", nargs="+", choices=list(SEEDS))
-    parser.add_argument("--seeds", type=Path, action="append", default=[], help="a folder with further first inputs")
+    parser.add_argument(
+        "--seeds", type=Path, action="append", default=[], help="a folder with further first inputs"
+    )
     args = parser.parse_args()
 
     findings = sum(fuzz(target, args.seconds, args.seeds) for target in args.targets)

@@ -22,7 +22,9 @@ async function runProgram(args) {
 
 const args = process.argv.slice(2);
 try {
-  process.exitCode = await (args[0] === "test" ? (await import("../lib/test/main.js")).main(args.slice(1)) : runProgram(args));
+  process.exitCode = await (args[0] === "test"
+    ? (await import("../lib/test/main.js")).main(args.slice(1))
+    : runProgram(args));
 } catch (error) {
   console.error(`error: ${error.message}`);
   process.exitCode = 2;

@@ -34,5 +34,8 @@ it("lets too many requests pass in two cities", async () => {
 });
 
 it("throws at the second request within a second", async () => {
-  expect(await answers([paris, paris], 0)).toEqual(["ok", expect.stringMatching(/KV PUT failed: 429/)]);
+  expect(await answers([paris, paris], 0)).toEqual([
+    "ok",
+    expect.stringMatching(/KV PUT failed: 429/),
+  ]);
 });

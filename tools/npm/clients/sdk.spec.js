@@ -4,7 +4,9 @@ import { expect, it } from "vitest";
 import { advance, tokyo, url } from "./store.js";
 
 // Only the part for KV: the whole SDK has thousands of modules.
-const namespaces = new Namespaces(new BaseCloudflare({ baseURL: `${url}/client/v4`, apiToken: "t", maxRetries: 0 }));
+const namespaces = new Namespaces(
+  new BaseCloudflare({ baseURL: `${url}/client/v4`, apiToken: "t", maxRetries: 0 }),
+);
 const account = { account_id: "a" };
 const kv = { ...account, namespace_id: "kv" };
 
@@ -34,11 +36,16 @@ it("loses metadata that is given as an object", async () => {
 
 it("writes, reads and deletes in bulk, and lists page by page", async () => {
   const keys = Array.from({ length: 25 }, (_, at) => `key${10 + at}`);
-  const written = await namespaces.bulkUpdate("kv", { ...account, body: keys.map((key) => ({ key, value: key })) });
+  const written = await namespaces.bulkUpdate("kv", {
+    ...account,
+    body: keys.map((key) => ({ key, value: key })),
+  });
   expect(written.successful_key_count).toBe(25);
   await advance(61);
   const list = async () =>
-    (await Array.fromAsync(namespaces.keys.list("kv", { ...account, limit: 10 }))).map((key) => key.name);
+    (await Array.fromAsync(namespaces.keys.list("kv", { ...account, limit: 10 }))).map(
+      (key) => key.name,
+    );
   expect(await list()).toEqual(keys);
   expect((await namespaces.bulkGet("kv", { ...account, keys: ["key10", "none"] })).values).toEqual({
     key10: "key10",
@@ -51,5 +58,7 @@ it("writes, reads and deletes in bulk, and lists page by page", async () => {
 
 it("creates and lists namespaces", async () => {
   expect(await namespaces.create({ ...account, title: "users" })).toMatchObject({ title: "users" });
-  expect((await Array.fromAsync(namespaces.list(account))).map((namespace) => namespace.id)).toContain("kv");
+  expect(
+    (await Array.fromAsync(namespaces.list(account))).map((namespace) => namespace.id),
+  ).toContain("kv");
 });

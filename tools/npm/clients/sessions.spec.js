@@ -7,7 +7,8 @@ describe.each([
   ["React Router", reactRouter],
   ["Remix", remix],
 ])("%s", (_, { createWorkersKVSessionStorage }) => {
-  const at = (kv) => createWorkersKVSessionStorage({ kv, cookie: { name: "id", secrets: ["secret"], maxAge: 600 } });
+  const at = (kv) =>
+    createWorkersKVSessionStorage({ kv, cookie: { name: "id", secrets: ["secret"], maxAge: 600 } });
   const userAt = async (kv, cookie) => (await at(kv).getSession(cookie)).get("user");
 
   async function logIn() {

@@ -8,7 +8,8 @@ import { beforeEach, expect, inject } from "vitest";
 export const url = inject("edgelagUrl");
 export const { PARIS: paris, TOKYO: tokyo } = env;
 
-const control = async (path) => expect((await fetch(`${url}/edgelag/${path}`, { method: "POST" })).status).toBe(200);
+const control = async (path) =>
+  expect((await fetch(`${url}/edgelag/${path}`, { method: "POST" })).status).toBe(200);
 export const advance = (seconds) => control(`advance?seconds=${seconds}`);
 
 beforeEach(() => control("reset"));

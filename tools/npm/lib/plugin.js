@@ -7,7 +7,9 @@ const OPTIONS = ["location", "namespace", "session", "url", "scenario", "args"];
 /** Miniflare 4 passes the bindings of this plugin; Miniflare 5 passes the whole Worker. */
 function bindingsIn(worker) {
   if (Array.isArray(worker)) return worker;
-  const ours = Object.entries(worker?.config?.env ?? {}).filter(([, binding]) => binding.dev?.plugin?.name === "edgelag");
+  const ours = Object.entries(worker?.config?.env ?? {}).filter(
+    ([, binding]) => binding.dev?.plugin?.name === "edgelag",
+  );
   return ours.map(([name, binding]) => ({ name, options: binding.dev.options }));
 }
 
@@ -25,43 +27,67 @@ async function serverUrl(name, { url, scenario, args = [] }) {
   if (running) {
     if (scenario !== undefined || args.length > 0) {
       const source = process.env.EDGELAG_URL ? "EDGELAG_URL" : "its url";
-      warnOnce(`binding ${name} uses the server of ${source}, so its scenario and args have no effect`);
+      warnOnce(
+        `binding ${name} uses the server of ${source}, so its scenario and args have no effect`,
+      );
     }
     return running;
   }
 
   const onMessage = (line) => console.warn(`edgelag: ${line}`);
   const onStart = ({ url }) => onMessage(`see all KV operations at ${url}/edgelag/log`);
-  const server = await sharedServer({ scenario, args: ["--no-traffic", ...args], onMessage }, onStart);
+  const server = await sharedServer(
+    { scenario, args: ["--no-traffic", ...args], onMessage },
+    onStart,
+  );
   return server.url;
 }
 
 async function resolve({ name, options = {} }) {
   const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
-  if (unknown) throw new Error(`edgelag: binding ${name} has the unknown option ${unknown}. Use: ${OPTIONS.join(", ")}`);
+  if (unknown)
+    throw new Error(
+      `edgelag: binding ${name} has the unknown option ${unknown}. Use: ${OPTIONS.join(", ")}`,
+    );
   const url = await serverUrl(name, options);
   const headers = headersOf({ location: "CDG", namespace: name, ...options });
   // Workers in different cities can have bindings with the same name.
-  return { name, url, headers, service: `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}` };
+  return {
+    name,
+    url,
+    headers,
+    service: `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}`,
+  };
 }
 
-const forEachBinding = async (worker, convert) => (await Promise.all(bindingsIn(worker).map(resolve))).map(convert);
+const forEachBinding = async (worker, convert) =>
+  (await Promise.all(bindingsIn(worker).map(resolve))).map(convert);
 
 function externalService({ url, headers, service }) {
   const injectRequestHeaders = Object.entries(headers).map(([name, value]) => ({ name, value }));
-  return { name: service, external: { address: new URL(url).host, http: { injectRequestHeaders } } };
+  return {
+    name: service,
+    external: { address: new URL(url).host, http: { injectRequestHeaders } },
+  };
 }
 
 // Miniflare's own proxy needs a class of the very copy of Miniflare that calls us, and projects often have several.
 function nodeBinding({ name, url, headers }) {
-  return [name, new Namespace((path, options) => send(url, path, { ...options, headers: { ...options.headers, ...headers } }))];
+  return [
+    name,
+    new Namespace((path, options) =>
+      send(url, path, { ...options, headers: { ...options.headers, ...headers } }),
+    ),
+  ];
 }
 
 export const plugins = {
   edgelag: {
     options: { parse: (options) => options },
-    getBindings: (worker) => forEachBinding(worker, ({ name, service }) => ({ name, kvNamespace: { name: service } })),
-    getNodeBindings: async (worker) => Object.fromEntries(await forEachBinding(worker, nodeBinding)),
+    getBindings: (worker) =>
+      forEachBinding(worker, ({ name, service }) => ({ name, kvNamespace: { name: service } })),
+    getNodeBindings: async (worker) =>
+      Object.fromEntries(await forEachBinding(worker, nodeBinding)),
     getServices: ({ options }) => forEachBinding(options, externalService),
   },
 };

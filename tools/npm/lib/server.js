@@ -14,7 +14,9 @@ export function binaryPath() {
   if (process.env.EDGELAG_BINARY) return process.env.EDGELAG_BINARY;
   const name = `@edgelag/${process.platform}-${process.arch}`;
   try {
-    return createRequire(import.meta.url).resolve(`${name}/bin/edgelag${process.platform === "win32" ? ".exe" : ""}`);
+    return createRequire(import.meta.url).resolve(
+      `${name}/bin/edgelag${process.platform === "win32" ? ".exe" : ""}`,
+    );
   } catch {
     throw new Error(
       `the package ${name} with the program edgelag is not installed. Install edgelag without --omit=optional, or ` +
@@ -40,8 +42,13 @@ export function spawnProgram(args, stdio) {
 
 /** Starts `edgelag serve` on a free port. See index.d.ts. */
 export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}) {
-  const address = args.some((arg) => arg.startsWith("--address")) ? [] : ["--address", "127.0.0.1:0"];
-  const child = spawnProgram(["serve", ...(scenario ? [scenario] : WORKERS_KV), ...address, ...args], ["ignore", "pipe", "pipe"]);
+  const address = args.some((arg) => arg.startsWith("--address"))
+    ? []
+    : ["--address", "127.0.0.1:0"];
+  const child = spawnProgram(
+    ["serve", ...(scenario ? [scenario] : WORKERS_KV), ...address, ...args],
+    ["ignore", "pipe", "pipe"],
+  );
   const closed = new Promise((resolve) => child.once("close", resolve));
   const messages = [];
   let receive = (line) => messages.push(line);
@@ -51,7 +58,9 @@ export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}
       const url = /listening on (http:\S+)/.exec(line)?.[1];
       if (url) resolve(url);
     });
-    child.on("error", (error) => reject(new Error(`edgelag serve did not start: ${error.message}`)));
+    child.on("error", (error) =>
+      reject(new Error(`edgelag serve did not start: ${error.message}`)),
+    );
     closed.then(() => reject(new Error(`edgelag serve did not start:\n${messages.join("\n")}`)));
   });
   receive = onMessage ?? (() => {});

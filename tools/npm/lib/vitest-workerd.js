@@ -4,7 +4,13 @@ import { sessionOfTest } from "./vitest.js";
 
 export async function staleKV({ scenario, args, ...options } = {}) {
   const url = inject("edgelagUrl");
-  if (!url) throw new Error('add this to your Vitest configuration: test: { globalSetup: "edgelag/vitest/setup" }');
-  if (scenario || args) throw new Error("in workerd, staleKV() cannot start a server. Run edgelag serve, and set EDGELAG_URL.");
+  if (!url)
+    throw new Error(
+      'add this to your Vitest configuration: test: { globalSetup: "edgelag/vitest/setup" }',
+    );
+  if (scenario || args)
+    throw new Error(
+      "in workerd, staleKV() cannot start a server. Run edgelag serve, and set EDGELAG_URL.",
+    );
   return sessionOfTest(() => url, options);
 }

@@ -9,7 +9,8 @@ async function explainFailure(store, task) {
   if (!error) return;
   // The failure of the test matters more than that of its explanation.
   const explanation = await store.why().catch(() => NO_STALE_READ);
-  if (explanation !== NO_STALE_READ && !error.message?.includes(explanation)) error.message += `\n\n${explanation}\n`;
+  if (explanation !== NO_STALE_READ && !error.message?.includes(explanation))
+    error.message += `\n\n${explanation}\n`;
 }
 
 /** `staleKV` for the server whose address `serverUrl` gives. */

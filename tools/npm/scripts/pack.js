@@ -20,8 +20,11 @@ function fail(message) {
 }
 
 function parse(argument) {
-  const [, os = process.platform, cpu = process.arch, file] = /^(?:(\w+)-(\w+)=)?(.*)$/s.exec(argument);
-  if (!fs.statSync(file, { throwIfNoEntry: false })?.isFile()) fail(`error: there is no file ${file}`);
+  const [, os = process.platform, cpu = process.arch, file] = /^(?:(\w+)-(\w+)=)?(.*)$/s.exec(
+    argument,
+  );
+  if (!fs.statSync(file, { throwIfNoEntry: false })?.isFile())
+    fail(`error: there is no file ${file}`);
   return { name: `@edgelag/${os}-${cpu}`, os, cpu, file };
 }
 
@@ -29,15 +32,23 @@ function parse(argument) {
 function pack(manifest, files) {
   const stage = fs.mkdtempSync(path.join(tmpdir(), "edgelag-"));
   try {
-    const licenses = ["LICENSE-MIT", "LICENSE-APACHE"].map((name) => [name, path.join(source, "../..", name)]);
+    const licenses = ["LICENSE-MIT", "LICENSE-APACHE"].map((name) => [
+      name,
+      path.join(source, "../..", name),
+    ]);
     for (const [to, from] of [...Object.entries(files), ...licenses]) {
       fs.cpSync(from, path.join(stage, to), { recursive: true, dereference: true });
     }
     // Programs that were built elsewhere often arrive without this permission.
-    for (const name of fs.readdirSync(path.join(stage, "bin"))) fs.chmodSync(path.join(stage, "bin", name), 0o755);
+    for (const name of fs.readdirSync(path.join(stage, "bin")))
+      fs.chmodSync(path.join(stage, "bin", name), 0o755);
     fs.writeFileSync(path.join(stage, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
     const options = { cwd: stage, stdio: ["ignore", "inherit", "inherit"] };
-    execFileSync("npm", ["pack", "--loglevel=warn", "--pack-destination", path.resolve(folder)], options);
+    execFileSync(
+      "npm",
+      ["pack", "--loglevel=warn", "--pack-destination", path.resolve(folder)],
+      options,
+    );
   } finally {
     fs.rmSync(stage, { recursive: true });
   }
@@ -49,9 +60,19 @@ const { version, license } = manifest;
 fs.mkdirSync(folder, { recursive: true });
 for (const { name, os, cpu, file } of programs) {
   const description = `The program of edgelag for ${os} on ${cpu}`;
-  const where = { os: [os], cpu: [cpu], preferUnplugged: true, publishConfig: { access: "public" } };
-  pack({ name, version, description, license, ...where }, { [`bin/edgelag${os === "win32" ? ".exe" : ""}`]: file });
+  const where = {
+    os: [os],
+    cpu: [cpu],
+    preferUnplugged: true,
+    publishConfig: { access: "public" },
+  };
+  pack(
+    { name, version, description, license, ...where },
+    { [`bin/edgelag${os === "win32" ? ".exe" : ""}`]: file },
+  );
 }
 const optionalDependencies = Object.fromEntries(programs.map(({ name }) => [name, version]));
-const files = Object.fromEntries(["bin", "lib", "README.md"].map((name) => [name, path.join(source, name)]));
+const files = Object.fromEntries(
+  ["bin", "lib", "README.md"].map((name) => [name, path.join(source, name)]),
+);
 pack({ ...manifest, optionalDependencies }, files);

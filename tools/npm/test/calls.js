@@ -64,7 +64,8 @@ const CALLS = [
 ];
 
 async function describe(value) {
-  if (value instanceof ReadableStream) return { stream: await describe(await new Response(value).arrayBuffer()) };
+  if (value instanceof ReadableStream)
+    return { stream: await describe(await new Response(value).arrayBuffer()) };
   if (value instanceof ArrayBuffer) return { bytes: [...new Uint8Array(value)] };
   if (value instanceof Map) return { map: [...value] };
   return value === undefined ? "nothing" : { value };
@@ -73,6 +74,7 @@ async function describe(value) {
 /** The outcome of each call on an empty namespace. */
 export async function outcomes(kv) {
   const all = [];
-  for (const call of CALLS) all.push(await call(kv).then(describe, (error) => `${error.name}: ${error.message}`));
+  for (const call of CALLS)
+    all.push(await call(kv).then(describe, (error) => `${error.name}: ${error.message}`));
   return all.map((outcome, call) => ({ call, outcome }));
 }

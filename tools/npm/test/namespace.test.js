@@ -27,7 +27,10 @@ test("a namespace has the results and errors of workerd's binding", async (t) =>
   fs.copyFileSync(new URL("calls.js", import.meta.url), path.join(cwd, "calls.js"));
   fs.writeFileSync(path.join(cwd, "worker.js"), WORKER);
   fs.writeFileSync(path.join(cwd, "config.capnp"), config(url));
-  const { stdout, stderr } = spawnSync("workerd", ["test", "config.capnp"], { cwd, encoding: "utf8" });
+  const { stdout, stderr } = spawnSync("workerd", ["test", "config.capnp"], {
+    cwd,
+    encoding: "utf8",
+  });
   const expected = /OUTCOMES (.*)/.exec(stdout + stderr) ?? assert.fail(stderr);
   assert.deepEqual(await outcomes(openSession(url).paris), JSON.parse(expected[1]));
 });

@@ -23,7 +23,9 @@ async function rounds(call) {
   for (let round = 0; round < 8; round++) {
     for (const key of ["a", "b%2F%C3%BC", `new${round}`])
       assert.equal((await call("PUT", `/${key}`, `${round}`)).status, 200);
-    const bulk = JSON.parse((await call("POST", "/bulk/get", JSON.stringify({ keys: ["a", "b/ü"] }))).text);
+    const bulk = JSON.parse(
+      (await call("POST", "/bulk/get", JSON.stringify({ keys: ["a", "b/ü"] }))).text,
+    );
     const list = JSON.parse((await call("GET", "/?prefix=new")).text);
     seen.push([(await call("GET", "/a")).text, bulk.a, bulk["b/ü"], `${list.keys.length - 1}`]);
   }
@@ -40,7 +42,8 @@ test("gets, bulk gets and lists are stale only where that is allowed", async () 
   assert.equal(wrongAnswers(await run({ allowed: [] }, rounds)), 0);
   for (const kind of ["get", "bulk get", "list"]) {
     // Of a bulk get with two stale values, only one must remain.
-    const isWanted = (read, at, reads) => read.kind === kind && (kind !== "bulk get" || reads[at - 1]?.kind === kind);
+    const isWanted = (read, at, reads) =>
+      read.kind === kind && (kind !== "bulk get" || reads[at - 1]?.kind === kind);
     const { id } = all.staleReads.findLast(isWanted);
     const one = await run({ allowed: [id], explain: true }, rounds);
     assert.equal(wrongAnswers(one), 1, kind);
@@ -99,10 +102,16 @@ async function* independentTest(call, name) {
   const seen = [];
   const token = `session:${randomUUID()}`;
   for (let round = 0; round < 4; round++) {
-    for (const key of [`${name}:a`, `${name}:new${round}`, token]) yield await call("PUT", `/${key}`, `${round}`);
+    for (const key of [`${name}:a`, `${name}:new${round}`, token])
+      yield await call("PUT", `/${key}`, `${round}`);
 
     const bulk = JSON.stringify({ keys: [`${name}:a`, token] });
-    for (const request of [["GET", `/${name}:a`], ["GET", `/${token}`], ["GET", `/?prefix=${name}`], ["POST", "/bulk/get", bulk]]) {
+    for (const request of [
+      ["GET", `/${name}:a`],
+      ["GET", `/${token}`],
+      ["GET", `/?prefix=${name}`],
+      ["POST", "/bulk/get", bulk],
+    ]) {
       const { text } = await call(...request);
       yield seen.push(text.replace(token, "token"));
     }
@@ -157,7 +166,10 @@ test("hundreds of other keys change neither answers nor explanations", async () 
   const expected = await run({ known, allowed, explain: true }, steps(0));
   const crowded = await run({ known, allowed, explain: true }, steps(300));
   assert.deepEqual(crowded.seen, expected.seen);
-  assert.deepEqual(crowded.staleReads[0].explanation.events, expected.staleReads[0].explanation.events);
+  assert.deepEqual(
+    crowded.staleReads[0].explanation.events,
+    expected.staleReads[0].explanation.events,
+  );
 });
 
 // The pauses of 300 operations add up to about 90 s.
@@ -182,7 +194,9 @@ for (const [seconds, brief] of [
       const lists = [];
       for (let round = 0; round < 8; round++) {
         await call("PUT", `/new${round}`, "y");
-        lists.push(JSON.parse((await call("GET", "/?prefix=new")).text).keys.map((key) => key.name));
+        lists.push(
+          JSON.parse((await call("GET", "/?prefix=new")).text).keys.map((key) => key.name),
+        );
       }
       return lists;
     });
@@ -213,7 +227,8 @@ test("bindings see the writes of the REST API", async () => {
     await call("POST", "/edgelag/advance?seconds=120");
 
     const texts = [];
-    for (const key of ["a%2F%C3%BC", "b", "c", "d"]) texts.push((await call("GET", `/${key}`)).text);
+    for (const key of ["a%2F%C3%BC", "b", "c", "d"])
+      texts.push((await call("GET", `/${key}`)).text);
     assert.deepEqual(texts, ["x", "y", "", "w"]);
     assert.equal(JSON.parse((await call("GET", "/")).text).keys.length, 3);
   });

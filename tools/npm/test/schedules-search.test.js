@@ -19,7 +19,10 @@ test("decisions depend neither on the order of other keys nor on random names", 
     return keys.map((key) => schedule.next("kv", key)).filter((_, at) => keys[at] === wanted);
   };
   assert.deepEqual(decisions(1, ["b", "a", "x", "a"], "a"), decisions(1, ["a", "a"], "a"));
-  assert.deepEqual(decisions(1, ["x", "session:q"], "session:q"), decisions(1, ["session:r"], "session:r"));
+  assert.deepEqual(
+    decisions(1, ["x", "session:q"], "session:q"),
+    decisions(1, ["session:r"], "session:r"),
+  );
   assert.notDeepEqual(decisions(1, ["a", "a"], "a"), decisions(2, ["a", "a"], "a"));
 });
 
@@ -27,7 +30,11 @@ test("shrinking finds exactly the reads that a failure needs, within its limit",
   let runs;
   const shrunk = (needed, limit) => {
     runs = 0;
-    return shrink(IDS, (ids) => (runs++, needed.every((id) => ids.includes(id)) ? ids : undefined), limit);
+    return shrink(
+      IDS,
+      (ids) => (runs++, needed.every((id) => ids.includes(id)) ? ids : undefined),
+      limit,
+    );
   };
   // Bisection: at most two runs for each of the five halvings.
   for (const id of IDS) assert.deepEqual(await shrunk([id], 10), { ids: [id], isMinimal: true });
@@ -48,7 +55,10 @@ test("a failure that does not repeat, or needs no stale read, is no finding", as
       output: "",
       staleReads: allowed.map((id) => ({ id })),
     });
-    const { code, lines } = report(await search({ run, seeds: [1, 2], hasTime: () => true, progress() {} }), {});
+    const { code, lines } = report(
+      await search({ run, seeds: [1, 2], hasTime: () => true, progress() {} }),
+      {},
+    );
     assert.equal(code, 3);
     assert.match(lines.join("\n"), message);
   }

@@ -6,7 +6,11 @@ import { createApp } from "../examples/sessions/src/app.js";
 function binding(namespace) {
   const send = async (method, key, body) => {
     const headers = { "EL-Location": "Paris", "EL-Namespace": namespace };
-    const answer = await fetch(`${process.env.EDGELAG_URL}/${encodeURIComponent(key)}`, { method, headers, body });
+    const answer = await fetch(`${process.env.EDGELAG_URL}/${encodeURIComponent(key)}`, {
+      method,
+      headers,
+      body,
+    });
     assert.ok([200, 404].includes(answer.status), answer.statusText);
     return answer.ok ? answer.text() : null;
   };
@@ -35,7 +39,11 @@ async function suite(sessions) {
   const { token } = await (await call("POST", "/sign-in", { body: "ada" })).json();
   await call("GET", "/account", { token });
   await call("POST", "/sign-out", { token });
-  assert.equal((await call("GET", "/account", { token })).status, 401, "the session outlives its sign-out");
+  assert.equal(
+    (await call("GET", "/account", { token })).status,
+    401,
+    "the session outlives its sign-out",
+  );
 }
 
 const variant = process.argv[2];

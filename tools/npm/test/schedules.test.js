@@ -16,11 +16,16 @@ after(() => rmSync(cwd, { recursive: true }));
 
 const suite = (variant) => ["--", process.execPath, path("schedules-suite.js"), variant];
 const script = (code) => ["--", process.execPath, "-e", code];
-const start = (args) => spawn(process.execPath, [path("../bin/edgelag.js"), "test", ...args], { cwd });
+const start = (args) =>
+  spawn(process.execPath, [path("../bin/edgelag.js"), "test", ...args], { cwd });
 
 async function edgelagTest(...args) {
   const child = start(args);
-  const [out, progress, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "exit")]);
+  const [out, progress, [code]] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, "exit"),
+  ]);
   return { out, progress, code };
 }
 
@@ -29,8 +34,14 @@ test("the session that outlives its sign-out is found, shrunk, drawn and repeate
   const found = await edgelagTest(...suite("kv"));
   assert.equal(found.code, 1, found.progress);
   assert.match(found.progress, /FAILED, ([2-9]|\d\d) stale reads/, "there is something to shrink");
-  assert.match(found.out, /the session outlives its sign-out[^]*One stale read makes the suite fail/);
-  assert.match(found.out, /SESSIONS: get "session:\S+" at \w+\n {2}returned: ada\n {2}current: {2}not found/);
+  assert.match(
+    found.out,
+    /the session outlives its sign-out[^]*One stale read makes the suite fail/,
+  );
+  assert.match(
+    found.out,
+    /SESSIONS: get "session:\S+" at \w+\n {2}returned: ada\n {2}current: {2}not found/,
+  );
   const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(found.out);
   assert.match(readFileSync(join(cwd, `edgelag-seed-${seed}.svg`), "utf8"), /<svg[^]*<\/svg>/);
 
@@ -48,7 +59,10 @@ test("the mended application passes, although it gets stale values", async () =>
 });
 
 test("the time limit ends the search after a schedule", async () => {
-  assert.match((await edgelagTest("--time-limit", "0s", ...suite("mended"))).out, /passed on 1 schedule /);
+  assert.match(
+    (await edgelagTest("--time-limit", "0s", ...suite("mended"))).out,
+    /passed on 1 schedule /,
+  );
 });
 
 // The codes are those of `edgelag test --help`.
@@ -75,7 +89,9 @@ test("Ctrl-C ends the children of the suite", { skip: process.platform === "win3
   // The connection stays open for as long as the grandchild lives.
   const grandchild = `require("net").connect(${server.address().port}, "127.0.0.1")`;
   const child = start(
-    script(`require("child_process").spawn(process.execPath, ["-e", ${JSON.stringify(grandchild)}])`),
+    script(
+      `require("child_process").spawn(process.execPath, ["-e", ${JSON.stringify(grandchild)}])`,
+    ),
   );
   const [connection] = await once(server, "connection");
   server.close();

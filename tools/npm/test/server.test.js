@@ -11,13 +11,29 @@ import { startServer } from "../lib/index.js";
 
 const command = fileURLToPath(new URL("../bin/edgelag.js", import.meta.url));
 const start = `console.log((await (await import("${new URL("../lib/index.js", import.meta.url)}")).startServer()).url);`;
-const answers = (url) => fetch(`${url}/edgelag/clock`).then(() => true, () => false);
+const answers = (url) =>
+  fetch(`${url}/edgelag/clock`).then(
+    () => true,
+    () => false,
+  );
 
 for (const [name, args, signal] of [
   ["a process that ends", ["--input-type=module", "-e", `${start} process.stdin.resume()`]],
-  ["a process that is killed", ["--input-type=module", "-e", `${start} process.stdin.resume()`], "SIGKILL"],
-  ["the command that is killed", [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"], "SIGKILL"],
-  ["the command that is interrupted", [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"], "SIGINT"],
+  [
+    "a process that is killed",
+    ["--input-type=module", "-e", `${start} process.stdin.resume()`],
+    "SIGKILL",
+  ],
+  [
+    "the command that is killed",
+    [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"],
+    "SIGKILL",
+  ],
+  [
+    "the command that is interrupted",
+    [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"],
+    "SIGINT",
+  ],
 ]) {
   test(`the server ends with ${name}`, { timeout: 30_000 }, async ({ signal: timeout }) => {
     const parent = spawn(process.execPath, args);
@@ -34,9 +50,13 @@ test("a server that cannot start says why", async () => {
 });
 
 test("the command has the version and the exit code of the program", () => {
-  const run = (args, env) => spawnSync(process.execPath, [command, ...args], { encoding: "utf8", env });
+  const run = (args, env) =>
+    spawnSync(process.execPath, [command, ...args], { encoding: "utf8", env });
   const { version } = JSON.parse(fs.readFileSync(new URL("../package.json", import.meta.url)));
   assert.equal(run(["--version"]).stdout, `edgelag ${version}\n`);
   assert.equal(run(["--no-such-option"]).status, 2);
-  assert.match(run(["--version"], { EDGELAG_BINARY: "no-such-program" }).stderr, /^error: .*no-such-program/);
+  assert.match(
+    run(["--version"], { EDGELAG_BINARY: "no-such-program" }).stderr,
+    /^error: .*no-such-program/,
+  );
 });

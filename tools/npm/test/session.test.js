@@ -19,14 +19,20 @@ async function staleInTokyo() {
 test("each session has its own clock", async () => {
   const [early, late] = await Promise.all([staleInTokyo(), staleInTokyo()]);
   await late.advance(61);
-  assert.deepEqual([await early.tokyo.get("theme"), await late.tokyo.get("theme")], ["light", "dark"]);
+  assert.deepEqual(
+    [await early.tokyo.get("theme"), await late.tokyo.get("theme")],
+    ["light", "dark"],
+  );
 });
 
 test("why explains the last stale read, also after a fresh one", async () => {
   const { paris, tokyo, advance, why } = await staleInTokyo();
   assert.equal(await why(), NO_STALE_READ);
   await tokyo.get("theme");
-  assert.match(await why(), /^Stale read of "theme" in NRT: version 1 instead of version 2 \(edge-cache\).*Durable Object/s);
+  assert.match(
+    await why(),
+    /^Stale read of "theme" in NRT: version 1 instead of version 2 \(edge-cache\).*Durable Object/s,
+  );
   await tokyo.get("new");
   await paris.put("new", "x");
   await tokyo.get("new");
@@ -39,7 +45,10 @@ test("cities share a namespace, and namespaces share nothing", async () => {
   const { at, advance } = openSession(url);
   await at("Lima", "USERS").put("key", "user");
   await advance(5);
-  assert.deepEqual([await at("Oslo", "USERS").get("key"), await at("Oslo", "SESSIONS").get("key")], ["user", null]);
+  assert.deepEqual(
+    [await at("Oslo", "USERS").get("key"), await at("Oslo", "SESSIONS").get("key")],
+    ["user", null],
+  );
   await assert.rejects(at("Atlantis").get("key"), /unknown location Atlantis/);
 });
 
@@ -53,10 +62,19 @@ test("reset empties a store, and close ends it", async () => {
 });
 
 test("each binding of the plugin has its own namespace, unless it names one", async () => {
-  const bindings = Object.entries({ A: { url }, B: { url }, C: { url, namespace: "A", location: "Tokyo" } });
-  const { A, B, C } = await plugins.edgelag.getNodeBindings(bindings.map(([name, options]) => ({ name, options })));
+  const bindings = Object.entries({
+    A: { url },
+    B: { url },
+    C: { url, namespace: "A", location: "Tokyo" },
+  });
+  const { A, B, C } = await plugins.edgelag.getNodeBindings(
+    bindings.map(([name, options]) => ({ name, options })),
+  );
   await A.put("key", "a");
   await openSession(url, { session: "" }).advance(5);
   assert.deepEqual([await B.get("key"), await C.get("key")], [null, "a"]);
-  await assert.rejects(plugins.edgelag.getBindings([{ name: "A", options: { city: "Oslo" } }]), /unknown option city/);
+  await assert.rejects(
+    plugins.edgelag.getBindings([{ name: "A", options: { city: "Oslo" } }]),
+    /unknown option city/,
+  );
 });

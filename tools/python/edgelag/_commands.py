@@ -75,7 +75,12 @@ def run(
     flags += [f"--require={goal}" for goal in _texts(require)]
     flags += [f"--set={key}={to_toml(value)}" for key, value in (set or {}).items()]
 
-    single = {"minimise": minimise, "maximise": maximise, "until": until, "threads": None if workers else threads}
+    single = {
+        "minimise": minimise,
+        "maximise": maximise,
+        "until": until,
+        "threads": None if workers else threads,
+    }
     flags += [f"--{name}={value}" for name, value in single.items() if value is not None]
     if each_trial:
         flags.append("--each-trial")
@@ -97,14 +102,24 @@ def _values(values: object) -> str:
     return text[1:-1] if text.startswith("[") else text
 
 
-def _workers(executor: Executor | None, tasks: int, timeout: float | None, threads: int | None) -> Workers | None:
+def _workers(
+    executor: Executor | None, tasks: int, timeout: float | None, threads: int | None
+) -> Workers | None:
     if tasks < 1 or (timeout is not None and not timeout > 0):
         raise InputError("tasks and timeout must be positive")
-    return None if executor is None else Workers(executor, tasks, timeout, [f"--threads={threads or 1}"])
+    return (
+        None
+        if executor is None
+        else Workers(executor, tasks, timeout, [f"--threads={threads or 1}"])
+    )
 
 
 def _results(
-    scenarios: Sequence[Path], flags: list[str], out: Path | None, progress: bool, workers: Workers | None
+    scenarios: Sequence[Path],
+    flags: list[str],
+    out: Path | None,
+    progress: bool,
+    workers: Workers | None,
 ) -> Results:
     paths = _texts(scenarios)
     if "-" in paths:

@@ -21,7 +21,9 @@ def call(arguments: list[str], workers: Workers | None, show_progress: bool) -> 
     """The exit code and the standard error of the program. Any exception, also KeyboardInterrupt, stops it."""
     events: Events = queue.SimpleQueue()
     pipe = subprocess.PIPE
-    child = subprocess.Popen([program(), *arguments], stdin=pipe, stdout=pipe, stderr=pipe, env=environment())
+    child = subprocess.Popen(
+        [program(), *arguments], stdin=pipe, stdout=pipe, stderr=pipe, env=environment()
+    )
     try:
         assert child.stdin and child.stdout and child.stderr
         for reader, stream in [(_read_requests, child.stdout), (_read_messages, child.stderr)]:

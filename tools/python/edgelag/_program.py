@@ -12,7 +12,9 @@ def program() -> str:
     """The path in EDGELAG_PROGRAM, else the program that was installed with this module, else the first on PATH."""
     path = os.environ.get("EDGELAG_PROGRAM") or _installed() or shutil.which("edgelag")
     if path is None:
-        raise Error("the program edgelag is not installed; install the wheel, or name it in EDGELAG_PROGRAM")
+        raise Error(
+            "the program edgelag is not installed; install the wheel, or name it in EDGELAG_PROGRAM"
+        )
     return path
 
 
@@ -28,5 +30,7 @@ def _installed() -> str | None:
         files = importlib.metadata.files("edgelag") or []
     except importlib.metadata.PackageNotFoundError:
         return None
-    paths = (os.path.normpath(file.locate()) for file in files if file.name in ("edgelag", "edgelag.exe"))
+    paths = (
+        os.path.normpath(file.locate()) for file in files if file.name in ("edgelag", "edgelag.exe")
+    )
     return next((path for path in paths if os.path.isfile(path)), None)

@@ -28,7 +28,9 @@ class Progress:
         if self._in_notebook:
             content = {"text/html": markup, "text/plain": text}
             if self._display is None:
-                self._display = sys.modules["IPython.display"].display(content, raw=True, display_id=True)
+                self._display = sys.modules["IPython.display"].display(
+                    content, raw=True, display_id=True
+                )
             else:
                 self._display.update(content, raw=True)
         elif self._on_terminal:

@@ -51,7 +51,9 @@ class Results:
     @property
     def answer(self) -> str:
         """The main findings in sentences, one per line."""
-        return "\n".join(printable(_sentence(line)) for line in self._stored_answer().get("verdict", []))
+        return "\n".join(
+            printable(_sentence(line)) for line in self._stored_answer().get("verdict", [])
+        )
 
     @property
     def chosen(self) -> list[str]:
@@ -73,7 +75,10 @@ class Results:
     def pictures(self) -> dict[str, Picture]:
         """The charts by name, such as "latency" or "visibility"."""
         names = (name.removesuffix(".svg") for name in self.files if name.endswith(".svg"))
-        return {name: Picture(name, self.files[f"{name}.svg"].decode(errors="replace")) for name in names}
+        return {
+            name: Picture(name, self.files[f"{name}.svg"].decode(errors="replace"))
+            for name in names
+        }
 
     def __getattr__(self, name: str) -> Table:
         # pickle and notebooks look for special names, also before __init__ has run.
@@ -97,7 +102,12 @@ class Results:
         keys = []
         for key in swept_keys(list(summary)):
             value = dict(zip(summary["case"], summary[key]))
-            keys.append((f"sweep.{key}" if key in table else key, [value.get(case) for case in table["case"]]))
+            keys.append(
+                (
+                    f"sweep.{key}" if key in table else key,
+                    [value.get(case) for case in table["case"]],
+                )
+            )
         after_case = list(table).index("case") + 1
         return Table(columns[:after_case] + keys + columns[after_case:])
 
@@ -106,12 +116,25 @@ class Results:
 
     def _overview_rows(self) -> list[list[str]]:
         for table in self._stored_answer().get("tables", []):
-            headings = ["", *(", ".join(filter(None, [c["heading"], c.get("period")])) for c in table["columns"])]
-            return [headings, *([row["name"], *(cell["text"] for cell in row["cells"])] for row in table["rows"])]
+            headings = [
+                "",
+                *(
+                    ", ".join(filter(None, [c["heading"], c.get("period")]))
+                    for c in table["columns"]
+                ),
+            ]
+            return [
+                headings,
+                *([row["name"], *(cell["text"] for cell in row["cells"])] for row in table["rows"]),
+            ]
         return []
 
     def __repr__(self) -> str:
-        parts = [self.answer, as_text(self._overview_rows()), printable(f"Tables: {', '.join(self.tables)}")]
+        parts = [
+            self.answer,
+            as_text(self._overview_rows()),
+            printable(f"Tables: {', '.join(self.tables)}"),
+        ]
         return "\n\n".join(part for part in parts if part)
 
     def _repr_html_(self) -> str:
@@ -136,6 +159,10 @@ def load(folder: str | os.PathLike[str]) -> Results:
     """Reads a results folder, for example after `edgelag report`. Raises OSError if it has no run.json."""
     manifest = Path(folder, "run.json").read_bytes()
     # The folder may come from somebody else, so only its own regular files are read.
-    paths = [Path(folder, name) for name in json.loads(manifest)["files"] if Path(name).name == name]
-    files = {path.name: path.read_bytes() for path in paths if path.is_file() and not path.is_symlink()}
+    paths = [
+        Path(folder, name) for name in json.loads(manifest)["files"] if Path(name).name == name
+    ]
+    files = {
+        path.name: path.read_bytes() for path in paths if path.is_file() and not path.is_symlink()
+    }
     return Results({**files, "run.json": manifest})

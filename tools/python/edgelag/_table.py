@@ -59,7 +59,10 @@ class Table(dict[str, list[Any]]):
         rows = zip(*(column[:SHOWN_ROWS] for column in self.values()))
         return [
             list(self),
-            *([f"{cell:.4g}" if isinstance(cell, float) else str(cell) for cell in row] for row in rows),
+            *(
+                [f"{cell:.4g}" if isinstance(cell, float) else str(cell) for cell in row]
+                for row in rows
+            ),
         ]
 
     def _size(self) -> str:
@@ -100,7 +103,12 @@ def read_table(content: bytes) -> Table:
     header, *rows = csv.reader(io.StringIO(content.decode(), newline=""))
     names = [_text(name) for name in header]
     swept = swept_keys(names)
-    return Table({name: _column(name, [row[at] for row in rows], name in swept) for at, name in enumerate(names)})
+    return Table(
+        {
+            name: _column(name, [row[at] for row in rows], name in swept)
+            for at, name in enumerate(names)
+        }
+    )
 
 
 def swept_keys(columns: list[str]) -> list[str]:

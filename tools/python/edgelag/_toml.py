@@ -24,14 +24,22 @@ def to_toml(value: object) -> str:
     if hasattr(value, "tolist"):
         # Numbers and arrays of numpy and pandas. Durations in nanoseconds would become numbers without a unit.
         is_duration = str(getattr(value, "dtype", "")) == "timedelta64[ns]"
-        return to_toml(getattr(value, "astype")("timedelta64[us]").tolist() if is_duration else value.tolist())
+        return to_toml(
+            getattr(value, "astype")("timedelta64[us]").tolist() if is_duration else value.tolist()
+        )
     if isinstance(value, numbers.Integral):
         return str(int(value))
     if isinstance(value, numbers.Real):
         return repr(float(value))
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{to_toml(str(key))} = {to_toml(item)}" for key, item in value.items()) + "}"
+        return (
+            "{"
+            + ", ".join(f"{to_toml(str(key))} = {to_toml(item)}" for key, item in value.items())
+            + "}"
+        )
     # The order of a set differs between processes, and so would the results.
     if isinstance(value, Iterable) and not isinstance(value, (bytes, Set)):
         return "[" + ", ".join(to_toml(item) for item in value) + "]"
-    raise TypeError(f"a scenario cannot contain {value!r}; use a text, a number, a timedelta, a list or a dict")
+    raise TypeError(
+        f"a scenario cannot contain {value!r}; use a text, a number, a timedelta, a list or a dict"
+    )

@@ -21,7 +21,9 @@ class Executor(Protocol):
     def submit(self, function: Callable[..., Any], /, *args: Any) -> Any: ...
 
 
-def run_task(plan: bytes, trials: list[str], options: list[str], _unique: str) -> tuple[int, bytes, str]:
+def run_task(
+    plan: bytes, trials: list[str], options: list[str], _unique: str
+) -> tuple[int, bytes, str]:
     """Runs on a worker. The last argument keeps Dask from answering a new attempt with the result of an old one."""
     task = " ".join(trials).encode() + b"\n" + plan
     command = [program(), "worker", "--color=never", *options]
@@ -49,7 +51,9 @@ class Workers:
     def run(self, trials: list[str]) -> Generator[bytes, None, None]:
         """Yields the output of each task when it arrives, and b"" while it waits."""
         # Neighbouring trials take about the same time, so each task gets a part of all.
-        waiting = [Task(trials[first :: self.tasks]) for first in range(min(self.tasks, len(trials)))]
+        waiting = [
+            Task(trials[first :: self.tasks]) for first in range(min(self.tasks, len(trials)))
+        ]
         try:
             self._submit(waiting)
             last_answer = time.monotonic()
@@ -63,7 +67,9 @@ class Workers:
                 silence = time.monotonic() - last_answer
                 if self.timeout is not None and silence > self.timeout and waiting:
                     if any(task.attempts >= ATTEMPTS for task in waiting):
-                        raise Error(f"no worker has answered within {self.timeout:g} s, after {ATTEMPTS} attempts")
+                        raise Error(
+                            f"no worker has answered within {self.timeout:g} s, after {ATTEMPTS} attempts"
+                        )
                     self._submit(waiting)
                     last_answer = time.monotonic()
                 yield b""
@@ -104,7 +110,9 @@ class Workers:
             if task.attempts < ATTEMPTS:
                 self._submit([task])
             elif not task.futures:
-                raise Error(f"a task has failed {ATTEMPTS} times, at last with: {failure!r}") from failure
+                raise Error(
+                    f"a task has failed {ATTEMPTS} times, at last with: {failure!r}"
+                ) from failure
         return None
 
 

@@ -49,14 +49,19 @@ class InFolder(unittest.TestCase):
 
     def assert_same_as_program(self, folder, *arguments):
         """The expected bytes are those of the program in one process, without Python."""
-        ran = subprocess.run([PROGRAM, *arguments, "--quiet", "--out=expected"], capture_output=True, text=True)
+        ran = subprocess.run(
+            [PROGRAM, *arguments, "--quiet", "--out=expected"], capture_output=True, text=True
+        )
         self.assertIn(ran.returncode, (0, 1, 3), ran.stderr)
         expected, actual = (
-            {path.name: path.read_bytes() for path in Path(it).iterdir()} for it in ("expected", folder)
+            {path.name: path.read_bytes() for path in Path(it).iterdir()}
+            for it in ("expected", folder)
         )
         self.assertIn("summary.csv", expected)
         self.assertEqual(sorted(actual), sorted(expected))
-        self.assertEqual([name for name in expected if actual[name] != expected[name]], [], "the bytes differ")
+        self.assertEqual(
+            [name for name in expected if actual[name] != expected[name]], [], "the bytes differ"
+        )
 
 
 def examples(page, heading=None):

@@ -51,7 +51,9 @@ class Engines(InFolder):
         setting = f'--set=maximise="{objective}"'
         # Ray starts nodes only from the main thread.
         with ThreadPoolExecutor() as thread:
-            results = thread.submit(edgelag.run, "plan.toml", options=[setting], executor=gated, out=objective)
+            results = thread.submit(
+                edgelag.run, "plan.toml", options=[setting], executor=gated, out=objective
+            )
             try:
                 gated.wait_for_workers(8)
                 kill_3_add_2()
@@ -66,9 +68,17 @@ class Engines(InFolder):
 
         def start(count):
             options = ["--no-nanny", "--no-dashboard", "--nthreads=1", "--host=127.0.0.1"]
-            command = [sys.executable, "-m", "distributed.cli.dask_worker", cluster.scheduler_address, *options]
+            command = [
+                sys.executable,
+                "-m",
+                "distributed.cli.dask_worker",
+                cluster.scheduler_address,
+                *options,
+            ]
             for _ in range(count):
-                workers.append(subprocess.Popen(command, stderr=subprocess.DEVNULL, start_new_session=True))
+                workers.append(
+                    subprocess.Popen(command, stderr=subprocess.DEVNULL, start_new_session=True)
+                )
 
         def kill(count):
             for _ in range(count):
@@ -79,7 +89,10 @@ class Engines(InFolder):
         workers = []
         self.addCleanup(lambda: kill(len(workers)))
         cluster = LocalCluster(
-            n_workers=0, host="127.0.0.1", dashboard_address="127.0.0.1:0", silence_logs=logging.ERROR
+            n_workers=0,
+            host="127.0.0.1",
+            dashboard_address="127.0.0.1:0",
+            silence_logs=logging.ERROR,
         )
         with cluster, Client(cluster) as client:
             for objective in ("off", "hit_ratio"):
@@ -94,7 +107,9 @@ class Engines(InFolder):
         from ray.cluster_utils import Cluster
 
         def add(cpus):
-            return cluster.add_node(num_cpus=cpus, object_store_memory=100 << 20, include_dashboard=False)
+            return cluster.add_node(
+                num_cpus=cpus, object_store_memory=100 << 20, include_dashboard=False
+            )
 
         def disturb():
             cluster.remove_node(doomed, allow_graceful=False)
@@ -111,7 +126,9 @@ class Engines(InFolder):
             cluster.remove_node(added.pop())
 
     def example(self, heading, *launcher):
-        Path("plan.toml").write_text(Path("plan.toml").read_text().replace("trials = 12", "trials = 2"))
+        Path("plan.toml").write_text(
+            Path("plan.toml").read_text().replace("trials = 12", "trials = 2")
+        )
         Path("script.py").write_text(examples("many-machines.md", heading))
         subprocess.run([*(launcher or [sys.executable]), "script.py"], check=True, timeout=900)
         self.assert_same_as_program("results/plan", "run", "plan.toml")
@@ -124,7 +141,13 @@ class Engines(InFolder):
 
     def test_the_example_of_mpi(self):
         self.example(
-            "MPI", Path(sys.executable).with_name("mpiexec"), "-n", "3", sys.executable, "-m", "mpi4py.futures"
+            "MPI",
+            Path(sys.executable).with_name("mpiexec"),
+            "-n",
+            "3",
+            sys.executable,
+            "-m",
+            "mpi4py.futures",
         )
 
     def test_the_example_of_submitit(self):

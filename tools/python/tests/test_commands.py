@@ -36,7 +36,9 @@ class Commands(InFolder):
                 if value is None:
                     self.assertTrue(math.isnan(row[name]))
                 elif name in ("value", "ci_lo", "ci_hi"):
-                    self.assertTrue(math.isclose(row[name], value, rel_tol=1e-8), (row, name))  # CSV has 9 digits.
+                    self.assertTrue(
+                        math.isclose(row[name], value, rel_tol=1e-8), (row, name)
+                    )  # CSV has 9 digits.
                 else:
                     self.assertEqual(row[name], value)
 
@@ -47,17 +49,27 @@ class Commands(InFolder):
         for name in results.tables:
             table = getattr(results, name)
             shape = (len(table.rows()), len(table))
-            self.assertEqual((pandas.DataFrame(table).shape, polars.DataFrame(table).shape), (shape, shape))
+            self.assertEqual(
+                (pandas.DataFrame(table).shape, polars.DataFrame(table).shape), (shape, shape)
+            )
             self.assertLess(len(repr(table).splitlines()), 13)
         shares = results.summary.where(metric="stale_rate")
         schema = polars.DataFrame(shares).schema
-        expected = {"unit": polars.String, "n": polars.Int64, "ci_lo": polars.Float64, TTL: polars.Float64}
+        expected = {
+            "unit": polars.String,
+            "n": polars.Int64,
+            "ci_lo": polars.Float64,
+            TTL: polars.Float64,
+        }
         self.assertEqual({name: schema[name] for name in expected}, expected)
         self.assertEqual(pandas.DataFrame(results.summary).ci_lo.dtype, float)
         self.assertEqual(results.goals["unit"], ["1"] * 4)
 
     def test_swept_keys_are_columns_in_base_units(self):
-        values = {TTL: [timedelta(milliseconds=500), "1min"], "namespace.kv.keys.count": numpy.array([2, 3])}
+        values = {
+            TTL: [timedelta(milliseconds=500), "1min"],
+            "namespace.kv.keys.count": numpy.array([2, 3]),
+        }
         results = edgelag.run("plan.toml", vary=values, set={"trials": 2})
         for table in (results.summary, results.goals, results.latency):
             points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
@@ -68,7 +80,10 @@ class Commands(InFolder):
         """All trials are equally long, so the rate of operations is the mean of their rates."""
         results = edgelag.run("plan.toml", set={"trials": 3}, each_trial=True)
         rows = {"metric": "operations", "op": "read", "location": "*"}
-        trials, summary = pandas.DataFrame(results.trials.where(**rows)), results.summary.where(**rows)
+        trials, summary = (
+            pandas.DataFrame(results.trials.where(**rows)),
+            results.summary.where(**rows),
+        )
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
         numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
 
@@ -82,9 +97,14 @@ class Commands(InFolder):
 
     def test_systems_run_in_the_regions(self):
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "each system replaces"):
-            results = edgelag.run("plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL)
+            results = edgelag.run(
+                "plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL
+            )
         for variant in results.manifest["variants"]:
-            self.assertEqual(tomllib.loads(variant["resolved"])["namespace"]["kv"]["replicas"], ["FRA", "SIN", "SYD"])
+            self.assertEqual(
+                tomllib.loads(variant["resolved"])["namespace"]["kv"]["replicas"],
+                ["FRA", "SIN", "SYD"],
+            )
 
     def test_old_functions_name_their_successor(self):
         with self.assertRaisesRegex(AttributeError, "is now edgelag.run"):
@@ -97,7 +117,9 @@ class Commands(InFolder):
         self.assertEqual((set(comparison["a"]), set(comparison["b"])), ({"2024"}, {"-1"}))
 
     def test_errors_have_the_diagnostics(self):
-        with self.assertRaisesRegex(edgelag.InputError, "(?s)^unknown key `trails`.*did you mean `trials`"):
+        with self.assertRaisesRegex(
+            edgelag.InputError, "(?s)^unknown key `trails`.*did you mean `trials`"
+        ):
             edgelag.run("plan.toml", set={"trails": 2})
         with self.assertRaisesRegex(edgelag.Error, "plan.toml/results"):
             edgelag.run("plan.toml", out="plan.toml/results")
@@ -132,10 +154,14 @@ class Commands(InFolder):
             os.kill(os.getpid(), signal.SIGINT)
 
         # Shells start background jobs with SIGINT ignored.
-        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        self.addCleanup(
+            signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler)
+        )
         threading.Thread(target=interrupt).start()
         with self.assertRaises(KeyboardInterrupt):
-            edgelag.run("plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1)
+            edgelag.run(
+                "plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1
+            )
         self.assertIn("summary", edgelag.run("plan.toml", out="results").tables)
 
     def test_the_program_ends_with_python(self):
@@ -158,10 +184,22 @@ class Commands(InFolder):
 
     def test_values_are_toml(self):
         """Python's own parser reads them back."""
-        for value in ['a"\\\n\x7f\x00é😀', True, -3, 1e-9, math.inf, [1, ["a"]], {"a.b": {"c": []}}]:
+        for value in [
+            'a"\\\n\x7f\x00é😀',
+            True,
+            -3,
+            1e-9,
+            math.inf,
+            [1, ["a"]],
+            {"a.b": {"c": []}},
+        ]:
             self.assertEqual(tomllib.loads(f"x = {to_toml(value)}")["x"], value)
         durations = pandas.to_timedelta([1, 0.25], unit="s")
-        for value in (durations, durations.to_numpy().astype("timedelta64[ns]"), pandas.Series(durations)):
+        for value in (
+            durations,
+            durations.to_numpy().astype("timedelta64[ns]"),
+            pandas.Series(durations),
+        ):
             self.assertEqual(to_toml(value), '["1s", "250ms"]')
         self.assertEqual(to_toml([numpy.int8(1), numpy.True_, None]), '[1, true, "off"]')
         self.assertRaises(TypeError, to_toml, {1, 2})

@@ -40,7 +40,11 @@ def misbehave(number, result):
         case 3:
             return code, output + output, message
         case 4:
-            return code, output[:middle] + bytes([output[middle] ^ 1]) + output[middle + 1 :], message
+            return (
+                code,
+                output[:middle] + bytes([output[middle] ^ 1]) + output[middle + 1 :],
+                message,
+            )
         case 5:
             return None
         case 6:
@@ -56,7 +60,14 @@ class Executors(InFolder):
     def test_workers_die_repeat_damage_and_hang(self):
         for objective in ("off", "hit_ratio"):
             executor, setting = Unreliable(misbehave), f'--set=maximise="{objective}"'
-            edgelag.run("plan.toml", options=[setting], executor=executor, tasks=6, timeout=0.05, out=objective)
+            edgelag.run(
+                "plan.toml",
+                options=[setting],
+                executor=executor,
+                tasks=6,
+                timeout=0.05,
+                out=objective,
+            )
             self.assertGreater(len(executor.trials), 6)
             self.assert_same_as_program(objective, "run", "plan.toml", setting)
 
@@ -76,7 +87,9 @@ class Executors(InFolder):
     def test_until_adds_trials_on_processes(self):
         until = 'stale_rate{op="read"} ± 3%'
         with ProcessPoolExecutor(2) as executor:
-            results = edgelag.run("plan.toml", until=until, options=[ALL], executor=executor, tasks=2, out="results")
+            results = edgelag.run(
+                "plan.toml", until=until, options=[ALL], executor=executor, tasks=2, out="results"
+            )
         self.assertGreater(max(results.summary["trials"]), 12)
         self.assert_same_as_program("results", "run", "plan.toml", ALL, f"--until={until}")
 
@@ -91,9 +104,14 @@ class Executors(InFolder):
         self.assert_same_as_program("results", "run", "plan.toml", ALL)
 
     def test_useless_answers_end_the_run(self):
-        for result, message in [((0, b"noise", ""), "none of the requested trials"), (None, "no worker has answered")]:
+        for result, message in [
+            ((0, b"noise", ""), "none of the requested trials"),
+            (None, "no worker has answered"),
+        ]:
             with self.assertRaisesRegex(edgelag.Error, message):
-                edgelag.run("plan.toml", executor=Unreliable(lambda *_: result), tasks=1, timeout=0.01)
+                edgelag.run(
+                    "plan.toml", executor=Unreliable(lambda *_: result), tasks=1, timeout=0.01
+                )
 
     def test_a_task_contains_its_files_and_is_checked(self):
         for name in ("trace-replay.toml", "trace-replay.csv"):
@@ -101,7 +119,9 @@ class Executors(InFolder):
         Path("elsewhere").mkdir()
 
         def worker(task):
-            ran = subprocess.run([PROGRAM, "worker"], input=task, cwd="elsewhere", capture_output=True)
+            ran = subprocess.run(
+                [PROGRAM, "worker"], input=task, cwd="elsewhere", capture_output=True
+            )
             return ran.returncode, ran.stdout, ran.stderr.decode()
 
         class Elsewhere:
@@ -111,9 +131,18 @@ class Executors(InFolder):
                 return future
 
         executor = Elsewhere()
-        edgelag.run("trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results")
+        edgelag.run(
+            "trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results"
+        )
         self.assert_same_as_program("results", "run", "trace-replay.toml", "--set=trials=1")
         plan = executor.plan
         other = plan.replace(b"trials=1", b"trials=2")
-        for task in (b"", b"0:0\n", b"9:0\n" + plan, b"0:1\n" + plan, b"0:0\n" + plan[:-5], b"0:0\n" + other):
+        for task in (
+            b"",
+            b"0:0\n",
+            b"9:0\n" + plan,
+            b"0:1\n" + plan,
+            b"0:0\n" + plan[:-5],
+            b"0:0\n" + other,
+        ):
             self.assertEqual(worker(task)[:2], (2, b""), task[:8])

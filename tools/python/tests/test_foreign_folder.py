@@ -34,8 +34,13 @@ class ForeignFolder(InFolder):
             "summary.csv": f"a{TEXT},b\nx{TEXT},1\n",
             "report.html": "<script>alert(1)</script>",
         }
-        table = {"columns": [{"heading": TEXT}], "rows": [{"name": TEXT, "cells": [{"text": TEXT}]}]}
-        files["run.json"] = json.dumps({"files": list(files), "answer": {"verdict": [TEXT], "tables": [table]}})
+        table = {
+            "columns": [{"heading": TEXT}],
+            "rows": [{"name": TEXT, "cells": [{"text": TEXT}]}],
+        }
+        files["run.json"] = json.dumps(
+            {"files": list(files), "answer": {"verdict": [TEXT], "tables": [table]}}
+        )
         for name, content in files.items():
             Path(name).write_text(content, encoding="utf-8")
 
@@ -44,7 +49,9 @@ class ForeignFolder(InFolder):
 
     def test_notebooks_get_only_text_tables_and_images(self):
         for shown in self.shown:
-            self.assertEqual([name for name in dir(shown) if name.startswith("_repr_")], ["_repr_html_"])
+            self.assertEqual(
+                [name for name in dir(shown) if name.startswith("_repr_")], ["_repr_html_"]
+            )
             for tag, attributes in Elements(shown._repr_html_()).found:
                 self.assertIn(tag, HARMLESS_TAGS)
                 self.assertLessEqual(set(attributes), {"alt", "src"})

@@ -45,4 +45,6 @@ class Guide(InFolder):
             ("text/html", '<img alt="latency"'),
             ("image/png", ""),
         ]:
-            self.assertTrue(any(kind == it and part in content for it, content in shown), (kind, part))
+            self.assertTrue(
+                any(kind == it and part in content for it, content in shown), (kind, part)
+            )

@@ -10,9 +10,12 @@ APPLICATION = pathlib.Path(__file__).with_name("Application.java")
 LIBRARY = pathlib.Path("/usr/share/java/caffeine.jar")
 OPTIONS = [
     # Few threads in the background, which would compete with the testbed.
-    "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+    "-XX:+UseSerialGC",
+    "-XX:TieredStopAtLevel=1",
     # Answers leave at once, and connections stay open.
-    "-Dsun.net.httpserver.nodelay=true", "-Dsun.net.httpserver.idleInterval=3600", "-Dhttp.maxConnections=100",
+    "-Dsun.net.httpserver.nodelay=true",
+    "-Dsun.net.httpserver.idleInterval=3600",
+    "-Dhttp.maxConnections=100",
 ]
 
 
@@ -24,7 +27,9 @@ class Caffeine(EdgeCaches):
             raise MissingProgram("libcaffeine-java is not installed")
         port = self.processes.free_port()
         spec = ",".join(self.rules(tier))
-        self.processes.start(at, "java", *OPTIONS, "-cp", LIBRARY, APPLICATION, port, source, spec, port=port)
+        self.processes.start(
+            at, "java", *OPTIONS, "-cp", LIBRARY, APPLICATION, port, source, spec, port=port
+        )
         return port
 
     def rules(self, tier):

@@ -14,22 +14,44 @@ class EtcdCluster(Arrangement):
         self.leader = store["replication"]["consensus"]["leader"]
         self.is_serializable = store["replication"]["consensus"]["reads"] == "local"
         ports = {at: self.processes.free_port() for at in store["replicas"]}
-        peers = {at: f"http://127.0.0.1:{self.processes.relay('anybody', at, port)}" for at, port in ports.items()}
+        peers = {
+            at: f"http://127.0.0.1:{self.processes.relay('anybody', at, port)}"
+            for at, port in ports.items()
+        }
         cluster = ",".join(f"{at}={peer}" for at, peer in peers.items())
         self.members = {at: self.start_etcd(at, ports[at], peers[at], cluster) for at in ports}
         await self.lead()
         self.commits = {}
-        self.watches = [asyncio.create_task(self.note_commits(member)) for member in self.members.values()]
+        self.watches = [
+            asyncio.create_task(self.note_commits(member)) for member in self.members.values()
+        ]
 
     def start_etcd(self, at, port, peer, cluster):
         """Starts a member. Its elections have a pre-vote, as those of edgelag."""
         client_port = self.processes.free_port()
         address = f"http://127.0.0.1:{client_port}"
         self.processes.start(
-            at, "etcd", "--name", at, "--data-dir", self.processes.subfolder(at), "--log-level", "warn",
-            "--listen-client-urls", address, "--advertise-client-urls", address,
-            "--listen-peer-urls", f"http://127.0.0.1:{port}", "--initial-advertise-peer-urls", peer,
-            "--initial-cluster", cluster, "--pre-vote", at=at)
+            at,
+            "etcd",
+            "--name",
+            at,
+            "--data-dir",
+            self.processes.subfolder(at),
+            "--log-level",
+            "warn",
+            "--listen-client-urls",
+            address,
+            "--advertise-client-urls",
+            address,
+            "--listen-peer-urls",
+            f"http://127.0.0.1:{port}",
+            "--initial-advertise-peer-urls",
+            peer,
+            "--initial-cluster",
+            cluster,
+            "--pre-vote",
+            at=at,
+        )
         return Etcd(client_port)
 
     async def lead(self):
@@ -39,7 +61,9 @@ class EtcdCluster(Arrangement):
         while (leader := (await self.status(self.leader)).get("leader")) != identity[self.leader]:
             leading = next((at for at in identity if identity[at] == leader), None)
             if leading:
-                await self.members[leading].call("maintenance/transfer-leadership", targetID=identity[self.leader])
+                await self.members[leading].call(
+                    "maintenance/transfer-leadership", targetID=identity[self.leader]
+                )
             await asyncio.sleep(0.1)
 
     async def status(self, at):
@@ -58,7 +82,9 @@ class EtcdCluster(Arrangement):
             await asyncio.sleep(0.1)
 
     async def read(self, at, key):
-        answer = await self.members[at].call("kv/range", key=text(key), serializable=self.is_serializable)
+        answer = await self.members[at].call(
+            "kv/range", key=text(key), serializable=self.is_serializable
+        )
         return int(answer["kvs"][0]["mod_revision"]) if "kvs" in answer else 0
 
     async def write(self, at, key):

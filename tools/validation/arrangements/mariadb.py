@@ -14,16 +14,23 @@ class MariaDbReplicas(Arrangement):
         store = self.scenario["namespace"]["store"]
         mode = store["replication"]["primary-backup"].get("mode", "asynchronous")
         options = [] if mode == "asynchronous" else SEMI_SYNCHRONOUS
-        self.servers = {at: self.start_mariadb(at, number, *options) for number, at in enumerate(store["replicas"], 1)}
+        self.servers = {
+            at: self.start_mariadb(at, number, *options)
+            for number, at in enumerate(store["replicas"], 1)
+        }
         primary, *replicas = store["replicas"]
         self.primary = self.servers[primary]
         for replica in replicas:
             stream = self.processes.relay(
-                primary, replica, self.primary.port, sends="write_ack", receives="write_request")
+                primary, replica, self.primary.port, sends="write_ack", receives="write_request"
+            )
             await self.servers[replica].execute(
-                f"CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT={stream}, MASTER_USER='root'")
+                f"CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT={stream}, MASTER_USER='root'"
+            )
             await self.servers[replica].execute("START SLAVE")
-        await self.primary.execute("CREATE TABLE mysql.item (id INT PRIMARY KEY, version INT) ENGINE=InnoDB")
+        await self.primary.execute(
+            "CREATE TABLE mysql.item (id INT PRIMARY KEY, version INT) ENGINE=InnoDB"
+        )
         rows = ", ".join(f"({key}, 0)" for key in range(store["keys"]["count"]))
         await self.primary.execute(f"INSERT INTO mysql.item VALUES {rows}")
         for replica in replicas:
@@ -32,12 +39,27 @@ class MariaDbReplicas(Arrangement):
     def start_mariadb(self, at, number, *options):
         folder, port = self.processes.subfolder(at, "mysql"), self.processes.free_port()
         self.processes.run(
-            "mariadb-install-db", *OPTIONS, f"--datadir={folder}", "--auth-root-authentication-method=normal",
-            user="mysql")
+            "mariadb-install-db",
+            *OPTIONS,
+            f"--datadir={folder}",
+            "--auth-root-authentication-method=normal",
+            user="mysql",
+        )
         self.processes.start(
-            at, "mariadbd", *OPTIONS, f"--datadir={folder}", f"--socket={folder}/socket", f"--port={port}",
-            f"--server-id={number}", "--log-bin=log", "--binlog-format=row", *options,
-            port=port, at=at, user="mysql")
+            at,
+            "mariadbd",
+            *OPTIONS,
+            f"--datadir={folder}",
+            f"--socket={folder}/socket",
+            f"--port={port}",
+            f"--server-id={number}",
+            "--log-bin=log",
+            "--binlog-format=row",
+            *options,
+            port=port,
+            at=at,
+            user="mysql",
+        )
         return MariaDb(port)
 
     async def wait_for_rows(self, replica):
@@ -48,12 +70,15 @@ class MariaDbReplicas(Arrangement):
                 await asyncio.sleep(0.05)
 
     async def read(self, at, key):
-        [[version]] = await self.servers[at].query(f"SELECT version FROM mysql.item WHERE id = {key}")
+        [[version]] = await self.servers[at].query(
+            f"SELECT version FROM mysql.item WHERE id = {key}"
+        )
         return int(version)
 
     async def write(self, at, key):
         version = await self.primary.execute(
-            f"UPDATE mysql.item SET version = LAST_INSERT_ID(version + 1) WHERE id = {key}")
+            f"UPDATE mysql.item SET version = LAST_INSERT_ID(version + 1) WHERE id = {key}"
+        )
         return version, self.now()
 
     def services(self):

@@ -18,15 +18,41 @@ class CacheAside(Arrangement):
         self.purge = store["cache"]["edge"]["purge"]
         port, folder = self.processes.free_port(), self.processes.subfolder("database")
         self.processes.start(
-            "database", "redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", folder, "--save", "", port=port)
+            "database",
+            "redis-server",
+            "--bind",
+            "127.0.0.1",
+            "--port",
+            port,
+            "--dir",
+            folder,
+            "--save",
+            "",
+            port=port,
+        )
         self.database = Redis(port)
         self.fetches = {}
-        self.caches = {at: self.start_memcached(at) for at in names(self.scenario["client"]["readers"]["at"])}
+        self.caches = {
+            at: self.start_memcached(at) for at in names(self.scenario["client"]["readers"]["at"])
+        }
 
     def start_memcached(self, at):
         port = self.processes.free_port()
         self.processes.start(
-            at, "memcached", "-u", "root", "-l", "127.0.0.1", "-p", port, "-U", 0, "-t", 1, port=port)
+            at,
+            "memcached",
+            "-u",
+            "root",
+            "-l",
+            "127.0.0.1",
+            "-p",
+            port,
+            "-U",
+            0,
+            "-t",
+            1,
+            port=port,
+        )
         return Memcached(port)
 
     async def read(self, at, key):
@@ -51,7 +77,9 @@ class CacheAside(Arrangement):
         in the meantime."""
         async with self.exchange(at, "database"):
             version = await self.read_database(key)
-        await self.caches[at].command(f"ms {key} {len(str(version))}{f' C{token}' if token else ''}", version)
+        await self.caches[at].command(
+            f"ms {key} {len(str(version))}{f' C{token}' if token else ''}", version
+        )
         del self.fetches[at, key]
         return version
 

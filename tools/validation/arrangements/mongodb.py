@@ -25,9 +25,26 @@ class ReplicaSet(Arrangement):
     def start_mongod(self, at):
         port = self.processes.free_port()
         self.processes.start(
-            at, "mongod", "--replSet", "testbed", "--bind_ip", "127.0.0.1", "--port", port, "--nounixsocket",
-            "--dbpath", self.processes.subfolder(at), "--wiredTigerCacheSizeGB", 0.25, "--oplogSize", 50,
-            "--setParameter", "diagnosticDataCollectionEnabled=false", port=port, at=at)
+            at,
+            "mongod",
+            "--replSet",
+            "testbed",
+            "--bind_ip",
+            "127.0.0.1",
+            "--port",
+            port,
+            "--nounixsocket",
+            "--dbpath",
+            self.processes.subfolder(at),
+            "--wiredTigerCacheSizeGB",
+            0.25,
+            "--oplogSize",
+            50,
+            "--setParameter",
+            "diagnosticDataCollectionEnabled=false",
+            port=port,
+            at=at,
+        )
         return Mongo(port)
 
     def configuration(self):
@@ -38,7 +55,8 @@ class ReplicaSet(Arrangement):
                 "host": f"127.0.0.1:{self.processes.relay('anybody', at, member.port)}",
                 "priority": int(at == self.primary),
             }
-            for number, (at, member) in enumerate(self.members.items())]
+            for number, (at, member) in enumerate(self.members.items())
+        ]
         return {"_id": "testbed", "members": members, "settings": {"chainingAllowed": False}}
 
     async def is_ready(self, member):
@@ -47,8 +65,12 @@ class ReplicaSet(Arrangement):
 
     async def read(self, at, key):
         answer = await self.members[at].command(
-            DATABASE, find="items", filter={"_id": key}, readConcern={"level": self.read_concern},
-            **{"$readPreference": {"mode": "nearest"}})
+            DATABASE,
+            find="items",
+            filter={"_id": key},
+            readConcern={"level": self.read_concern},
+            **{"$readPreference": {"mode": "nearest"}},
+        )
         found = answer["cursor"]["firstBatch"]
         return found[0]["version"] if found else 0
 
@@ -59,13 +81,21 @@ class ReplicaSet(Arrangement):
 
     async def increment(self, key, acknowledgements):
         answer = await self.members[self.primary].command(
-            DATABASE, findAndModify="items", query={"_id": key}, update={"$inc": {"version": 1}}, upsert=True, new=True,
-            writeConcern={"w": acknowledgements})
+            DATABASE,
+            findAndModify="items",
+            query={"_id": key},
+            update={"$inc": {"version": 1}},
+            upsert=True,
+            new=True,
+            writeConcern={"w": acknowledgements},
+        )
         return answer["value"]["version"]
 
     def services(self):
         """The time of an idle write includes the work of the secondaries."""
         return {
             "site.secondaries.service.replica_read": lambda: self.read("b", 0),
-            "site.primary.service.replica_write": lambda: self.increment(0, acknowledgements="majority"),
+            "site.primary.service.replica_write": lambda: self.increment(
+                0, acknowledgements="majority"
+            ),
         }

@@ -19,7 +19,12 @@ cluster {{
     routes: [{routes}]
 }}
 """
-BUCKET = {"name": "KV_store", "subjects": ["$KV.store.>"], "max_msgs_per_subject": 1, "num_replicas": 3}
+BUCKET = {
+    "name": "KV_store",
+    "subjects": ["$KV.store.>"],
+    "max_msgs_per_subject": 1,
+    "num_replicas": 3,
+}
 
 
 class NatsBucket(Arrangement):
@@ -27,8 +32,12 @@ class NatsBucket(Arrangement):
         store = self.scenario["namespace"]["store"]
         cluster_ports = {at: self.processes.free_port() for at in store["replicas"]}
         addresses = {
-            at: f"127.0.0.1:{self.processes.relay('anybody', at, port)}" for at, port in cluster_ports.items()}
-        self.servers = {at: self.start_nats(at, cluster_ports[at], addresses) for at in store["replicas"]}
+            at: f"127.0.0.1:{self.processes.relay('anybody', at, port)}"
+            for at, port in cluster_ports.items()
+        }
+        self.servers = {
+            at: self.start_nats(at, cluster_ports[at], addresses) for at in store["replicas"]
+        }
         await self.api("STREAM.CREATE.KV_store", **BUCKET)
         leader = store["replication"]["consensus"]["leader"]
         while (await self.api("STREAM.INFO.KV_store"))["cluster"].get("leader") != leader:
@@ -37,16 +46,29 @@ class NatsBucket(Arrangement):
 
     def start_nats(self, at, cluster_port, addresses):
         folder, port = self.processes.subfolder(at), self.processes.free_port()
-        routes = ", ".join(f'"nats://{address}"' for other, address in addresses.items() if other != at)
+        routes = ", ".join(
+            f'"nats://{address}"' for other, address in addresses.items() if other != at
+        )
         configuration = folder / "nats.conf"
-        configuration.write_text(CONFIGURATION.format(
-            at=at, port=port, folder=folder, cluster_port=cluster_port, address=addresses[at], routes=routes))
+        configuration.write_text(
+            CONFIGURATION.format(
+                at=at,
+                port=port,
+                folder=folder,
+                cluster_port=cluster_port,
+                address=addresses[at],
+                routes=routes,
+            )
+        )
         self.processes.start(at, "nats-server", "--config", configuration, port=port, at=at)
         return Nats(port)
 
     async def api(self, method, **request):
         """Calls a method of JetStream, again and again until the cluster can answer."""
-        server, body = next(iter(self.servers.values())), json.dumps(request).encode() if request else b""
+        server, body = (
+            next(iter(self.servers.values())),
+            json.dumps(request).encode() if request else b"",
+        )
         while True:
             with contextlib.suppress(TimeoutError):
                 _, answer = await asyncio.wait_for(server.request(f"$JS.API.{method}", body), 1)

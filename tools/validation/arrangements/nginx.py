@@ -41,8 +41,11 @@ class Nginx(EdgeCaches):
     def start_cache(self, at, tier, source):
         folder, port = self.processes.subfolder(at), self.processes.free_port()
         configuration = folder / "nginx.conf"
-        configuration.write_text(CONFIGURATION.format(
-            folder=folder, port=port, source=source, locations=" ".join(self.locations(tier))))
+        configuration.write_text(
+            CONFIGURATION.format(
+                folder=folder, port=port, source=source, locations=" ".join(self.locations(tier))
+            )
+        )
         self.processes.start(at, "nginx", "-c", configuration, port=port)
         return port
 
@@ -54,14 +57,20 @@ class Nginx(EdgeCaches):
     def locations(self, tier):
         """The block for pages with the rules of a tier, and one for the folder of each other namespace."""
         for name, namespace in self.scenario["namespace"].items():
-            path, own = ("/", tier) if name == "pages" else (f"/{name}/", namespace.get("cache", {}).get("edge"))
+            path, own = (
+                ("/", tier)
+                if name == "pages"
+                else (f"/{name}/", namespace.get("cache", {}).get("edge"))
+            )
             rules = " ".join(self.rules(own)) if own else ""
             yield f"location {path} {{ proxy_pass http://source; {rules} }}"
 
     def rules(self, tier):
         """The directives for the rules of a tier. nginx adds up to a second to each TTL, so the scenarios have the mean
         lifetimes of entries, and nginx their whole seconds."""
-        ttl, negative_ttl = (int(seconds(text)) for text in (tier["ttl"], tier.get("negative_ttl", tier["ttl"])))
+        ttl, negative_ttl = (
+            int(seconds(text)) for text in (tier["ttl"], tier.get("negative_ttl", tier["ttl"]))
+        )
         yield "proxy_cache pages;"
         yield f"proxy_cache_valid 200 {ttl}s;"
         yield f"proxy_cache_valid 404 {negative_ttl}s;"

@@ -15,8 +15,19 @@ from testbed.units import seconds
 
 # Debian has a folder for each version. Take the newest.
 PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default="postgresql")
-OPTIONS = ["-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "autovacuum=off"]
-SYNCHRONOUS = {"asynchronous": "", "synchronous": "FIRST {replicas} (*)", "semi-synchronous": "ANY {needed} (*)"}
+OPTIONS = [
+    "-c",
+    "listen_addresses=127.0.0.1",
+    "-c",
+    "unix_socket_directories=",
+    "-c",
+    "autovacuum=off",
+]
+SYNCHRONOUS = {
+    "asynchronous": "",
+    "synchronous": "FIRST {replicas} (*)",
+    "semi-synchronous": "ANY {needed} (*)",
+}
 
 
 class PostgresReplicas(Arrangement):
@@ -25,13 +36,23 @@ class PostgresReplicas(Arrangement):
         primary, *replicas = store["replicas"]
         folder = self.processes.subfolder(primary, "postgres")
         self.processes.run(
-            f"{PROGRAMS}/initdb", "--pgdata", folder, "--username=postgres", "--auth=trust", "--no-sync",
-            user="postgres")
-        self.primary = await self.start_postgres(primary, folder, *self.commit_options(len(replicas)))
+            f"{PROGRAMS}/initdb",
+            "--pgdata",
+            folder,
+            "--username=postgres",
+            "--auth=trust",
+            "--no-sync",
+            user="postgres",
+        )
+        self.primary = await self.start_postgres(
+            primary, folder, *self.commit_options(len(replicas))
+        )
         self.local = Postgres(self.primary.port, synchronous_commit="local")
         await self.local.query(
             "CREATE TABLE item AS SELECT key, 0 AS version FROM generate_series(0, {}) AS key".format(
-                store["keys"]["count"] - 1))
+                store["keys"]["count"] - 1
+            )
+        )
         await self.local.query("ALTER TABLE item ADD PRIMARY KEY (key)")
         self.servers = {primary: self.primary}
         for replica in replicas:
@@ -42,7 +63,9 @@ class PostgresReplicas(Arrangement):
 
     def commit_options(self, replicas):
         """The options that say what a write waits for."""
-        mode = self.scenario["namespace"]["store"]["replication"]["primary-backup"].get("mode", "asynchronous")
+        mode = self.scenario["namespace"]["store"]["replication"]["primary-backup"].get(
+            "mode", "asynchronous"
+        )
         [(mode, needed)] = mode.items() if isinstance(mode, dict) else [(mode, None)]
         names = SYNCHRONOUS[mode].format(replicas=replicas, needed=needed)
         level = self.name.removeprefix("postgres-").removesuffix("-delayed").replace("-", "_")
@@ -52,11 +75,20 @@ class PostgresReplicas(Arrangement):
     async def start_replica(self, primary, replica):
         """Copies the primary, and lets the copy follow it."""
         stream = self.processes.relay(
-            primary, replica, self.primary.port, sends="write_ack", receives="write_request")
+            primary, replica, self.primary.port, sends="write_ack", receives="write_request"
+        )
         folder = self.processes.subfolder(replica, "postgres")
         self.processes.run(
-            f"{PROGRAMS}/pg_basebackup", "--pgdata", folder, "--write-recovery-conf", "--checkpoint=fast", "--no-sync",
-            "--dbname", f"host=127.0.0.1 port={stream} user=postgres", user="postgres")
+            f"{PROGRAMS}/pg_basebackup",
+            "--pgdata",
+            folder,
+            "--write-recovery-conf",
+            "--checkpoint=fast",
+            "--no-sync",
+            "--dbname",
+            f"host=127.0.0.1 port={stream} user=postgres",
+            user="postgres",
+        )
         return await self.start_postgres(replica, folder, *self.replay_options())
 
     def replay_options(self):
@@ -72,8 +104,19 @@ class PostgresReplicas(Arrangement):
         """Starts a server and waits until it accepts queries."""
         port = self.processes.free_port()
         self.processes.start(
-            at, f"{PROGRAMS}/postgres", "-D", folder, "-p", port, *OPTIONS, *options,
-            port=port, at=at, user="postgres", stop=signal.SIGINT)
+            at,
+            f"{PROGRAMS}/postgres",
+            "-D",
+            folder,
+            "-p",
+            port,
+            *OPTIONS,
+            *options,
+            port=port,
+            at=at,
+            user="postgres",
+            stop=signal.SIGINT,
+        )
         server = Postgres(port)
         while True:
             try:
@@ -90,7 +133,9 @@ class PostgresReplicas(Arrangement):
         return await self.update(self.primary, key), self.now()
 
     async def update(self, server, key):
-        [[version]] = await server.query(f"UPDATE item SET version = version + 1 WHERE key = {key} RETURNING version")
+        [[version]] = await server.query(
+            f"UPDATE item SET version = version + 1 WHERE key = {key} RETURNING version"
+        )
         return int(version)
 
     def services(self):

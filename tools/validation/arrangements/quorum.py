@@ -18,20 +18,38 @@ class Quorum(Arrangement):
     def start_redis(self, at):
         port, folder = self.processes.free_port(), self.processes.subfolder(at)
         self.processes.start(
-            at, "redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", folder, "--save", "",
-            port=port, at=at)
+            at,
+            "redis-server",
+            "--bind",
+            "127.0.0.1",
+            "--port",
+            port,
+            "--dir",
+            folder,
+            "--save",
+            "",
+            port=port,
+            at=at,
+        )
         return port
 
     async def read(self, at, key):
         asked = list(self.replicas)
         if self.options.get("reads_to") == "random":
             asked = self.network.random.sample(asked, self.options["r"])
-        return max(await first(self.options["r"], (self.read_replica(at, replica, key) for replica in asked)))
+        return max(
+            await first(
+                self.options["r"], (self.read_replica(at, replica, key) for replica in asked)
+            )
+        )
 
     async def write(self, at, key):
         self.versions[key] += 1
         version = self.versions[key]
-        await first(self.options["w"], (self.write_replica(at, replica, key, version) for replica in self.replicas))
+        await first(
+            self.options["w"],
+            (self.write_replica(at, replica, key, version) for replica in self.replicas),
+        )
         return version, self.now()
 
     async def read_replica(self, at, replica, key):
@@ -47,7 +65,9 @@ class Quorum(Arrangement):
         [replica, *_] = self.replicas.values()
         return {
             "site.servers.service.replica_read": lambda: replica.command("ZSCORE", 0, "version"),
-            "site.servers.service.replica_write": lambda: replica.command("ZADD", 0, "GT", 0, "version"),
+            "site.servers.service.replica_write": lambda: replica.command(
+                "ZADD", 0, "GT", 0, "version"
+            ),
         }
 
 

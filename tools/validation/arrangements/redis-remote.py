@@ -10,11 +10,25 @@ class RemoteRedis(Arrangement):
         [at] = self.scenario["namespace"]["store"]["replicas"]
         port, folder = self.processes.free_port(), self.processes.subfolder(at)
         self.processes.start(
-            at, "redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", folder, "--save", "", port=port, at=at)
+            at,
+            "redis-server",
+            "--bind",
+            "127.0.0.1",
+            "--port",
+            port,
+            "--dir",
+            folder,
+            "--save",
+            "",
+            port=port,
+            at=at,
+        )
         self.server = Redis(port)
         clients = names(self.scenario["client"]["readers"]["at"])
-        self.connections = {at: self.server, **{
-            client: Redis(self.processes.relay(client, at, port)) for client in clients}}
+        self.connections = {
+            at: self.server,
+            **{client: Redis(self.processes.relay(client, at, port)) for client in clients},
+        }
 
     async def read(self, at, key):
         return int(await self.connections[at].command("GET", key) or 0)

@@ -40,10 +40,28 @@ class RedisWithSentinel(Arrangement):
         if at != self.options["primary"]:
             options += ["--replicaof", "127.0.0.1", self.relays[self.options["primary"]]]
         if fence_after := self.options.get("fence_after"):
-            options += ["--min-replicas-to-write", 1, "--min-replicas-max-lag", round(seconds(fence_after))]
+            options += [
+                "--min-replicas-to-write",
+                1,
+                "--min-replicas-max-lag",
+                round(seconds(fence_after)),
+            ]
         self.processes.start(
-            at, "redis-server", *SERVER, "--port", port, "--dir", self.processes.subfolder(at),
-            "--save", "", "--repl-diskless-sync-delay", 0, *options, port=port, at=at)
+            at,
+            "redis-server",
+            *SERVER,
+            "--port",
+            port,
+            "--dir",
+            self.processes.subfolder(at),
+            "--save",
+            "",
+            "--repl-diskless-sync-delay",
+            0,
+            *options,
+            port=port,
+            at=at,
+        )
         return Redis(port)
 
     def start_sentinel(self, at):
@@ -54,14 +72,27 @@ class RedisWithSentinel(Arrangement):
         configuration.write_text(
             f"sentinel announce-port {self.processes.relay('anybody', at, port)}\n"
             f"sentinel monitor {GROUP} 127.0.0.1 {self.relays[self.options['primary']]} {majority}\n"
-            f"sentinel down-after-milliseconds {GROUP} {seconds(self.options['promote_after']) * 1000:.0f}\n")
+            f"sentinel down-after-milliseconds {GROUP} {seconds(self.options['promote_after']) * 1000:.0f}\n"
+        )
         self.processes.start(
-            f"sentinel-{at}", "redis-server", configuration, "--sentinel", *SERVER, "--port", port,
-            "--dir", folder, port=port, at=at)
+            f"sentinel-{at}",
+            "redis-server",
+            configuration,
+            "--sentinel",
+            *SERVER,
+            "--port",
+            port,
+            "--dir",
+            folder,
+            port=port,
+            at=at,
+        )
         return Redis(port)
 
     async def knows_all_others(self, sentinel):
-        known = await sentinel.commands(("SENTINEL", "REPLICAS", GROUP), ("SENTINEL", "SENTINELS", GROUP))
+        known = await sentinel.commands(
+            ("SENTINEL", "REPLICAS", GROUP), ("SENTINEL", "SENTINELS", GROUP)
+        )
         return all(len(others) == len(self.servers) - 1 for others in known)
 
     async def wait_for_one_primary(self):
@@ -72,7 +103,10 @@ class RedisWithSentinel(Arrangement):
                     # A server closes its connections when its role changes.
                     with contextlib.suppress(EOFError, ConnectionError):
                         state = await server.command("INFO", "replication")
-                        if b"role:master" in state and state.count(b"state=online") == len(self.servers) - 1:
+                        if (
+                            b"role:master" in state
+                            and state.count(b"state=online") == len(self.servers) - 1
+                        ):
                             return server
                 await asyncio.sleep(0.1)
 
@@ -90,9 +124,15 @@ class RedisWithSentinel(Arrangement):
 
     async def lost_writes(self, warmup):
         primary = await self.wait_for_one_primary()
-        lists = await primary.commands(*(("LRANGE", key, 0, -1) for key in range(self.store["keys"]["count"])))
-        return lost_share(self.commits, {int(number) for numbers in lists for number in numbers}, warmup)
+        lists = await primary.commands(
+            *(("LRANGE", key, 0, -1) for key in range(self.store["keys"]["count"]))
+        )
+        return lost_share(
+            self.commits, {int(number) for numbers in lists for number in numbers}, warmup
+        )
 
     def services(self):
         """The time of a write includes the question to the Sentinel."""
-        return {"site.servers.service.replica_write": lambda: self.write(self.options["primary"], 0)}
+        return {
+            "site.servers.service.replica_write": lambda: self.write(self.options["primary"], 0)
+        }

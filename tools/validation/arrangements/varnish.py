@@ -31,12 +31,32 @@ class Varnish(EdgeCaches):
     def start_cache(self, at, tier, source):
         folder, port = self.processes.subfolder(at), self.processes.free_port()
         configuration = folder / "cache.vcl"
-        configuration.write_text(CONFIGURATION.format(
-            source=source, ttl=tier["ttl"], grace=tier.get("stale_while_revalidate", "0s"),
-            purge="hash" if tier.get("purge", {}).get("soft") else "purge"))
+        configuration.write_text(
+            CONFIGURATION.format(
+                source=source,
+                ttl=tier["ttl"],
+                grace=tier.get("stale_while_revalidate", "0s"),
+                purge="hash" if tier.get("purge", {}).get("soft") else "purge",
+            )
+        )
         self.processes.start(
-            at, "varnishd", "-F", "-j", "none", "-n", folder / "state", "-s", "malloc,16m", "-f", configuration,
-            "-a", f"127.0.0.1:{port}", "-p", "timeout_idle=3600", port=port)
+            at,
+            "varnishd",
+            "-F",
+            "-j",
+            "none",
+            "-n",
+            folder / "state",
+            "-s",
+            "malloc,16m",
+            "-f",
+            configuration,
+            "-a",
+            f"127.0.0.1:{port}",
+            "-p",
+            "timeout_idle=3600",
+            port=port,
+        )
         return port
 
     async def remove(self, at, key):

@@ -16,7 +16,7 @@ class Arrangement:
         self.name = processes.scenario.stem
         self.network = Network(scenario, f"{processes.seed}/clients")
         self.trial_start = float("inf")
-        self.traffic = None     # a `Traffic`, if the arrangement has caches and counts what they do
+        self.traffic = None  # a `Traffic`, if the arrangement has caches and counts what they do
 
     async def start(self):
         """Starts the processes and waits until they are ready."""

@@ -15,14 +15,19 @@ def location(port, testbed):
         for pid in children.read_text().split():
             if socket in open_files(pid):
                 variables = pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0")
-                return next(text.partition("=")[2] for text in variables if text.startswith(f"{LOCATION}="))
+                return next(
+                    text.partition("=")[2] for text in variables if text.startswith(f"{LOCATION}=")
+                )
     return None
 
 
 def inode(port):
     """The number of the socket with this port."""
     lines = pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]
-    return next((line.split()[9] for line in lines if int(line.split()[1].partition(":")[2], 16) == port), None)
+    return next(
+        (line.split()[9] for line in lines if int(line.split()[1].partition(":")[2], 16) == port),
+        None,
+    )
 
 
 def open_files(pid):

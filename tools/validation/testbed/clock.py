@@ -13,7 +13,9 @@ PAUSE_BETWEEN_TIMERS = 0.005
 
 def run(main):
     """Runs a coroutine. `select` waits to the microsecond; the default `epoll` rounds timers up to a millisecond."""
-    with asyncio.Runner(loop_factory=lambda: asyncio.SelectorEventLoop(selectors.SelectSelector())) as runner:
+    with asyncio.Runner(
+        loop_factory=lambda: asyncio.SelectorEventLoop(selectors.SelectSelector())
+    ) as runner:
         return runner.run(main)
 
 
@@ -29,6 +31,7 @@ class Lateness:
     @contextlib.asynccontextmanager
     async def observed(self):
         """Starts a timer again and again during the enclosed work, and records how late it is."""
+
         async def observe():
             while True:
                 planned = now() + PAUSE_BETWEEN_TIMERS
@@ -42,7 +45,9 @@ class Lateness:
     def quantiles(self):
         """The median, the 99th percentile and the maximum."""
         ordered = sorted(self.values) or [0.0]
-        return [ordered[min(int(share * len(ordered)), len(ordered) - 1)] for share in (0.5, 0.99, 1)]
+        return [
+            ordered[min(int(share * len(ordered)), len(ordered) - 1)] for share in (0.5, 0.99, 1)
+        ]
 
 
 def was_disturbed(*lateness):

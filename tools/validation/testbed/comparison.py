@@ -16,6 +16,7 @@ HIT_TOLERANCE = 0.005
 @dataclasses.dataclass
 class Row:
     """One metric. Values are shares, shown in %, seconds, shown in ms, or requests per second."""
+
     metric: str
     unit: str
     predicted: Estimate
@@ -38,12 +39,21 @@ def compare(scenario, predicted, measured, confidence):
     for metric in metrics(scenario):
         estimates = [
             estimate([sample.operations for sample in samples], metric.statistic, metric.is_pooled)
-            for samples in (predicted, measured)]
+            for samples in (predicted, measured)
+        ]
         if None not in estimates:
             one, other = estimates[0], with_error(estimates[1], estimates[0])
-            allowed = max(joint_interval(one, other, confidence), metric.tolerance, metric.relative * one.value)
+            allowed = max(
+                joint_interval(one, other, confidence),
+                metric.tolerance,
+                metric.relative * one.value,
+            )
             rows.append(Row(metric.name, metric.unit, one, other, allowed))
-    return rows + lost_writes_row(predicted, measured, confidence) + visibility_row(predicted, measured)
+    return (
+        rows
+        + lost_writes_row(predicted, measured, confidence)
+        + visibility_row(predicted, measured)
+    )
 
 
 def with_error(measured, predicted):
@@ -57,11 +67,20 @@ def lost_writes_row(predicted, measured, confidence):
     """The share of lost writes, if both sides know it. It belongs to whole trials, not to their operations."""
     one, other = (
         estimate([sample.log for sample in samples], lambda log: log.lost_writes, is_pooled=False)
-        for samples in (predicted, measured))
+        for samples in (predicted, measured)
+    )
     if one is None or other is None:
         return []
     other = with_error(other, one)
-    return [Row("lost writes", "%", one, other, max(joint_interval(one, other, confidence), LOSS_TOLERANCE))]
+    return [
+        Row(
+            "lost writes",
+            "%",
+            one,
+            other,
+            max(joint_interval(one, other, confidence), LOSS_TOLERANCE),
+        )
+    ]
 
 
 def traffic_rows(predicted, measured, confidence):
@@ -69,11 +88,17 @@ def traffic_rows(predicted, measured, confidence):
     rows = []
     for figure in measured[0]:
         one, other = (
-            estimate(groups, operator.itemgetter(figure), is_pooled=False) for groups in (predicted, measured))
+            estimate(groups, operator.itemgetter(figure), is_pooled=False)
+            for groups in (predicted, measured)
+        )
         other = with_error(other, one)
         interval = joint_interval(one, other, confidence)
         if figure.metric == "origin_requests":
-            name = "origin requests" if figure.phase == "*" else f"origin requests {figure.phase} the fault"
+            name = (
+                "origin requests"
+                if figure.phase == "*"
+                else f"origin requests {figure.phase} the fault"
+            )
             rows.append(Row(name, "/s", one, other, interval))
         else:
             rows.append(Row("hit ratio", "%", one, other, max(interval, HIT_TOLERANCE)))
@@ -89,13 +114,23 @@ def visibility_row(predicted, measured):
     pairs = []
     for one, other in zip(visibility(predicted, window), visibility(measured, window)):
         predicted_share = Estimate(one.y, one.standard_error)
-        pairs.append((predicted_share, with_error(Estimate(other.y, other.standard_error), predicted_share)))
+        pairs.append(
+            (predicted_share, with_error(Estimate(other.y, other.standard_error), predicted_share))
+        )
     difference = root_mean_square(one.value - other.value for one, other in pairs)
     noise = root_mean_square(joint_error(one, other) for one, other in pairs)
     allowed = max(VISIBILITY_TOLERANCE, 2 * noise) - noise
-    return [Row("t-visibility, RMS difference", "%", Estimate(noise, 0), Estimate(difference, 0), allowed)]
+    return [
+        Row(
+            "t-visibility, RMS difference",
+            "%",
+            Estimate(noise, 0),
+            Estimate(difference, 0),
+            allowed,
+        )
+    ]
 
 
 def root_mean_square(values):
-    squares = [value ** 2 for value in values]
+    squares = [value**2 for value in values]
     return math.sqrt(sum(squares) / len(squares))

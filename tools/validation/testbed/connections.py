@@ -12,7 +12,7 @@ class Connections:
         """A connection is used again after `pause` seconds."""
         self.port = port
         self.pause = pause
-        self.idle = collections.deque()     # (time of the last answer, connection), the oldest first
+        self.idle = collections.deque()  # (time of the last answer, connection), the oldest first
 
     @contextlib.asynccontextmanager
     async def connection(self):

@@ -13,6 +13,7 @@ TIMELINE_SLICES = 40
 
 class Sample(typing.NamedTuple):
     """One of the groups that estimates need: some operations and the log that they are from."""
+
     log: object
     operations: list
 
@@ -20,7 +21,7 @@ class Sample(typing.NamedTuple):
 class Point(typing.NamedTuple):
     x: float
     y: float
-    standard_error: float | None = None     # `None` if there is no estimate
+    standard_error: float | None = None  # `None` if there is no estimate
 
 
 def visibility_window(samples):
@@ -69,7 +70,9 @@ def cumulative(values):
 
 def is_stale(operation):
     """Whether a read is stale; `None` for operations that cannot be."""
-    return operation.overdue is not None if operation.kind == "read" and operation.answered else None
+    return (
+        operation.overdue is not None if operation.kind == "read" and operation.answered else None
+    )
 
 
 def is_answered(operation):

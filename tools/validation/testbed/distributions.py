@@ -33,6 +33,7 @@ def normal(options):
         while (value := rng.gauss(mean, deviation)) < 0:
             pass
         return value
+
     return draw
 
 
@@ -77,11 +78,20 @@ def quantiles(points):
         upper = min(max(bisect.bisect_right(shares, at), 1), len(shares) - 1)
         part = (at - shares[upper - 1]) / (shares[upper] - shares[upper - 1])
         return values[upper - 1] + part * (values[upper] - values[upper - 1])
+
     return draw
 
 
 KINDS = {
-    "constant": sampler, "uniform": uniform, "exponential": exponential, "normal": normal, "lognormal": lognormal,
-    "gamma": gamma, "weibull": weibull, "pareto": pareto, "shifted": shifted, "mixture": mixture,
+    "constant": sampler,
+    "uniform": uniform,
+    "exponential": exponential,
+    "normal": normal,
+    "lognormal": lognormal,
+    "gamma": gamma,
+    "weibull": weibull,
+    "pareto": pareto,
+    "shifted": shifted,
+    "mixture": mixture,
     "quantiles": quantiles,
 }

@@ -10,7 +10,6 @@ from .metrics import period
 from .traffic import Traffic
 from .units import names, seconds, share
 
-
 # After an answer from an expired entry, nginx renews the entry before it answers the next request on the connection.
 # The readers are different users, so they do not wait for this.
 PAUSE_OF_CONNECTIONS = 0.1
@@ -30,7 +29,10 @@ class EdgeCaches(Arrangement):
         self.deleted = set()
         self.keep = {
             step["read"]: seconds(step["keep"])
-            for client in self.scenario["client"].values() for step in client.get("steps", []) if "keep" in step}
+            for client in self.scenario["client"].values()
+            for step in client.get("steps", [])
+            if "keep" in step
+        }
         port = self.processes.free_port()
         self.server = await http.serve(port, self.page)
         self.origin = http.Http(port)
@@ -44,7 +46,9 @@ class EdgeCaches(Arrangement):
         readers = self.scenario["client"].get("readers") or self.scenario["site"]["edges"]
         self.edges = names(readers["at"])
         for at in self.edges:
-            self.add_cache(at, pages["cache"][self.first_tier], self.processes.relay(at, source, port))
+            self.add_cache(
+                at, pages["cache"][self.first_tier], self.processes.relay(at, source, port)
+            )
 
     def add_cache(self, at, tier, source):
         """Starts a cache with the rules of a tier in front of the port `source`. Returns its port."""
@@ -76,7 +80,11 @@ class EdgeCaches(Arrangement):
         for fault in self.scenario.get("fault", {}).values():
             errors = fault["what"].get("store-errors")
             start, end = period(fault)
-            if errors and start <= self.now() < end and self.network.random.random() < share(errors.get("share", 1)):
+            if (
+                errors
+                and start <= self.now() < end
+                and self.network.random.random() < share(errors.get("share", 1))
+            ):
                 return True
         return False
 
@@ -110,7 +118,9 @@ class EdgeCaches(Arrangement):
         if self.origin_fails():
             raise RuntimeError("the origin answers with an error")
         if (keep := self.keep.get(str(key).partition("/")[0])) is not None:
-            asyncio.get_running_loop().call_later(keep, self.deleted.add, f"/{key}.{self.versions[f'/{key}']}")
+            asyncio.get_running_loop().call_later(
+                keep, self.deleted.add, f"/{key}.{self.versions[f'/{key}']}"
+            )
         self.versions[f"/{key}"] += 1
         for cache in self.purge_delays:
             asyncio.create_task(self.purge_page(at, cache, key))

@@ -16,7 +16,7 @@ STUDENT = {0.95: 2.262, 0.99: 3.250, 0.999: 4.781}
 
 class Estimate(typing.NamedTuple):
     value: float
-    standard_error: float | None    # `None` for a single group
+    standard_error: float | None  # `None` for a single group
 
 
 def batches(operations, start, end, count):

@@ -5,7 +5,11 @@ import itertools
 
 def has_failover(scenario):
     """Whether the scenario has faults, and a store that replaces its leader or primary."""
-    return promotes(scenario) or "fault" in scenario and any("consensus" in policy for policy in policies(scenario))
+    return (
+        promotes(scenario)
+        or "fault" in scenario
+        and any("consensus" in policy for policy in policies(scenario))
+    )
 
 
 def promotes(scenario):
@@ -14,7 +18,9 @@ def promotes(scenario):
 
 
 def policies(scenario):
-    return [namespace.get("replication", {}) for namespace in scenario.get("namespace", {}).values()]
+    return [
+        namespace.get("replication", {}) for namespace in scenario.get("namespace", {}).values()
+    ]
 
 
 def time_without_writes(operations, population, fault, horizon):
@@ -22,10 +28,17 @@ def time_without_writes(operations, population, fault, horizon):
     its start and its end. If no answer follows, the time ends at the horizon."""
     fault_start, fault_end = fault
     answers = sorted(
-        operation.end for operation in operations
-        if operation.kind == "write" and operation.answered and operation.client.startswith(f"{population}/"))
+        operation.end
+        for operation in operations
+        if operation.kind == "write"
+        and operation.answered
+        and operation.client.startswith(f"{population}/")
+    )
     pauses = itertools.pairwise([*answers, horizon])
-    return max((end - start for start, end in pauses if end > fault_start and start < fault_end), default=None)
+    return max(
+        (end - start for start, end in pauses if end > fault_start and start < fault_end),
+        default=None,
+    )
 
 
 def lost_share(writes, surviving, warmup):

@@ -9,11 +9,17 @@ from .metrics import MILLISECOND, Metric
 # Metrics that edgelag has, by the columns `metric` and `stat` of its tables.
 METRICS = {
     ("broken", "rate"): Metric(
-        "broken flows", "%", lambda flows: mean(flow.cause is not None for flow in flows), 0.005),
+        "broken flows", "%", lambda flows: mean(flow.cause is not None for flow in flows), 0.005
+    ),
     ("flow_retries", "mean"): Metric(
-        "retries", "per flow", lambda flows: mean(flow.retries for flow in intact(flows)), 0),
-    ("flow_time", "p50"): Metric("flow p50", "ms", lambda flows: quantile(times(flows), 0.5), MILLISECOND, 0.05),
-    ("flow_time", "p95"): Metric("flow p95", "ms", lambda flows: quantile(times(flows), 0.95), MILLISECOND, 0.05),
+        "retries", "per flow", lambda flows: mean(flow.retries for flow in intact(flows)), 0
+    ),
+    ("flow_time", "p50"): Metric(
+        "flow p50", "ms", lambda flows: quantile(times(flows), 0.5), MILLISECOND, 0.05
+    ),
+    ("flow_time", "p95"): Metric(
+        "flow p95", "ms", lambda flows: quantile(times(flows), 0.95), MILLISECOND, 0.05
+    ),
 }
 # The times that flows needed, by the column `time` of `flow_times.csv`.
 NEEDED = {
@@ -46,7 +52,11 @@ def flow_rows(predicted, batches, confidence):
         for figure, metric in METRICS.items():
             if figure in figures and (other := estimate(groups, metric.statistic)):
                 one = estimate(figures[figure], float, is_pooled=False)
-                allowed = max(joint_interval(one, other, confidence), metric.tolerance, metric.relative * one.value)
+                allowed = max(
+                    joint_interval(one, other, confidence),
+                    metric.tolerance,
+                    metric.relative * one.value,
+                )
                 rows.append(Row(f"{metric.name}: {client}", metric.unit, one, other, allowed))
         rows += needed_rows(client, predicted.longest, [flow for group in groups for flow in group])
     return rows
@@ -57,4 +67,10 @@ def needed_rows(client, longest, flows):
     for time, (name, needed) in NEEDED.items():
         if values := [value for value in map(needed, flows) if value is not None]:
             one = longest.get((client, time), 0.0)
-            yield Row(f"{name}: {client}", "s", Estimate(one, 0), Estimate(max(values), 0), NEEDED_TOLERANCE * one)
+            yield Row(
+                f"{name}: {client}",
+                "s",
+                Estimate(one, 0),
+                Estimate(max(values), 0),
+                NEEDED_TOLERANCE * one,
+            )

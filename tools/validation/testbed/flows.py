@@ -23,26 +23,30 @@ LONGEST_LOOK = 60
 @dataclasses.dataclass(slots=True)
 class Step:
     """A step of one flow, with all that is random drawn."""
-    kind: str           # "read" or "write"
+
+    kind: str  # "read" or "write"
     namespace: str
     at: str
-    after: float        # the time since the end of the step before
-    retries: list       # the wait before each retry
+    after: float  # the time since the end of the step before
+    retries: list  # the wait before each retry
     is_by_name: bool
 
 
 @dataclasses.dataclass(slots=True)
 class Flow:
     """One flow. Times are in seconds, `start` and `end` since the start of the trial."""
+
     client: str
     item: int
     start: float
     steps: list
     end: float | None = None
-    cause: str | None = None            # why it broke: "too_new", "too_old", "own_missed" or "failed"
+    cause: str | None = None  # why it broke: "too_new", "too_old", "own_missed" or "failed"
     retries: int = 0
-    keep_needed: float | None = None    # if the version that it asked for by name had been replaced: how long ago
-    wait_needed: float | None = None    # if it missed its own write: how much later a read found it
+    keep_needed: float | None = (
+        None  # if the version that it asked for by name had been replaced: how long ago
+    )
+    wait_needed: float | None = None  # if it missed its own write: how much later a read found it
     error: str | None = None
 
 
@@ -60,8 +64,12 @@ def plan(scenario, duration, seed):
     flows = []
     for name, client in scenario["client"].items():
         steps = client.get("steps") or [{"read": client["namespace"]}]
-        if unknown := (client.keys() - CLIENT_KEYS) | {key for step in steps for key in step.keys() - STEP_KEYS}:
-            raise ValueError(f"the testbed does not support {', '.join(sorted(unknown))} with flows (client.{name})")
+        if unknown := (client.keys() - CLIENT_KEYS) | {
+            key for step in steps for key in step.keys() - STEP_KEYS
+        }:
+            raise ValueError(
+                f"the testbed does not support {', '.join(sorted(unknown))} with flows (client.{name})"
+            )
         kind, namespace = action(steps[0])
         keys = scenario["namespace"][namespace]["keys"]
         for at in names(client["at"]):
@@ -86,8 +94,12 @@ def action(step):
 def draw(step, at, rng):
     """A step of a scenario, for a user at a location."""
     return Step(
-        *action(step), rng.choice(names(step.get("at", at))), sampler(step.get("after", "0s"))(rng),
-        waits(step.get("retries"), rng), "keep" in step)
+        *action(step),
+        rng.choice(names(step.get("at", at))),
+        sampler(step.get("after", "0s"))(rng),
+        waits(step.get("retries"), rng),
+        "keep" in step,
+    )
 
 
 async def run(arrangement, flows, lateness):
@@ -109,8 +121,8 @@ class User:
         self.arrangement = arrangement
         self.flow = flow
         self.commits = commits
-        self.written = {}   # versions by key
-        self.seen = None    # the version of the last read
+        self.written = {}  # versions by key
+        self.seen = None  # the version of the last read
 
     async def carry_out(self):
         flow = self.flow
@@ -136,7 +148,13 @@ class User:
         return await self.attempt(step, key)
 
     async def attempt(self, step, key):
-        work = self.write if step.kind == "write" else self.read_by_name if step.is_by_name else self.read
+        work = (
+            self.write
+            if step.kind == "write"
+            else self.read_by_name
+            if step.is_by_name
+            else self.read
+        )
         try:
             return await work(step.at, key)
         except Exception as error:

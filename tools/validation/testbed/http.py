@@ -19,7 +19,10 @@ class Http(Connections):
 
 
 def encode(method, path, content):
-    return f"{method} {path} HTTP/1.1\r\nHost: testbed\r\nContent-Length: {len(content)}\r\n\r\n".encode() + content
+    return (
+        f"{method} {path} HTTP/1.1\r\nHost: testbed\r\nContent-Length: {len(content)}\r\n\r\n".encode()
+        + content
+    )
 
 
 async def read_head(reader):
@@ -44,19 +47,23 @@ async def read_chunk(reader):
     if size := int(await reader.readuntil(b"\r\n"), 16):
         return (await reader.readexactly(size + 2))[:-2]
     while await reader.readuntil(b"\r\n") != b"\r\n":
-        pass    # a header after the body
+        pass  # a header after the body
     return b""
 
 
 async def serve(port, answer):
     """Starts a server. `answer` returns the status, headers and body for a path."""
+
     async def handle(reader, writer):
         try:
             while True:
                 request, _ = await read_head(reader)
                 status, headers, body = answer(request.split()[1])
                 head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-                writer.write(f"HTTP/1.1 {status} \r\nContent-Length: {len(body)}\r\n{head}\r\n".encode() + body)
+                writer.write(
+                    f"HTTP/1.1 {status} \r\nContent-Length: {len(body)}\r\n{head}\r\n".encode()
+                    + body
+                )
         except (asyncio.IncompleteReadError, ConnectionError, asyncio.CancelledError):
             writer.close()
 

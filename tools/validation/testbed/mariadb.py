@@ -73,7 +73,7 @@ def values(row):
             yield None
         else:
             length, position = number(row, position)
-            yield row[position:position + length].decode()
+            yield row[position : position + length].decode()
             position += length
 
 
@@ -83,4 +83,4 @@ def number(body, position):
     if size is None:
         return body[position], position + 1
     start = position + 1
-    return int.from_bytes(body[start:start + size], "little"), start + size
+    return int.from_bytes(body[start : start + size], "little"), start + size

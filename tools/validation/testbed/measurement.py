@@ -20,11 +20,11 @@ SERVICE_SHARES = (0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1)
 @dataclasses.dataclass
 class Measurement:
     log: Log
-    services: dict          # scenario keys with the distributions of idle service times
-    client_lateness: list   # median, 99th percentile and maximum in seconds
+    services: dict  # scenario keys with the distributions of idle service times
+    client_lateness: list  # median, 99th percentile and maximum in seconds
     relay_lateness: list
     traffic: Traffic | None
-    flows: list = ()        # of a scenario with steps, whose `log` is empty
+    flows: list = ()  # of a scenario with steps, whose `log` is empty
 
     @property
     def was_disturbed(self):
@@ -48,12 +48,22 @@ async def measure(arrangement, duration):
         if has_flows:
             operations, followed = [], await flows.run(arrangement, planned, lateness)
         else:
-            operations, followed = await clients.run(arrangement, planned, client_timeout(scenario), lateness), ()
+            operations, followed = (
+                await clients.run(arrangement, planned, client_timeout(scenario), lateness),
+                (),
+            )
     finally:
         gc.enable()
     lost_writes = await arrangement.lost_writes(seconds(scenario.get("warmup", "0s")))
     log = Log(operations, lost_writes)
-    return Measurement(log, services, lateness.quantiles(), processes.relay_lateness(), arrangement.traffic, followed)
+    return Measurement(
+        log,
+        services,
+        lateness.quantiles(),
+        processes.relay_lateness(),
+        arrangement.traffic,
+        followed,
+    )
 
 
 def schedule_outages(scenario, processes, trial_start):
@@ -74,7 +84,10 @@ async def service_time(work):
         start = clock.now()
         await work()
         durations.append(clock.now() - start)
-    points = (f'{{ at = {share}, value = "{quantile(durations, share) * 1e9:.0f}ns" }}' for share in SERVICE_SHARES)
+    points = (
+        f'{{ at = {share}, value = "{quantile(durations, share) * 1e9:.0f}ns" }}'
+        for share in SERVICE_SHARES
+    )
     return f"{{ quantiles = [{', '.join(points)}] }}"
 
 
@@ -83,4 +96,6 @@ def client_timeout(scenario):
     stores = [namespace for namespace in scenario["namespace"].values() if "cache" not in namespace]
     tables = [*scenario["client"].values(), *stores]
     default = 5.0 if "fault" in scenario else float("inf")
-    return min((seconds(table["timeout"]) for table in tables if "timeout" in table), default=default)
+    return min(
+        (seconds(table["timeout"]) for table in tables if "timeout" in table), default=default
+    )

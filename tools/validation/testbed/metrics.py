@@ -14,6 +14,7 @@ class Metric(typing.NamedTuple):
     """A metric that is a share (unit "%") or a time in seconds (unit "ms"). `statistic` computes it from operations; it
     returns `None` if there are none to compute it from. A difference is allowed up to `tolerance`, or up to the share
     `relative` of the prediction. Operations of several trials are pooled unless their order matters."""
+
     name: str
     unit: str
     statistic: typing.Callable
@@ -26,26 +27,44 @@ def metrics(scenario):
     """All metrics that a scenario can have."""
     yield Metric("stale reads", "%", stale_rate, 0.005)
     for share in (0.5, 0.95):
-        yield Metric(f"age of staleness p{share * 100:g}", "ms", staleness_age(share), MILLISECOND, 0.05)
+        yield Metric(
+            f"age of staleness p{share * 100:g}", "ms", staleness_age(share), MILLISECOND, 0.05
+        )
     if any("sessions" in client for client in scenario["client"].values()):
         yield Metric("read-your-writes violations", "%", violations("read_your_writes"), 0.005)
         yield Metric("monotonic-read violations", "%", violations("monotonic_reads"), 0.005)
     yield Metric("answered operations", "%", availability, 0.01)
     for kind in ("read", "write"):
         for share in (0.5, 0.95, 0.99):
-            yield Metric(f"{kind} latency p{share * 100:g}", "ms", latency(kind, share), MILLISECOND, 0.05)
+            yield Metric(
+                f"{kind} latency p{share * 100:g}", "ms", latency(kind, share), MILLISECOND, 0.05
+            )
     for name, fault in scenario.get("fault", {}).items():
         if period(fault)[1] < seconds(scenario["horizon"]):
-            yield Metric(f"recovery from {name}", "ms", recovery_from(fault, scenario), 0.5, 0.1, is_pooled=False)
+            yield Metric(
+                f"recovery from {name}",
+                "ms",
+                recovery_from(fault, scenario),
+                0.5,
+                0.1,
+                is_pooled=False,
+            )
         if has_failover(scenario):
             for population in scenario["client"]:
                 yield Metric(
-                    f"time without answered writes in {name}: {population}", "ms",
-                    pause_in(fault, population, scenario), MILLISECOND, 0.05, is_pooled=False)
+                    f"time without answered writes in {name}: {population}",
+                    "ms",
+                    pause_in(fault, population, scenario),
+                    MILLISECOND,
+                    0.05,
+                    is_pooled=False,
+                )
 
 
 def answered_reads(operations):
-    return [operation for operation in operations if operation.kind == "read" and operation.answered]
+    return [
+        operation for operation in operations if operation.kind == "read" and operation.answered
+    ]
 
 
 def stale_rate(operations):
@@ -65,15 +84,21 @@ def staleness_ages(operations):
 
 def violations(guarantee):
     """The share of the answered reads that violate a session guarantee."""
+
     def statistic(operations):
         reads = answered_reads(operations)
         return sum(guarantee in read.broken for read in reads) / len(reads) if reads else None
+
     return statistic
 
 
 def availability(operations):
     """The share of the operations that were answered in time."""
-    return sum(operation.answered for operation in operations) / len(operations) if operations else None
+    return (
+        sum(operation.answered for operation in operations) / len(operations)
+        if operations
+        else None
+    )
 
 
 def latency(kind, share):
@@ -84,7 +109,10 @@ def latency(kind, share):
 def latencies(kind):
     """The function that lists the latencies of answered reads or writes."""
     return lambda operations: [
-        operation.end - operation.start for operation in operations if operation.kind == kind and operation.answered]
+        operation.end - operation.start
+        for operation in operations
+        if operation.kind == kind and operation.answered
+    ]
 
 
 def recovery_from(fault, scenario):
@@ -95,7 +123,9 @@ def recovery_from(fault, scenario):
 
 def pause_in(fault, population, scenario):
     """The longest time during a fault in which no write of a population is answered."""
-    return lambda operations: time_without_writes(operations, population, period(fault), seconds(scenario["horizon"]))
+    return lambda operations: time_without_writes(
+        operations, population, period(fault), seconds(scenario["horizon"])
+    )
 
 
 def period(fault):

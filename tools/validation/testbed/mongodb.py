@@ -11,7 +11,15 @@ HEADER = struct.Struct("<iiiiIB")
 DOUBLE, STRING, DOCUMENT, ARRAY, BINARY, OBJECT_ID, BOOLEAN, DATE, NULL = 1, 2, 3, 4, 5, 7, 8, 9, 10
 INT32, TIMESTAMP, INT64 = 16, 17, 18
 # The formats of the types that have a fixed size.
-FORMATS = {DOUBLE: "<d", OBJECT_ID: "12s", BOOLEAN: "?", DATE: "<q", INT32: "<i", TIMESTAMP: "<Q", INT64: "<q"}
+FORMATS = {
+    DOUBLE: "<d",
+    OBJECT_ID: "12s",
+    BOOLEAN: "?",
+    DATE: "<q",
+    INT32: "<i",
+    TIMESTAMP: "<Q",
+    INT64: "<q",
+}
 
 
 class MongoError(Exception):
@@ -61,7 +69,7 @@ def encode_value(value):
 
 def decode(stream):
     """The next document of a stream of BSON, as a dictionary."""
-    read(stream, "<i")      # its length
+    read(stream, "<i")  # its length
     document = {}
     while kind := read(stream, "B"):
         name = b"".join(iter(lambda: read(stream, "c"), b"\0")).decode()

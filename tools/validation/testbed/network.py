@@ -16,11 +16,16 @@ class Network:
     def __init__(self, scenario, seed):
         network = scenario.get("network", {})
         if not {"legs", "link"} & network.keys() and "constant" not in network.get("rtt", {}):
-            raise ValueError("the testbed needs network.legs, link or rtt.constant; it cannot draw geographic delays")
+            raise ValueError(
+                "the testbed needs network.legs, link or rtt.constant; it cannot draw geographic delays"
+            )
         self.one_way = seconds(network.get("rtt", {}).get("constant", "0s")) / 2
         self.jitter = sampler(network.get("jitter", "0s"))
         links = [{"legs": network.get("legs", {})}, *network.get("link", [])]
-        self.links = [(link, {leg: sampler(law) for leg, law in link["legs"].items()}) for link in reversed(links)]
+        self.links = [
+            (link, {leg: sampler(law) for leg, law in link["legs"].items()})
+            for link in reversed(links)
+        ]
         self.faults = [LinkFault(fault) for fault in scenario.get("fault", {}).values()]
         self.random = random.Random(seed)
 
@@ -52,7 +57,11 @@ class LinkFault:
         [(self.kind, self.what)] = fault["what"].items()
         self.start = seconds(fault["at"])
         self.end = self.start + seconds(fault["for"])
-        self.loss = 1.0 if self.kind in ("link-down", "cut-off", "site-down") else share(self.what.get("share", 0))
+        self.loss = (
+            1.0
+            if self.kind in ("link-down", "cut-off", "site-down")
+            else share(self.what.get("share", 0))
+        )
         self.factor = self.what.get("factor", 1) if self.kind == "link-slow" else 1
         self.added = seconds(self.what.get("added", "0s"))
 
@@ -69,7 +78,11 @@ class LinkFault:
             return sender in at and sender != receiver
         if self.kind.startswith("link-"):
             is_both_ways = not self.what.get("one_way")
-            return connects(self.what, sender, receiver) or is_both_ways and connects(self.what, receiver, sender)
+            return (
+                connects(self.what, sender, receiver)
+                or is_both_ways
+                and connects(self.what, receiver, sender)
+            )
         return False
 
 

@@ -17,16 +17,19 @@ GUARANTEES = {"read_your_writes": "write", "monotonic_reads": "read"}
 @dataclasses.dataclass(slots=True)
 class Operation:
     """One operation. Times are in seconds since the start of the trial."""
-    client: str                     # POPULATION/LOCATION/USER
-    kind: str                       # "read" or "write"
+
+    client: str  # POPULATION/LOCATION/USER
+    kind: str  # "read" or "write"
     key: int
     start: float
-    end: float | None = None        # when the client had the answer or an error
-    answered: bool = False          # with a result, in time
-    version: int | None = None      # position in the store's order of writes of the key
+    end: float | None = None  # when the client had the answer or an error
+    answered: bool = False  # with a result, in time
+    version: int | None = None  # position in the store's order of writes of the key
     committed: float | None = None  # of a write, also if its client did not wait for the answer
-    overdue: float | None = None    # of a stale read: the age of staleness
-    broken: frozenset = frozenset() # session guarantees that a read violates: "read_your_writes", "monotonic_reads"
+    overdue: float | None = None  # of a stale read: the age of staleness
+    broken: frozenset = (
+        frozenset()
+    )  # session guarantees that a read violates: "read_your_writes", "monotonic_reads"
     error: str | None = None
 
 
@@ -40,7 +43,9 @@ class Log:
         self.commits = {}
         for operation in self.operations:
             if operation.committed is not None:
-                self.commits.setdefault(operation.key, []).append((operation.committed, operation.version))
+                self.commits.setdefault(operation.key, []).append(
+                    (operation.committed, operation.version)
+                )
         first_commit_after = {key: FirstCommits(commits) for key, commits in self.commits.items()}
         for commits in self.commits.values():
             commits.sort()
@@ -63,8 +68,10 @@ class Log:
                 answer = next(earlier, None)
             if read.kind == "read" and read.answered:
                 read.broken = frozenset(
-                    guarantee for guarantee, kind in GUARANTEES.items()
-                    if newest.get((read.client, read.key, kind), 0) > read.version)
+                    guarantee
+                    for guarantee, kind in GUARANTEES.items()
+                    if newest.get((read.client, read.key, kind), 0) > read.version
+                )
 
     def since(self, time):
         """The operations that start at a time or later."""

@@ -20,8 +20,15 @@ class Postgres(Connections):
 
     async def open(self):
         reader, writer = await super().open()
-        texts = ["user", "postgres", *(text for setting in self.settings.items() for text in setting), ""]
-        body = struct.pack("!i", PROTOCOL_VERSION) + b"".join(text.encode() + b"\0" for text in texts)
+        texts = [
+            "user",
+            "postgres",
+            *(text for setting in self.settings.items() for text in setting),
+            "",
+        ]
+        body = struct.pack("!i", PROTOCOL_VERSION) + b"".join(
+            text.encode() + b"\0" for text in texts
+        )
         writer.write(struct.pack("!i", 4 + len(body)) + body)
         await read_rows(reader)
         return reader, writer
@@ -54,5 +61,5 @@ def values(row):
     while position < len(row):
         [length] = struct.unpack_from("!i", row, position)
         position += 4
-        yield None if length < 0 else row[position:position + length].decode()
+        yield None if length < 0 else row[position : position + length].decode()
         position += max(length, 0)

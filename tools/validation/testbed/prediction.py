@@ -4,8 +4,9 @@ import csv
 import pathlib
 import subprocess
 import tempfile
-import tomllib
 import typing
+
+import tomllib
 
 from .failover import promotes
 from .operations import Log, Operation
@@ -25,7 +26,9 @@ def trials(edgelag, scenario, settings, count):
 def lost_writes(edgelag, scenario, settings):
     """The share of lost writes in each trial. This is edgelag's own figure: exported operations do not show it."""
     rows = each_trial(edgelag, scenario, settings)
-    return [float(row["value"]) for row in rows if (row["metric"], row["phase"]) == ("lost_writes", "*")]
+    return [
+        float(row["value"]) for row in rows if (row["metric"], row["phase"]) == ("lost_writes", "*")
+    ]
 
 
 def traffic(edgelag, scenario, settings, count):
@@ -38,20 +41,26 @@ def traffic(edgelag, scenario, settings, count):
 
 
 class PredictedFlows(typing.NamedTuple):
-    figures: dict   # by client, then by metric and statistic: the value of each trial
-    longest: dict   # by client and "keep" or "further_wait": the longest time that a flow needed in any trial
+    figures: dict  # by client, then by metric and statistic: the value of each trial
+    longest: dict  # by client and "keep" or "further_wait": the longest time that a flow needed in any trial
 
 
 def flows(edgelag, scenario, settings, count):
     """edgelag's own figures of the flows of each client."""
-    rows, points = tables(edgelag, scenario, {**settings, "trials": count}, "trials.csv", "flow_times.csv")
+    rows, points = tables(
+        edgelag, scenario, {**settings, "trials": count}, "trials.csv", "flow_times.csv"
+    )
     figures = {}
     for row in rows:
         table, _, client = row["namespace"].partition(".")
         if (table, row["location"], row["phase"]) == ("client", "*", "*") and row["value"]:
-            figures.setdefault(client, {}).setdefault((row["metric"], row["stat"]), []).append(float(row["value"]))
+            figures.setdefault(client, {}).setdefault((row["metric"], row["stat"]), []).append(
+                float(row["value"])
+            )
     # Each curve ends at the longest time.
-    return PredictedFlows(figures, {(point["client"], point["time"]): float(point["t_s"]) for point in points})
+    return PredictedFlows(
+        figures, {(point["client"], point["time"]): float(point["t_s"]) for point in points}
+    )
 
 
 def each_trial(edgelag, scenario, settings):
@@ -66,17 +75,22 @@ def tables(edgelag, scenario, settings, *names):
         command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", folder]
         subprocess.run([*command, *overrides(settings)], check=True)
         paths = (pathlib.Path(folder, name) for name in names)
-        return [csv.DictReader(path.read_text().splitlines() if path.exists() else []) for path in paths]
+        return [
+            csv.DictReader(path.read_text().splitlines() if path.exists() else []) for path in paths
+        ]
 
 
 def trial(edgelag, scenario, settings, number):
     """The operations of one trial. edgelag exports the ends of writes either as answers or as commits, in the same
     order, so two exports together have both."""
     answers, commits = (
-        export(edgelag, scenario, settings, number, write_end) for write_end in ("return", "commit"))
+        export(edgelag, scenario, settings, number, write_end) for write_end in ("return", "commit")
+    )
     attempts = (operation(answer, commit) for answer, commit in zip(answers, commits, strict=True))
     with open(scenario, "rb") as file:
-        retrying = {name for name, client in tomllib.load(file)["client"].items() if "retries" in client}
+        retrying = {
+            name for name, client in tomllib.load(file)["client"].items() if "retries" in client
+        }
     return Log(joined(attempts, retrying))
 
 
@@ -93,8 +107,19 @@ def joined(attempts, retrying):
 
 
 def export(edgelag, scenario, settings, number, write_end, *options):
-    command = [edgelag, "history", "export", scenario, "--trial", str(number), "--write-end", write_end]
-    done = subprocess.run([*command, *options, *overrides(settings)], check=True, stdout=subprocess.PIPE, text=True)
+    command = [
+        edgelag,
+        "history",
+        "export",
+        scenario,
+        "--trial",
+        str(number),
+        "--write-end",
+        write_end,
+    ]
+    done = subprocess.run(
+        [*command, *options, *overrides(settings)], check=True, stdout=subprocess.PIPE, text=True
+    )
     return csv.DictReader(done.stdout.splitlines())
 
 

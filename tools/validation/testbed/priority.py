@@ -17,9 +17,14 @@ STORES, TIMERS = 1, 2
 def precise_timers():
     """Gives this process, and those that it starts meanwhile, the best priority that it may have. Returns its name."""
     ctypes.CDLL(None).prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0)
-    niceness, limits = os.getpriority(os.PRIO_PROCESS, 0), resource.getrlimit(resource.RLIMIT_RTTIME)
+    niceness, limits = (
+        os.getpriority(os.PRIO_PROCESS, 0),
+        resource.getrlimit(resource.RLIMIT_RTTIME),
+    )
     try:
-        resource.setrlimit(resource.RLIMIT_RTTIME, (MAX_SECONDS_WITHOUT_WAITING * 1_000_000, limits[1]))
+        resource.setrlimit(
+            resource.RLIMIT_RTTIME, (MAX_SECONDS_WITHOUT_WAITING * 1_000_000, limits[1])
+        )
         os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(TIMERS))
         priority = "real-time"
     except PermissionError:

@@ -43,9 +43,10 @@ def substitute(user):
 @dataclasses.dataclass
 class Program:
     """A running program. `launch` starts it, again after a fault."""
+
     launch: typing.Callable
-    stop: int               # the signal that ends it
-    at: str | None          # its location
+    stop: int  # the signal that ends it
+    at: str | None  # its location
     process: subprocess.Popen
 
 
@@ -65,7 +66,8 @@ class Processes:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="edgelag-validation-", dir=memory))
         self.folder.chmod(0o755)
         self.remover = subprocess.Popen(
-            ["sh", "-c", REMOVE_FOLDER, self.folder], stdin=subprocess.PIPE, start_new_session=True)
+            ["sh", "-c", REMOVE_FOLDER, self.folder], stdin=subprocess.PIPE, start_new_session=True
+        )
         return self
 
     def __exit__(self, *_):
@@ -105,6 +107,7 @@ class Processes:
     def start(self, name, *command, port=None, at=None, user=None, stop=signal.SIGTERM, **options):
         """Starts a program and waits until it listens on `port`. Its output goes to the file NAME.log. `at` is its
         location, whose faults end it; `stop` is the signal that ends it at last."""
+
         def prepare():
             ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, stop, 0, 0, 0)
             priority.set_real_time(priority.STORES)
@@ -112,9 +115,13 @@ class Processes:
         def launch():
             with open(self.folder / f"{name}.log", "ab") as output:
                 return subprocess.Popen(
-                    [str(part) for part in command], user=substitute(user), start_new_session=True, preexec_fn=prepare,
+                    [str(part) for part in command],
+                    user=substitute(user),
+                    start_new_session=True,
+                    preexec_fn=prepare,
                     env={**os.environ, callers.LOCATION: at or ""},
-                    **{"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output, **options})
+                    **{"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output, **options},
+                )
 
         try:
             process = launch()
@@ -129,8 +136,14 @@ class Processes:
         """Runs a program to its end."""
         try:
             done = subprocess.run(
-                [str(part) for part in command], user=substitute(user), cwd=self.folder, stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                [str(part) for part in command],
+                user=substitute(user),
+                cwd=self.folder,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+            )
         except FileNotFoundError:
             raise MissingProgram(f"{command[0]} is not installed") from None
         if done.returncode:
@@ -168,9 +181,22 @@ class Processes:
         seed = f"{self.seed}/{len(self.relays)}"
         process = self.start(
             f"relay-{asking}-{answering}-{own_port}",
-            sys.executable, "-m", "testbed.relay",
-            self.scenario, seed, asking, answering, sends, receives, own_port, port,
-            port=own_port, cwd=PACKAGE_PARENT, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            sys.executable,
+            "-m",
+            "testbed.relay",
+            self.scenario,
+            seed,
+            asking,
+            answering,
+            sends,
+            receives,
+            own_port,
+            port,
+            port=own_port,
+            cwd=PACKAGE_PARENT,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
         self.relays.append(process)
         return own_port
 

@@ -14,11 +14,11 @@ import json
 import math
 import os
 import sys
+
 import tomllib
 
 from . import callers, clock, priority
 from .network import Network
-
 
 # TCP sends lost data again after this time, then after twice as long each time (minimum on Linux).
 RETRANSMISSION_TIMEOUT = 0.2
@@ -42,7 +42,9 @@ class Relay:
         if self.start is None:
             return departure, departure
         timeout = RETRANSMISSION_TIMEOUT
-        while (delay := self.network.delay(asking, self.answering, leg, departure - self.start)) is None:
+        while (
+            delay := self.network.delay(asking, self.answering, leg, departure - self.start)
+        ) is None:
             departure += timeout
             timeout *= 2
         return departure, departure + delay
@@ -74,7 +76,8 @@ class Side(asyncio.Protocol):
         """Sends a message after all earlier ones. Times of delivery grow strictly, because the event loop does not keep
         the order of equal times."""
         self.last_departure, arrival = self.relay.transmit(
-            self.asking, self.leg, max(clock.now(), self.last_departure))
+            self.asking, self.leg, max(clock.now(), self.last_departure)
+        )
         self.last_delivery = max(arrival, math.nextafter(self.last_delivery, math.inf))
         # Messages that wait for earlier ones arrive in bursts, which say nothing about the precision of timers.
         planned = arrival if arrival == self.last_delivery else None
@@ -101,7 +104,8 @@ class Caller(Side):
         loop, relay = asyncio.get_running_loop(), self.relay
         try:
             _, self.other = await loop.create_connection(
-                lambda: Side(relay, relay.receives, self.asking, self), "127.0.0.1", relay.port)
+                lambda: Side(relay, relay.receives, self.asking, self), "127.0.0.1", relay.port
+            )
             self.transport.resume_reading()
         except ConnectionError:
             self.transport.close()

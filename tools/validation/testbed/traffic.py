@@ -10,15 +10,19 @@ from .units import seconds
 
 class Figure(typing.NamedTuple):
     """A figure of caches, by the columns `metric` and `phase` of edgelag's tables."""
+
     metric: str
-    phase: str      # "*" for the whole trial; "before", "during" or "after" the faults
+    phase: str  # "*" for the whole trial; "before", "during" or "after" the faults
 
 
 @dataclasses.dataclass
 class Traffic:
     """What caches did in one run. Times are in seconds since the start of the trial."""
-    lookups: list = dataclasses.field(default_factory=list)             # (start of a read, whether it was a hit)
-    origin_requests: list = dataclasses.field(default_factory=list)     # times of arrival
+
+    lookups: list = dataclasses.field(
+        default_factory=list
+    )  # (start of a read, whether it was a hit)
+    origin_requests: list = dataclasses.field(default_factory=list)  # times of arrival
 
     def hit_ratio(self, start, end):
         """The share of hits among the reads that start between two times; `None` without reads."""
@@ -49,4 +53,8 @@ def phases(scenario, start, end):
         return {"*": (start, end)}
     [fault] = scenario["fault"].values()
     fault_start, fault_end = period(fault)
-    return {"before": (start, fault_start), "during": (fault_start, fault_end), "after": (fault_end, end)}
+    return {
+        "before": (start, fault_start),
+        "during": (fault_start, fault_end),
+        "after": (fault_end, end),
+    }

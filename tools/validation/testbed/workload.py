@@ -7,19 +7,31 @@ import random
 from .distributions import sampler
 from .units import names, per_second, seconds, share
 
-CLIENT_KEYS = {"at", "namespace", "arrivals", "mix", "keys", "write_keys", "access", "sessions", "timeout", "retries"}
+CLIENT_KEYS = {
+    "at",
+    "namespace",
+    "arrivals",
+    "mix",
+    "keys",
+    "write_keys",
+    "access",
+    "sessions",
+    "timeout",
+    "retries",
+}
 
 
 @dataclasses.dataclass(slots=True)
 class Planned:
     """An operation that starts `start` seconds after the start of the trial."""
+
     start: float
-    client: str         # POPULATION/LOCATION/USER
-    at: str             # location
-    kind: str           # "read", "write" or "delete"
+    client: str  # POPULATION/LOCATION/USER
+    at: str  # location
+    kind: str  # "read", "write" or "delete"
     key: int
-    access: tuple       # delays between client and location, there and back
-    retries: list       # the wait before each retry, from the end of the attempt before it
+    access: tuple  # delays between client and location, there and back
+    retries: list  # the wait before each retry, from the end of the attempt before it
 
 
 def plan(scenario, duration, seed):
@@ -37,8 +49,10 @@ def plan(scenario, duration, seed):
             rng = random.Random(f"{seed}/{name}/{at}")
             first_reads = [rng.uniform(0, warmup / 2) for _ in range(keys["count"])]
             planned += (
-                operation for operation in population(client, keys, f"{name}/{at}", duration, rng)
-                if operation.kind != "read" or operation.start >= first_reads[operation.key])
+                operation
+                for operation in population(client, keys, f"{name}/{at}", duration, rng)
+                if operation.kind != "read" or operation.start >= first_reads[operation.key]
+            )
     return sorted(planned, key=lambda operation: operation.start)
 
 
@@ -50,15 +64,23 @@ def population(client, keys, name, duration, rng):
         raise ValueError(f"the testbed does not support {', '.join(unknown)} in mix")
     kinds, weights = zip(*((kind, share(weight)) for kind, weight in mix.items()))
     choose = {"read": chooser(keys, client.get("keys", {}), rng)}
-    choose["write"] = chooser(keys, client["write_keys"], rng) if "write_keys" in client else choose["read"]
+    choose["write"] = (
+        chooser(keys, client["write_keys"], rng) if "write_keys" in client else choose["read"]
+    )
     choose["delete"] = choose["write"]
     users = client.get("sessions", {}).get("users")
     for number, start in enumerate(arrivals(client["arrivals"], duration, rng)):
         [kind] = rng.choices(kinds, weights)
         user = number if users is None else rng.randrange(users)
         yield Planned(
-            start, f"{name}/{user}", name.split("/")[1], kind, choose[kind](), (access(rng), access(rng)),
-            waits(client.get("retries"), rng))
+            start,
+            f"{name}/{user}",
+            name.split("/")[1],
+            kind,
+            choose[kind](),
+            (access(rng), access(rng)),
+            waits(client.get("retries"), rng),
+        )
 
 
 def waits(retries, rng):
@@ -68,8 +90,11 @@ def waits(retries, rng):
     if unknown := retries.keys() - {"retries", "backoff", "jitter"}:
         raise ValueError(f"the testbed does not support {', '.join(unknown)} in retries")
     backoff = seconds(retries.get("backoff", "0s"))
-    factors = (rng.uniform(0, 2) if retries.get("jitter", True) else 1 for _ in range(retries.get("retries", 3)))
-    return [backoff * 2 ** number * factor for number, factor in enumerate(factors)]
+    factors = (
+        rng.uniform(0, 2) if retries.get("jitter", True) else 1
+        for _ in range(retries.get("retries", 3))
+    )
+    return [backoff * 2**number * factor for number, factor in enumerate(factors)]
 
 
 def arrivals(spec, duration, rng):
@@ -94,7 +119,7 @@ def chooser(keys, own, rng):
         return lambda: rng.randrange(count)
     [(kind, value)] = popularity.items()
     if kind == "zipf":
-        weights = [rank ** -value for rank in range(1, count + 1)]
+        weights = [rank**-value for rank in range(1, count + 1)]
     elif kind == "hot-spot":
         hot, operations = round(share(value["keys"]) * count), share(value["operations"])
         weights = [operations / hot] * hot + [(1 - operations) / (count - hot)] * (count - hot)

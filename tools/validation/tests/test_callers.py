@@ -15,10 +15,15 @@ CONNECT = "import socket, sys, time; connection = socket.create_connection(('127
 
 class Location(unittest.TestCase):
     def test_programs_of_one_server_are_distinguished(self):
-        with tempfile.NamedTemporaryFile() as scenario, Processes(pathlib.Path(scenario.name)) as processes:
+        with (
+            tempfile.NamedTemporaryFile() as scenario,
+            Processes(pathlib.Path(scenario.name)) as processes,
+        ):
             with socket.create_server(("127.0.0.1", 0)) as server:
                 for at in ("east", "west"):
-                    processes.start(at, sys.executable, "-c", CONNECT, server.getsockname()[1], at=at)
+                    processes.start(
+                        at, sys.executable, "-c", CONNECT, server.getsockname()[1], at=at
+                    )
                     connection, (_, port) = server.accept()
                     with connection:
                         self.assertEqual(callers.location(port, os.getpid()), at)

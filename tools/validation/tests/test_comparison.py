@@ -27,7 +27,10 @@ def samples(dice, fresh):
     """Reads that return the version with a given probability."""
     for _ in range(GROUPS):
         versions = [int(dice.random() < fresh) for _ in range(READS)]
-        reads = [types.SimpleNamespace(kind="read", answered=True, version=version) for version in versions]
+        reads = [
+            types.SimpleNamespace(kind="read", answered=True, version=version)
+            for version in versions
+        ]
         yield Sample(Commits(dice), reads)
 
 
@@ -36,13 +39,19 @@ class Visibility(unittest.TestCase):
         with mock.patch.object(comparison, "visibility_window", return_value=1.0):
             for seed in range(20):
                 dice = random.Random(seed)
-                yield from comparison.visibility_row(list(samples(dice, 0.8)), list(samples(dice, measured)))
+                yield from comparison.visibility_row(
+                    list(samples(dice, 0.8)), list(samples(dice, measured))
+                )
 
     def test_the_same_law(self):
         # 15,000 reads in 15 parts: a share of 80 % has an error of sqrt(0.8 * 0.2 / 1000), a difference sqrt(2) times that.
         rows = list(self.rows(0.8))
-        self.assertAlmostEqual(statistics.mean(row.predicted.value for row in rows), 0.0179, delta=0.0018)
-        self.assertAlmostEqual(statistics.mean(row.measured.value for row in rows), 0.0179, delta=0.0018)
+        self.assertAlmostEqual(
+            statistics.mean(row.predicted.value for row in rows), 0.0179, delta=0.0018
+        )
+        self.assertAlmostEqual(
+            statistics.mean(row.measured.value for row in rows), 0.0179, delta=0.0018
+        )
         self.assertTrue(all(row.agrees for row in rows))
 
     def test_another_law(self):

@@ -42,7 +42,10 @@ class TimeWithoutWrites(unittest.TestCase):
             ({"primary-backup": {}}, {"fault": {}}, False),
         ]:
             with self.subTest(policy=policy, faults=faults):
-                self.assertEqual(has_failover({"namespace": {"store": {"replication": policy}}, **faults}), expected)
+                self.assertEqual(
+                    has_failover({"namespace": {"store": {"replication": policy}}, **faults}),
+                    expected,
+                )
 
 
 class LostWrites(unittest.TestCase):

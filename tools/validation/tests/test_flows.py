@@ -42,11 +42,17 @@ def carried_out(steps, answers, commits=()):
 class Outcomes(unittest.TestCase):
     def test_two_keys_must_have_the_same_version(self):
         for second, cause in [(1, "too_old"), (2, None), (3, "too_new")]:
-            self.assertEqual(carried_out([step("read", "page"), step("read", "data")], [2, second]).cause, cause)
+            self.assertEqual(
+                carried_out([step("read", "page"), step("read", "data")], [2, second]).cause, cause
+            )
 
     def test_a_reader_retries_until_it_finds_its_write(self):
         steps = [step("write", "db"), step("read", "db", retries=2)]
-        for answers, outcome in [([2], (None, 0)), ([0, 0, 1], (None, 2)), ([0, 0, 0, 1], ("own_missed", 2))]:
+        for answers, outcome in [
+            ([2], (None, 0)),
+            ([0, 0, 1], (None, 2)),
+            ([0, 0, 0, 1], ("own_missed", 2)),
+        ]:
             flow = carried_out(steps, answers)
             self.assertEqual((flow.cause, flow.retries), outcome)
 
@@ -57,7 +63,9 @@ class Outcomes(unittest.TestCase):
             self.assertEqual((flow.cause, flow.keep_needed), (cause, 3.0))
 
     def test_unknown_settings_are_rejected(self):
-        with self.assertRaisesRegex(ValueError, r"does not support keys with flows \(client.users\)"):
+        with self.assertRaisesRegex(
+            ValueError, r"does not support keys with flows \(client.users\)"
+        ):
             plan({"client": {"users": {"steps": [{"read": "db", "keys": 20}]}}}, 10, 1)
 
 
@@ -65,8 +73,11 @@ class Rows(unittest.TestCase):
     def test_shares_and_needed_times_have_verdicts(self):
         batch = [Flow("users", 0, 0, [], 1), Flow("users", 0, 0, [], 1, "too_new", keep_needed=8.0)]
         for share, keep, agrees in [(0.5, 8.2, True), (0.4, 7.0, False)]:
-            predicted = PredictedFlows({"users": {("broken", "rate"): [share] * 10}}, {("users", "keep"): keep})
+            predicted = PredictedFlows(
+                {"users": {("broken", "rate"): [share] * 10}}, {("users", "keep"): keep}
+            )
             rows = flow_rows(predicted, [batch] * 10, 0.99)
             self.assertEqual(
                 [(row.metric, row.measured.value, row.agrees) for row in rows],
-                [("broken flows: users", 0.5, agrees), ("longest keep needed: users", 8.0, agrees)])
+                [("broken flows: users", 0.5, agrees), ("longest keep needed: users", 8.0, agrees)],
+            )

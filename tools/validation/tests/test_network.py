@@ -19,7 +19,10 @@ def network(fault=None, **options):
 
 class Delays(unittest.TestCase):
     def test_last_matching_link_applies(self):
-        links = [{"from": "a", "legs": {"request": "1ms"}}, {"to": ["b", "c"], "legs": {"request": "2ms"}}]
+        links = [
+            {"from": "a", "legs": {"request": "1ms"}},
+            {"to": ["b", "c"], "legs": {"request": "2ms"}},
+        ]
         net = Network(network(link=links), 1)
         self.assertEqual([net.delay("a", to, "request", 0) for to in "bcd"], [0.002, 0.002, 0.001])
         self.assertEqual(net.delay("d", "a", "request", 0), 0.01)
@@ -39,13 +42,20 @@ class Delays(unittest.TestCase):
         self.assertEqual(delays, [0.01, None, None, 0.01, 0.01])
 
     def test_slow_direction(self):
-        net = Network(network({"link-slow": {"from": "a", "to": "b", "one_way": True, "added": "1s", "factor": 3}}), 1)
+        net = Network(
+            network(
+                {"link-slow": {"from": "a", "to": "b", "one_way": True, "added": "1s", "factor": 3}}
+            ),
+            1,
+        )
         self.assertAlmostEqual(net.delay("a", "b", "request", 10), 1.03)
         self.assertEqual(net.delay("a", "b", "response", 10), 0.005)
 
     def test_slow_site_delays_what_it_sends(self):
         net = Network(network({"site-slow": {"at": "b", "added": "1s"}}), 1)
-        self.assertEqual([net.delay("a", "b", leg, 10) for leg in ("request", "response")], [0.01, 1.005])
+        self.assertEqual(
+            [net.delay("a", "b", leg, 10) for leg in ("request", "response")], [0.01, 1.005]
+        )
 
 
 class Retransmissions(unittest.TestCase):
@@ -66,22 +76,35 @@ class Distributions(unittest.TestCase):
             ({"uniform": {"min": "1s", "max": "3s"}}, 2),
             ({"exponential": {"mean": "2s"}}, 2),
             ({"normal": {"mean": "2s", "sd": "100ms"}}, 2),
-            ({"lognormal": {"median": "1s", "sigma": 0.5}}, 1.1331),                       # e^(0.5²/2)
+            ({"lognormal": {"median": "1s", "sigma": 0.5}}, 1.1331),  # e^(0.5²/2)
             ({"gamma": {"shape": 4, "mean": "2s"}}, 2),
-            ({"weibull": {"shape": 2, "scale": "1s"}}, 0.8862),                             # √π / 2
-            ({"pareto": {"min": "1s", "shape": 5}}, 1.25),                                  # 5 / 4
+            ({"weibull": {"shape": 2, "scale": "1s"}}, 0.8862),  # √π / 2
+            ({"pareto": {"min": "1s", "shape": 5}}, 1.25),  # 5 / 4
             ({"shifted": {"by": "1s", "rest": {"exponential": {"mean": "1s"}}}}, 2),
             ({"mixture": [{"weight": 1, "of": "1s"}, {"weight": 3, "of": "5s"}]}, 4),
-            ({"quantiles": [{"at": 0, "value": "0s"}, {"at": "50%", "value": "1s"}, {"at": 1, "value": "5s"}]}, 1.75),
+            (
+                {
+                    "quantiles": [
+                        {"at": 0, "value": "0s"},
+                        {"at": "50%", "value": "1s"},
+                        {"at": 1, "value": "5s"},
+                    ]
+                },
+                1.75,
+            ),
         ]:
             with self.subTest(spec=spec):
                 draw = sampler(spec)
-                self.assertAlmostEqual(statistics.fmean(draw(rng) for _ in range(40_000)), mean, delta=0.05)
+                self.assertAlmostEqual(
+                    statistics.fmean(draw(rng) for _ in range(40_000)), mean, delta=0.05
+                )
 
 
 class Units(unittest.TestCase):
     def test_units(self):
-        self.assertEqual([seconds(text) for text in ("250ms", "1h30m", "1_000us")], [0.25, 5400, 0.001])
+        self.assertEqual(
+            [seconds(text) for text in ("250ms", "1h30m", "1_000us")], [0.25, 5400, 0.001]
+        )
         self.assertEqual([per_second("40/s"), per_second("30/min")], [40, 0.5])
         self.assertEqual([share("5%"), share(0.5)], [0.05, 0.5])
         with self.assertRaises(ValueError):

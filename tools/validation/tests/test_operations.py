@@ -14,7 +14,9 @@ def read(start, version, key=0):
 
 
 def overdue(*operations):
-    return [operation.overdue for operation in Log(operations).operations if operation.kind == "read"]
+    return [
+        operation.overdue for operation in Log(operations).operations if operation.kind == "read"
+    ]
 
 
 class Staleness(unittest.TestCase):
@@ -26,7 +28,9 @@ class Staleness(unittest.TestCase):
 
     def test_age_counts_from_the_first_missed_commit(self):
         writes = write(0, 1, 1), write(1, 2, 2), write(2, 4, 3)
-        self.assertEqual(overdue(*writes, read(10, 0), read(11, 1), read(12, 2), read(13, 3)), [9, 9, 8, None])
+        self.assertEqual(
+            overdue(*writes, read(10, 0), read(11, 1), read(12, 2), read(13, 3)), [9, 9, 8, None]
+        )
 
     def test_later_version_can_commit_first(self):
         writes = write(0, 5, 1), write(1, 3, 2)
@@ -50,7 +54,11 @@ class Staleness(unittest.TestCase):
 
 class Sessions(unittest.TestCase):
     def broken(self, *operations):
-        return [sorted(operation.broken) for operation in Log(operations).operations if operation.kind == "read"]
+        return [
+            sorted(operation.broken)
+            for operation in Log(operations).operations
+            if operation.kind == "read"
+        ]
 
     def test_missed_own_write(self):
         own = Operation("c/a/1", "write", 0, 0, 1, True, 1, 0.5)
@@ -59,7 +67,10 @@ class Sessions(unittest.TestCase):
         self.assertEqual(self.broken(own, during, after, other), [[], ["read_your_writes"], []])
 
     def test_older_version_than_before(self):
-        reads = [Operation("c/a/1", "read", 0, time, time, True, version) for time, version in enumerate((2, 3, 2))]
+        reads = [
+            Operation("c/a/1", "read", 0, time, time, True, version)
+            for time, version in enumerate((2, 3, 2))
+        ]
         self.assertEqual(self.broken(*reads), [[], [], ["monotonic_reads"]])
 
 

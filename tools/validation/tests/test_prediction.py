@@ -15,15 +15,28 @@ class Prediction(unittest.TestCase):
     def test_reads_are_judged_as_by_edgelag(self):
         own_writes = {"client.readers.mix": "{ read = 0.9, write = 0.1 }"}
         steps_back = {"namespace.pages.cache.edge.sub_caches": "2"}
-        for name, cause in (("redis-replica", own_writes), ("nginx-ttl", steps_back), ("nginx-negative", steps_back)):
+        for name, cause in (
+            ("redis-replica", own_writes),
+            ("nginx-ttl", steps_back),
+            ("nginx-negative", steps_back),
+        ):
             scenario = ROOT / f"tools/validation/arrangements/{name}.toml"
             settings = {"horizon": "20s", "client.readers.sessions.users": "5", **cause}
             log = prediction.trial(EDGELAG, scenario, settings, 3)
-            found = [(operation.overdue, operation.broken) for operation in log.operations if operation.kind == "read"]
+            found = [
+                (operation.overdue, operation.broken)
+                for operation in log.operations
+                if operation.kind == "read"
+            ]
             judged = prediction.export(EDGELAG, scenario, settings, 3, "return", "--judged")
             expected = [
-                (int(row["overdue_ns"]) / 1e9 if row["overdue_ns"] else None, frozenset(row["broken"].split()))
-                for row in judged if row["op"] == "read"]
+                (
+                    int(row["overdue_ns"]) / 1e9 if row["overdue_ns"] else None,
+                    frozenset(row["broken"].split()),
+                )
+                for row in judged
+                if row["op"] == "read"
+            ]
             self.assertEqual(len(found), len(expected))
             self.assertGreater(sum(overdue is not None for overdue, _ in found), 100)
             self.assertGreater(sum(bool(broken) for _, broken in found), 10)
@@ -50,7 +63,9 @@ class Prediction(unittest.TestCase):
         scenario = ROOT / "tools/validation/arrangements/nginx-ttl.toml"
         for figures in prediction.traffic(EDGELAG, scenario, {}, 2):
             self.assertAlmostEqual(figures[Figure("hit_ratio", "*")], 11.26 / 12.34, delta=0.003)
-            self.assertAlmostEqual(figures[Figure("origin_requests", "*")], 200 * 1.08 / 6.17, delta=0.7)
+            self.assertAlmostEqual(
+                figures[Figure("origin_requests", "*")], 200 * 1.08 / 6.17, delta=0.7
+            )
 
 
 if __name__ == "__main__":

@@ -48,7 +48,10 @@ class Interruption(unittest.TestCase):
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
             with self.subTest(signal=number.name):
                 run = subprocess.Popen(
-                    [sys.executable, VALIDATE, "redis-replica"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                    [sys.executable, VALIDATE, "redis-replica"],
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                )
                 # A process that removes the folder, two stores and a relay.
                 self.assertTrue(wait_until(lambda: len(descendants(run.pid)) >= 4))
                 started = descendants(run.pid)

@@ -25,7 +25,7 @@ async def answer_with_delays(reader, writer):
     """A store that does nothing. Messages contain the time when they were sent. It answers with this time, and with how
     long the message travelled."""
     while data := await reader.read(8 * MESSAGES):
-        for sent, in struct.iter_unpack("d", data):
+        for (sent,) in struct.iter_unpack("d", data):
             writer.write(struct.pack("dd", sent, clock.now() - sent))
     writer.close()
 
@@ -71,7 +71,9 @@ def distance(values, cdf):
     """The largest distance between the distribution of the values and a law (Kolmogorov–Smirnov)."""
     ordered, count = sorted(values), len(values)
     return max(
-        max((index + 1) / count - cdf(value), cdf(value) - index / count) for index, value in enumerate(ordered))
+        max((index + 1) / count - cdf(value), cdf(value) - index / count)
+        for index, value in enumerate(ordered)
+    )
 
 
 class RelayTest(unittest.TestCase):

@@ -9,13 +9,25 @@ from testbed.report import CURVE_COLUMNS, curve_rows
 
 def reads(latency):
     """A read in each of 40 seconds."""
-    log = Log(Operation("readers/a/0", "read", 0, start, start + latency, answered=True, version=0) for start in range(40))
+    log = Log(
+        Operation("readers/a/0", "read", 0, start, start + latency, answered=True, version=0)
+        for start in range(40)
+    )
     return [Sample(log, log.operations)]
 
 
 class Curves(unittest.TestCase):
     def test_prediction_and_measurement_have_their_own_points(self):
-        rows = [dict(zip(CURVE_COLUMNS, row, strict=True)) for row in curve_rows(reads(0.25), reads(0.5), 40)]
-        medians = {row["source"]: row["time_s"] for row in rows if (row["curve"], row["share"]) == ("read_latency", "0.5")}
+        rows = [
+            dict(zip(CURVE_COLUMNS, row, strict=True))
+            for row in curve_rows(reads(0.25), reads(0.5), 40)
+        ]
+        medians = {
+            row["source"]: row["time_s"]
+            for row in rows
+            if (row["curve"], row["share"]) == ("read_latency", "0.5")
+        }
         self.assertEqual(medians, {"predicted": "0.25", "measured": "0.5"})
-        self.assertEqual({row["curve"] for row in rows}, {"read_latency", "stale_reads", "answered"})
+        self.assertEqual(
+            {row["curve"] for row in rows}, {"read_latency", "stale_reads", "answered"}
+        )

@@ -12,7 +12,8 @@ QUIET = {"warmup": "10s"}
 FAILING = {"warmup": "10s", "fault": {"errors": {"at": "20s", "for": "2s"}}}
 TRAFFIC = Traffic(
     lookups=[(5, False), (10, True), (15, False), (20, True), (29, True), (30, False)],
-    origin_requests=[-1, 5, 15, 20, 20.5, 21, 22, 29, 30])
+    origin_requests=[-1, 5, 15, 20, 20.5, 21, 22, 29, 30],
+)
 
 
 def arrangement(name):
@@ -24,15 +25,22 @@ def arrangement(name):
 class Figures(unittest.TestCase):
     def test_batches_begin_after_the_warm_up(self):
         hits, requests = Figure("hit_ratio", "*"), Figure("origin_requests", "*")
-        self.assertEqual(TRAFFIC.batches(QUIET, 30, 2), [{hits: 0.5, requests: 0.1}, {hits: 1, requests: 0.5}])
+        self.assertEqual(
+            TRAFFIC.batches(QUIET, 30, 2), [{hits: 0.5, requests: 0.1}, {hits: 1, requests: 0.5}]
+        )
 
     def test_a_fault_divides_the_requests(self):
-        self.assertEqual(TRAFFIC.batches(FAILING, 30, 1), [{
-            Figure("hit_ratio", "*"): 0.75,
-            Figure("origin_requests", "before"): 0.1,
-            Figure("origin_requests", "during"): 1.5,
-            Figure("origin_requests", "after"): 0.25,
-        }])
+        self.assertEqual(
+            TRAFFIC.batches(FAILING, 30, 1),
+            [
+                {
+                    Figure("hit_ratio", "*"): 0.75,
+                    Figure("origin_requests", "before"): 0.1,
+                    Figure("origin_requests", "during"): 1.5,
+                    Figure("origin_requests", "after"): 0.25,
+                }
+            ],
+        )
 
     def test_a_single_run_may_vary_as_much_as_a_trial(self):
         # Trials have a standard deviation of 1.054, so 3.25 * 1.054 * sqrt(1.1) = 3.59 requests a second are allowed.
@@ -41,7 +49,9 @@ class Figures(unittest.TestCase):
         for rate, verdict in [(83.5, "agrees"), (83.7, "DIFFERS"), (0, "DIFFERS")]:
             [row] = traffic_rows(predicted, [{during: rate}], 0.99)
             name, unit, prediction, *_, allowed, found = cells(row)
-            self.assertEqual((name, unit, prediction), ("origin requests during the fault", "/s", "80.00"))
+            self.assertEqual(
+                (name, unit, prediction), ("origin requests during the fault", "/s", "80.00")
+            )
             self.assertEqual((allowed, found), ("3.59", verdict))
 
 
@@ -54,7 +64,9 @@ class Arrangements(unittest.TestCase):
 
     def test_caffeine_counts_refreshes_from_the_load(self):
         rules = arrangement("caffeine-refresh").rules({"ttl": "1min", "refresh_ahead": "5s"})
-        self.assertEqual(list(rules), ["initialCapacity=100", "expireAfterWrite=60s", "refreshAfterWrite=55s"])
+        self.assertEqual(
+            list(rules), ["initialCapacity=100", "expireAfterWrite=60s", "refreshAfterWrite=55s"]
+        )
 
     def test_caffeine_refuses_fractions_of_seconds(self):
         with self.assertRaisesRegex(ValueError, "Caffeine needs whole seconds, not 1.5s"):

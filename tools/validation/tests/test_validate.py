@@ -14,11 +14,18 @@ DISTURBED = types.SimpleNamespace(agrees=False, was_disturbed=True)
 class ShortValidation(unittest.TestCase):
     def test_only_undisturbed_differences_fail(self):
         for results, passes in [
-            ([AGREES], True), ([DIFFERS, AGREES], True), ([DIFFERS, DIFFERS], False),
-            ([DISTURBED, AGREES], True), ([DISTURBED, DISTURBED], True), ([DISTURBED, DIFFERS], False),
+            ([AGREES], True),
+            ([DIFFERS, AGREES], True),
+            ([DIFFERS, DIFFERS], False),
+            ([DISTURBED, AGREES], True),
+            ([DISTURBED, DISTURBED], True),
+            ([DISTURBED, DIFFERS], False),
             ([DIFFERS, DISTURBED], True),
         ]:
-            with self.subTest(results=results), mock.patch.object(validate, "validate", side_effect=results):
+            with (
+                self.subTest(results=results),
+                mock.patch.object(validate, "validate", side_effect=results),
+            ):
                 self.assertEqual(validate.agrees_briefly("redis-replica", None, 20), passes)
 
 

@@ -4,7 +4,8 @@ import { staleKV } from "edgelag/vitest";
 import { expect, test } from "vitest";
 import worker from "./worker.js";
 
-const call = async (kv, request) => (await worker.fetch(new Request("http://app/ada", request), { MY_KV_NAMESPACE: kv })).json();
+const call = async (kv, request) =>
+  (await worker.fetch(new Request("http://app/ada", request), { MY_KV_NAMESPACE: kv })).json();
 const read = (kv) => call(kv);
 const change = (kv, preferences) => call(kv, { method: "PUT", body: JSON.stringify(preferences) });
 

@@ -2,5 +2,9 @@ import { cloudflareTest } from "@cloudflare/vitest-plugin";
 import { defineConfig } from "vitest/config";
 
 export default defineConfig(({ mode }) => ({
-  plugins: [cloudflareTest({ wrangler: { configPath: mode === "mended" ? "wrangler.mended.toml" : "wrangler.toml" } })],
+  plugins: [
+    cloudflareTest({
+      wrangler: { configPath: mode === "mended" ? "wrangler.mended.toml" : "wrangler.toml" },
+    }),
+  ],
 }));

@@ -9,7 +9,11 @@ const agent = new Agent({ keepAlive: true, timeout: 2000 });
 export function send(url, { method = "GET", path, headers = {}, body = Buffer.alloc(0) }) {
   return new Promise((resolve, reject) => {
     const receive = (answer) => {
-      const head = { status: answer.statusCode, reason: answer.statusMessage, headers: answer.headers };
+      const head = {
+        status: answer.statusCode,
+        reason: answer.statusMessage,
+        headers: answer.headers,
+      };
       buffer(answer).then((body) => resolve({ ...head, body }), reject);
     };
     request(url, { method, path, headers: withLength(headers, body), agent }, receive)
@@ -38,7 +42,11 @@ export class Store {
 
   /** Sends a request, which enters at a location if one is given. */
   send(request, location) {
-    const headers = { ...request.headers, "el-session": this.session, ...(location && { "el-location": location }) };
+    const headers = {
+      ...request.headers,
+      "el-session": this.session,
+      ...(location && { "el-location": location }),
+    };
     return send(this.url, { ...request, headers });
   }
 

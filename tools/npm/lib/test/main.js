@@ -16,7 +16,9 @@ export async function main(argv) {
   for (const name of SIGNALS) process.on(name, interrupt);
   try {
     const options = parseOptions(argv);
-    const { lines, code } = options.help ? { lines: [HELP], code: 0 } : await test(options, interruption.signal);
+    const { lines, code } = options.help
+      ? { lines: [HELP], code: 0 }
+      : await test(options, interruption.signal);
     console.log(lines.join("\n"));
     return code;
   } catch (error) {
@@ -46,8 +48,11 @@ async function test({ command, seeds, timeLimit, scenario, out }, signal) {
   console.error();
   const store = scenario ? ["--scenario", scenario] : [];
   const repeat = (seed) =>
-    ["npx", "edgelag", "test", "--seed", `${seed}`, ...store, "--", ...command].map(quote).join(" ");
+    ["npx", "edgelag", "test", "--seed", `${seed}`, ...store, "--", ...command]
+      .map(quote)
+      .join(" ");
   return report(result, { folder: out, repeat });
 }
 
-const quote = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const quote = (word) =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

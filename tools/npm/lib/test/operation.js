@@ -20,7 +20,8 @@ function splitPath(path) {
 export function operationOf({ method, path, headers, body }) {
   const namespace = headers["el-namespace"] ?? "kv";
   const { pathname, query } = splitPath(path);
-  if (method === "GET" && pathname === "/") return { kind: "list", namespace, keys: [query.get("prefix") ?? ""] };
+  if (method === "GET" && pathname === "/")
+    return { kind: "list", namespace, keys: [query.get("prefix") ?? ""] };
 
   try {
     if (method === "POST" && pathname === "/bulk/get") {
@@ -38,7 +39,10 @@ export function operationOf({ method, path, headers, body }) {
 /** The part of a read that concerns one of its keys. */
 export function requestFor(request, kind, key) {
   if (kind !== "bulk get") return request;
-  return { ...request, body: Buffer.from(JSON.stringify({ ...JSON.parse(request.body), keys: [key] })) };
+  return {
+    ...request,
+    body: Buffer.from(JSON.stringify({ ...JSON.parse(request.body), keys: [key] })),
+  };
 }
 
 /**
@@ -72,9 +76,11 @@ export function restWritesOf(request) {
   }
 
   // A bulk request has status 200 also if its writes fail, so each becomes a request of its own.
-  const pathOf = (key) => request.path.replace(/\/bulk(\/delete)?(\?.*)?$/s, () => `/values/${encodeURIComponent(key)}`);
+  const pathOf = (key) =>
+    request.path.replace(/\/bulk(\/delete)?(\?.*)?$/s, () => `/values/${encodeURIComponent(key)}`);
   return JSON.parse(request.body).map((entry) => {
-    if (request.method !== "PUT") return writeOf({ method: "DELETE", path: pathOf(entry) }, namespace, entry);
+    if (request.method !== "PUT")
+      return writeOf({ method: "DELETE", path: pathOf(entry) }, namespace, entry);
 
     const ttl = ttlOf(entry.expiration_ttl, entry.expiration);
     const path = pathOf(entry.key) + (ttl ? `?expiration_ttl=${ttl}` : "");
@@ -85,7 +91,11 @@ export function restWritesOf(request) {
 /** The headers and the body that put an entry of a bulk request. */
 function formOf({ value, base64, metadata }) {
   const boundary = randomUUID();
-  const part = (name, bytes) => [`--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`, bytes, "\r\n"];
+  const part = (name, bytes) => [
+    `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`,
+    bytes,
+    "\r\n",
+  ];
 
   const pieces = part("value", Buffer.from(value, base64 ? "base64" : "utf8"));
   if (metadata != null) pieces.push(...part("metadata", JSON.stringify(metadata)));
@@ -113,12 +123,17 @@ export function withoutExpiry({ request, kind, key, lagging, current, expired })
   if (kind !== "list") return expired.has(key) ? current : lagging;
 
   const isExpired = ({ name }) => expired.has(name);
-  const [laggingExpired, currentExpired] = [lagging, current].map((answer) => valueIn(answer, kind).keys.filter(isExpired));
+  const [laggingExpired, currentExpired] = [lagging, current].map((answer) =>
+    valueIn(answer, kind).keys.filter(isExpired),
+  );
   if (isDeepStrictEqual(laggingExpired, currentExpired)) return lagging;
 
   const laggingPage = JSON.parse(lagging.body);
   const currentPage = JSON.parse(current.body);
-  const keys = [...laggingPage.keys.filter((listed) => !isExpired(listed)), ...currentPage.keys.filter(isExpired)];
+  const keys = [
+    ...laggingPage.keys.filter((listed) => !isExpired(listed)),
+    ...currentPage.keys.filter(isExpired),
+  ];
   keys.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
 
   // Other keys would move the end of a full page, and only a store can make the cursor for it.
@@ -144,7 +159,8 @@ export function describe(kind, value) {
 
   let text = JSON.stringify(value);
   if (kind === "list") text = JSON.stringify(value.keys.map((key) => key.name));
-  if (kind === "get") text = value.metadata ? `${value.body} with metadata ${value.metadata}` : `${value.body}`;
+  if (kind === "get")
+    text = value.metadata ? `${value.body} with metadata ${value.metadata}` : `${value.body}`;
 
   // Values can contain commands for the terminal.
   return (text.length > 100 ? `${text.slice(0, 100)}…` : text).replace(/\p{Cc}/gu, " ");

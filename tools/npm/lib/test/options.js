@@ -24,15 +24,25 @@ Example:
 /** Returns `{ help }` or `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds. Throws if invalid. */
 export function parseOptions(argv) {
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
-  const texts = ["schedules", "seed", "time-limit", "scenario", "out"].map((name) => [name, { type: "string" }]);
+  const texts = ["schedules", "seed", "time-limit", "scenario", "out"].map((name) => [
+    name,
+    { type: "string" },
+  ]);
   const options = { ...Object.fromEntries(texts), help: { type: "boolean", short: "h" } };
-  const { values, positionals } = parseArgs({ args: argv.slice(0, end), options, allowPositionals: true });
+  const { values, positionals } = parseArgs({
+    args: argv.slice(0, end),
+    options,
+    allowPositionals: true,
+  });
   if (values.help) return { help: true };
   const command = argv.slice(end + 1);
   if (command.length === 0 || positionals.length > 0) {
-    throw new Error("write the command of your suite after `--`, for example: edgelag test -- npm test");
+    throw new Error(
+      "write the command of your suite after `--`, for example: edgelag test -- npm test",
+    );
   }
-  if (values.seed !== undefined && values.schedules !== undefined) throw new Error("use either --seed or --schedules");
+  if (values.seed !== undefined && values.schedules !== undefined)
+    throw new Error("use either --seed or --schedules");
   const seeds =
     values.seed === undefined
       ? Array.from({ length: integer("--schedules", values.schedules ?? "20") }, (_, at) => at + 1)
@@ -47,7 +57,8 @@ export function parseOptions(argv) {
 }
 
 function integer(name, text) {
-  if (!/^[1-9]\d{0,5}$/.test(text)) throw new Error(`${name} needs a whole number from 1 to 999999, not "${text}"`);
+  if (!/^[1-9]\d{0,5}$/.test(text))
+    throw new Error(`${name} needs a whole number from 1 to 999999, not "${text}"`);
   return Number(text);
 }
 

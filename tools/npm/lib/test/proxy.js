@@ -19,11 +19,14 @@ export async function startProxy({ stores, checkUrl, ownSessions }) {
   async function answer(incoming) {
     const { method, url: path, headers } = incoming;
     // First, because even a request that the server refuses would move the clock and fill caches.
-    const checked = Object.fromEntries(Object.entries(headers).filter(([name]) => CHECKED.includes(name)));
+    const checked = Object.fromEntries(
+      Object.entries(headers).filter(([name]) => CHECKED.includes(name)),
+    );
     const check = await send(checkUrl, { path: "/edgelag/clock", headers: checked });
     if (check.status !== 200) return check;
     const request = { method, path, headers, body: await buffer(incoming) };
-    if (headers["el-session"] || /[?&]session=[^&]/.test(path)) return send((await ownSessions()).url, request);
+    if (headers["el-session"] || /[?&]session=[^&]/.test(path))
+      return send((await ownSessions()).url, request);
     // An operation is several requests to the stores, which must not mix with those of another.
     const answered = queue.then(() => stores.answer(request));
     queue = answered.catch((error) => errors.push(error));

@@ -26,17 +26,30 @@ export async function runSchedule(suite, { scenario, seed, known, allowed, expla
       start({ scenario: scenario ?? WORKERS_KV, args: [...FOR_TESTS, "--seed", String(seed)] }),
       start({ scenario: CURRENT, args: FOR_TESTS }),
     ]);
-    const locations = (await new Store(lagging.url, "").control("GET", "map")).map((entry) => entry.location);
+    const locations = (await new Store(lagging.url, "").control("GET", "map")).map(
+      (entry) => entry.location,
+    );
     const schedule = new Schedule(seed, locations, known);
     const allows = (id) => allowed?.includes(id) ?? true;
-    const stores = new Stores({ laggingUrl: lagging.url, currentUrl: current.url, schedule, allows, pauses: !!known });
-    proxy = await startProxy({ stores, checkUrl: current.url, ownSessions: () => (plain ??= start({ scenario })) });
+    const stores = new Stores({
+      laggingUrl: lagging.url,
+      currentUrl: current.url,
+      schedule,
+      allows,
+      pauses: !!known,
+    });
+    proxy = await startProxy({
+      stores,
+      checkUrl: current.url,
+      ownSessions: () => (plain ??= start({ scenario })),
+    });
     const result = await suite(proxy.url);
     await proxy.stop();
     if (proxy.errors.length > 0) throw new Error(`the store failed: ${proxy.errors[0].message}`);
     const { staleReads, operations } = stores;
     if (explain && result.failed && staleReads.length <= EXPLAINED) {
-      for (const read of staleReads) read.explanation = await read.why?.().catch(({ message }) => ({ error: message }));
+      for (const read of staleReads)
+        read.explanation = await read.why?.().catch(({ message }) => ({ error: message }));
     }
     return { ...result, staleReads, operations, keys: schedule.keys() };
   } finally {

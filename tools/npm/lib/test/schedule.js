@@ -27,8 +27,12 @@ export class Schedule {
   constructor(seed, locations, known = []) {
     this.#seed = seed;
     this.#known = new Set(known.map((key) => JSON.stringify(key)));
-    this.#knownPrefixes = new Set(known.map(([space, key]) => JSON.stringify([space, prefixOf(key)])));
-    this.cities = locations.toSorted((a, b) => this.#draw("city", a) - this.#draw("city", b)).slice(0, CITIES);
+    this.#knownPrefixes = new Set(
+      known.map(([space, key]) => JSON.stringify([space, prefixOf(key)])),
+    );
+    this.cities = locations
+      .toSorted((a, b) => this.#draw("city", a) - this.#draw("city", b))
+      .slice(0, CITIES);
     // Some bugs need users who stay, others users who move; some need full caches, which are more likely here, others
     // empty ones.
     this.moving = 0.3 + 0.6 * this.#draw("moving");
@@ -41,7 +45,8 @@ export class Schedule {
    */
   next(space, key) {
     const text = JSON.stringify([space, key]);
-    if (!this.#keys.has(text)) this.#keys.set(text, { ...this.#identify(space, key), count: 0, city: 0 });
+    if (!this.#keys.has(text))
+      this.#keys.set(text, { ...this.#identify(space, key), count: 0, city: 0 });
     const state = this.#keys.get(text);
     const number = state.count++;
     const draw = (...decision) => this.#draw(`${state.name} ${number}`, ...decision);

@@ -22,7 +22,9 @@ export async function search({ run, seeds, hasTime, progress }) {
   for (const seed of seeds) {
     const runSeed = (options) => run({ seed, known: first.keys, ...options });
     const tried = await runSeed({});
-    progress(`Seed ${seed}: ${tried.failed ? "FAILED" : "passed"}, ${count(tried.staleReads.length, "stale read")}`);
+    progress(
+      `Seed ${seed}: ${tried.failed ? "FAILED" : "passed"}, ${count(tried.staleReads.length, "stale read")}`,
+    );
     if (tried.failed) {
       const finding = await examine(tried, runSeed, progress);
       if (finding.kind === "found") return { ...finding, seed };
@@ -42,7 +44,9 @@ async function examine(failure, runSeed, progress) {
   if (!run.failed) return { kind: "unrepeatable", run: failure };
   const attempt = async (allowed) => {
     const tried = await runSeed({ allowed, explain: true });
-    progress(`  with ${count(tried.staleReads.length, "stale read")}: ${tried.failed ? "failed" : "passed"}`);
+    progress(
+      `  with ${count(tried.staleReads.length, "stale read")}: ${tried.failed ? "failed" : "passed"}`,
+    );
     if (!tried.failed) return undefined;
     run = tried;
     return idsOf(tried);

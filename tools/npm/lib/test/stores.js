@@ -4,7 +4,16 @@
 // The simulated store has a timeline for each key and each list. So tests that share no key cannot affect each other.
 import { isDeepStrictEqual } from "node:util";
 import { Store } from "./http.js";
-import { combine, describe, operationOf, requestFor, restWritesOf, valueIn, withoutExpiry, writeOf } from "./operation.js";
+import {
+  combine,
+  describe,
+  operationOf,
+  requestFor,
+  restWritesOf,
+  valueIn,
+  withoutExpiry,
+  writeOf,
+} from "./operation.js";
 import { Sessions, Timeline, WRITE_INTERVAL } from "./timeline.js";
 
 /** The only location of current.toml. */
@@ -50,7 +59,9 @@ export class Stores {
     if (!operation) return this.#current.send(request, CURRENT_LOCATION);
 
     this.operations++;
-    return operation.kind === "write" ? this.#write(request, operation) : this.#read(request, operation);
+    return operation.kind === "write"
+      ? this.#write(request, operation)
+      : this.#read(request, operation);
   }
 
   async #control(request) {
@@ -58,7 +69,8 @@ export class Stores {
     if (request.method !== "POST" || answer.status !== 200) return answer;
 
     const { pathname, searchParams } = new URL(request.path, "http://localhost");
-    if (pathname === "/edgelag/advance") this.#changes.push({ seconds: Number(searchParams.get("seconds")) });
+    if (pathname === "/edgelag/advance")
+      this.#changes.push({ seconds: Number(searchParams.get("seconds")) });
     if (pathname === "/edgelag/reset") {
       // The old timelines can still explain their reads.
       this.#timelines = new Map();
@@ -83,7 +95,10 @@ export class Stores {
 
     // Nobody else reads a key before it exists: its name may be a secret.
     if (timeline.hasWritten(key)) {
-      const get = { path: `/${encodeURIComponent(key)}`, headers: { "el-namespace": operation.namespace } };
+      const get = {
+        path: `/${encodeURIComponent(key)}`,
+        headers: { "el-namespace": operation.namespace },
+      };
       for (const reader of step.readers) await timeline.send(get, reader);
     }
 
@@ -107,7 +122,8 @@ export class Stores {
       if (!isAnswered(answer)) return answer;
 
       const expected = valueIn(current, kind, key);
-      if (isDeepStrictEqual(valueIn(answer, kind, key), expected) || !this.#allows(step.id)) continue;
+      if (isDeepStrictEqual(valueIn(answer, kind, key), expected) || !this.#allows(step.id))
+        continue;
 
       const expired = await timeline.expiredKeys();
       const lagging = withoutExpiry({ request, kind, key, lagging: answer, current, expired });
@@ -139,7 +155,8 @@ export class Stores {
     const timeline = this.#timelines.get(name);
 
     const concerns = (write) =>
-      write.namespace === namespace && (kind === "list" ? write.key.startsWith(key) : write.key === key);
+      write.namespace === namespace &&
+      (kind === "list" ? write.key.startsWith(key) : write.key === key);
     await this.#catchUp(timeline, concerns);
 
     const step = this.#schedule.next(space, key);
@@ -174,7 +191,9 @@ async function repeatWrite(timeline, write, city) {
     const isTemporary = answer.status === 429 || (answer.status >= 500 && answer.status !== 507);
     if (!isTemporary) break;
   }
-  throw new Error(`the scenario rejects a write of ${JSON.stringify(write.key)}: ${String(answer.body).trim()}`);
+  throw new Error(
+    `the scenario rejects a write of ${JSON.stringify(write.key)}: ${String(answer.body).trim()}`,
+  );
 }
 
 /** A function that asks the server why the last read of a timeline was stale. The server does not explain lists. */

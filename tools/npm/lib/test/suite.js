@@ -18,7 +18,10 @@ export async function runSuite(command, { url, timeLimit, signal }) {
   // a script of the shell.
   const options = { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, EDGELAG_URL: url } };
   const child = IS_WINDOWS
-    ? spawn(command.map((word) => (word.includes(" ") ? `"${word}"` : word)).join(" "), { ...options, shell: true })
+    ? spawn(command.map((word) => (word.includes(" ") ? `"${word}"` : word)).join(" "), {
+        ...options,
+        shell: true,
+      })
     : spawn(command[0], command.slice(1), { ...options, detached: true });
   let output = "";
   const append = (text) => (output = (output + text).slice(-KEPT));
@@ -50,7 +53,8 @@ export async function runSuite(command, { url, timeLimit, signal }) {
 function endGroup(child) {
   try {
     if (!IS_WINDOWS) process.kill(-child.pid, "SIGKILL");
-    else if (child.exitCode === null) spawn("taskkill", ["/pid", String(child.pid), "/t", "/f"], { stdio: "ignore" });
+    else if (child.exitCode === null)
+      spawn("taskkill", ["/pid", String(child.pid), "/t", "/f"], { stdio: "ignore" });
   } catch {
     // All processes of the group have ended.
   }

@@ -75,7 +75,8 @@ export class Timeline {
 
   /** Sends a write of `writeOf` or `restWritesOf`, as soon as its key accepts one. Resolves to the answer. */
   async write({ key, request, ttl }, city) {
-    if (this.#written.has(key)) await this.advance(this.#written.get(key) + WRITE_INTERVAL - (await this.#now()));
+    if (this.#written.has(key))
+      await this.advance(this.#written.get(key) + WRITE_INTERVAL - (await this.#now()));
 
     const begun = await this.#now();
     const answer = await this.send(request, city);

@@ -14,7 +14,9 @@ test("the Worker reads an old value from its binding", async () => {
   await read();
   await env.IN_PARIS.put("ada", "dark");
   expect(await read()).toBe("light");
-  expect((await env.MY_KV_NAMESPACE.getWithMetadata("ada")).cacheStatus).toBe("HIT; stale=edge-cache");
+  expect((await env.MY_KV_NAMESPACE.getWithMetadata("ada")).cacheStatus).toBe(
+    "HIT; stale=edge-cache",
+  );
   expect(await why()).toContain('Stale read of "ada" in NRT');
   await advance(61);
   expect(await read()).toBe("dark");

@@ -9,16 +9,24 @@ import { getPlatformProxy } from "wrangler";
 const options = { timeout: 180_000 };
 
 for (const [tool, args, environment] of [
-  ["wrangler", ["dev", "--env", "stale", "--ip", "127.0.0.1", "--port", "0", "--inspector-port", "0"], {}],
+  [
+    "wrangler",
+    ["dev", "--env", "stale", "--ip", "127.0.0.1", "--port", "0", "--inspector-port", "0"],
+    {},
+  ],
   ["vite", ["--host", "127.0.0.1"], { CLOUDFLARE_ENV: "stale" }],
 ]) {
   test(`${tool} reads an old value`, options, async (t) => {
-    const child = spawn(`node_modules/.bin/${tool}`, args, { env: { ...process.env, ...environment }, detached: true });
+    const child = spawn(`node_modules/.bin/${tool}`, args, {
+      env: { ...process.env, ...environment },
+      detached: true,
+    });
     let output = "";
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (text) => (output += text));
     const pause = () => setTimeout(100, null, { signal: t.signal });
     async function printed(pattern) {
-      while (!pattern.test(output)) await pause(), assert.equal(child.exitCode, null, output);
+      while (!pattern.test(output)) (await pause(), assert.equal(child.exitCode, null, output));
       return pattern.exec(output)[1];
     }
     try {
@@ -26,7 +34,8 @@ for (const [tool, args, environment] of [
       const worker = await printed(/(?:Ready on|Local:) +(http:\/\/[\d.:]+)/);
       const headers = { "EL-Location": "Paris", "EL-Namespace": "MY_KV_NAMESPACE" };
       const put = (body) => fetch(`${store}/ada`, { method: "PUT", headers, body });
-      const advance = (seconds) => fetch(`${store}/edgelag/advance?seconds=${seconds}`, { method: "POST" });
+      const advance = (seconds) =>
+        fetch(`${store}/edgelag/advance?seconds=${seconds}`, { method: "POST" });
       const read = async () => (await fetch(`${worker}/ada`)).text();
       await put("light");
       await advance(5);
@@ -47,5 +56,8 @@ test("getPlatformProxy gives namespaces", options, async (t) => {
   t.after(dispose);
   assert.equal(await env.MY_KV_NAMESPACE.get("ada"), null);
   await env.IN_PARIS.put("ada", "dark");
-  assert.deepEqual([await env.IN_PARIS.get("ada"), await env.MY_KV_NAMESPACE.get("ada")], ["dark", null]);
+  assert.deepEqual(
+    [await env.IN_PARIS.get("ada"), await env.MY_KV_NAMESPACE.get("ada")],
+    ["dark", null],
+  );
 });

@@ -56,10 +56,13 @@ describe("failures", () => {
   });
 
   for (const key of ["a", "b"]) {
-    test.concurrent.fails(`get the explanation of their own read of ${key}`, async ({ onTestFinished, task }) => {
-      // These hooks run in reverse order.
-      onTestFinished(() => void (messages[key] = task.result.errors[0].message));
-      expect(await readStale(await staleKV({ onTestFinished }), key)).toBe("new");
-    });
+    test.concurrent.fails(
+      `get the explanation of their own read of ${key}`,
+      async ({ onTestFinished, task }) => {
+        // These hooks run in reverse order.
+        onTestFinished(() => void (messages[key] = task.result.errors[0].message));
+        expect(await readStale(await staleKV({ onTestFinished }), key)).toBe("new");
+      },
+    );
   }
 });
