@@ -1,26 +1,50 @@
 #!/usr/bin/env bash
-# The tests that .ci/run leaves out: long statistics, the engine for browsers, a Slurm cluster, Dask,
-# Ray, MPI, Cloudflare's tools, predictions beside real stores, and coverage-guided fuzzing. Run them before a release, and when the
-# model changes. They take about two hours, and need root on a Debian machine, actionlint, cargo-fuzz and the target wasm32-unknown-unknown.
+# The checks that .ci/run leaves out. Run them before a release, and when the model changes.
+#
+#     tools/before-release.sh [ARGUMENTS OF CARGO FOR THE ENGINE FOR BROWSERS]
+#
+# They take about two hours on two cores. They need root on a Debian machine, actionlint, mdBook,
+# cargo-fuzz and the Rust target wasm32-unknown-unknown. The first check that fails ends the script.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+for program in actionlint mdbook cargo-fuzz; do
+  if ! command -v "$program" >/dev/null; then
+    echo "$0: $program is not installed" >&2
+    exit 2
+  fi
+done
+
 . .ci/install
-actionlint
-tools/wasm/build.sh "$@"
+. .ci/step
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+export EDGELAG=$target/release/edgelag
+
+# The workflows, and the published pages with the engine for browsers.
+step actionlint
+step tools/site.sh "$@"
+
+# All tests of Rust, with the long statistics and a Slurm cluster.
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
-cargo test --release --workspace --all-features -- --include-ignored
-tools/fuzz/guided/run.py 900 scenario trace measurements history
-target=$(realpath "${CARGO_TARGET_DIR:-target}")
-export EDGELAG=$target/release/edgelag
-tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
-tools/interruptions.py 100 --edgelag "$EDGELAG"
+step cargo test --release --workspace --all-features -- --include-ignored --skip the_estimated_memory
+# `edgelag check` extends trials that it runs for 1.5 s, so its estimates need the machine to themselves.
+step cargo test --release --workspace --all-features --test it -- --ignored the_estimated_memory --test-threads 1
 
-# This tests the versions for the Node.js in PATH. Repeat it with Node.js 20, or with 22 or later.
-tools/npm/test/integrations/run.sh "$EDGELAG"
+# Dask, Ray, MPI and submitit; signals at random moments.
+step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
+step tools/interruptions.py 100 --edgelag "$EDGELAG"
 
+# Cloudflare's tools, in the versions for the Node.js in PATH. Those for Node.js 20 differ from later ones.
+step tools/npm/test/integrations/run.sh "$EDGELAG"
+
+# Predictions beside real stores.
 tools/validation/install.sh redis-server nginx-light postgresql
-python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
-tools/validation/validate.py --edgelag "$EDGELAG" --short
-tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
+step python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
+step tools/validation/validate.py --edgelag "$EDGELAG" --short
+step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
+
+# Coverage-guided fuzzing: 15 minutes of one core for each reader of input.
+step xargs -n 1 -P "$(nproc)" tools/fuzz/guided/run.py 900 <<<"scenario trace measurements history"
+
+echo "all: $SECONDS s"
