@@ -8,7 +8,9 @@ function fill(element, attributes, children) {
     if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
     else element.setAttribute(name, value === true ? "" : value);
   }
-  element.append(...children.flat().filter((child) => child !== null && child !== undefined && child !== false));
+  element.append(
+    ...children.flat().filter((child) => child !== null && child !== undefined && child !== false),
+  );
   return element;
 }
 
@@ -39,14 +41,19 @@ function textWidth(text, size = 12, bold = false) {
 function fitted(text, width, size = 12, bold = false) {
   if (textWidth(text, size, bold) <= width) return text;
   const characters = [...text];
-  while (characters.length > 1 && textWidth(`${characters.join("")}…`, size, bold) > width) characters.pop();
+  while (characters.length > 1 && textWidth(`${characters.join("")}…`, size, bold) > width)
+    characters.pop();
   return `${characters.join("")}…`;
 }
 
 /** An axis label centred at x, shifted if it would leave the picture. */
 function tickText(label, x, y, width) {
   const half = textWidth(label) / 2 + 1;
-  return s("text", { class: "tick middle", x: Math.max(Math.min(x, width - half), half), y }, label);
+  return s(
+    "text",
+    { class: "tick middle", x: Math.max(Math.min(x, width - half), half), y },
+    label,
+  );
 }
 
 /**

@@ -60,12 +60,19 @@ function perSecond(value) {
 function withInterval(value, lo, hi, write) {
   if (lo === null || hi === null) return write(value);
   const rounding = 1e-12 * Math.abs(value);
-  const [below, above] = [value - lo, hi - value].map((distance) => (distance > rounding ? distance : 0));
+  const [below, above] = [value - lo, hi - value].map((distance) =>
+    distance > rounding ? distance : 0,
+  );
   if (below === 0 && above === 0) return write(value);
   if (below === 0 && value === 0) return `0 (< ${write(hi)})`;
   if (above === 0 && value === 1) return `${write(value)} (> ${write(belowOne(lo))})`;
-  if (!isSymmetric(value, [lo, hi], [below, above])) return `${write(value)} (${write(lo)} to ${write(hi)})`;
-  return withOneUnit(write(value), write(Math.max(below, above)), (text, half) => `${text} ± ${half}`);
+  if (!isSymmetric(value, [lo, hi], [below, above]))
+    return `${write(value)} (${write(lo)} to ${write(hi)})`;
+  return withOneUnit(
+    write(value),
+    write(Math.max(below, above)),
+    (text, half) => `${text} ± ${half}`,
+  );
 }
 
 /**
@@ -88,7 +95,10 @@ function belowOne(bound) {
 
 /** Joins two numbers and writes their unit once if it is the same. */
 function withOneUnit(a, b, join) {
-  const parts = (text) => [text.slice(0, text.lastIndexOf(" ")), text.slice(text.lastIndexOf(" ") + 1)];
+  const parts = (text) => [
+    text.slice(0, text.lastIndexOf(" ")),
+    text.slice(text.lastIndexOf(" ") + 1),
+  ];
   if (!a.includes(" ") || !b.includes(" ") || parts(a)[1] !== parts(b)[1]) return join(a, b);
   return `${join(parts(a)[0], parts(b)[0])} ${parts(a)[1]}`;
 }
@@ -98,7 +108,8 @@ function intervalInWords(value, lo, hi, write) {
   if (lo === null || hi === null) return "no interval";
   if (lo === hi) return "identical in every trial";
   if (value === 0 && lo === 0) return `none observed; below ${write(hi)} at 95 % confidence`;
-  if (value === 1 && hi === 1) return `no exception observed; above ${write(lo)} at 95 % confidence`;
+  if (value === 1 && hi === 1)
+    return `no exception observed; above ${write(lo)} at 95 % confidence`;
   return `95 % interval ${write(lo)} to ${write(hi)}`;
 }
 

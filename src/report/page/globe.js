@@ -9,7 +9,9 @@ function equalEarth(longitude, latitude) {
   const m = Math.sqrt(3) / 2;
   const t = Math.asin(m * Math.sin((latitude * Math.PI) / 180));
   const [t2, t6] = [t * t, t ** 6];
-  const x = (((longitude * Math.PI) / 180) * Math.cos(t)) / (m * (a1 + 3 * a2 * t2 + t6 * (7 * a3 + 9 * a4 * t2)));
+  const x =
+    (((longitude * Math.PI) / 180) * Math.cos(t)) /
+    (m * (a1 + 3 * a2 * t2 + t6 * (7 * a3 + 9 * a4 * t2)));
   return [x, t * (a1 + a2 * t2 + t6 * (a3 + a4 * t2))];
 }
 
@@ -64,7 +66,8 @@ function greatCircle(a, b) {
     const w = u.map((c, k) => f * c + g * v[k]);
     const here = [Math.atan2(w[1], w[0]) / rad, Math.atan2(w[2], Math.hypot(w[0], w[1])) / rad];
     const piece = pieces[pieces.length - 1];
-    if (piece.length > 0 && Math.abs(piece[piece.length - 1][0] - here[0]) > 180) pieces.push([here]);
+    if (piece.length > 0 && Math.abs(piece[piece.length - 1][0] - here[0]) > 180)
+      pieces.push([here]);
     else piece.push(here);
   }
   return pieces;
@@ -72,5 +75,8 @@ function greatCircle(a, b) {
 
 /** Points of a straight line on the screen. */
 function straight(a, b) {
-  return Array.from({ length: 9 }, (_, i) => [a.x + ((b.x - a.x) * i) / 8, a.y + ((b.y - a.y) * i) / 8]);
+  return Array.from({ length: 9 }, (_, i) => [
+    a.x + ((b.x - a.x) * i) / 8,
+    a.y + ((b.y - a.y) * i) / 8,
+  ]);
 }

@@ -38,16 +38,29 @@ class WorldMap {
     const edge = [];
     for (let i = 0; i <= 20; i += 1) {
       const [lon, lat] = [west + ((east - west) * i) / 20, south + ((north - south) * i) / 20];
-      edge.push(equalEarth(lon, south), equalEarth(lon, north), equalEarth(west, lat), equalEarth(east, lat));
+      edge.push(
+        equalEarth(lon, south),
+        equalEarth(lon, north),
+        equalEarth(west, lat),
+        equalEarth(east, lat),
+      );
     }
     const xs = edge.map(([x]) => x);
     const ys = edge.map(([, y]) => y);
-    const [left, right, bottom, top] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
+    const [left, right, bottom, top] = [
+      Math.min(...xs),
+      Math.max(...xs),
+      Math.min(...ys),
+      Math.max(...ys),
+    ];
     const ratio = Math.min(Math.max((top - bottom) / (right - left), 0.42), 0.62);
     // The playback below the map stays in sight.
     this.ground = Math.round(Math.min(this.width * ratio, Math.max(0.42 * innerHeight, 300)));
     const scale = Math.min(this.width / (right - left), this.ground / (top - bottom));
-    const [dx, dy] = [(this.width - scale * (right - left)) / 2, (this.ground - scale * (top - bottom)) / 2];
+    const [dx, dy] = [
+      (this.width - scale * (right - left)) / 2,
+      (this.ground - scale * (top - bottom)) / 2,
+    ];
     return (lon, lat) => {
       const [x, y] = equalEarth(lon, lat);
       return [dx + (x - left) * scale, dy + (top - y) * scale];
@@ -87,7 +100,11 @@ class WorldMap {
     if (!this.width) return;
     const project = this.projection();
     this.locate(project);
-    fill(this.svg, { viewBox: `0 0 ${this.width} ${this.height}`, width: this.width, height: this.height }, []);
+    fill(
+      this.svg,
+      { viewBox: `0 0 ${this.width} ${this.height}`, width: this.width, height: this.height },
+      [],
+    );
     const d = this.onMap
       ? landRings()
           .map(
@@ -108,9 +125,14 @@ class WorldMap {
     };
     this.project = project;
     // The nested SVG clips land at the edge of the map.
-    const ground = s("svg", { width: this.width, height: this.ground }, s("path", { class: "land", d }));
+    const ground = s(
+      "svg",
+      { width: this.width, height: this.ground },
+      s("path", { class: "land", d }),
+    );
     const divided = this.height > this.ground;
-    const divider = divided && s("path", { class: "divider", d: `M0 ${this.ground + 6}H${this.width}` });
+    const divider =
+      divided && s("path", { class: "divider", d: `M0 ${this.ground + 6}H${this.width}` });
     this.svg.replaceChildren(ground, ...(divided ? [divider] : []), ...Object.values(this.layers));
     this.drawPlaces();
   }
@@ -158,7 +180,12 @@ class WorldMap {
    * dots.
    */
   drawNames(painted) {
-    const boxOf = ({ place, r, rise }) => ({ x: place.x - r, y: place.y - rise, w: 2 * r, h: 2 * rise });
+    const boxOf = ({ place, r, rise }) => ({
+      x: place.x - r,
+      y: place.y - rise,
+      w: 2 * r,
+      h: 2 * rise,
+    });
     const taken = [...this.covered(), ...painted.map(boxOf)];
     this.taken = taken;
     const weight = ({ place, r }) => (place.roles.length > 0 ? 100 : 0) + r;
@@ -166,7 +193,9 @@ class WorldMap {
     const most = this.places.length > 60 && this.view === "World" ? 14 : this.places.length;
     for (const { place, r, rise } of [...painted].sort((a, b) => weight(b) - weight(a))) {
       const texts = this.namesOf(place).map((text) => cut(text, 24));
-      const found = texts.map((text) => this.freeSpot(place, [r + 4, rise + 4], text, taken)).find(Boolean);
+      const found = texts
+        .map((text) => this.freeSpot(place, [r + 4, rise + 4], text, taken))
+        .find(Boolean);
       if (!found || names.length >= most) continue;
       const { text, x, y, width } = found;
       taken.push({ x: x - 2, y: y - 10, w: width + 4, h: 13 });
@@ -192,7 +221,9 @@ class WorldMap {
         x + width < this.width &&
         y > 10 &&
         y < this.height &&
-        taken.every((box) => x > box.x + box.w || x + width < box.x || y - 9 > box.y + box.h || y + 3 < box.y),
+        taken.every(
+          (box) => x > box.x + box.w || x + width < box.x || y - 9 > box.y + box.h || y + 3 < box.y,
+        ),
     );
     return spot ? { text, x: spot[0], y: spot[1], width } : null;
   }
@@ -203,7 +234,12 @@ class WorldMap {
 
   /** Arrow keys move to the nearest location in that direction; Enter selects it. */
   key(event) {
-    const directions = { ArrowRight: [1, 0], ArrowLeft: [-1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
+    const directions = {
+      ArrowRight: [1, 0],
+      ArrowLeft: [-1, 0],
+      ArrowUp: [0, -1],
+      ArrowDown: [0, 1],
+    };
     const here = this.places.find((place) => place.name === this.cursor);
     if (event.key === "Enter" || event.key === " ") {
       event.preventDefault();
@@ -216,7 +252,10 @@ class WorldMap {
         const [along, across] = [x * dx + y * dy, Math.abs(x * dy) + Math.abs(y * dx)];
         return along > 0.5 ? along + 2.5 * across : Infinity;
       };
-      const next = this.places.reduce((best, place) => (far(place) < far(best) ? place : best), here);
+      const next = this.places.reduce(
+        (best, place) => (far(place) < far(best) ? place : best),
+        here,
+      );
       if (far(next) === Infinity) return;
       this.element(this.cursor)?.setAttribute("tabindex", -1);
       this.cursor = next.name;

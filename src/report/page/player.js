@@ -14,7 +14,9 @@ class Player {
       return;
     }
     if (this.spread.atEnd()) this.spread.show(0);
-    this.stop = matchMedia("(prefers-reduced-motion: reduce)").matches ? this.playBySteps() : this.playSmoothly();
+    this.stop = matchMedia("(prefers-reduced-motion: reduce)").matches
+      ? this.playBySteps()
+      : this.playSmoothly();
     this.label(true);
   }
 
@@ -32,7 +34,8 @@ class Player {
     let last = null;
     let request = null;
     const frame = (now) => {
-      if (last !== null) spread.show(spread.time + ((now - last) / 1000) * Number(spread.speed.value));
+      if (last !== null)
+        spread.show(spread.time + ((now - last) / 1000) * Number(spread.speed.value));
       last = now;
       if (spread.atEnd()) this.pause();
       else request = requestAnimationFrame(frame);

@@ -27,7 +27,8 @@ function parseCsv(text) {
       at = end + 1;
     } else {
       let end = at;
-      while (end < text.length && text[end] !== "," && text[end] !== "\n" && text[end] !== "\r") end += 1;
+      while (end < text.length && text[end] !== "," && text[end] !== "\n" && text[end] !== "\r")
+        end += 1;
       cell = text.slice(at, end);
       at = end;
     }

@@ -4,7 +4,9 @@ function themeButton() {
   const button = document.getElementById("theme");
   const root = document.documentElement;
   const dark = () =>
-    root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+    root.dataset.theme
+      ? root.dataset.theme === "dark"
+      : matchMedia("(prefers-color-scheme: dark)").matches;
   const label = () => {
     button.textContent = dark() ? "Light" : "Dark";
   };

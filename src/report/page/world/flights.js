@@ -32,7 +32,10 @@ function pointAt(path, share) {
 
 /** The part of a path between two shares, as lines. Paths that leave the map on one side return on the other. */
 function partOf(path, from, to) {
-  const inside = path.slice(Math.ceil(from * (path.length - 1)), Math.floor(to * (path.length - 1)) + 1);
+  const inside = path.slice(
+    Math.ceil(from * (path.length - 1)),
+    Math.floor(to * (path.length - 1)) + 1,
+  );
   const points = [pointAt(path, from), ...inside, pointAt(path, to)];
   return points
     .map(([x, y], index) => {
@@ -67,13 +70,17 @@ class Flights {
     const shared = (a, b) =>
       Math.max(Math.min(a.x + a.w, b.x + b.w) - Math.max(a.x, b.x), 0) *
       Math.max(Math.min(a.y + a.h, b.y + b.h) - Math.max(a.y, b.y), 0);
-    const weight = ({ index }) => this.replay.stale.filter(({ location }) => location === index).length;
+    const weight = ({ index }) =>
+      this.replay.stale.filter(({ location }) => location === index).length;
     const others = [];
     for (const one of [...map.places].sort((a, b) => weight(b) - weight(a))) {
       const rise = map.radius + 18;
       const boxes = [-rise, rise, 0, -rise - 18, rise + 18, -rise - 36].flatMap((dy) =>
         [0, 1, -1, 2, -2].map((side) => {
-          const x = Math.min(Math.max(one.x + (side * (one.reach + w / 2 + 2)) / 2 - w / 2, 0), map.width - w);
+          const x = Math.min(
+            Math.max(one.x + (side * (one.reach + w / 2 + 2)) / 2 - w / 2, 0),
+            map.width - w,
+          );
           const box = { x, y: Math.min(Math.max(one.y + dy - h / 2, 0), map.height - h), w, h };
           const covered = (all) => all.reduce((sum, other) => sum + shared(box, other), 0);
           const distance = Math.hypot(box.x + w / 2 - one.x, box.y + h / 2 - one.y);
@@ -88,7 +95,9 @@ class Flights {
   }
 
   show(t, selected) {
-    const shown = this.replay.underWay(t).filter((message) => this.map.flightPath(message.from, message.to));
+    const shown = this.replay
+      .underWay(t)
+      .filter((message) => this.map.flightPath(message.from, message.to));
     const newest = this.replay.newest(t).version;
     const current = new Set(shown);
     for (const [message, element] of this.elements) {
@@ -105,7 +114,10 @@ class Flights {
   element(message) {
     const hasValue = message.version !== null && VALUE_SIGNS[message.kind];
     const sign = hasValue || MESSAGE_SIGNS[message.kind] || MESSAGE_SIGNS.unknown;
-    const way = s("path", { class: "way", d: partOf(this.map.flightPath(message.from, message.to), 0, 1) });
+    const way = s("path", {
+      class: "way",
+      d: partOf(this.map.flightPath(message.from, message.to), 0, 1),
+    });
     const tail = s("path", { class: "tail" });
     const head = s("g", { class: "head" }, s("path", { class: "sign", d: sign }));
     if (hasValue)
@@ -128,13 +140,20 @@ class Flights {
     const share = this.still
       ? 0.5
       : SHARE_BELOW_STORES + (1 - 2 * SHARE_BELOW_STORES) * (message.is_lost ? passed / 2 : passed);
-    const outdated = message.version !== null && message.version < newest && message.kind !== "purge";
+    const outdated =
+      message.version !== null && message.version < newest && message.kind !== "purge";
     const value =
-      message.version !== null && VALUE_SIGNS[message.kind] ? (outdated ? "outdated" : "current") : "plain";
+      message.version !== null && VALUE_SIGNS[message.kind]
+        ? outdated
+          ? "outdated"
+          : "current"
+        : "plain";
     const quiet = selected !== null && selected !== undefined && selected !== message.request;
     root.setAttribute(
       "class",
-      ["flight", message.kind, value, message.is_lost && "lost", quiet && "quiet"].filter(Boolean).join(" "),
+      ["flight", message.kind, value, message.is_lost && "lost", quiet && "quiet"]
+        .filter(Boolean)
+        .join(" "),
     );
     root.style.opacity = message.is_lost ? String(Math.min(2 - 2 * passed, 1)) : "";
     tail.setAttribute("d", partOf(path, Math.max(share - TAIL, 0), share));

@@ -52,7 +52,8 @@ class LiveMap extends WorldMap {
   /** Places must not overlap, so they are moved apart. Lines connect them with their true positions. */
   locate(project) {
     super.locate(project);
-    const large = this.places.filter((place) => place.groups.length > 0).length <= MOST_LARGE_PLACES;
+    const large =
+      this.places.filter((place) => place.groups.length > 0).length <= MOST_LARGE_PLACES;
     this.radius = large ? (this.width < 560 ? 8 : 11) : 4;
     for (const place of this.places) {
       Object.assign(place, { trueX: place.x, trueY: place.y });
@@ -92,7 +93,11 @@ class LiveMap extends WorldMap {
     return [place.city, nameOf(place.name)];
   }
 
-  paint = (place) => ({ r: place.reach, rise: Math.min(place.reach, this.radius + 3), look: "stores" });
+  paint = (place) => ({
+    r: place.reach,
+    rise: Math.min(place.reach, this.radius + 3),
+    look: "stores",
+  });
 
   /** The clock lies on wide maps, and above narrow ones (world.css). */
   covered() {
@@ -106,7 +111,8 @@ class LiveMap extends WorldMap {
     const target = element.querySelector(".target");
     element.replaceChildren();
     const [dx, dy] = [place.trueX - place.x, place.trueY - place.y];
-    if (Math.hypot(dx, dy) > this.radius) element.append(s("path", { class: "tether", d: `M0 0L${dx} ${dy}` }));
+    if (Math.hypot(dx, dy) > this.radius)
+      element.append(s("path", { class: "tether", d: `M0 0L${dx} ${dy}` }));
     if (place.groups.length === 0) element.append(s("circle", { class: "client", r: 2.5 }));
     place.fault = s("circle", { class: "fault", r: place.reach + 7 });
     element.append(place.fault);
@@ -125,7 +131,14 @@ class LiveMap extends WorldMap {
     const ring = s("path", { class: "ring", d: around, pathLength: 1 });
     const text = s("text", { class: "version", y: this.radius * 0.36 }, "");
     const body = s("path", { class: "body", d });
-    const shape = s("g", { class: "store", transform: `translate(${x} 0)` }, track, ring, body, text);
+    const shape = s(
+      "g",
+      { class: "store", transform: `translate(${x} 0)` },
+      track,
+      ring,
+      body,
+      text,
+    );
     element.append(shape);
     return { group, shape, ring, text, drawn: "" };
   }
@@ -163,7 +176,11 @@ class LiveMap extends WorldMap {
       if (look === "down") return `${name}: down`;
       if (look === "empty") return `${name}: empty`;
       const expiry =
-        expiresIn === Infinity ? "" : expiresIn > 0 ? `, expires in ${seconds(expiresIn)}` : ", expired";
+        expiresIn === Infinity
+          ? ""
+          : expiresIn > 0
+            ? `, expires in ${seconds(expiresIn)}`
+            : ", expired";
       return `${name}: ${versionName(version)}${look === "outdated" ? " (outdated)" : ""}, for ${seconds(age)}${expiry}`;
     });
     return [place.city, ...(parts.length > 0 ? parts : ["clients only"])].join("; ");
@@ -180,7 +197,9 @@ class LiveMap extends WorldMap {
     const [a, b] = [from, to].map((index) => this.places.find((place) => place.index === index));
     if (!a || !b) return null;
     const onGround = a.lat !== null && b.lat !== null;
-    const circle = onGround && greatCircle(a, b).map((piece) => piece.map(([lon, lat]) => this.project(lon, lat)));
+    const circle =
+      onGround &&
+      greatCircle(a, b).map((piece) => piece.map(([lon, lat]) => this.project(lon, lat)));
     const leavesMap = circle && circle.flat().some(([, y]) => y < MAP_EDGE);
     const way = circle && !leavesMap ? circle.flat() : this.arc(a, b);
     const [first, last] = [way[0], way.at(-1)];
@@ -194,7 +213,10 @@ class LiveMap extends WorldMap {
       const side = (bend * Math.sin(Math.PI * share)) / (Math.hypot(dx, dy) || 1);
       return [
         x + (a.x - first[0]) * (1 - share) + (b.x - last[0]) * share - dy * side,
-        Math.max(y + (a.y - first[1]) * (1 - share) + (b.y - last[1]) * share + dx * side, MAP_EDGE),
+        Math.max(
+          y + (a.y - first[1]) * (1 - share) + (b.y - last[1]) * share + dx * side,
+          MAP_EDGE,
+        ),
       ];
     });
   }

@@ -35,7 +35,9 @@ function versionName(version, isAbsent = false) {
 function joined(names) {
   const unique = [...new Set(names)];
   if (unique.length > 4) return `${unique.length} locations`;
-  return unique.length < 2 ? unique.join("") : `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
+  return unique.length < 2
+    ? unique.join("")
+    : `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
 }
 
 /** What a client receives, and why it is stale. */
@@ -58,13 +60,23 @@ function operationMoments(replay) {
     if (operation.kind !== "read") {
       const change = operation.kind === "delete" ? "deletes the key" : "changes the value";
       const created = version === null ? "" : `: ${versionName(version)}`;
-      moments.push({ at: begun, text: `A client in ${city} ${change}${created}.`, operation, look: "write" });
+      moments.push({
+        at: begun,
+        text: `A client in ${city} ${change}${created}.`,
+        operation,
+        look: "write",
+      });
       if (operation.overwritten) {
         const [base, lost] = [versionName(operation.base.version), operation.overwritten.version];
         const text = `Version ${version} has committed. Its client had read ${base}, so it overwrites version ${lost} unseen.`;
         moments.push({ at: committed, text, operation, look: "overwrite" });
       } else if (committed !== null)
-        moments.push({ at: committed, text: `Version ${version} has committed.`, operation, look: "commit" });
+        moments.push({
+          at: committed,
+          text: `Version ${version} has committed.`,
+          operation,
+          look: "commit",
+        });
     } else if (ended !== null && failure === null) {
       const look = operation.behind > 0 ? "stale" : operation.earlier ? "anomaly" : "fresh";
       moments.push({ at: ended, text: answerText(replay, operation), operation, look });
@@ -81,12 +93,21 @@ function operationMoments(replay) {
 function messageMoments(replay) {
   const batches = new Map();
   for (const message of replay.messages) {
-    const name = [message.start, message.from, message.kind, message.version, message.is_lost].join();
+    const name = [
+      message.start,
+      message.from,
+      message.kind,
+      message.version,
+      message.is_lost,
+    ].join();
     batches.set(name, [...(batches.get(name) ?? []), message]);
   }
   return [...batches.values()].map((batch) => {
     const [{ start, from, kind, version, is_lost: isLost }] = batch;
-    const [sender, receivers] = [replay.city(from), joined(batch.map((message) => replay.city(message.to)))];
+    const [sender, receivers] = [
+      replay.city(from),
+      joined(batch.map((message) => replay.city(message.to))),
+    ];
     const value = version === null ? "the value" : versionName(version);
     const texts = {
       request: `${sender} asks ${receivers} for the value.`,
@@ -127,7 +148,8 @@ function storeMoments(replay) {
       }
       for (const [from, until] of outages) {
         moments.push({ at: from, text: `The ${place} goes down.`, look: "fault" });
-        if (until < replay.until) moments.push({ at: until, text: `The ${place} is up again.`, look: "fault" });
+        if (until < replay.until)
+          moments.push({ at: until, text: `The ${place} is up again.`, look: "fault" });
       }
     }
     return moments;
@@ -145,12 +167,19 @@ function faultMoments(replay) {
 function keyMoments(replay, moments) {
   const { featured } = replay;
   if (!featured) return [];
-  const last = (operation) => operation && moments.findLast((moment) => moment.operation === operation);
-  const commit = moments.find(({ operation, at }) => operation?.committed === at && at === featured.missed);
-  const stored = moments.findLast(
-    ({ at, location, version }) => location === featured.location && version === featured.version && at <= featured.ended,
+  const last = (operation) =>
+    operation && moments.findLast((moment) => moment.operation === operation);
+  const commit = moments.find(
+    ({ operation, at }) => operation?.committed === at && at === featured.missed,
   );
-  const causes = featured.behind > 0 ? [stored, commit] : [featured.earlier, featured.base, featured.overwritten].map(last);
+  const stored = moments.findLast(
+    ({ at, location, version }) =>
+      location === featured.location && version === featured.version && at <= featured.ended,
+  );
+  const causes =
+    featured.behind > 0
+      ? [stored, commit]
+      : [featured.earlier, featured.base, featured.overwritten].map(last);
   return [...causes, last(featured)].filter(Boolean).sort((a, b) => a.at - b.at);
 }
 

@@ -29,11 +29,16 @@ class Present {
     this.faults = h("p", { class: "faults" });
     this.now = h("div", { class: "now" }, this.clock, this.newest, this.faults);
     this.text = h("span", {});
-    this.why = h("button", { type: "button", class: "why", onclick: () => choose(this.moment.operation) }, "Why?");
+    this.why = h(
+      "button",
+      { type: "button", class: "why", onclick: () => choose(this.moment.operation) },
+      "Why?",
+    );
     this.caption = h("p", { class: "caption" }, this.text, this.why);
     this.log = h("details", {}, h("summary", {}, "Latest events"), this.list);
     const key = keyMoments(replay, moments).map((moment) => this.item(moment));
-    this.story = key.length > 1 && h("ol", { class: "moments story", "aria-label": "Key events" }, key);
+    this.story =
+      key.length > 1 && h("ol", { class: "moments story", "aria-label": "Key events" }, key);
     this.spoken = h("p", { class: "unseen", role: "status" });
     /** What the pointer is on; replaces the caption. */
     this.pointed = null;
@@ -88,7 +93,9 @@ class Present {
   /** Reports the present moment to screen readers; not during playback, which would never let them finish. */
   announce(t) {
     const now = this.moments.filter(({ at }) => Math.abs(at - t) < 1e-9).map(({ text }) => text);
-    const outdated = this.replay.groups.filter((group) => this.replay.held(group, t).look === "outdated");
+    const outdated = this.replay.groups.filter(
+      (group) => this.replay.held(group, t).look === "outdated",
+    );
     const places = joined(outdated.map((group) => this.replay.city(group.location)));
     const state = outdated.length === 0 ? "All stores are up to date." : `Outdated: ${places}.`;
     this.spoken.textContent = `${t.toFixed(3)} seconds. ${now.join(" ")} ${state}`;

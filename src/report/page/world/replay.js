@@ -19,7 +19,10 @@ class Replay {
     this.recording = recording;
     this.from = secondsOf(recording.from_ns);
     this.until = secondsOf(recording.until_ns);
-    this.commits = recording.commits.map(([version, since]) => ({ version, since: secondsOf(since) }));
+    this.commits = recording.commits.map(([version, since]) => ({
+      version,
+      since: secondsOf(since),
+    }));
     const withCities = ({ label, locations }) =>
       locations.reduce(
         (text, location) => text.replace(recording.locations[location].name, this.city(location)),
@@ -39,7 +42,9 @@ class Replay {
       committed: secondsOf(operation.committed_ns),
       missed: secondsOf(operation.missed_ns),
     }));
-    this.stale = this.operations.filter((operation) => operation.behind > 0 && operation.ended !== null);
+    this.stale = this.operations.filter(
+      (operation) => operation.behind > 0 && operation.ended !== null,
+    );
     this.stale.sort((a, b) => a.ended - b.ended);
     this.findAnomalies();
     const selected = this.operations[recording.featured];
@@ -58,17 +63,24 @@ class Replay {
    * version. `overwritten`: the write of an update replaces a version that is newer than its read, `base`.
    */
   findAnomalies() {
-    const reads = this.operations.filter(({ kind, version }) => kind === "read" && version !== null);
+    const reads = this.operations.filter(
+      ({ kind, version }) => kind === "read" && version !== null,
+    );
     const writes = this.operations.filter(({ committed }) => committed !== null);
     for (const read of reads) {
       const isHere = ({ location }) => location === read.location;
       if (read.behind === 0)
-        read.earlier = reads.findLast((it) => isHere(it) && it.ended < read.begun && it.version > read.version);
-      const write = writes.find((it) => isHere(it) && it.begun_ns === read.ended_ns && read.ended > read.begun);
+        read.earlier = reads.findLast(
+          (it) => isHere(it) && it.ended < read.begun && it.version > read.version,
+        );
+      const write = writes.find(
+        (it) => isHere(it) && it.begun_ns === read.ended_ns && read.ended > read.begun,
+      );
       if (!write) continue;
       write.base = read;
       write.overwritten = writes.findLast(
-        ({ version, committed }) => version > read.version && version < write.version && committed < write.committed,
+        ({ version, committed }) =>
+          version > read.version && version < write.version && committed < write.committed,
       );
     }
   }
@@ -81,7 +93,9 @@ class Replay {
   /** Lost messages end where they would have been after half of a typical flight. */
   timedMessages(messages) {
     const flights = messages.filter((message) => message.arrives_ns !== null);
-    const durations = flights.map((message) => (message.arrives_ns - message.sent_ns) / 1e9).sort((a, b) => a - b);
+    const durations = flights
+      .map((message) => (message.arrives_ns - message.sent_ns) / 1e9)
+      .sort((a, b) => a - b);
     const typical = durations[durations.length >> 1] ?? 0.1;
     return messages.map((message) => {
       const start = secondsOf(message.sent_ns);
@@ -95,7 +109,8 @@ class Replay {
     const groups = new Map();
     for (const store of stores) {
       const name = `${store.kind} ${store.location}`;
-      if (!groups.has(name)) groups.set(name, { kind: store.kind, location: store.location, members: [] });
+      if (!groups.has(name))
+        groups.set(name, { kind: store.kind, location: store.location, members: [] });
       groups.get(name).members.push({
         outages: store.outages.map((ends) => ends.map(secondsOf)),
         held: store.held.map((held) => ({
@@ -160,12 +175,15 @@ class Replay {
     const t = this.inside(time);
     const isOut = ({ outages }) => outages.some(([from, until]) => from <= t && t < until);
     const isDown = (fault) => fault.is_outage && fault.locations.includes(group.location);
-    if (group.members.every(isOut) || this.activeFaults(t).some(isDown)) return { look: "down", version: null };
+    if (group.members.every(isOut) || this.activeFaults(t).some(isDown))
+      return { look: "down", version: null };
     const entries = group.members
       .map(({ held }) => held[countWhile(held, (entry) => entry.from <= t) - 1])
       .filter((entry) => entry && t < entry.until);
     if (entries.length === 0) return { look: "empty", version: null };
-    const [entry] = entries.sort((a, b) => (a.expires <= t) - (b.expires <= t) || a.version - b.version);
+    const [entry] = entries.sort(
+      (a, b) => (a.expires <= t) - (b.expires <= t) || a.version - b.version,
+    );
     const { version, expires, from } = entry;
     const outdated = version < this.newest(t).version;
     const look = expires <= t ? "expired" : outdated ? "outdated" : "current";

@@ -24,8 +24,12 @@ class Strip {
     this.svg = s("svg", { class: "strip", "aria-hidden": "true" });
     host.append(this.svg);
     const seekTo = (event) => {
-      const x = ((event.clientX - this.svg.getBoundingClientRect().left) / this.svg.clientWidth) * this.width;
-      seek(replay.from + ((x - this.left) / (this.width - this.left)) * (replay.until - replay.from));
+      const x =
+        ((event.clientX - this.svg.getBoundingClientRect().left) / this.svg.clientWidth) *
+        this.width;
+      seek(
+        replay.from + ((x - this.left) / (this.width - this.left)) * (replay.until - replay.from),
+      );
     };
     this.svg.addEventListener("pointerdown", (event) => {
       if (event.target.closest(".stale-read")) return;
@@ -43,23 +47,35 @@ class Strip {
 
   x(t) {
     const { from, until } = this.replay;
-    return this.left + ((Math.min(Math.max(t, from), until) - from) / (until - from)) * (this.width - this.left);
+    return (
+      this.left +
+      ((Math.min(Math.max(t, from), until) - from) / (until - from)) * (this.width - this.left)
+    );
   }
 
   /** The replicas, and the stores and clients of the locations with most stale reads. */
   rows() {
     const { replay } = this;
-    const count = (operations, location) => operations.filter((one) => one.location === location).length;
+    const count = (operations, location) =>
+      operations.filter((one) => one.location === location).length;
     const isUsed = ({ held }) => held.some((entry) => entry.expires > replay.from);
-    const caches = replay.groups.filter((group) => group.kind !== "replica" && group.members.some(isUsed));
-    const stored = new Set(replay.groups.filter((group) => group.kind !== "upper").map((group) => group.location));
+    const caches = replay.groups.filter(
+      (group) => group.kind !== "replica" && group.members.some(isUsed),
+    );
+    const stored = new Set(
+      replay.groups.filter((group) => group.kind !== "upper").map((group) => group.location),
+    );
     const clients = [...new Set(replay.operations.map((operation) => operation.location))]
       .filter((location) => !stored.has(location))
       .map((location) => ({ kind: "clients", location, members: [] }));
-    const weight = ({ location }) => count(replay.stale, location) * 1000 + count(replay.operations, location);
+    const weight = ({ location }) =>
+      count(replay.stale, location) * 1000 + count(replay.operations, location);
     const readers = [...caches, ...clients].sort((a, b) => weight(b) - weight(a));
     const replicas = replay.groups.filter((group) => group.kind === "replica");
-    return [...replicas.slice(0, Math.max(MOST_ROWS - readers.length, 3)), ...readers].slice(0, MOST_ROWS);
+    return [...replicas.slice(0, Math.max(MOST_ROWS - readers.length, 3)), ...readers].slice(
+      0,
+      MOST_ROWS,
+    );
   }
 
   draw() {
@@ -80,7 +96,9 @@ class Strip {
       ...rows.flatMap((row, index) => this.row(row, index * ROW_HEIGHT)),
       ...this.axis(height - AXIS_HEIGHT),
       ...this.commits(height - AXIS_HEIGHT),
-      ...replay.operations.flatMap((operation) => this.mark(operation, rowOf.get(operation.location))),
+      ...replay.operations.flatMap((operation) =>
+        this.mark(operation, rowOf.get(operation.location)),
+      ),
       this.head,
     );
     this.show(this.time ?? replay.from);
@@ -90,7 +108,8 @@ class Strip {
     const sign = STORE_SHAPES[row.kind]?.(4.5);
     const name = fitted(this.replay.city(row.location), this.left - 26, 12);
     const label = s("text", { class: "row-name", x: 18, y: y + 12 }, name);
-    const symbol = sign && s("path", { class: "row-sign", d: sign, transform: `translate(8 ${y + 8})` });
+    const symbol =
+      sign && s("path", { class: "row-sign", d: sign, transform: `translate(8 ${y + 8})` });
     const track = s("path", { class: "row-track", d: `M${this.left} ${y + 8}H${this.width}` });
     const height = (ROW_HEIGHT - 4) / Math.max(row.members.length, 1);
     const bars = row.members.flatMap(({ held }, index) =>
@@ -119,7 +138,10 @@ class Strip {
           height: height - 0.5,
         });
         const hasRoom = height > 10 && right - x > 24 && look !== "expired";
-        return [bar, hasRoom && s("text", { class: `bar-name ${look}`, x: x + 5, y: y + 10 }, `v${version}`)];
+        return [
+          bar,
+          hasRoom && s("text", { class: `bar-name ${look}`, x: x + 5, y: y + 10 }, `v${version}`),
+        ];
       })
       .filter(Boolean);
   }
@@ -134,10 +156,14 @@ class Strip {
   }
 
   commits(bottom) {
-    const shown = this.replay.commits.filter(({ since }) => since > this.replay.from && since < this.replay.until);
+    const shown = this.replay.commits.filter(
+      ({ since }) => since > this.replay.from && since < this.replay.until,
+    );
     return shown.length > 12
       ? []
-      : shown.map(({ since }) => s("path", { class: "commit", d: `M${this.x(since)} 0V${bottom}` }));
+      : shown.map(({ since }) =>
+          s("path", { class: "commit", d: `M${this.x(since)} 0V${bottom}` }),
+        );
   }
 
   axis(y) {
@@ -154,17 +180,25 @@ class Strip {
   /** The end of an operation. */
   mark(operation, row) {
     if (row === undefined || operation.ended === null) return [];
-    const [x, y] = [this.x(operation.kind === "read" ? operation.ended : operation.begun), row * ROW_HEIGHT + 8];
+    const [x, y] = [
+      this.x(operation.kind === "read" ? operation.ended : operation.begun),
+      row * ROW_HEIGHT + 8,
+    ];
     const outcome = operation.failure === null ? "" : " failed";
     if (operation.kind !== "read") {
       const transform = `translate(${x} ${y})`;
       return [s("path", { class: `write-mark${outcome}`, d: STORE_SHAPES.replica(4), transform })];
     }
-    if (!operation.behind) return [s("path", { class: `read-mark${outcome}`, d: `M${x} ${y - 4}V${y + 4}` })];
+    if (!operation.behind)
+      return [s("path", { class: `read-mark${outcome}`, d: `M${x} ${y - 4}V${y + 4}` })];
     return [
       s(
         "g",
-        { class: "stale-read", transform: `translate(${x} ${y})`, onclick: () => this.choose(operation) },
+        {
+          class: "stale-read",
+          transform: `translate(${x} ${y})`,
+          onclick: () => this.choose(operation),
+        },
         s("title", {}, answerText(this.replay, operation)),
         ...(this.replay.stale.length > MOST_LARGE_MARKS
           ? [s("path", { class: "tick", d: "M0 -6V6" })]

@@ -34,13 +34,20 @@ class Tempo {
     const pauses = new Map(replay.stale.map((read, index) => [read.ended, index < 4 ? 1.6 : 0.5]));
     for (const { earlier, overwritten, ended, committed } of replay.operations)
       if (earlier || overwritten) pauses.set(committed ?? ended, 1.6);
-    replay.commits.forEach((commit) => pauses.set(commit.since, Math.max(pauses.get(commit.since) ?? 0, 0.6)));
+    replay.commits.forEach((commit) =>
+      pauses.set(commit.since, Math.max(pauses.get(commit.since) ?? 0, 0.6)),
+    );
     const times = [
       ...replay.messages.flatMap((message) => [message.start, message.end]),
-      ...replay.operations.flatMap((operation) => [operation.begun, operation.ended ?? replay.until]),
+      ...replay.operations.flatMap((operation) => [
+        operation.begun,
+        operation.ended ?? replay.until,
+      ]),
       ...pauses.keys(),
     ];
-    const inside = [...new Set(times)].filter((t) => t > replay.from && t < replay.until).sort((a, b) => a - b);
+    const inside = [...new Set(times)]
+      .filter((t) => t > replay.from && t < replay.until)
+      .sort((a, b) => a - b);
     const points = [[0, replay.from]];
     for (const t of [...inside, replay.until]) {
       const [played, last] = points.at(-1);
@@ -49,11 +56,13 @@ class Tempo {
       if (pauses.has(t)) points.push([reached + pauses.get(t), t]);
     }
     const { featured, operations } = replay;
-    const write = featured?.behind > 0 && operations.find(({ committed }) => committed === featured.missed);
+    const write =
+      featured?.behind > 0 && operations.find(({ committed }) => committed === featured.missed);
     const lead = write ? new Tempo(points).played(write.begun) : 0;
     const scale = Math.min(LONGEST_PLAYBACK / (points.at(-1)[0] - lead), 1);
     const leadScale = Math.min(LONGEST_LEAD / lead, scale);
-    const scaled = (played) => Math.min(played, lead) * leadScale + Math.max(played - lead, 0) * scale;
+    const scaled = (played) =>
+      Math.min(played, lead) * leadScale + Math.max(played - lead, 0) * scale;
     return new Tempo(points.map(([played, t]) => [scaled(played), t]));
   }
 

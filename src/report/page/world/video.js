@@ -5,14 +5,17 @@ const VIDEO_WIDTH = 1280;
 const VIDEO_TEXT = 130;
 
 /** Whether this browser can record videos. */
-const canRecord = () => typeof MediaRecorder !== "undefined" && MediaRecorder.isTypeSupported("video/webm");
+const canRecord = () =>
+  typeof MediaRecorder !== "undefined" && MediaRecorder.isTypeSupported("video/webm");
 
 /** The map as an image. Its styles are copied, because an image does not see those of the page. */
 async function imageOf(svg) {
   const copy = svg.cloneNode(true);
   copy.setAttribute("xmlns", SVG);
   copy.dataset.theme = isDark(svg) ? "dark" : "light";
-  const rules = [...document.styleSheets].flatMap((sheet) => [...sheet.cssRules]).map((rule) => rule.cssText);
+  const rules = [...document.styleSheets]
+    .flatMap((sheet) => [...sheet.cssRules])
+    .map((rule) => rule.cssText);
   const inner = s("g", { class: "world" }, ...copy.childNodes);
   copy.replaceChildren(s("style", {}, rules.join("\n")), inner);
   const image = new Image();
@@ -49,7 +52,10 @@ async function recordVideo(world, onProgress) {
     height: 2 * Math.round((world.map.height * scale + VIDEO_TEXT) / 2),
   });
   const context = canvas.getContext("2d");
-  const recorder = new MediaRecorder(canvas.captureStream(30), { mimeType: "video/webm", videoBitsPerSecond: 4e6 });
+  const recorder = new MediaRecorder(canvas.captureStream(30), {
+    mimeType: "video/webm",
+    videoBitsPerSecond: 4e6,
+  });
   const parts = [];
   recorder.addEventListener("dataavailable", ({ data }) => parts.push(data));
   const finished = new Promise((resolve) => {
@@ -67,10 +73,16 @@ async function recordVideo(world, onProgress) {
     context.fillText(world.question(), 30, canvas.height - VIDEO_TEXT + 34);
     context.font = `21px ${style.fontFamily}`;
     context.textAlign = "right";
-    context.fillText(world.present.clock.textContent, canvas.width - 30, canvas.height - VIDEO_TEXT + 34);
+    context.fillText(
+      world.present.clock.textContent,
+      canvas.width - 30,
+      canvas.height - VIDEO_TEXT + 34,
+    );
     context.textAlign = "left";
     const lines = linesOf(context, world.present.text.textContent, canvas.width - 60);
-    lines.slice(0, 2).forEach((line, index) => context.fillText(line, 30, canvas.height - 56 + index * 29));
+    lines
+      .slice(0, 2)
+      .forEach((line, index) => context.fillText(line, 30, canvas.height - 56 + index * 29));
   };
   world.isRecording = true;
   world.show(0);

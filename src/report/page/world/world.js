@@ -11,7 +11,10 @@ class LiveWorld {
     this.setTempo("");
     const actions = { choose: (read) => this.select(read), seek: (t) => this.seek(t) };
     this.present = new Present(this.replay, this.moments, actions);
-    const [mapHost, stripHost] = [h("div", { class: "map-host" }), h("div", { class: "strip-host" })];
+    const [mapHost, stripHost] = [
+      h("div", { class: "map-host" }),
+      h("div", { class: "strip-host" }),
+    ];
     this.element = this.build(mapHost, stripHost);
     host.replaceChildren(this.element);
     const point = (name) => this.point(name);
@@ -42,7 +45,11 @@ class LiveWorld {
     const { present } = this;
     return h(
       "section",
-      { class: "world", "aria-label": "What happens to one key", onkeydown: (event) => this.key(event) },
+      {
+        class: "world",
+        "aria-label": "What happens to one key",
+        onkeydown: (event) => this.key(event),
+      },
       h("h3", {}, this.question()),
       h("p", { class: "sub" }, this.summary()),
       h("div", { class: "stage" }, present.now, mapHost),
@@ -60,7 +67,8 @@ class LiveWorld {
   question() {
     const read = this.replay.featured;
     if (!read) return this.withoutStaleReads();
-    if (read.overwritten) return `Why is version ${read.overwritten.version} lost, although no read is stale?`;
+    if (read.overwritten)
+      return `Why is version ${read.overwritten.version} lost, although no read is stale?`;
     if (read.earlier)
       return `Why does ${this.replay.city(read.location)} read ${versionName(read.version)} after version ${read.earlier.version}?`;
     return `Why does ${this.replay.city(read.location)} still read ${versionName(read.version, read.is_absent)}?`;
@@ -76,7 +84,9 @@ class LiveWorld {
 
   summary() {
     const { recording, stale, operations, from, until } = this.replay;
-    const reads = operations.filter((operation) => operation.kind === "read" && operation.version !== null);
+    const reads = operations.filter(
+      (operation) => operation.kind === "read" && operation.version !== null,
+    );
     const where = [recording.case, recording.namespace].filter(Boolean).join(" · ");
     const part = `Key ${recording.key} of ${where}, ${seconds(until - from)} of trial ${recording.trial}`;
     const cut = recording.is_cut ? " The recording ends early, because too much happens." : "";
@@ -85,10 +95,16 @@ class LiveWorld {
 
   controls() {
     const button = (look, text, label, onclick) =>
-      h("button", { type: "button", class: look, onclick, "aria-label": label, title: label }, text);
+      h(
+        "button",
+        { type: "button", class: look, onclick, "aria-label": label, title: label },
+        text,
+      );
     const play = button("play", "▶ Play", "Play", () => this.player.toggle());
     this.player = new Player(this.playback(), play);
-    const steady = STEADY_SPEEDS.map(([value, name]) => h("option", { value }, `${name} per second`));
+    const steady = STEADY_SPEEDS.map(([value, name]) =>
+      h("option", { value }, `${name} per second`),
+    );
     const tempo = h(
       "select",
       { class: "tempo", onchange: () => this.changeTempo(tempo.value) },
@@ -193,7 +209,9 @@ class LiveWorld {
       this.selected = null;
       this.onSelect?.(null);
     }
-    this.range.value = String(Math.round(((time - replay.from) / (replay.until - replay.from)) * 1000));
+    this.range.value = String(
+      Math.round(((time - replay.from) / (replay.until - replay.from)) * 1000),
+    );
     this.range.setAttribute("aria-valuetext", `${time.toFixed(3)} s`);
   }
 
@@ -228,7 +246,8 @@ class LiveWorld {
   /** Uses a steady speed, in simulated seconds per second, or the default if it is empty. */
   setTempo(speed) {
     const time = this.tempo ? this.time : this.replay.from;
-    this.tempo = speed === "" ? Tempo.adaptive(this.replay) : Tempo.steady(this.replay, Number(speed));
+    this.tempo =
+      speed === "" ? Tempo.adaptive(this.replay) : Tempo.steady(this.replay, Number(speed));
     for (const moment of this.moments) moment.played = this.tempo.played(moment.at);
     this.played = this.tempo.played(time);
   }
