@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::lessons::lessons;
 use super::{ScenarioText, check};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
@@ -10,7 +11,7 @@ use edgelag_experiment::why::{
     Budget, Explanation, ReadSelector, RemedyPlan, Selection, TrialContext, pick,
 };
 use edgelag_report::why::Why;
-use edgelag_scenario::{Scenario, lessons};
+use edgelag_scenario::Scenario;
 use edgelag_world::{record_trial, trace_key};
 
 /// A stale read, as the moving world names it.

@@ -8,11 +8,13 @@ mod controls;
 mod draw;
 mod edit;
 mod explain;
+mod lessons;
 mod library;
 mod named_controls;
 mod reads;
 mod run;
 
+pub use lessons::{Lesson, Prediction, lessons};
 pub use library::{Library, library};
 
 use std::collections::BTreeMap;

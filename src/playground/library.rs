@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 
+use super::lessons::{Lesson, lessons};
+use edgelag_scenario::presets;
 use edgelag_scenario::text::Document;
-use edgelag_scenario::{Lesson, lessons, presets};
 
 /// A scenario to start from.
 #[derive(Debug, Serialize)]

@@ -2,7 +2,6 @@
 //! later stages need no checks.
 
 mod check;
-mod lessons;
 mod load;
 mod offered_load;
 mod presets;
@@ -15,7 +14,6 @@ pub mod text;
 
 pub use check::missing_results::{serves_expired_values, why_no_value};
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
-pub use lessons::{Lesson, LessonFigure, Prediction, WrongAnswer, lessons};
 pub use load::{
     AssumedValues, ContentHash, PlaySetting, Scenario, Setting, SingleCase, SourceText,
     SystemValue, Topic, Variant, Workloads, is_scenario_file, load, load_side_by_side,

@@ -2,7 +2,8 @@
 
 use edgelag_core::case::Stat;
 use edgelag_experiment::{self as experiment, Row, Status};
-use edgelag_scenario::{Lesson, Prediction, Setting, lessons, load};
+use edgelag_playground::{Lesson, Prediction, lessons};
+use edgelag_scenario::{Setting, load};
 use edgelag_world::Execution;
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@ use maud::{DOCTYPE, PreEscaped, html};
 use serde_json::json;
 
 use crate::engine::{self, Engine};
+use edgelag_playground::lessons;
 use edgelag_report::{COMMON_SCRIPTS, GLOBE_SCRIPT, csp_hash, head};
-use edgelag_scenario::lessons;
 
 macro_rules! joined {
     ($($file:literal)*) => { concat!($(include_str!($file)),*) };

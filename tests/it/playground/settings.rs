@@ -108,7 +108,7 @@ fn every_choice_can_be_set() {
 /// The lessons name the setting of their task. It comes first, and each of its values is valid.
 #[test]
 fn lessons_show_the_setting_of_their_task() {
-    for lesson in edgelag_scenario::lessons() {
+    for lesson in edgelag_playground::lessons() {
         let answer = ask(&json!({ "request": "check", "name": "mine", "text": lesson.scenario }));
         let named = answer["controls"]
             .as_array()

@@ -23,7 +23,6 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
             "sampling",
             "resolve",
             "presets",
-            "lessons",
             "load",
             "schema",
         ],

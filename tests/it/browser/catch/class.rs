@@ -65,7 +65,7 @@ fn scenes_lead_to_all_lessons_and_old_links_to_the_playground() {
     let linked: BTreeSet<String> = serde_json::from_value(linked).unwrap();
     assert_eq!(
         linked,
-        edgelag_scenario::lessons()
+        edgelag_playground::lessons()
             .iter()
             .map(|lesson| lesson.name.to_owned())
             .collect()

@@ -134,9 +134,9 @@ macro_rules! lessons {
         const LESSON_FILES: &[LessonFiles] = &[
             $(LessonFiles {
                 folder: $name,
-                lesson: include_str!(concat!("../../scenarios/lessons/", $name, "/lesson.toml")),
+                lesson: include_str!(concat!("../../../scenarios/lessons/", $name, "/lesson.toml")),
                 scenario: include_str!(
-                    concat!("../../scenarios/lessons/", $name, "/scenario.toml")
+                    concat!("../../../scenarios/lessons/", $name, "/scenario.toml")
                 ),
             },)*
         ];
