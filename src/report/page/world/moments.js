@@ -49,7 +49,17 @@ function answerText(replay, read) {
   }
   if (read.behind === 0) return `${answer}.`;
   const missed = seconds(read.begun - read.missed);
-  return `${answer}, although a newer one committed ${missed} earlier: ${REASONS[read.cause]}.`;
+  return `${answer}, although a newer one committed ${missed} earlier: ${reasonText(replay, read)}.`;
+}
+
+/** Why a read is stale. A lost message explains more than the store that it did not reach. */
+function reasonText(replay, read) {
+  const lost = replay.lostMessageBefore(read);
+  if (!lost) return REASONS[read.cause];
+
+  const way = `from ${replay.city(lost.from)} to ${replay.city(lost.to)}`;
+  if (lost.kind === "purge") return `the purge ${way} was lost`;
+  return `the message with version ${lost.version} ${way} was lost`;
 }
 
 function operationMoments(replay) {
@@ -118,13 +128,14 @@ function messageMoments(replay) {
       write: `${sender} sends ${value} to ${receivers}.`,
       gossip: `${sender} passes ${value} on to ${receivers}.`,
       confirmation: `${sender} sends a confirmation to ${receivers}.`,
-      purge: `${sender} asks the caches in ${receivers} to drop the key.`,
+      purge: `${sender} sends a purge to ${receivers}.`,
       unknown: `${sender} sends a message to ${receivers}.`,
     };
     return {
       at: start,
       text: texts[kind] + (isLost ? " The message is lost." : ""),
       look: isLost ? "lost" : "message",
+      messages: batch,
     };
   });
 }
@@ -176,14 +187,16 @@ function keyMoments(replay, moments) {
     ({ at, location, version }) =>
       location === featured.location && version === featured.version && at <= featured.ended,
   );
+  const lostMessage = replay.lostMessageBefore(featured);
+  const loss = moments.find(({ messages }) => messages?.includes(lostMessage));
   const causes =
     featured.behind > 0
-      ? [stored, commit]
+      ? [stored, commit, loss]
       : [featured.earlier, featured.base, featured.overwritten].map(last);
   return [...causes, last(featured)].filter(Boolean).sort((a, b) => a.at - b.at);
 }
 
-/** All events: `at`, `text`, `look`, and the `operation` of a client if it belongs to one. */
+/** All events: `at`, `text`, `look`, and their `operation` or `messages` if they have any. */
 function momentsOf(replay) {
   const all = [
     ...operationMoments(replay),

@@ -3,7 +3,16 @@
 /** Events in the list. */
 const LISTED_MOMENTS = 12;
 /** The most important events. They replace others in the caption. */
-const IMPORTANCE = { stale: 3, anomaly: 3, overwrite: 3, commit: 2, write: 2, fault: 2, failed: 2 };
+const IMPORTANCE = {
+  stale: 3,
+  anomaly: 3,
+  overwrite: 3,
+  lost: 3,
+  commit: 2,
+  write: 2,
+  fault: 2,
+  failed: 2,
+};
 /** How long the caption keeps an event during playback, in seconds, unless a more important one follows. */
 const [CAPTION_SECONDS, IMPORTANT_CAPTION_SECONDS] = [1.2, 2.2];
 

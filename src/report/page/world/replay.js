@@ -56,6 +56,7 @@ class Replay {
     this.messages = this.timedMessages(recording.messages);
     this.groups = this.groupStores(recording.stores);
     this.places = this.usedPlaces(recording.locations);
+    this.identifyLostWrites();
   }
 
   /**
@@ -83,6 +84,54 @@ class Replay {
           version > read.version && version < write.version && committed < write.committed,
       );
     }
+  }
+
+  /**
+   * A fault can drop a message before the recording knows its content. If it belongs to a write
+   * and goes to a replica that lacks this write, it carried the new version.
+   */
+  identifyLostWrites() {
+    for (const message of this.messages) {
+      if (message.kind !== "unknown") continue;
+      const write = this.operations.find(
+        ({ kind, request }) => kind !== "read" && request === message.request,
+      );
+      const replica = this.group("replica", message.to);
+      if (!write?.version || !replica || message.to === write.location) continue;
+
+      if (this.held(replica, message.start).version < write.version) {
+        message.kind = "write";
+        message.version = write.version;
+      }
+    }
+  }
+
+  /** The lost purge or write that would have made a stale read fresh; undefined if there is none. */
+  lostMessageBefore(read) {
+    const lost = this.messages.filter(
+      ({ is_lost, version, start }) => is_lost && version > read.version && start <= read.ended,
+    );
+    if (read.cause === "edge_cache") {
+      const cache = this.group("edge", read.location);
+      // A purge cannot remove an entry that is stored after it.
+      const stored = cache && read.begun - this.held(cache, read.begun).age;
+      return lost.find(
+        ({ kind, to, start }) => kind === "purge" && to === read.location && stored <= start,
+      );
+    }
+    if (read.cause === "replica_behind") {
+      const answers = this.messages.filter(
+        ({ kind, request }) => kind === "answer" && request === read.request,
+      );
+      const sources = answers.length > 0 ? answers.map(({ from }) => from) : [read.location];
+      return lost.find(({ kind, to }) => kind === "write" && sources.includes(to));
+    }
+    return undefined;
+  }
+
+  /** The stores of one kind at a location; undefined if it has none. */
+  group(kind, location) {
+    return this.groups.find((group) => group.kind === kind && group.location === location);
   }
 
   /** The recording ends all entries and faults. Its last instant shows them as they were just before. */
