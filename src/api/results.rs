@@ -126,7 +126,9 @@ impl Results {
         &self.findings.results.summary
     }
 
-    fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
+    /// Applies a function to the data behind the answer, the charts and the files.
+    #[doc(hidden)]
+    pub fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
         apply(&Bundle {
             name: &self.name,
             warnings: &self.scenario.warnings_besides_answer(),

@@ -33,7 +33,7 @@ pub use page::{
 };
 pub use part::Part;
 pub use text::format::with_unit;
-pub use text::numbers::with_separators;
+pub use text::numbers::{amount, interval, limit, value_text, with_separators};
 pub use text::shell::{seed_and_trials, shell_quote};
 pub use validation::{validation, validation_chart, validation_json};
 pub use verification::Verification;

@@ -6,6 +6,7 @@ pub(crate) mod manifest;
 use crate::answer::illustration::Illustrations;
 use crate::answer::junit::junit;
 use crate::answer::{Answer, DecidedRun, Extent};
+use crate::charts::Chart;
 use crate::contents::{Report, ResultFile};
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
@@ -132,7 +133,12 @@ impl<'a> Bundle<'a> {
         (files, manifest_json(&manifest))
     }
 
-    /// The charts of the page.
+    /// The charts of the page, in its order. `decision` must be [`Bundle::decision`].
+    pub fn charts(&self, decision: &Decision) -> Vec<Chart> {
+        self.illustrations(decision).charts
+    }
+
+    /// The charts of the page, and the sentences that stand for others.
     fn illustrations(&self, decision: &Decision) -> Illustrations {
         let mut illustrations = Illustrations::of(self.decided(decision));
 

@@ -58,7 +58,42 @@ pub(crate) enum Plot {
     Story(story::Story),
 }
 
+/// A value that a chart draws as a bar.
+#[derive(Clone, PartialEq, Debug)]
+pub struct NamedValue {
+    /// Stands before the bar.
+    pub name: String,
+    /// The length of the bar; not negative.
+    pub number: f64,
+    /// The value with its unit, such as `4.8 ms`.
+    pub text: String,
+}
+
 impl Chart {
+    /// A chart that compares a few values, as bars from zero.
+    pub fn of_bars(title: &str, values: impl IntoIterator<Item = NamedValue>) -> Chart {
+        let bars = values.into_iter().map(|value| bars::Bar {
+            name: value.name,
+            value: values::Value {
+                number: Some(values::for_drawing(value.number)),
+                is_at_least: false,
+                text: value.text,
+                interval: String::new(),
+            },
+            remark: String::new(),
+        });
+
+        Chart {
+            name: "bars".to_owned(),
+            title: title.to_owned(),
+            subtitle: String::new(),
+            plot: Plot::Bars(bars::Bars {
+                tone: Tone::Neutral,
+                bars: bars.collect(),
+            }),
+        }
+    }
+
     /// A file of its own, with the title inside. It follows the reader's dark mode.
     pub fn to_svg(&self) -> String {
         document::file(self.heading(), &self.plot)

@@ -17,7 +17,7 @@ pub(crate) const UNCERTAIN: &str = "~";
 pub(crate) const NOT_SIMULATED: &str = "n/a";
 
 /// A value of a figure with its unit, such as `4.8 ms`.
-pub(crate) fn amount(figure: Figure, value: f64) -> String {
+pub fn amount(figure: Figure, value: f64) -> String {
     amount_with(figure, value, 0)
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn exact_time(seconds: f64) -> String {
 
 /// A value of a figure, marked if it is only a lower bound. If rare operations leave a time
 /// open between two bounds, it has both, such as `4.8–15 s`.
-pub(crate) fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
+pub fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
     let text = amount_with(figure, value.value(), extra_digits);
     if !value.is_at_least || value.value().is_infinite() {
         return text;
@@ -91,7 +91,7 @@ pub(crate) fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
 }
 
 /// The interval of a value, such as `24 to 26 %`; empty if it is unknown or within rounding.
-pub(crate) fn interval(figure: Figure, value: &FigureValue) -> String {
+pub fn interval(figure: Figure, value: &FigureValue) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
@@ -117,7 +117,7 @@ pub(crate) fn range(low: &str, high: &str) -> String {
 }
 
 /// The limit of a goal, such as `< 5 s`.
-pub(crate) fn limit(goal: &Goal) -> String {
+pub fn limit(goal: &Goal) -> String {
     let unit = goal.selection.figure.unit();
     let limit = with_unit(Rounded::new(unit, goal.limit, MAX_EXTRA_DIGITS), unit);
     match goal.operator {
