@@ -1,4 +1,4 @@
-"""Draws stale reads and read p99 by case: a grey dot for each trial, and their mean with its 95 % interval.
+"""Draws stale reads and read p99 by case: each trial, and the mean with its 95 % interval.
 
     python examples/plot_trials.py results/NAME/trials.csv cases.svg
 
@@ -11,19 +11,25 @@ import matplotlib.pyplot as plt
 import pandas as pd
 from scipy import stats
 
-trials = (
-    pd.read_csv(sys.argv[1])
-    .fillna({"case": ""})
-    .query("location == '*' and phase == '*' and op == 'read'")
-)
-panels = [("stale_rate", "rate", 100, "stale reads (%)"), ("latency", "p99", 1000, "read p99 (ms)")]
-figure, all_axes = plt.subplots(1, 2, sharey=True, figsize=(9, 4), layout="constrained")
-for axes, (metric, stat, scale, label) in zip(all_axes, panels):
-    rows = trials[(trials.metric == metric) & (trials.stat == stat)]
-    by_case = (rows.value * scale).groupby(rows.case, sort=False).agg(["mean", "sem", "count"])
+trials_file, picture_file = sys.argv[1:3]
+trials = pd.read_csv(trials_file).fillna({"case": ""})
+reads = trials.query("location == '*' and phase == '*' and op == 'read'")
+
+
+def draw(axes, metric, stat, scale, label):
+    """Draws one figure of all cases. `scale` converts it to the unit of the label."""
+    rows = reads[(reads.metric == metric) & (reads.stat == stat)]
+    values = rows.value * scale
+    axes.plot(values, rows.case, ".", color="0.7")
+
+    by_case = values.groupby(rows.case, sort=False).agg(["mean", "sem", "count"])
     half_width = by_case["sem"] * stats.t.ppf(0.975, by_case["count"] - 1)
-    axes.plot(rows.value * scale, rows.case, ".", color="0.7")
     axes.errorbar(by_case["mean"], by_case.index, xerr=half_width, fmt="o")
     axes.set_xlabel(label)
-all_axes[0].invert_yaxis()
-figure.savefig(sys.argv[2])
+
+
+figure, (left, right) = plt.subplots(1, 2, sharey=True, figsize=(9, 4), layout="constrained")
+draw(left, "stale_rate", "rate", scale=100, label="stale reads (%)")
+draw(right, "latency", "p99", scale=1000, label="read p99 (ms)")
+left.invert_yaxis()
+figure.savefig(picture_file)

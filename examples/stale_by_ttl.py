@@ -1,4 +1,7 @@
-"""Plots the share of stale reads by the TTL of the edge caches. Needs `pip install . pandas matplotlib`."""
+"""Plots the share of stale reads by the TTL of the edge caches.
+
+Needs `pip install . pandas matplotlib`.
+"""
 
 from pathlib import Path
 
@@ -10,6 +13,7 @@ ttl = "namespace.preferences.cache.edge.ttl"
 
 results = edgelag.run(scenario, vary={ttl: ["1s", "2s", "5s", "10s", "20s"]}, set={"trials": 4})
 stale = pandas.DataFrame(results.summary.where(metric="stale_rate", location="*"))
+
 axes = stale.plot(
     x=ttl,
     y="value",
@@ -20,4 +24,5 @@ axes = stale.plot(
 )
 axes.fill_between(stale[ttl], stale.ci_lo, stale.ci_hi, alpha=0.2)
 axes.figure.savefig("stale_by_ttl.png")
+
 print(results.answer, "Chart: stale_by_ttl.png", sep="\n")

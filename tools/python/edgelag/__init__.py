@@ -5,7 +5,8 @@
     print(results.answer)
     summary = pandas.DataFrame(results.summary)
 
-`run` calls the program `edgelag`, which is part of this package, and reads the files that it writes.
+`run` calls the program `edgelag`, which is part of this package, and reads the files that it
+writes.
 """
 
 from typing import TYPE_CHECKING

@@ -15,6 +15,9 @@ from ._workers import Executor, Workers
 Path = str | os.PathLike[str]
 Settings = Mapping[str, object]
 
+# The goals are met, missed, or undecided.
+EXIT_CODES_WITH_RESULTS = (0, 1, 3)
+
 
 def run(
     *scenarios: Path,
@@ -35,37 +38,42 @@ def run(
     tasks: int = 100,
     timeout: float | None = None,
 ) -> Results:
-    """Runs a scenario: its one case, or one for each system, variant and value. Several scenarios are compared.
+    """Runs a scenario: its one case, or one for each system, variant and value.
 
     Args:
-        scenarios: Files, or "preset:NAME".
+        scenarios: Files, or "preset:NAME". Several scenarios are compared.
         on: Runs the workload on these presets or files: `["workers-kv", "etcd"]`.
         regions: Puts the replicas of every system in these places: `["FRA", "IAD"]`.
-        vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each key becomes a column
-            of the tables, under its full path, with numbers in seconds, bytes or 1/s.
+        vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each
+            key becomes a column of the tables, under its full path, with numbers in seconds, bytes
+            or 1/s.
         require: Goals, such as `["stale_for < 5s"]`. They replace those of the scenario.
-        minimise: Searches the case that meets the goals with the lowest value of this figure, such as "cost".
+        minimise: Searches the case that meets the goals with the lowest value of this figure, such
+            as "cost".
         maximise: The same for the highest value, such as that of "load".
-        set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one key has it.
-            Quantities are texts with a unit, durations also `timedelta`. A dict replaces a whole table. `None` removes
-            an optional key.
+        set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
+            key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
+            replaces a whole table. `None` removes an optional key.
         until: Adds trials until this precision is reached, such as "2%".
         each_trial: Adds the table `trials`, with the value of each metric in each trial.
-        out: The folder for the files of the results. By default they are only in memory. Finished trials are saved
-            there: after an interruption, the same call resumes.
-        threads: By default the number of cores; with an executor, those of each task, by default 1. Results do not
-            depend on it.
+        out: The folder for the files of the results. By default they are only in memory. Finished
+            trials are saved there: after an interruption, the same call resumes.
+        threads: By default the number of cores; with an executor, those of each task, by default 1.
+            Results do not depend on it.
         progress: Whether to show the progress in a notebook or on a terminal.
         options: Further options of the command line, such as `["--skip-bad-rows"]`.
-        executor: Runs the trials: any `concurrent.futures.Executor`, a Dask client, a `RayExecutor`, or an executor of
-            submitit. Its workers need the same version of this package. The results do not depend on it.
-        tasks: The greatest number of tasks into which a round of trials is divided. Choose a few per worker.
-        timeout: After this many seconds without any answer, unfinished tasks are submitted again, and the first answer
-            counts. By default, only tasks that fail are submitted again.
+        executor: Runs the trials: any `concurrent.futures.Executor`, a Dask client, a
+            `RayExecutor`, or an executor of submitit. Its workers need the same version of this
+            package. The results do not depend on it.
+        tasks: The greatest number of tasks into which a round of trials is divided. Choose a few
+            per worker.
+        timeout: After this many seconds without any answer, unfinished tasks are submitted again,
+            and the first answer counts. By default, only tasks that fail are submitted again.
 
     Raises:
         InputError: The scenario or an argument is wrong.
-        Error: A file cannot be read or written, the program was stopped, or a task has failed five times.
+        Error: A file cannot be read or written, the program was stopped, or a task has failed five
+            times.
     """
     workers = _workers(executor, tasks, timeout, threads)
 
@@ -75,22 +83,23 @@ def run(
     flags += [f"--require={goal}" for goal in _texts(require)]
     flags += [f"--set={key}={to_toml(value)}" for key, value in (set or {}).items()]
 
-    single = {
+    optional = {
         "minimise": minimise,
         "maximise": maximise,
         "until": until,
         "threads": None if workers else threads,
     }
-    flags += [f"--{name}={value}" for name, value in single.items() if value is not None]
+    flags += [f"--{name}={value}" for name, value in optional.items() if value is not None]
     if each_trial:
         flags.append("--each-trial")
     if workers:
         flags.append("--executor")
+
     return _results(scenarios, [*flags, *options], out, progress, workers)
 
 
 def _texts(values: Path | Iterable[Path]) -> list[str]:
-    """A single text is one value, not a sequence of letters."""
+    """One value or several as a list. A single text is one value, not a sequence of letters."""
     if isinstance(values, (str, os.PathLike)):
         return [os.fspath(values)]
     return [os.fspath(value) for value in values]
@@ -105,13 +114,14 @@ def _values(values: object) -> str:
 def _workers(
     executor: Executor | None, tasks: int, timeout: float | None, threads: int | None
 ) -> Workers | None:
+    """The workers of the executor, if there is one."""
+    # `not timeout > 0` also refuses NaN.
     if tasks < 1 or (timeout is not None and not timeout > 0):
         raise InputError("tasks and timeout must be positive")
-    return (
-        None
-        if executor is None
-        else Workers(executor, tasks, timeout, [f"--threads={threads or 1}"])
-    )
+
+    if executor is None:
+        return None
+    return Workers(executor, tasks, timeout, options=[f"--threads={threads or 1}"])
 
 
 def _results(
@@ -121,6 +131,7 @@ def _results(
     progress: bool,
     workers: Workers | None,
 ) -> Results:
+    """Calls the program and loads its results. Its warnings become warnings of Python."""
     paths = _texts(scenarios)
     if "-" in paths:
         raise InputError("a scenario must be a file or a preset, not standard input")
@@ -129,12 +140,13 @@ def _results(
         folder = temporary if out is None else os.fspath(out)
         arguments = ["run", "--color=never", f"--out={folder}", *flags, "--", *paths]
         exit_code, messages = call(arguments, workers, progress)
-        if exit_code not in (0, 1, 3):
+        if exit_code not in EXIT_CODES_WITH_RESULTS:
             raise error_of(exit_code, messages)
         results = load(folder)
     results.exit_code = exit_code
 
-    # Indented lines continue a message. Notes say what a setting does not change, so they are warnings, too.
+    # Indented lines continue a message. Notes say what a setting does not change, so they are
+    # warnings, too.
     for message in re.findall(r"^(?:warning|note): (.*(?:\n .*)*)", messages, re.M):
         warnings.warn(message, ScenarioWarning, stacklevel=3)
     return results

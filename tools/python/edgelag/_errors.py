@@ -1,8 +1,15 @@
 """Errors and warnings."""
 
+# Exit codes of the program.
+WRONG_INPUT = 2
+SYSTEM_ERROR = 4
+
 
 class Error(Exception):
-    """A command has failed. The message is that of the program. A goal that fails is a result, not an error."""
+    """A command has failed.
+
+    The message is that of the program. A goal that fails is a result, not an error.
+    """
 
 
 class InputError(Error, ValueError):
@@ -16,7 +23,10 @@ class ScenarioWarning(UserWarning):
 def error_of(exit_code: int, message: str) -> Error:
     """The exception for an exit code of the program and its standard error."""
     message = message.strip().removeprefix("error: ")
-    if exit_code == 2:
+    if exit_code == WRONG_INPUT:
         return InputError(message)
+    if exit_code == SYSTEM_ERROR:
+        return Error(message)
+
     ending = f"signal {-exit_code}" if exit_code < 0 else f"exit code {exit_code}"
-    return Error(message if exit_code == 4 else f"edgelag ended with {ending}\n{message}".strip())
+    return Error(f"edgelag ended with {ending}\n{message}".strip())

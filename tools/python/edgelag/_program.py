@@ -9,7 +9,11 @@ from ._errors import Error
 
 
 def program() -> str:
-    """The path in EDGELAG_PROGRAM, else the program that was installed with this module, else the first on PATH."""
+    """The path of the program.
+
+    It is EDGELAG_PROGRAM, or else the program that was installed with this module, or else the
+    first on PATH.
+    """
     path = os.environ.get("EDGELAG_PROGRAM") or _installed() or shutil.which("edgelag")
     if path is None:
         raise Error(
@@ -19,18 +23,25 @@ def program() -> str:
 
 
 def environment() -> dict[str, str]:
-    """With these variables, the program reports its progress often, and stops when this process ends in any way."""
+    """Variables that make the program report its progress often, and end with this process."""
     return {"EDGELAG_PROGRESS_MS": "250", **os.environ, "EDGELAG_PARENT_PID": str(os.getpid())}
 
 
 @functools.cache
 def _installed() -> str | None:
-    """Notebooks and workers often run in an environment that is not activated, so PATH does not lead to it."""
+    """The program of the wheel.
+
+    Notebooks and workers often run in an environment that is not activated, so PATH does not lead
+    to it.
+    """
     try:
         files = importlib.metadata.files("edgelag") or []
     except importlib.metadata.PackageNotFoundError:
         return None
-    paths = (
-        os.path.normpath(file.locate()) for file in files if file.name in ("edgelag", "edgelag.exe")
-    )
-    return next((path for path in paths if os.path.isfile(path)), None)
+
+    for file in files:
+        if file.name in ("edgelag", "edgelag.exe"):
+            path = os.path.normpath(file.locate())
+            if os.path.isfile(path):
+                return path
+    return None

@@ -6,7 +6,10 @@ from typing import Any
 
 
 class Progress:
-    """A bar in a notebook, a line on a terminal, and nothing elsewhere. It disappears at the end."""
+    """A bar in a notebook, a line on a terminal, and nothing elsewhere.
+
+    It disappears at the end.
+    """
 
     def __init__(self, is_wanted: bool) -> None:
         # IPython is loaded if this is a notebook; it is no dependency.

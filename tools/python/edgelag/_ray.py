@@ -6,7 +6,10 @@ from typing import Any
 
 
 class RayExecutor:
-    """Submits tasks to the cluster of `ray.init`. The options are those of Ray's tasks, such as `num_cpus=4`."""
+    """Submits tasks to the cluster of `ray.init`.
+
+    The options are those of Ray's tasks, such as `num_cpus=4`.
+    """
 
     def __init__(self, **options: Any) -> None:
         self._call = importlib.import_module("ray").remote(_call).options(**options)
@@ -26,7 +29,8 @@ class RayTask:
     def __init__(self, reference: Any) -> None:
         self._reference = reference
         future = reference.future()
-        self.done, self.result = future.done, future.result
+        self.done = future.done
+        self.result = future.result
 
     def cancel(self) -> None:
         importlib.import_module("ray").cancel(self._reference)

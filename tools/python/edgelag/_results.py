@@ -27,7 +27,8 @@ class Picture:
     svg: str = field(repr=False)
 
     def _repr_html_(self) -> str:
-        # As an image, a chart from somebody else's folder can neither run scripts nor load anything.
+        # As an image, a chart from somebody else's folder can neither run scripts nor load
+        # anything.
         source = base64.b64encode(self.svg.encode()).decode()
         return f'<img alt="{html.escape(self.name)}" src="data:image/svg+xml;base64,{source}">'
 
@@ -35,8 +36,8 @@ class Picture:
 class Results:
     """The content of a results folder, in memory: later runs into the same folder do not change it.
 
-    Each CSV file is an attribute that gives a `Table`: `summary`, `goals`, `trials`, `latency` and the others
-    in `tables`. Each table with cases has a column for each varied key.
+    Each CSV file is an attribute that gives a `Table`: `summary`, `goals`, `trials`, `latency` and
+    the others in `tables`. Each table with cases has a column for each varied key.
     """
 
     def __init__(self, files: dict[str, bytes], exit_code: int | None = None) -> None:
@@ -45,15 +46,14 @@ class Results:
         self.exit_code = exit_code
         """0: the goals are met; 1: they are missed; 3: undecided. None after `load`."""
         self.manifest: dict[str, Any] = json.loads(files["run.json"])
-        """run.json: the version, the seed, the merged scenario, and the command that repeats the run."""
+        """run.json: the version, the seed, the merged scenario, and the command to repeat it."""
         self._tables: dict[str, Table] = {}
 
     @property
     def answer(self) -> str:
         """The main findings in sentences, one per line."""
-        return "\n".join(
-            printable(_sentence(line)) for line in self._stored_answer().get("verdict", [])
-        )
+        verdict = self._stored_answer().get("verdict", [])
+        return "\n".join(printable(_sentence(line)) for line in verdict)
 
     @property
     def chosen(self) -> list[str]:
@@ -62,9 +62,15 @@ class Results:
 
     @property
     def best(self) -> dict[str, Any] | None:
-        """The row of `goals` with the objective of the chosen case, with its varied keys; None unless there is one."""
-        rows = (row for row in self.goals.rows() if row["kind"] in ("minimise", "maximise"))
-        return next((row for row in rows if self.chosen == [row["case"]]), None)
+        """The row of `goals` with the objective and the varied keys of the chosen case.
+
+        It is None unless exactly one case is chosen.
+        """
+        for row in self.goals.rows():
+            is_objective = row["kind"] in ("minimise", "maximise")
+            if is_objective and self.chosen == [row["case"]]:
+                return row
+        return None
 
     @property
     def tables(self) -> list[str]:
@@ -74,20 +80,24 @@ class Results:
     @property
     def pictures(self) -> dict[str, Picture]:
         """The charts by name, such as "latency" or "visibility"."""
-        names = (name.removesuffix(".svg") for name in self.files if name.endswith(".svg"))
-        return {
-            name: Picture(name, self.files[f"{name}.svg"].decode(errors="replace"))
-            for name in names
-        }
+        pictures = {}
+        for file, content in self.files.items():
+            if file.endswith(".svg"):
+                name = file.removesuffix(".svg")
+                pictures[name] = Picture(name, content.decode(errors="replace"))
+        return pictures
 
     def __getattr__(self, name: str) -> Table:
         # pickle and notebooks look for special names, also before __init__ has run.
         if name.startswith("_") or name == "files":
             raise AttributeError(name)
+
         if name not in self.tables:
+            # Python calls this method also if the property `best` finds no table `goals`.
             missing = "goals" if name == "best" else name
             hint = HINTS.get(missing, f"there are {', '.join(self.tables)}")
             raise AttributeError(f"these results have no table {missing!r}; {printable(hint)}")
+
         if name not in self._tables:
             table = read_table(self.files[f"{name}.csv"])
             needs_keys = "summary" in self.tables and "case" in table and name != "summary"
@@ -98,36 +108,38 @@ class Results:
         return [*super().__dir__(), *self.tables]
 
     def _with_swept_keys(self, table: Table) -> Table:
-        summary, columns = self.summary, list(table.items())
-        keys = []
+        """The table with a column for each varied key, after the column `case`."""
+        summary = self.summary
+        added = []
         for key in swept_keys(list(summary)):
-            value = dict(zip(summary["case"], summary[key]))
-            keys.append(
-                (
-                    f"sweep.{key}" if key in table else key,
-                    [value.get(case) for case in table["case"]],
-                )
-            )
+            value_of_case = dict(zip(summary["case"], summary[key]))
+            name = f"sweep.{key}" if key in table else key
+            added.append((name, [value_of_case.get(case) for case in table["case"]]))
+
+        columns = list(table.items())
         after_case = list(table).index("case") + 1
-        return Table(columns[:after_case] + keys + columns[after_case:])
+        return Table(columns[:after_case] + added + columns[after_case:])
 
     def _stored_answer(self) -> dict[str, Any]:
         return dict(self.manifest.get("answer", {}))
 
     def _overview_rows(self) -> list[list[str]]:
-        for table in self._stored_answer().get("tables", []):
-            headings = [
-                "",
-                *(
-                    ", ".join(filter(None, [c["heading"], c.get("period")]))
-                    for c in table["columns"]
-                ),
-            ]
-            return [
-                headings,
-                *([row["name"], *(cell["text"] for cell in row["cells"])] for row in table["rows"]),
-            ]
-        return []
+        """The first table of the answer, with its headings as the first row."""
+        tables = self._stored_answer().get("tables")
+        if not tables:
+            return []
+        overview = tables[0]
+
+        headings = [""]
+        for column in overview["columns"]:
+            parts = [column["heading"], column.get("period")]
+            headings.append(", ".join(part for part in parts if part))
+
+        rows = [headings]
+        for row in overview["rows"]:
+            cells = [cell["text"] for cell in row["cells"]]
+            rows.append([row["name"], *cells])
+        return rows
 
     def __repr__(self) -> str:
         parts = [
@@ -142,6 +154,7 @@ class Results:
         if rows := self._overview_rows():
             parts.append(as_html(rows))
         parts.extend(picture._repr_html_() for picture in self.pictures.values())
+
         for title, names in [("Tables", self.tables), ("Pictures", list(self.pictures))]:
             parts.append(f"<p><small>{title}: {html.escape(', '.join(names))}</small></p>")
         return "".join(parts)
@@ -156,13 +169,20 @@ def _sentence(line: str | dict[str, str]) -> str:
 
 
 def load(folder: str | os.PathLike[str]) -> Results:
-    """Reads a results folder, for example after `edgelag report`. Raises OSError if it has no run.json."""
+    """Reads a results folder, for example after `edgelag report`.
+
+    Raises:
+        OSError: The folder has no run.json.
+    """
     manifest = Path(folder, "run.json").read_bytes()
-    # The folder may come from somebody else, so only its own regular files are read.
-    paths = [
-        Path(folder, name) for name in json.loads(manifest)["files"] if Path(name).name == name
-    ]
-    files = {
-        path.name: path.read_bytes() for path in paths if path.is_file() and not path.is_symlink()
-    }
-    return Results({**files, "run.json": manifest})
+
+    files = {}
+    for name in json.loads(manifest)["files"]:
+        path = Path(folder, name)
+        # The folder may come from somebody else, so only its own regular files are read.
+        is_inside = Path(name).name == name
+        if is_inside and path.is_file() and not path.is_symlink():
+            files[path.name] = path.read_bytes()
+
+    files["run.json"] = manifest
+    return Results(files)

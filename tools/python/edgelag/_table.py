@@ -5,25 +5,31 @@ import html
 import io
 import math
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 # Columns of texts that can be empty or look like numbers: the unit "1", a variant "2024".
 TEXTS = frozenset(
-    "scenario case namespace location unit a b from fault key reason symbols source outcome settings".split()
+    """
+    scenario case namespace location unit a b from fault key reason symbols source outcome settings
+    """.split()
 )
 # Columns of counts. All other numbers are floats, also if they happen to be whole.
 COUNTS = frozenset("trial trials n stale_reads version number interim_analyses".split())
+# Columns in which a value that no row has is usually misspelt. Verdicts are absent for good
+# reasons.
+NAMES = frozenset("metric stat op location namespace phase".split())
 SHOWN_ROWS = 10
 # Characters that command a terminal, or reverse the text after them.
 CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 
 
 class Table(dict[str, list[Any]]):
-    """A table as a dict of columns, so `pandas.DataFrame(table)` and `polars.DataFrame(table)` take it as it is.
+    """A dict of columns, which `pandas.DataFrame` and `polars.DataFrame` take as it is.
 
-    Names are `str`, counts `int`, and other numbers `float`, in seconds, bytes, 1/s or shares from 0 to 1. A missing
-    number is NaN. The guide describes all columns in "Files". As for any dict, `len` counts the columns.
+    Names are `str`, counts `int`, and other numbers `float`, in seconds, bytes, 1/s or shares from
+    0 to 1. A missing number is NaN. The guide describes all columns in "Files". As for any dict,
+    `len` counts the columns.
     """
 
     def rows(self) -> list[dict[str, Any]]:
@@ -31,43 +37,59 @@ class Table(dict[str, list[Any]]):
         return [dict(zip(self, row)) for row in zip(*self.values())]
 
     def where(self, **wanted: object) -> "Table":
-        """The rows with these values: `where(metric="latency", op="read", stat=["p50", "p99"], location="*")`.
+        """The rows with these values.
 
-        Rows of the phases of faults and peaks are left out unless `phase` is given: `where(phase="during")`.
+            summary.where(metric="latency", op="read", stat=["p50", "p99"], location="*")
 
-        Raises KeyError for an unknown column, and for a text that no row of its column has.
+        Rows of the phases of faults and peaks are left out unless `phase` is given:
+        `where(phase="during")`.
+
+        Raises:
+            KeyError: A column is unknown, or no row of its column has a name.
         """
         if "*" in self.get("phase", ()):
             wanted = {"phase": "*", **wanted}
-        keep: Sequence[int] = range(self._length())
+
+        kept: Sequence[int] = range(self._length())
         for name, value in wanted.items():
-            if name not in self:
-                raise KeyError(f"no column {name!r}; the columns are {', '.join(self)}")
-            column, values = self[name], value if isinstance(value, (list, tuple, set)) else [value]
-            # Verdicts are often absent for good reasons; a name that is absent is usually misspelt.
-            if name in ("metric", "stat", "op", "location", "namespace", "phase") and column:
-                for absent in (value for value in values if value not in column):
-                    known = ", ".join(dict.fromkeys(column))
-                    raise KeyError(f"no row has the {name} {absent!r}; there are {known}")
-            keep = [at for at in keep if column[at] in values]
-        return Table({name: [column[at] for at in keep] for name, column in self.items()})
+            values = value if isinstance(value, (list, tuple, set)) else [value]
+            self._check_filter(name, values)
+            kept = [row for row in kept if self[name][row] in values]
+
+        return Table({name: [column[row] for row in kept] for name, column in self.items()})
+
+    def _check_filter(self, name: str, values: Iterable[object]) -> None:
+        if name not in self:
+            raise KeyError(f"no column {name!r}; the columns are {', '.join(self)}")
+
+        column = self[name]
+        if name not in NAMES or not column:
+            return
+        for value in values:
+            if value not in column:
+                known = ", ".join(dict.fromkeys(column))
+                raise KeyError(f"no row has the {name} {value!r}; there are {known}")
 
     def _length(self) -> int:
-        return len(next(iter(self.values()), []))
+        """The number of rows."""
+        first_column = next(iter(self.values()), [])
+        return len(first_column)
 
     def _head(self) -> list[list[str]]:
-        rows = zip(*(column[:SHOWN_ROWS] for column in self.values()))
-        return [
-            list(self),
-            *(
-                [f"{cell:.4g}" if isinstance(cell, float) else str(cell) for cell in row]
-                for row in rows
-            ),
-        ]
+        """The names of the columns and the first rows, as texts."""
+        columns = [column[:SHOWN_ROWS] for column in self.values()]
+        rows = [list(self)]
+        for row in zip(*columns):
+            rows.append([_shown(cell) for cell in row])
+        return rows
 
     def _size(self) -> str:
-        shown = f", the first {SHOWN_ROWS} are shown" if self._length() > SHOWN_ROWS else ""
-        return f"{self._length()} row{'' if self._length() == 1 else 's'}{shown}"
+        length = self._length()
+        if length == 1:
+            return "1 row"
+        if length > SHOWN_ROWS:
+            return f"{length} rows, the first {SHOWN_ROWS} are shown"
+        return f"{length} rows"
 
     def __repr__(self) -> str:
         return f"{as_text(self._head())}\n({self._size()})"
@@ -76,8 +98,12 @@ class Table(dict[str, list[Any]]):
         return f"{as_html(self._head())}<p>{self._size()}</p>"
 
 
+def _shown(cell: object) -> str:
+    return f"{cell:.4g}" if isinstance(cell, float) else str(cell)
+
+
 def printable(text: str) -> str:
-    """A text from a results folder, which may be somebody else's, with its control characters as escapes."""
+    """The text with its control characters as escapes: a results folder may be somebody else's."""
     return CONTROLS.sub(lambda control: control[0].encode("unicode_escape").decode(), text)
 
 
@@ -103,12 +129,12 @@ def read_table(content: bytes) -> Table:
     header, *rows = csv.reader(io.StringIO(content.decode(), newline=""))
     names = [_text(name) for name in header]
     swept = swept_keys(names)
-    return Table(
-        {
-            name: _column(name, [row[at] for row in rows], name in swept)
-            for at, name in enumerate(names)
-        }
-    )
+
+    table = Table()
+    for index, name in enumerate(names):
+        cells = [row[index] for row in rows]
+        table[name] = _column(name, cells, is_swept=name in swept)
+    return table
 
 
 def swept_keys(columns: list[str]) -> list[str]:
@@ -119,6 +145,10 @@ def swept_keys(columns: list[str]) -> list[str]:
 
 
 def _column(name: str, cells: list[str], is_swept: bool) -> list[Any]:
+    """The cells as counts, numbers or texts.
+
+    A varied key can have any name, so its cells decide.
+    """
     if is_swept or name not in TEXTS:
         try:
             if name in COUNTS and all(cells) and not is_swept:

@@ -5,6 +5,7 @@ import numbers
 import os
 from collections.abc import Iterable, Mapping, Set
 from datetime import timedelta
+from typing import Any
 
 
 def to_toml(value: object) -> str:
@@ -14,32 +15,45 @@ def to_toml(value: object) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, (str, os.PathLike)):
-        # The escapes of JSON are also those of TOML, which forbids one more character.
-        return json.dumps(os.fspath(value), ensure_ascii=False).replace("\x7f", "\\u007f")
+        return _string(os.fspath(value))
     if isinstance(value, timedelta):
-        for unit, name in [(timedelta(seconds=1), "s"), (timedelta(milliseconds=1), "ms")]:
-            if not value % unit:
-                return f'"{value // unit}{name}"'
-        return f'"{value // timedelta(microseconds=1)}us"'
+        return _duration(value)
     if hasattr(value, "tolist"):
-        # Numbers and arrays of numpy and pandas. Durations in nanoseconds would become numbers without a unit.
-        is_duration = str(getattr(value, "dtype", "")) == "timedelta64[ns]"
-        return to_toml(
-            getattr(value, "astype")("timedelta64[us]").tolist() if is_duration else value.tolist()
-        )
+        return to_toml(_without_numpy(value))
     if isinstance(value, numbers.Integral):
         return str(int(value))
     if isinstance(value, numbers.Real):
         return repr(float(value))
+
     if isinstance(value, Mapping):
-        return (
-            "{"
-            + ", ".join(f"{to_toml(str(key))} = {to_toml(item)}" for key, item in value.items())
-            + "}"
-        )
+        entries = [f"{_string(str(key))} = {to_toml(item)}" for key, item in value.items()]
+        return "{" + ", ".join(entries) + "}"
+
     # The order of a set differs between processes, and so would the results.
     if isinstance(value, Iterable) and not isinstance(value, (bytes, Set)):
         return "[" + ", ".join(to_toml(item) for item in value) + "]"
+
     raise TypeError(
         f"a scenario cannot contain {value!r}; use a text, a number, a timedelta, a list or a dict"
     )
+
+
+def _string(text: str) -> str:
+    # The escapes of JSON are also those of TOML, which forbids one more character.
+    return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
+
+
+def _duration(duration: timedelta) -> str:
+    """The duration in the largest unit that makes it a whole number."""
+    for unit, name in [(timedelta(seconds=1), "s"), (timedelta(milliseconds=1), "ms")]:
+        if not duration % unit:
+            return f'"{duration // unit}{name}"'
+    return f'"{duration // timedelta(microseconds=1)}us"'
+
+
+def _without_numpy(value: Any) -> object:
+    """A number or an array of numpy or pandas as plain Python."""
+    # Durations in nanoseconds would become numbers without a unit.
+    if str(getattr(value, "dtype", "")) == "timedelta64[ns]":
+        value = value.astype("timedelta64[us]")
+    return value.tolist()

@@ -5,13 +5,15 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = Path(sys.executable).with_name("edgelag")
 TTL = "namespace.kv.cache.edge.ttl"
-# Four points. The goal excludes the long TTLs. The others are so similar that the search needs several rounds.
+# Four points. The goal excludes the long TTLs. The others are so similar that the search needs
+# several rounds.
 PLAN = f"""
 seed = 3
 trials = 12
@@ -53,15 +55,26 @@ class InFolder(unittest.TestCase):
             [PROGRAM, *arguments, "--quiet", "--out=expected"], capture_output=True, text=True
         )
         self.assertIn(ran.returncode, (0, 1, 3), ran.stderr)
-        expected, actual = (
-            {path.name: path.read_bytes() for path in Path(it).iterdir()}
-            for it in ("expected", folder)
-        )
+
+        expected = files_in("expected")
+        actual = files_in(folder)
         self.assertIn("summary.csv", expected)
         self.assertEqual(sorted(actual), sorted(expected))
-        self.assertEqual(
-            [name for name in expected if actual[name] != expected[name]], [], "the bytes differ"
-        )
+        differing = [name for name in expected if actual[name] != expected[name]]
+        self.assertEqual(differing, [], "the bytes differ")
+
+
+def files_in(folder):
+    return {path.name: path.read_bytes() for path in Path(folder).iterdir()}
+
+
+def wait_until(condition, seconds=60):
+    """Raises TimeoutError if the condition does not come true. The limit is generous."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"the condition is still false after {seconds} s")
+        time.sleep(0.01)
 
 
 def examples(page, heading=None):
@@ -69,6 +82,7 @@ def examples(page, heading=None):
     text = (ROOT / "docs/src/how-to" / page).read_text()
     if heading:
         text = re.split(r"^##+ ", text.split(f"# {heading}\n")[1], flags=re.M)[0]
+
     blocks = re.findall(r"^```python\n(.*?)^```$", text, re.M | re.S)
     assert blocks, f"{page} has no example"
     return "\n".join(blocks)

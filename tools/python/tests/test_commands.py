@@ -1,4 +1,7 @@
-"""The commands and their tables. Expected values come from the program's own files and from the arguments."""
+"""The commands and their tables.
+
+Expected values come from the program's own files and from the arguments.
+"""
 
 import json
 import math
@@ -8,7 +11,7 @@ import signal
 import subprocess
 import sys
 import threading
-import time
+import tomllib
 from datetime import timedelta
 from pathlib import Path
 
@@ -16,13 +19,13 @@ import edgelag
 import numpy
 import pandas
 import polars
-import tomllib
-from common import PROGRAM, ROOT, TTL, InFolder
+from common import PROGRAM, ROOT, TTL, InFolder, wait_until
 from edgelag._toml import to_toml
 
 ONE = {"sweep": {}, "trials": 2}
 # Without an objective, all cases get all trials.
 ALL = {"maximise": None}
+ENDLESS = {"horizon": "10h", "trials": 1000}
 
 
 class Commands(InFolder):
@@ -30,15 +33,15 @@ class Commands(InFolder):
         results = edgelag.run("plan.toml", set=ONE)
         command = [PROGRAM, "run", "plan.toml", "--set=sweep={}", "--trials=2", "--format=json"]
         expected = json.loads(subprocess.run(command, capture_output=True).stdout)
+
         self.assertEqual(results.answer.splitlines(), expected["verdict"])
         for row, estimate in zip(results.summary.rows(), expected["estimates"], strict=True):
             for name, value in estimate.items():
                 if value is None:
                     self.assertTrue(math.isnan(row[name]))
                 elif name in ("value", "ci_lo", "ci_hi"):
-                    self.assertTrue(
-                        math.isclose(row[name], value, rel_tol=1e-8), (row, name)
-                    )  # CSV has 9 digits.
+                    # CSV has 9 digits.
+                    self.assertTrue(math.isclose(row[name], value, rel_tol=1e-8), (row, name))
                 else:
                     self.assertEqual(row[name], value)
 
@@ -46,13 +49,14 @@ class Commands(InFolder):
         """With one trial, most intervals are missing; their columns must still be numbers."""
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial"):
             results = edgelag.run("plan.toml", set={**ALL, "trials": 1})
+
         for name in results.tables:
             table = getattr(results, name)
             shape = (len(table.rows()), len(table))
-            self.assertEqual(
-                (pandas.DataFrame(table).shape, polars.DataFrame(table).shape), (shape, shape)
-            )
+            self.assertEqual(pandas.DataFrame(table).shape, shape)
+            self.assertEqual(polars.DataFrame(table).shape, shape)
             self.assertLess(len(repr(table).splitlines()), 13)
+
         shares = results.summary.where(metric="stale_rate")
         schema = polars.DataFrame(shares).schema
         expected = {
@@ -71,6 +75,7 @@ class Commands(InFolder):
             "namespace.kv.keys.count": numpy.array([2, 3]),
         }
         results = edgelag.run("plan.toml", vary=values, set={"trials": 2})
+
         for table in (results.summary, results.goals, results.latency):
             points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
             self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
@@ -80,10 +85,8 @@ class Commands(InFolder):
         """All trials are equally long, so the rate of operations is the mean of their rates."""
         results = edgelag.run("plan.toml", set={"trials": 3}, each_trial=True)
         rows = {"metric": "operations", "op": "read", "location": "*"}
-        trials, summary = (
-            pandas.DataFrame(results.trials.where(**rows)),
-            results.summary.where(**rows),
-        )
+        trials = pandas.DataFrame(results.trials.where(**rows))
+        summary = results.summary.where(**rows)
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
         numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
 
@@ -101,10 +104,8 @@ class Commands(InFolder):
                 "plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL
             )
         for variant in results.manifest["variants"]:
-            self.assertEqual(
-                tomllib.loads(variant["resolved"])["namespace"]["kv"]["replicas"],
-                ["FRA", "SIN", "SYD"],
-            )
+            namespace = tomllib.loads(variant["resolved"])["namespace"]["kv"]
+            self.assertEqual(namespace["replicas"], ["FRA", "SIN", "SYD"])
 
     def test_old_functions_name_their_successor(self):
         with self.assertRaisesRegex(AttributeError, "is now edgelag.run"):
@@ -123,6 +124,7 @@ class Commands(InFolder):
             edgelag.run("plan.toml", set={"trails": 2})
         with self.assertRaisesRegex(edgelag.Error, "plan.toml/results"):
             edgelag.run("plan.toml", out="plan.toml/results")
+
         results = edgelag.run("plan.toml", set=ONE)
         with self.assertRaisesRegex(AttributeError, "each_trial=True"):
             results.trials
@@ -144,37 +146,29 @@ class Commands(InFolder):
         self.assertNotEqual(first.summary["value"], second.summary["value"])
 
     def test_an_interrupt_stops_the_program(self):
-        """The run would take hours. Its lock on the folder ends with it, so the next run can use the folder."""
+        """The run would take hours.
+
+        Its lock on the folder ends with it, so the next run can use the folder.
+        """
 
         def interrupt():
-            for _ in range(6000):
-                if Path("results/trials.edgelag").exists():
-                    break
-                time.sleep(0.01)
-            os.kill(os.getpid(), signal.SIGINT)
+            try:
+                wait_until(Path("results/trials.edgelag").exists)
+            finally:
+                os.kill(os.getpid(), signal.SIGINT)
 
         # Shells start background jobs with SIGINT ignored.
-        self.addCleanup(
-            signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler)
-        )
+        previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+        self.addCleanup(signal.signal, signal.SIGINT, previous)
         threading.Thread(target=interrupt).start()
         with self.assertRaises(KeyboardInterrupt):
-            edgelag.run(
-                "plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1
-            )
+            edgelag.run("plan.toml", set=ENDLESS, out="results", threads=1)
         self.assertIn("summary", edgelag.run("plan.toml", out="results").tables)
 
     def test_the_program_ends_with_python(self):
         """The run would take hours. No code of Python runs after these signals."""
-        script = "import edgelag; edgelag.run('plan.toml', set={'horizon': '10h', 'trials': 1000}, out='results')"
+        script = f"import edgelag; edgelag.run('plan.toml', set={ENDLESS}, out='results')"
         lock = Path("results/.edgelag.lock")
-
-        def wait_until(condition):
-            for _ in range(6000):
-                if condition():
-                    return
-                time.sleep(0.01)
-            self.fail("the lock has not changed")
 
         for number in (signal.SIGTERM, signal.SIGKILL):
             with subprocess.Popen([sys.executable, "-c", script]) as python:
@@ -194,6 +188,7 @@ class Commands(InFolder):
             {"a.b": {"c": []}},
         ]:
             self.assertEqual(tomllib.loads(f"x = {to_toml(value)}")["x"], value)
+
         durations = pandas.to_timedelta([1, 0.25], unit="s")
         for value in (
             durations,
@@ -201,5 +196,6 @@ class Commands(InFolder):
             pandas.Series(durations),
         ):
             self.assertEqual(to_toml(value), '["1s", "250ms"]')
+
         self.assertEqual(to_toml([numpy.int8(1), numpy.True_, None]), '[1, true, "off"]')
         self.assertRaises(TypeError, to_toml, {1, 2})

@@ -13,16 +13,21 @@ ALL = "--set=maximise=off"
 
 
 class Unreliable:
-    """Runs each task at once, and passes its number and its result through `change`. None means no answer, ever."""
+    """Runs each task at once, and passes its number and its result through `change`.
+
+    If that returns None, the task never answers.
+    """
 
     def __init__(self, change=lambda number, result: result):
-        self.change, self.trials = change, []
+        self.change = change
+        self.trials = []
 
     def submit(self, function, *args):
         future = Future()
         self.trials.append(args[1])
         try:
-            if (result := self.change(len(self.trials), function(*args))) is not None:
+            result = self.change(len(self.trials), function(*args))
+            if result is not None:
                 future.set_result(result)
         except ConnectionError as error:
             future.set_exception(error)
@@ -30,6 +35,7 @@ class Unreliable:
 
 
 def misbehave(number, result):
+    """The first six tasks die, are killed, repeat, damage their output, hang, and say nothing."""
     code, output, message = result
     middle = len(output) // 2
     match number:
@@ -40,11 +46,9 @@ def misbehave(number, result):
         case 3:
             return code, output + output, message
         case 4:
-            return (
-                code,
-                output[:middle] + bytes([output[middle] ^ 1]) + output[middle + 1 :],
-                message,
-            )
+            damaged = bytearray(output)
+            damaged[middle] ^= 1
+            return code, bytes(damaged), message
         case 5:
             return None
         case 6:
@@ -59,7 +63,8 @@ def die(*_):
 class Executors(InFolder):
     def test_workers_die_repeat_damage_and_hang(self):
         for objective in ("off", "hit_ratio"):
-            executor, setting = Unreliable(misbehave), f'--set=maximise="{objective}"'
+            executor = Unreliable(misbehave)
+            setting = f'--set=maximise="{objective}"'
             edgelag.run(
                 "plan.toml",
                 options=[setting],
@@ -80,6 +85,7 @@ class Executors(InFolder):
         executor = Unreliable()
         results = edgelag.run("plan.toml", executor=executor, tasks=1)
         self.assertGreater(len(executor.trials), 1)
+
         trials = sum(case["trials"] for case in results.manifest["cases"])
         self.assertEqual(sum(map(len, executor.trials)), trials)
         self.assertLess(trials, 4 * 12)
@@ -98,6 +104,7 @@ class Executors(InFolder):
         with self.assertRaisesRegex(edgelag.Error, "failed 5 times.*the worker has died"):
             edgelag.run("plan.toml", options=[ALL], executor=executor, tasks=2, out="results")
         self.assertEqual(len(executor.trials), 1 + 5)
+
         again = Unreliable()
         edgelag.run("plan.toml", options=[ALL], executor=again, tasks=1, out="results")
         self.assertEqual(again.trials, [executor.trials[1]])
@@ -126,7 +133,8 @@ class Executors(InFolder):
 
         class Elsewhere:
             def submit(self, _, plan, trials, *rest):
-                self.plan, future = plan, Future()
+                self.plan = plan
+                future = Future()
                 future.set_result(worker(" ".join(trials).encode() + b"\n" + plan))
                 return future
 
@@ -135,6 +143,7 @@ class Executors(InFolder):
             "trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results"
         )
         self.assert_same_as_program("results", "run", "trace-replay.toml", "--set=trials=1")
+
         plan = executor.plan
         other = plan.replace(b"trials=1", b"trials=2")
         for task in (

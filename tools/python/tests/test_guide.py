@@ -35,16 +35,17 @@ class Guide(InFolder):
 
         Path("guide/src/how-to").mkdir(parents=True)
         os.symlink(ROOT / "scenarios", "scenarios")
-        # The kernel is `python` on PATH. Each step of progress is reported, however fast the machine is.
+        # The kernel is `python` on PATH. Each step of progress is reported, however fast the
+        # machine is.
         path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         with mock.patch.dict(os.environ, PATH=path, EDGELAG_PROGRESS_MS="0"):
             Client(notebook, timeout=600, startup_timeout=600).execute(cwd="guide/src/how-to")
+
         for kind, part in [
             ("text/html", "<progress"),
             ("text/html", "of reads are stale"),
             ("text/html", '<img alt="latency"'),
             ("image/png", ""),
         ]:
-            self.assertTrue(
-                any(kind == it and part in content for it, content in shown), (kind, part)
-            )
+            contents = [content for shown_kind, content in shown if shown_kind == kind]
+            self.assertTrue(any(part in content for content in contents), (kind, part))
