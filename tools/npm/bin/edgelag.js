@@ -4,13 +4,17 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { spawnProgram } from "../lib/server.js";
 
-/** Passes requests to stop on to the program, and waits until it has saved its work. Resolves to its exit code. */
+/**
+ * Passes requests to stop on to the program, and waits until it has saved its work. Resolves to its
+ * exit code.
+ */
 async function runProgram(args) {
   // The handlers come first: a signal right after the start would otherwise end only this process.
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     process.on(name, () => {
-      // On Windows, the console informs the program, and `kill` would end it by force. Elsewhere the program may get
-      // the signal through its process group, too, and counts both as one request.
+      // On Windows, the console informs the program, and `kill` would end it by force. Elsewhere
+      // the program may get the signal through its process group, too, and counts both as one
+      // request.
       if (process.platform !== "win32") child.kill(name);
     });
   }
@@ -20,11 +24,15 @@ async function runProgram(args) {
   return code ?? 128 + constants.signals[signal];
 }
 
-const args = process.argv.slice(2);
+async function run(args) {
+  if (args[0] !== "test") return runProgram(args);
+
+  const { main } = await import("../lib/test/main.js");
+  return main(args.slice(1));
+}
+
 try {
-  process.exitCode = await (args[0] === "test"
-    ? (await import("../lib/test/main.js")).main(args.slice(1))
-    : runProgram(args));
+  process.exitCode = await run(process.argv.slice(2));
 } catch (error) {
   console.error(`error: ${error.message}`);
   process.exitCode = 2;

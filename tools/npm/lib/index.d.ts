@@ -15,12 +15,15 @@ export interface Server {
 }
 
 /**
- * Starts `edgelag serve` on a free port. The server does not keep this process alive, and ends with it. Rejects with the
- * server's message if it cannot start.
+ * Starts `edgelag serve` on a free port. The server does not keep this process alive, and ends with
+ * it. Rejects with the server's message if it cannot start.
  */
 export function startServer(options?: ServerOptions): Promise<Server>;
 
-/** The path of the program: `EDGELAG_BINARY`, or the file in the package for this platform. Throws if there is none. */
+/**
+ * The path of the program: `EDGELAG_BINARY`, or the file in the package for this platform. Throws
+ * if there is none.
+ */
 export function binaryPath(): string;
 
 /** For Miniflare, which loads it by `plugin = { package = "edgelag", name = "edgelag" }`. */

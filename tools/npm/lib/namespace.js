@@ -1,5 +1,5 @@
-// A KV namespace outside of workerd's bindings. It sends the same requests as a binding, and has the same results and
-// errors: test/namespace.test.js compares them.
+// A KV namespace outside of workerd's bindings. It sends the same requests as a binding, and has
+// the same results and errors: test/namespace.test.js compares them.
 
 // Tests of Workers often replace the global function.
 const fetch = globalThis.fetch.bind(globalThis);
@@ -7,9 +7,13 @@ const fetch = globalThis.fetch.bind(globalThis);
 const KEY_BYTES = 512;
 const METADATA_BYTES = 1024;
 
-// `response.text()` makes workerd warn about the content type.
-const readText = async (response) =>
-  new TextDecoder("utf-8", { ignoreBOM: true }).decode(await response.arrayBuffer());
+/** `response.text()` makes workerd warn about the content type. */
+async function readText(response) {
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+  return decoder.decode(await response.arrayBuffer());
+}
+
+/** How to read a value, for each `type` of `get`. */
 const READERS = {
   text: readText,
   json: async (response) => JSON.parse(await readText(response)),
@@ -20,67 +24,75 @@ const READERS = {
 // Headers are UTF-8 in workerd. Elsewhere, each character of a header is one byte.
 const hasTextHeaders = typeof WebSocketPair === "function";
 const utf8 = (text) => new TextEncoder().encode(text);
-const toHeader = (text) =>
-  hasTextHeaders ? text : Array.from(utf8(text), (byte) => String.fromCharCode(byte)).join("");
-const fromHeader = (text) =>
-  hasTextHeaders ? text : new TextDecoder().decode(Uint8Array.from(text, (c) => c.charCodeAt(0)));
+
+function toHeader(text) {
+  if (hasTextHeaders) return text;
+  return Array.from(utf8(text), (byte) => String.fromCharCode(byte)).join("");
+}
+
+function fromHeader(header) {
+  if (hasTextHeaders) return header;
+  const bytes = Uint8Array.from(header, (character) => character.charCodeAt(0));
+  return new TextDecoder().decode(bytes);
+}
 
 /** Sends a request to the server. Parameters without a value are left out. */
 export async function send(url, path, { query = {}, headers = {}, ...request }) {
-  const parameters = new URLSearchParams(
-    Object.entries(query).filter(([, value]) => value != null),
-  );
+  const given = Object.entries(query).filter(([, value]) => value != null);
+  const target = `${path}?${new URLSearchParams(given)}`;
   const encoded = Object.entries(headers).map(([name, value]) => [name, toHeader(value)]);
+
   try {
-    return await fetch(new URL(`${path}?${parameters}`, url), {
-      ...request,
-      headers: encoded,
-      duplex: "half",
-    });
+    return await fetch(new URL(target, url), { ...request, headers: encoded, duplex: "half" });
   } catch (cause) {
-    throw new Error(
-      `the request to edgelag serve at ${url} failed: ${cause.cause?.message ?? cause.message}`,
-      { cause },
-    );
+    const reason = cause.cause?.message ?? cause.message;
+    throw new Error(`the request to edgelag serve at ${url} failed: ${reason}`, { cause });
   }
 }
 
 /** The headers that say where the operations of a binding enter. */
-export const headersOf = ({ location, namespace, session }) => ({
-  "EL-Location": location,
-  "EL-Namespace": namespace,
-  ...(session && { "EL-Session": session }),
-});
+export function headersOf({ location, namespace, session }) {
+  const headers = { "EL-Location": location, "EL-Namespace": namespace };
+  if (session) headers["EL-Session"] = session;
+  return headers;
+}
 
+/** The path of a key. Throws the error of a binding if the key is invalid. */
 function pathOf(method, key) {
   key = String(key).toWellFormed();
   if (key === "") throw new TypeError("Key name cannot be empty.");
   if (key === "." || key === "..") throw new TypeError(`"${key}" is not allowed as a key name.`);
+
   const { length } = utf8(key);
   if (length > KEY_BYTES) {
     throw new Error(
-      `KV ${method} failed: 414 UTF-8 encoded length of ${length} exceeds key length limit of ${KEY_BYTES}.`,
+      `KV ${method} failed: 414 UTF-8 encoded length of ${length} ` +
+        `exceeds key length limit of ${KEY_BYTES}.`,
     );
   }
+
   return `/${encodeURIComponent(key)}`;
 }
 
+/** The body of a put. Throws the error of a binding if the value has a wrong type. */
 function bodyOf(value) {
-  if (Object(value) !== value) return String(value);
+  const isPrimitive = Object(value) !== value;
+  if (isPrimitive) return String(value);
+
   // `instanceof` fails for objects from another context, which some pools of Vitest create.
   const type = Object.prototype.toString.call(value);
-  if (
-    ArrayBuffer.isView(value) ||
-    type === "[object ArrayBuffer]" ||
-    type === "[object ReadableStream]"
-  )
-    return value;
+  const isBytes = ArrayBuffer.isView(value) || type === "[object ArrayBuffer]";
+  if (isBytes || type === "[object ReadableStream]") return value;
+
   throw new TypeError(
     "KV put() accepts only strings, ArrayBuffers, ArrayBufferViews, and ReadableStreams as values.",
   );
 }
 
-/** workerd warns about headers outside of ASCII. Escapes avoid that, but must not make the metadata exceed its limit. */
+/**
+ * workerd warns about headers outside of ASCII. Escapes avoid that, but must not make the metadata
+ * exceed its limit.
+ */
 function metadataText(metadata) {
   const text = JSON.stringify(metadata);
   const escaped = text.replace(
@@ -91,16 +103,23 @@ function metadataText(metadata) {
 }
 
 /** Bindings drop the fraction of a number, as in `Date.now() / 1000 + 60`. */
-const whole = (number) => (number === undefined ? undefined : Math.trunc(Number(number)) || 0);
+function whole(number) {
+  if (number === undefined) return undefined;
+  return Math.trunc(Number(number)) || 0;
+}
 
-const readOptions = (options) =>
-  typeof options === "string" ? { type: options } : (options ?? {});
+/** The options of a get, which can also be only its type. */
+function readOptions(options) {
+  if (typeof options === "string") return { type: options };
+  return options ?? {};
+}
 
+/** Throws the error of a binding unless the operation has succeeded. */
 async function check(operation, response) {
-  if (response.ok) return response;
-  throw new Error(
-    `KV ${operation} failed: ${response.status} ${(await response.text()).trimEnd()}`,
-  );
+  if (response.ok) return;
+
+  const message = (await response.text()).trimEnd();
+  throw new Error(`KV ${operation} failed: ${response.status} ${message}`);
 }
 
 /** A `KVNamespace` whose requests go to `request(path, options)`. */
@@ -112,13 +131,15 @@ export class Namespace {
   }
 
   async get(key, options) {
-    return Array.isArray(key)
-      ? this.#getSeveral(key, options, false)
-      : (await this.#getOne(key, options)).value;
+    if (Array.isArray(key)) return this.#getSeveral(key, options, { withMetadata: false });
+
+    const { value } = await this.#getOne(key, options);
+    return value;
   }
 
   async getWithMetadata(key, options) {
-    return Array.isArray(key) ? this.#getSeveral(key, options, true) : this.#getOne(key, options);
+    if (Array.isArray(key)) return this.#getSeveral(key, options, { withMetadata: true });
+    return this.#getOne(key, options);
   }
 
   async put(key, value, options) {
@@ -130,25 +151,28 @@ export class Namespace {
       expiration_ttl: whole(expirationTtl),
     };
     const headers = metadata == null ? {} : { "CF-KV-Metadata": metadataText(metadata) };
-    await check(
-      "PUT",
-      await this.#request(path, { method: "PUT", query, headers, body: bodyOf(value) }),
-    );
+
+    const body = bodyOf(value);
+    const response = await this.#request(path, { method: "PUT", query, headers, body });
+    await check("PUT", response);
   }
 
   async delete(key) {
-    await check(
-      "DELETE",
-      await this.#request(pathOf("DELETE", key), { method: "DELETE", query: { urlencoded: true } }),
-    );
+    const path = pathOf("DELETE", key);
+    const response = await this.#request(path, { method: "DELETE", query: { urlencoded: true } });
+    await check("DELETE", response);
   }
 
   async list(options) {
     const { limit, prefix, cursor } = options ?? {};
     const query = { key_count_limit: whole(limit) > 0 ? whole(limit) : null, prefix, cursor };
-    const response = await check("GET", await this.#request("/", { query }));
+    const response = await this.#request("/", { query });
+    await check("GET", response);
+
     const page = await response.json();
-    for (const key of page.keys) if ("metadata" in key) key.metadata = JSON.parse(key.metadata);
+    for (const key of page.keys) {
+      if ("metadata" in key) key.metadata = JSON.parse(key.metadata);
+    }
     return { ...page, cacheStatus: response.headers.get("CF-Cache-Status") };
   }
 
@@ -157,9 +181,11 @@ export class Namespace {
     const response = await this.#request(pathOf("GET", key), {
       query: { urlencoded: true, cache_ttl: whole(cacheTtl) },
     });
+
     const cacheStatus = response.headers.get("CF-Cache-Status");
     if (response.status === 404) return { value: null, metadata: null, cacheStatus };
     await check("GET", response);
+
     if (!Object.hasOwn(READERS, type)) {
       throw new TypeError(
         'Unknown response type. Possible types are "text", "arrayBuffer", "json", and "stream".',
@@ -169,7 +195,7 @@ export class Namespace {
     return { value: await READERS[type](response), metadata, cacheStatus };
   }
 
-  async #getSeveral(keys, options, withMetadata) {
+  async #getSeveral(keys, options, { withMetadata }) {
     const { type, cacheTtl } = readOptions(options);
     const body = JSON.stringify({
       keys: keys.map(String),
@@ -177,10 +203,9 @@ export class Namespace {
       withMetadata,
       cacheTtl: whole(cacheTtl),
     });
-    const response = await check(
-      "GET_BULK",
-      await this.#request("/bulk/get", { method: "POST", body }),
-    );
+
+    const response = await this.#request("/bulk/get", { method: "POST", body });
+    await check("GET_BULK", response);
     return new Map(Object.entries(await response.json()));
   }
 }

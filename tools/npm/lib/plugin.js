@@ -1,4 +1,5 @@
-// A plugin of Miniflare, and so of wrangler: binds KV namespaces to the simulated store. See the guide for its options.
+// A plugin of Miniflare, and so of wrangler: binds KV namespaces to the simulated store. See the
+// guide for its options.
 import { Namespace, headersOf, send } from "./namespace.js";
 import { sharedServer } from "./server.js";
 
@@ -7,10 +8,12 @@ const OPTIONS = ["location", "namespace", "session", "url", "scenario", "args"];
 /** Miniflare 4 passes the bindings of this plugin; Miniflare 5 passes the whole Worker. */
 function bindingsIn(worker) {
   if (Array.isArray(worker)) return worker;
-  const ours = Object.entries(worker?.config?.env ?? {}).filter(
-    ([, binding]) => binding.dev?.plugin?.name === "edgelag",
-  );
-  return ours.map(([name, binding]) => ({ name, options: binding.dev.options }));
+
+  const bindings = [];
+  for (const [name, { dev }] of Object.entries(worker?.config?.env ?? {})) {
+    if (dev?.plugin?.name === "edgelag") bindings.push({ name, options: dev.options });
+  }
+  return bindings;
 }
 
 /** The messages of `warnOnce` so far. Miniflare resolves each binding several times. */
@@ -21,6 +24,7 @@ function warnOnce(message) {
   warnings.add(message);
 }
 
+/** The address of the server of a binding. Starts a server unless one is named. */
 async function serverUrl(name, { url, scenario, args = [] }) {
   // Tests control the time and the schedule of all bindings through this server.
   const running = process.env.EDGELAG_URL || url;
@@ -43,26 +47,27 @@ async function serverUrl(name, { url, scenario, args = [] }) {
   return server.url;
 }
 
-async function resolve({ name, options = {} }) {
+/** A binding with its server, its headers, and the name of its service in workerd. */
+async function resolveBinding({ name, options = {} }) {
   const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
-  if (unknown)
+  if (unknown) {
     throw new Error(
       `edgelag: binding ${name} has the unknown option ${unknown}. Use: ${OPTIONS.join(", ")}`,
     );
+  }
+
   const url = await serverUrl(name, options);
   const headers = headersOf({ location: "CDG", namespace: name, ...options });
   // Workers in different cities can have bindings with the same name.
-  return {
-    name,
-    url,
-    headers,
-    service: `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}`,
-  };
+  const service = `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}`;
+  return { name, url, headers, service };
 }
 
-const forEachBinding = async (worker, convert) =>
-  (await Promise.all(bindingsIn(worker).map(resolve))).map(convert);
+function resolveBindings(worker) {
+  return Promise.all(bindingsIn(worker).map(resolveBinding));
+}
 
+/** The service of workerd that sends the requests of a binding to the server. */
 function externalService({ url, headers, service }) {
   const injectRequestHeaders = Object.entries(headers).map(([name, value]) => ({ name, value }));
   return {
@@ -71,23 +76,33 @@ function externalService({ url, headers, service }) {
   };
 }
 
-// Miniflare's own proxy needs a class of the very copy of Miniflare that calls us, and projects often have several.
-function nodeBinding({ name, url, headers }) {
-  return [
-    name,
-    new Namespace((path, options) =>
-      send(url, path, { ...options, headers: { ...options.headers, ...headers } }),
-    ),
-  ];
+/**
+ * A binding for code in Node.js. Miniflare's own proxy needs a class of the very copy of Miniflare
+ * that calls us, and projects often have several.
+ */
+function nodeBinding({ url, headers }) {
+  return new Namespace((path, options) =>
+    send(url, path, { ...options, headers: { ...options.headers, ...headers } }),
+  );
 }
 
 export const plugins = {
   edgelag: {
     options: { parse: (options) => options },
-    getBindings: (worker) =>
-      forEachBinding(worker, ({ name, service }) => ({ name, kvNamespace: { name: service } })),
-    getNodeBindings: async (worker) =>
-      Object.fromEntries(await forEachBinding(worker, nodeBinding)),
-    getServices: ({ options }) => forEachBinding(options, externalService),
+
+    async getBindings(worker) {
+      const bindings = await resolveBindings(worker);
+      return bindings.map(({ name, service }) => ({ name, kvNamespace: { name: service } }));
+    },
+
+    async getNodeBindings(worker) {
+      const bindings = await resolveBindings(worker);
+      return Object.fromEntries(bindings.map((binding) => [binding.name, nodeBinding(binding)]));
+    },
+
+    async getServices({ options }) {
+      const bindings = await resolveBindings(options);
+      return bindings.map(externalService);
+    },
   },
 };

@@ -6,7 +6,10 @@ export function staleKV({ scenario, args = [], ...options } = {}) {
   return sessionOfTest(() => serverUrl(scenario, args), options);
 }
 
-/** The server of EDGELAG_URL has its own scenario and arguments, so it serves only tests that ask for none. */
+/**
+ * The server of EDGELAG_URL has its own scenario and arguments, so it serves only tests that ask
+ * for none.
+ */
 async function serverUrl(scenario, args) {
   const hasOwnSettings = scenario !== undefined || args.length > 0;
   if (process.env.EDGELAG_URL && !hasOwnSettings) return process.env.EDGELAG_URL;

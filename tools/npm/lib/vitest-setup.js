@@ -2,11 +2,16 @@
 import { startServer } from "./server.js";
 
 export default async function setup(project) {
-  const server = process.env.EDGELAG_URL ? undefined : await startServer();
-  if (server) process.env.EDGELAG_URL = server.url;
+  let server;
+  if (!process.env.EDGELAG_URL) {
+    server = await startServer();
+    process.env.EDGELAG_URL = server.url;
+  }
   project.provide("edgelagUrl", process.env.EDGELAG_URL);
-  return async () => {
-    if (server) delete process.env.EDGELAG_URL;
-    await server?.stop();
+
+  return async function teardown() {
+    if (!server) return;
+    delete process.env.EDGELAG_URL;
+    await server.stop();
   };
 }

@@ -7,13 +7,25 @@ export type Namespace = KVNamespace;
 export interface Options {
   /** The namespace of `paris`, `tokyo` and `at`. Default: `kv`. */
   namespace?: string;
-  /** Use this session, and do not end it. Bindings in `wrangler.toml` use the session `""`. Default: a new one. */
+  /**
+   * Use this session, and do not end it. Bindings in `wrangler.toml` use the session `""`. Default:
+   * a new one.
+   */
   session?: string;
-  /** In `test.concurrent`, pass this function of the test's context, so that the store knows its test. */
+  /**
+   * In `test.concurrent`, pass this function of the test's context, so that the store knows its
+   * test.
+   */
   onTestFinished?: TestContext["onTestFinished"];
-  /** A scenario file or `preset:NAME`. Default: Workers KV. Only in Node.js, where it starts a server of its own. */
+  /**
+   * A scenario file or `preset:NAME`. Default: Workers KV. Only in Node.js, where it starts a
+   * server of its own.
+   */
   scenario?: string;
-  /** Further arguments of `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js, like `scenario`. */
+  /**
+   * Further arguments of `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js, like
+   * `scenario`.
+   */
   args?: string[];
 }
 
@@ -58,7 +70,7 @@ export interface Store {
 }
 
 /**
- * An empty store with its own clock. Inside a test, it ends with the test, and adds the explanation of its last stale read
- * to a failure.
+ * An empty store with its own clock. Inside a test, it ends with the test, and adds the explanation
+ * of its last stale read to a failure.
  */
 export function staleKV(options?: Options): Promise<Store>;

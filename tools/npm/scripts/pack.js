@@ -1,8 +1,11 @@
 #!/usr/bin/env node
-// Makes the packages for npm: one for each given program, and `edgelag`, which has them as optional dependencies. npm
-// installs only the one for its platform, and runs no script. Publish the platforms first.
+// Makes the packages for npm: one for each given program, and `edgelag`, which has them as optional
+// dependencies. npm installs only the one for its platform, and runs no script. Publish the
+// platforms first.
 //
-// usage: pack.js FOLDER [PLATFORM=]PROGRAM...      PLATFORM is as Node.js names it, such as darwin-arm64; default: this one
+// usage: pack.js FOLDER [PLATFORM=]PROGRAM...
+//
+// PLATFORM is as Node.js names it, such as darwin-arm64. By default it is this one.
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,60 +22,71 @@ function fail(message) {
   process.exit(2);
 }
 
-function parse(argument) {
-  const [, os = process.platform, cpu = process.arch, file] = /^(?:(\w+)-(\w+)=)?(.*)$/s.exec(
-    argument,
-  );
-  if (!fs.statSync(file, { throwIfNoEntry: false })?.isFile())
-    fail(`error: there is no file ${file}`);
+/** The package for an argument `[PLATFORM=]PROGRAM`. */
+function parseProgram(argument) {
+  const match = /^(?:(?<os>\w+)-(?<cpu>\w+)=)?(?<file>.*)$/s.exec(argument);
+  const { os = process.platform, cpu = process.arch, file } = match.groups;
+
+  const isFile = fs.statSync(file, { throwIfNoEntry: false })?.isFile();
+  if (!isFile) fail(`error: there is no file ${file}`);
   return { name: `@edgelag/${os}-${cpu}`, os, cpu, file };
 }
 
-/** Packs `files`, which maps paths in the package to their sources. */
+/** Packs the licences and `files`, which maps paths in the package to their sources. */
 function pack(manifest, files) {
+  const sources = { ...files };
+  for (const name of ["LICENSE-MIT", "LICENSE-APACHE"]) {
+    sources[name] = path.join(source, "../..", name);
+  }
+
   const stage = fs.mkdtempSync(path.join(tmpdir(), "edgelag-"));
   try {
-    const licenses = ["LICENSE-MIT", "LICENSE-APACHE"].map((name) => [
-      name,
-      path.join(source, "../..", name),
-    ]);
-    for (const [to, from] of [...Object.entries(files), ...licenses]) {
+    for (const [to, from] of Object.entries(sources)) {
       fs.cpSync(from, path.join(stage, to), { recursive: true, dereference: true });
     }
     // Programs that were built elsewhere often arrive without this permission.
-    for (const name of fs.readdirSync(path.join(stage, "bin")))
+    for (const name of fs.readdirSync(path.join(stage, "bin"))) {
       fs.chmodSync(path.join(stage, "bin", name), 0o755);
+    }
     fs.writeFileSync(path.join(stage, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
-    const options = { cwd: stage, stdio: ["ignore", "inherit", "inherit"] };
-    execFileSync(
-      "npm",
-      ["pack", "--loglevel=warn", "--pack-destination", path.resolve(folder)],
-      options,
-    );
+
+    const args = ["pack", "--loglevel=warn", "--pack-destination", path.resolve(folder)];
+    execFileSync("npm", args, { cwd: stage, stdio: ["ignore", "inherit", "inherit"] });
   } finally {
     fs.rmSync(stage, { recursive: true });
   }
 }
 
-if (given.length === 0) fail("usage: pack.js FOLDER [PLATFORM=]PROGRAM...");
-const programs = given.map(parse);
-const { version, license } = manifest;
-fs.mkdirSync(folder, { recursive: true });
-for (const { name, os, cpu, file } of programs) {
-  const description = `The program of edgelag for ${os} on ${cpu}`;
-  const where = {
+/** Packs the program of one platform. */
+function packProgram({ name, os, cpu, file }) {
+  const programManifest = {
+    name,
+    version: manifest.version,
+    description: `The program of edgelag for ${os} on ${cpu}`,
+    license: manifest.license,
     os: [os],
     cpu: [cpu],
     preferUnplugged: true,
     publishConfig: { access: "public" },
   };
-  pack(
-    { name, version, description, license, ...where },
-    { [`bin/edgelag${os === "win32" ? ".exe" : ""}`]: file },
-  );
+  const target = os === "win32" ? "bin/edgelag.exe" : "bin/edgelag";
+  pack(programManifest, { [target]: file });
 }
-const optionalDependencies = Object.fromEntries(programs.map(({ name }) => [name, version]));
-const files = Object.fromEntries(
-  ["bin", "lib", "README.md"].map((name) => [name, path.join(source, name)]),
-);
-pack({ ...manifest, optionalDependencies }, files);
+
+/** Packs `edgelag` itself. */
+function packLibrary(programs) {
+  const optionalDependencies = {};
+  for (const { name } of programs) optionalDependencies[name] = manifest.version;
+
+  const files = {};
+  for (const name of ["bin", "lib", "README.md"]) files[name] = path.join(source, name);
+
+  pack({ ...manifest, optionalDependencies }, files);
+}
+
+if (given.length === 0) fail("usage: pack.js FOLDER [PLATFORM=]PROGRAM...");
+const programs = given.map(parseProgram);
+
+fs.mkdirSync(folder, { recursive: true });
+for (const program of programs) packProgram(program);
+packLibrary(programs);

@@ -1,6 +1,9 @@
-// Requests to `edgelag serve`. Unlike `fetch`, they can carry any Host, and keep the bytes of headers.
+// Requests to `edgelag serve`. Unlike `fetch`, they can carry any Host, and keep the bytes of
+// headers.
 import { Agent, request } from "node:http";
 import { buffer } from "node:stream/consumers";
+
+const CONNECTION_HEADERS = ["connection", "expect", "keep-alive", "transfer-encoding"];
 
 // The timeout closes idle connections before the server does.
 const agent = new Agent({ keepAlive: true, timeout: 2000 });
@@ -29,8 +32,9 @@ export function respond(response, { status, reason, headers, body }) {
 
 /** Headers for a body that is sent in one piece, without those that concern only one connection. */
 function withLength(headers, body) {
-  const { connection, expect, "keep-alive": _, "transfer-encoding": __, ...kept } = headers;
-  return { ...kept, "content-length": body.length };
+  const kept = { ...headers, "content-length": body.length };
+  for (const name of CONNECTION_HEADERS) delete kept[name];
+  return kept;
 }
 
 /** A session of a server. */
@@ -42,11 +46,8 @@ export class Store {
 
   /** Sends a request, which enters at a location if one is given. */
   send(request, location) {
-    const headers = {
-      ...request.headers,
-      "el-session": this.session,
-      ...(location && { "el-location": location }),
-    };
+    const headers = { ...request.headers, "el-session": this.session };
+    if (location) headers["el-location"] = location;
     return send(this.url, { ...request, headers });
   }
 
@@ -57,8 +58,8 @@ export class Store {
     return JSON.parse(body);
   }
 
-  /** Lets simulated seconds pass, if they are positive. Resolves to the time. */
-  async advance(seconds = 0) {
-    return (await this.control("POST", `advance?seconds=${Math.max(seconds, 0).toFixed(6)}`)).now;
+  /** Lets simulated seconds pass. */
+  async advance(seconds) {
+    await this.control("POST", `advance?seconds=${seconds.toFixed(6)}`);
   }
 }

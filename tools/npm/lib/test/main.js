@@ -14,11 +14,15 @@ export async function main(argv) {
   const interruption = new AbortController();
   const interrupt = (name) => interruption.abort(name);
   for (const name of SIGNALS) process.on(name, interrupt);
+
   try {
     const options = parseOptions(argv);
-    const { lines, code } = options.help
-      ? { lines: [HELP], code: 0 }
-      : await test(options, interruption.signal);
+    if (options.help) {
+      console.log(HELP);
+      return 0;
+    }
+
+    const { lines, code } = await test(options, interruption.signal);
     console.log(lines.join("\n"));
     return code;
   } catch (error) {
@@ -30,29 +34,39 @@ export async function main(argv) {
   }
 }
 
+/** Searches for a failure, and resolves to the `{ lines, code }` of its report. */
 async function test({ command, seeds, timeLimit, scenario, out }, signal) {
-  const end = performance.now() + timeLimit * 1000;
+  const deadline = performance.now() + timeLimit * 1000;
+
+  // A stale read can make a suite wait forever, which is a failure, too. The first run sets the
+  // limit, in seconds.
   let runLimit;
   async function suite(url) {
     const result = await runSuite(command, { url, timeLimit: runLimit, signal });
-    // A stale read can make a suite wait forever, which is a failure, too.
     runLimit ??= 60 + 10 * result.seconds;
     return result;
   }
+
   const result = await search({
     run: (options) => runSchedule(suite, { scenario, ...options }),
     seeds,
-    hasTime: () => performance.now() < end,
+    hasTime: () => performance.now() < deadline,
     progress: (text) => console.error(text),
   });
   console.error();
-  const store = scenario ? ["--scenario", scenario] : [];
-  const repeat = (seed) =>
-    ["npx", "edgelag", "test", "--seed", `${seed}`, ...store, "--", ...command]
-      .map(quote)
-      .join(" ");
-  return report(result, { folder: out, repeat });
+
+  return report(result, { folder: out, repeat: (seed) => commandFor(seed, scenario, command) });
 }
 
-const quote = (word) =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+/** The command line that runs only this seed. */
+function commandFor(seed, scenario, command) {
+  const words = ["npx", "edgelag", "test", "--seed", String(seed)];
+  if (scenario) words.push("--scenario", scenario);
+  words.push("--", ...command);
+  return words.map(quoteForShell).join(" ");
+}
+
+function quoteForShell(word) {
+  const isPlain = /^[\w@%+=:,./-]+$/.test(word);
+  return isPlain ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}

@@ -6,6 +6,8 @@ import { isDeepStrictEqual } from "node:util";
 const MIN_TTL = 60;
 /** The most keys in one page of a list. */
 const MAX_PAGE = 1000;
+/** A report cuts values after this many characters. */
+const SHOWN_CHARACTERS = 100;
 /** The namespace in a path of the REST API, and what follows it. */
 const REST_PATH = /^\/client\/v4\/accounts\/[^/]*\/storage\/kv\/namespaces\/([^/]+)\/(.+)$/s;
 const KINDS = { GET: "get", PUT: "write", DELETE: "write" };
@@ -16,12 +18,21 @@ function splitPath(path) {
   return { pathname, query: new URLSearchParams(query) };
 }
 
-/** Returns `{ kind, namespace, keys }`, where the key of a list is its prefix; `undefined` for an invalid request. */
+/** A request or an answer with another body. */
+function withJson(message, body) {
+  return { ...message, body: Buffer.from(JSON.stringify(body)) };
+}
+
+/**
+ * Returns `{ kind, namespace, keys }`, where the key of a list is its prefix; `undefined` for an
+ * invalid request.
+ */
 export function operationOf({ method, path, headers, body }) {
   const namespace = headers["el-namespace"] ?? "kv";
   const { pathname, query } = splitPath(path);
-  if (method === "GET" && pathname === "/")
+  if (method === "GET" && pathname === "/") {
     return { kind: "list", namespace, keys: [query.get("prefix") ?? ""] };
+  }
 
   try {
     if (method === "POST" && pathname === "/bulk/get") {
@@ -39,15 +50,13 @@ export function operationOf({ method, path, headers, body }) {
 /** The part of a read that concerns one of its keys. */
 export function requestFor(request, kind, key) {
   if (kind !== "bulk get") return request;
-  return {
-    ...request,
-    body: Buffer.from(JSON.stringify({ ...JSON.parse(request.body), keys: [key] })),
-  };
+  return withJson(request, { ...JSON.parse(request.body), keys: [key] });
 }
 
 /**
- * A put or delete of one key, as `{ namespace, key, request, ttl }`. `ttl` has the seconds until the value expires, if it
- * does. The request can be repeated later, because it names no time of day.
+ * A put or delete of one key, as `{ namespace, key, request, ttl }`. `ttl` has the seconds until
+ * the value expires, if it does. The request can be repeated later, because it names no time of
+ * day.
  */
 export function writeOf(request, namespace, key) {
   const { pathname, query } = splitPath(request.path);
@@ -59,6 +68,7 @@ export function writeOf(request, namespace, key) {
   return { namespace, key, request: { ...request, path: `${pathname}?${query}` }, ttl };
 }
 
+/** The seconds that a value lives, from either of the two ways to say it. */
 function ttlOf(ttl, expiration) {
   if (ttl) return Number(ttl);
   if (expiration) return Number(expiration) - Math.floor(Date.now() / 1000);
@@ -79,8 +89,9 @@ export function restWritesOf(request) {
   const pathOf = (key) =>
     request.path.replace(/\/bulk(\/delete)?(\?.*)?$/s, () => `/values/${encodeURIComponent(key)}`);
   return JSON.parse(request.body).map((entry) => {
-    if (request.method !== "PUT")
+    if (request.method !== "PUT") {
       return writeOf({ method: "DELETE", path: pathOf(entry) }, namespace, entry);
+    }
 
     const ttl = ttlOf(entry.expiration_ttl, entry.expiration);
     const path = pathOf(entry.key) + (ttl ? `?expiration_ttl=${ttl}` : "");
@@ -116,16 +127,15 @@ export function valueIn({ status, headers, body }, kind, key) {
 }
 
 /**
- * The lagging answer to a read, with what the current answer says about the `expired` keys. The two stores have different
- * clocks, so a difference in those keys is no staleness.
+ * The lagging answer to a read, with what the current answer says about the `expired` keys. The two
+ * stores have different clocks, so a difference in those keys is no staleness.
  */
 export function withoutExpiry({ request, kind, key, lagging, current, expired }) {
   if (kind !== "list") return expired.has(key) ? current : lagging;
 
   const isExpired = ({ name }) => expired.has(name);
-  const [laggingExpired, currentExpired] = [lagging, current].map((answer) =>
-    valueIn(answer, kind).keys.filter(isExpired),
-  );
+  const laggingExpired = valueIn(lagging, kind).keys.filter(isExpired);
+  const currentExpired = valueIn(current, kind).keys.filter(isExpired);
   if (isDeepStrictEqual(laggingExpired, currentExpired)) return lagging;
 
   const laggingPage = JSON.parse(lagging.body);
@@ -140,7 +150,7 @@ export function withoutExpiry({ request, kind, key, lagging, current, expired })
   const limit = Number(splitPath(request.path).query.get("key_count_limit") ?? MAX_PAGE);
   if (laggingPage.cursor || currentPage.cursor || keys.length > limit) return current;
 
-  return { ...lagging, body: Buffer.from(JSON.stringify({ ...laggingPage, keys })) };
+  return withJson(lagging, { ...laggingPage, keys });
 }
 
 /** The answer with the current values, except for each `{ key, lagging }` of `stale`. */
@@ -150,18 +160,20 @@ export function combine(kind, current, stale) {
 
   const values = JSON.parse(current.body);
   for (const { key, lagging } of stale) values[key] = valueIn(lagging, kind, key);
-  return { ...current, body: Buffer.from(JSON.stringify(values)) };
+  return withJson(current, values);
 }
 
 /** A value of `valueIn` in a few words. */
 export function describe(kind, value) {
-  if (value === null) return "not found";
-
-  let text = JSON.stringify(value);
-  if (kind === "list") text = JSON.stringify(value.keys.map((key) => key.name));
-  if (kind === "get")
-    text = value.metadata ? `${value.body} with metadata ${value.metadata}` : `${value.body}`;
-
+  const text = textOf(kind, value);
+  const shown = text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
   // Values can contain commands for the terminal.
-  return (text.length > 100 ? `${text.slice(0, 100)}…` : text).replace(/\p{Cc}/gu, " ");
+  return shown.replace(/\p{Cc}/gu, " ");
+}
+
+function textOf(kind, value) {
+  if (value === null) return "not found";
+  if (kind === "bulk get") return JSON.stringify(value);
+  if (kind === "list") return JSON.stringify(value.keys.map((key) => key.name));
+  return value.metadata ? `${value.body} with metadata ${value.metadata}` : `${value.body}`;
 }

@@ -21,50 +21,67 @@ Exit codes: 0 passed; 1 stale reads make the suite fail; 2 wrong arguments, or t
 Example:
   edgelag test -- npm test`;
 
-/** Returns `{ help }` or `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds. Throws if invalid. */
+const OPTIONS = {
+  schedules: { type: "string" },
+  seed: { type: "string" },
+  "time-limit": { type: "string" },
+  scenario: { type: "string" },
+  out: { type: "string" },
+  help: { type: "boolean", short: "h" },
+};
+
+const SECONDS_PER_UNIT = { s: 1, min: 60, h: 3600 };
+
+/**
+ * Returns `{ help }` or `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds.
+ * Throws if invalid.
+ */
 export function parseOptions(argv) {
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
-  const texts = ["schedules", "seed", "time-limit", "scenario", "out"].map((name) => [
-    name,
-    { type: "string" },
-  ]);
-  const options = { ...Object.fromEntries(texts), help: { type: "boolean", short: "h" } };
   const { values, positionals } = parseArgs({
     args: argv.slice(0, end),
-    options,
+    options: OPTIONS,
     allowPositionals: true,
   });
   if (values.help) return { help: true };
+
   const command = argv.slice(end + 1);
   if (command.length === 0 || positionals.length > 0) {
     throw new Error(
       "write the command of your suite after `--`, for example: edgelag test -- npm test",
     );
   }
-  if (values.seed !== undefined && values.schedules !== undefined)
-    throw new Error("use either --seed or --schedules");
-  const seeds =
-    values.seed === undefined
-      ? Array.from({ length: integer("--schedules", values.schedules ?? "20") }, (_, at) => at + 1)
-      : [integer("--seed", values.seed)];
+
   return {
     command,
-    seeds,
+    seeds: seedsOf(values),
     timeLimit: seconds(values["time-limit"]),
     scenario: values.scenario,
     out: values.out ?? ".",
   };
 }
 
+function seedsOf({ seed, schedules }) {
+  if (seed !== undefined && schedules !== undefined) {
+    throw new Error("use either --seed or --schedules");
+  }
+  if (seed !== undefined) return [integer("--seed", seed)];
+
+  const length = integer("--schedules", schedules ?? "20");
+  return Array.from({ length }, (_, index) => index + 1);
+}
+
 function integer(name, text) {
-  if (!/^[1-9]\d{0,5}$/.test(text))
+  if (!/^[1-9]\d{0,5}$/.test(text)) {
     throw new Error(`${name} needs a whole number from 1 to 999999, not "${text}"`);
+  }
   return Number(text);
 }
 
 function seconds(text) {
   if (text === undefined) return Infinity;
+
   const [, number, unit] = /^(\d+(?:\.\d+)?)(s|min|h)$/.exec(text) ?? [];
   if (!unit) throw new Error(`--time-limit needs a time such as 90s, 5min or 1h, not "${text}"`);
-  return number * { s: 1, min: 60, h: 3600 }[unit];
+  return Number(number) * SECONDS_PER_UNIT[unit];
 }

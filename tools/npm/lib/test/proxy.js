@@ -8,9 +8,9 @@ import { respond, send } from "./http.js";
 const CHECKED = ["host", "origin", "sec-fetch-site"];
 
 /**
- * Starts the proxy. `stores` answers the main session. Tests with a session of their own choose cities and times
- * themselves, so the server of `ownSessions()` answers them unchanged. The server at `checkUrl` decides who is refused.
- * Resolves to `{ url, errors, stop() }`.
+ * Starts the proxy. `stores` answers the main session. Tests with a session of their own choose
+ * cities and times themselves, so the server of `ownSessions()` answers them unchanged. The server
+ * at `checkUrl` decides who is refused. Resolves to `{ url, errors, stop() }`.
  */
 export async function startProxy({ stores, checkUrl, ownSessions }) {
   const errors = [];
@@ -18,15 +18,21 @@ export async function startProxy({ stores, checkUrl, ownSessions }) {
 
   async function answer(incoming) {
     const { method, url: path, headers } = incoming;
+
     // First, because even a request that the server refuses would move the clock and fill caches.
     const checked = Object.fromEntries(
       Object.entries(headers).filter(([name]) => CHECKED.includes(name)),
     );
     const check = await send(checkUrl, { path: "/edgelag/clock", headers: checked });
     if (check.status !== 200) return check;
+
     const request = { method, path, headers, body: await buffer(incoming) };
-    if (headers["el-session"] || /[?&]session=[^&]/.test(path))
-      return send((await ownSessions()).url, request);
+    const hasOwnSession = headers["el-session"] || /[?&]session=[^&]/.test(path);
+    if (hasOwnSession) {
+      const { url } = await ownSessions();
+      return send(url, request);
+    }
+
     // An operation is several requests to the stores, which must not mix with those of another.
     const answered = queue.then(() => stores.answer(request));
     queue = answered.catch((error) => errors.push(error));

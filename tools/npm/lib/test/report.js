@@ -10,38 +10,47 @@ const LISTED_READS = 10;
 
 const DOUBTS = {
   unrepeatable:
-    "failed once, but passed when it ran again. The suite is flaky, or parallel tests use the same key. Give each " +
-    "test its own keys, or run the files one after the other (Vitest: --no-file-parallelism).",
+    "failed once, but passed when it ran again. The suite is flaky, or parallel tests use the " +
+    "same key. Give each test its own keys, or run the files one after the other " +
+    "(Vitest: --no-file-parallelism).",
   unrelated:
     "fails also without stale reads. The suite is flaky, or the scenario makes operations fail.",
 };
 
-/** Returns `{ lines, code }`, and writes diagrams into `folder`. `repeat(seed)` gives the command for a seed. */
+const BROKEN = "The suite fails without stale reads. Make it pass first.";
+const UNUSED =
+  "The suite passed, but no KV binding reached edgelag. Bind its KV namespaces with the plugin " +
+  "of edgelag. Tests that call staleKV() get no schedules.";
+const NO_STALE_READS =
+  "No read could show a bug. Add tests that change a value and read it again, or try more " +
+  "schedules.";
+const STALE_LIST = "A location keeps a list in its cache, and a replica can miss new writes.";
+
+/**
+ * Returns `{ lines, code }`, and writes diagrams into `folder`. `repeat(seed)` gives the command
+ * for a seed.
+ */
 export function report(result, { folder, repeat }) {
   const { kind, run, seed, doubts } = result;
-  if (kind === "broken") {
-    return {
-      code: 2,
-      lines: [...outputOf(run), "The suite fails without stale reads. Make it pass first."],
-    };
-  }
-  if (kind === "unused") {
-    const help =
-      "Bind its KV namespaces with the plugin of edgelag. Tests that call staleKV() get no schedules.";
-    return { code: 2, lines: [`The suite passed, but no KV binding reached edgelag. ${help}`] };
-  }
-  if (kind === "found")
+  if (kind === "broken") return { code: 2, lines: [...outputOf(run), BROKEN] };
+  if (kind === "unused") return { code: 2, lines: [UNUSED] };
+  if (kind === "found") {
     return { code: 1, lines: [...finding(result, folder), `Repeat it: ${repeat(seed)}`] };
+  }
+
   if (doubts.length > 0) {
     const lines = doubts.map((doubt) => `Seed ${doubt.seed} ${DOUBTS[doubt.kind]}`);
     return { code: 3, lines: [...outputOf(doubts[0].run), ...lines] };
   }
-  const passed = `The suite passed on ${count(result.schedules, "schedule")} with ${count(result.staleReads, "stale read")}.`;
-  const help =
-    "No read could show a bug. Add tests that change a value and read it again, or try more schedules.";
-  return { code: 0, lines: result.staleReads > 0 ? [passed] : [passed, help] };
+
+  const schedules = count(result.schedules, "schedule");
+  const staleReads = count(result.staleReads, "stale read");
+  const lines = [`The suite passed on ${schedules} with ${staleReads}.`];
+  if (result.staleReads === 0) lines.push(NO_STALE_READS);
+  return { code: 0, lines };
 }
 
+/** The last lines that the suite has printed. */
 function outputOf({ output }) {
   const lines = stripVTControlCharacters(output).trim().split("\n").slice(-OUTPUT_LINES);
   return [
@@ -51,45 +60,43 @@ function outputOf({ output }) {
   ];
 }
 
+/** The lines about a failure and the stale reads that cause it. */
 function finding({ run, seed, isMinimal }, folder) {
   const reads = run.staleReads;
   const cause =
     reads.length === 1 ? "One stale read makes" : `${reads.length} stale reads together make`;
-  const rest = isMinimal ? "" : " Fewer may be enough; shrinking reached its limit of runs.";
-  const file = (at) =>
-    join(folder, `edgelag-seed-${seed}${reads.length > 1 ? `-${at + 1}` : ""}.svg`);
-  const described = reads
-    .slice(0, LISTED_READS)
-    .flatMap((read, at) => [...readLines(read, file(at)), ""]);
-  return [...outputOf(run), `${cause} the suite fail (seed ${seed}).${rest}`, "", ...described];
+  const caveat = isMinimal ? "" : " Fewer may be enough; shrinking reached its limit of runs.";
+  const lines = [...outputOf(run), `${cause} the suite fail (seed ${seed}).${caveat}`, ""];
+
+  for (const [index, read] of reads.slice(0, LISTED_READS).entries()) {
+    const suffix = reads.length > 1 ? `-${index + 1}` : "";
+    const file = join(folder, `edgelag-seed-${seed}${suffix}.svg`);
+    lines.push(...readLines(read, file), "");
+  }
+  return lines;
 }
 
+/** The lines about one stale read. Its diagram goes to `file`. */
 function readLines({ kind, namespace, key, city, got, expected, explanation }, file) {
+  const operation = kind === "list" ? "list with prefix" : kind;
   const lines = [
-    `${namespace}: ${kind === "list" ? "list with prefix" : kind} ${JSON.stringify(key)} at ${city}`,
+    `${namespace}: ${operation} ${JSON.stringify(key)} at ${city}`,
     `  returned: ${got}`,
     `  current:  ${expected}`,
   ];
-  if (kind === "list")
-    return [
-      ...lines,
-      "",
-      "A location keeps a list in its cache, and a replica can miss new writes.",
-    ];
+  if (kind === "list") return [...lines, "", STALE_LIST];
   if (!explanation) return lines;
   if (explanation.error) return [...lines, "", `No explanation: ${explanation.error}`];
+
   const { verdict, events, advice, diagram } = explanation;
-  lines.push(
-    "",
-    "What happened:",
-    ...events.map((event) => `  ${event}`),
-    ...(verdict ? [`  ${verdict}`] : []),
-  );
+  lines.push("", "What happened:", ...events.map((event) => `  ${event}`));
+  if (verdict) lines.push(`  ${verdict}`);
   if (advice.length > 0) lines.push("", "What you can do:", ...advice.map((line) => `  ${line}`));
-  return diagram ? [...lines, "", save(file, diagram)] : lines;
+  if (diagram) lines.push("", save(file, diagram));
+  return lines;
 }
 
-/** A failure must not hide the finding. */
+/** Saves a diagram, and returns a line about it. A failure must not hide the finding. */
 function save(file, diagram) {
   try {
     return `Diagram: ${saveUnderFreeName(file, diagram)}`;

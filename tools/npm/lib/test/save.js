@@ -2,7 +2,10 @@
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { join, parse } from "node:path";
 
-/** Writes `text` to `file`, such as a.svg, or else to the first free one of a.2.svg, a.3.svg … Returns the path. */
+/**
+ * Writes `text` to `file`, such as a.svg, or else to the first free one of a.2.svg, a.3.svg …
+ * Returns the path.
+ */
 export function saveUnderFreeName(file, text) {
   const { dir, name, ext } = parse(file);
   mkdirSync(dir || ".", { recursive: true });

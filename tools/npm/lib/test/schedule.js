@@ -1,12 +1,16 @@
 // A schedule: where and when each operation happens, and which caches other users have filled.
 //
-// Each decision is a hash of the seed, the key, and the number of operations on this key so far. So it stays the same
-// if tests run in another order or at the same time, or if one of them ends early.
+// Each decision is a hash of the seed, the key, and the number of operations on this key so far. So
+// it stays the same if tests run in another order or at the same time, or if one of them ends
+// early.
 import { createHash } from "node:crypto";
 
 /** With few cities, users often return to one that has cached their key. */
 const CITIES = 3;
-/** Most operations follow each other at once, as within a request; this share waits for up to `LONG_PAUSE` seconds. */
+/**
+ * Most operations follow each other at once, as within a request; this share waits for up to
+ * `LONG_PAUSE` seconds.
+ */
 const LONG_PAUSES = 0.2;
 const LONG_PAUSE = 3;
 const SHORT_PAUSE = 0.02;
@@ -15,7 +19,10 @@ const SHORT_PAUSE = 0.02;
 const prefixOf = (key) => /^[^:/]*[:/]/.exec(key)?.[0] ?? "";
 
 export class Schedule {
-  /** For each key: its `name` in decisions, its `id`, its number of operations, and the city of its user. */
+  /**
+   * For each key: its `name` in decisions, its `id`, its number of operations, and the city of its
+   * user.
+   */
   #keys = new Map();
   /** For each prefix, the number of its random keys so far. */
   #randomKeys = new Map();
@@ -30,23 +37,27 @@ export class Schedule {
     this.#knownPrefixes = new Set(
       known.map(([space, key]) => JSON.stringify([space, prefixOf(key)])),
     );
+
     this.cities = locations
       .toSorted((a, b) => this.#draw("city", a) - this.#draw("city", b))
       .slice(0, CITIES);
-    // Some bugs need users who stay, others users who move; some need full caches, which are more likely here, others
-    // empty ones.
+
+    // Some bugs need users who stay, others users who move; some need full caches, which are more
+    // likely here, others empty ones.
     this.moving = 0.3 + 0.6 * this.#draw("moving");
     this.warming = Math.sqrt(this.#draw("warming"));
   }
 
   /**
-   * Decides about the next operation on a key. Returns `id`, which names the operation in all runs; its `city`; the
-   * `pause` before it in seconds; and the cities of `readers` that cache the key before, if it is overwritten.
+   * Decides about the next operation on a key. Returns `id`, which names the operation in all runs;
+   * its `city`; the `pause` before it in seconds; and the cities of `readers` that cache the key
+   * before, if it is overwritten.
    */
   next(space, key) {
     const text = JSON.stringify([space, key]);
-    if (!this.#keys.has(text))
+    if (!this.#keys.has(text)) {
       this.#keys.set(text, { ...this.#identify(space, key), count: 0, city: 0 });
+    }
     const state = this.#keys.get(text);
     const number = state.count++;
     const draw = (...decision) => this.#draw(`${state.name} ${number}`, ...decision);
@@ -71,8 +82,9 @@ export class Schedule {
   }
 
   /**
-   * Returns `{ name, id }`. A key that the first run did not use probably has a random part. Its id is "the third new
-   * `session:` key". Parallel tests can change this order, so decisions use only the prefix as its name.
+   * Returns `{ name, id }`. A key that the first run did not use probably has a random part. Its id
+   * is "the third new `session:` key". Parallel tests can change this order, so decisions use only
+   * the prefix as its name.
    */
   #identify(space, key) {
     const text = JSON.stringify([space, key]);

@@ -1,7 +1,9 @@
-// Executes each operation on two stores: the simulated one, which lags, and one that is never stale. A read is stale if
-// their answers differ, and the caller chooses which answer the application gets.
+// Executes each operation on two stores: the simulated one, which lags, and one that is never
+// stale. A read is stale if their answers differ, and the caller chooses which answer the
+// application gets.
 //
-// The simulated store has a timeline for each key and each list. So tests that share no key cannot affect each other.
+// The simulated store has a timeline for each key and each list. So tests that share no key cannot
+// affect each other.
 import { isDeepStrictEqual } from "node:util";
 import { Store } from "./http.js";
 import {
@@ -18,7 +20,10 @@ import { Sessions, Timeline, WRITE_INTERVAL } from "./timeline.js";
 
 /** The only location of current.toml. */
 const CURRENT_LOCATION = "IAD";
-/** A write that has succeeded is tried this often on another timeline, where it can meet a fault or a quota. */
+/**
+ * A write that has succeeded is tried this often on another timeline, where it can meet a fault or
+ * a quota.
+ */
 const WRITE_ATTEMPTS = 3600;
 
 const isAnswered = ({ status }) => status < 300 || status === 404;
@@ -41,7 +46,10 @@ export class Stores {
    */
   #changes = [];
 
-  /** `allows(id)` says whether a read may be stale. Without `pauses`, time passes only as far as writes need it. */
+  /**
+   * `allows(id)` says whether a read may be stale. Without `pauses`, time passes only as far as
+   * writes need it.
+   */
   constructor({ laggingUrl, currentUrl, schedule, allows, pauses }) {
     this.#schedule = schedule;
     this.#allows = allows;
@@ -64,13 +72,15 @@ export class Stores {
       : this.#read(request, operation);
   }
 
+  /** Passes a request below `/edgelag/` on, and notes what the timelines must repeat. */
   async #control(request) {
     const answer = await this.#current.send(request);
     if (request.method !== "POST" || answer.status !== 200) return answer;
 
     const { pathname, searchParams } = new URL(request.path, "http://localhost");
-    if (pathname === "/edgelag/advance")
+    if (pathname === "/edgelag/advance") {
       this.#changes.push({ seconds: Number(searchParams.get("seconds")) });
+    }
     if (pathname === "/edgelag/reset") {
       // The old timelines can still explain their reads.
       this.#timelines = new Map();
@@ -122,8 +132,8 @@ export class Stores {
       if (!isAnswered(answer)) return answer;
 
       const expected = valueIn(current, kind, key);
-      if (isDeepStrictEqual(valueIn(answer, kind, key), expected) || !this.#allows(step.id))
-        continue;
+      const isCurrent = isDeepStrictEqual(valueIn(answer, kind, key), expected);
+      if (isCurrent || !this.#allows(step.id)) continue;
 
       const expired = await timeline.expiredKeys();
       const lagging = withoutExpiry({ request, kind, key, lagging: answer, current, expired });
@@ -147,7 +157,10 @@ export class Stores {
     return combine(kind, current, stale);
   }
 
-  /** Brings the timeline of an operation to its start. Resolves to `{ timeline, step }`, with the step of the schedule. */
+  /**
+   * Brings the timeline of an operation to its start. Resolves to `{ timeline, step }`, with the
+   * step of the schedule.
+   */
   async #begin({ kind, namespace }, key) {
     const space = kind === "list" ? `list of ${namespace}` : namespace;
     const name = JSON.stringify([space, key]);
@@ -164,7 +177,10 @@ export class Stores {
     return { timeline, step };
   }
 
-  /** Repeats the changes that a timeline has not seen: all advances, and the writes for which `concerns` holds. */
+  /**
+   * Repeats the changes that a timeline has not seen: all advances, and the writes for which
+   * `concerns` holds.
+   */
   async #catchUp(timeline, concerns) {
     let hasRestWrites = false;
     for (const { seconds, write, city, origin, isRest } of this.#changes.slice(timeline.seen)) {
@@ -182,6 +198,7 @@ export class Stores {
   }
 }
 
+/** Sends a write that has succeeded on one timeline to another, until that accepts it, too. */
 async function repeatWrite(timeline, write, city) {
   let answer;
   for (let attempt = 0; attempt < WRITE_ATTEMPTS; attempt++) {
@@ -196,7 +213,10 @@ async function repeatWrite(timeline, write, city) {
   );
 }
 
-/** A function that asks the server why the last read of a timeline was stale. The server does not explain lists. */
+/**
+ * A function that asks the server why the last read of a timeline was stale. The server does not
+ * explain lists.
+ */
 async function explainer(timeline, kind, answer) {
   if (kind === "list") return undefined;
 

@@ -1,5 +1,5 @@
-// The simulated past of one key or one list. Each has a session of its own, so operations on other keys change neither
-// its clock nor its random numbers.
+// The simulated past of one key or one list. Each has a session of its own, so operations on other
+// keys change neither its clock nor its random numbers.
 import { Store } from "./http.js";
 
 /** The server ends sessions without a word beyond 256. */
@@ -18,7 +18,10 @@ export class Sessions {
     this.#url = url;
   }
 
-  /** The store of a timeline. A new store first gets `steps`: with a manual clock, they restore the same state. */
+  /**
+   * The store of a timeline. A new store first gets `steps`: with a manual clock, they restore the
+   * same state.
+   */
   async open(timeline, steps) {
     let store = this.#stores.get(timeline);
     if (!store) {
@@ -73,10 +76,15 @@ export class Timeline {
     if (seconds > 0) await this.#step((store) => store.advance(seconds));
   }
 
-  /** Sends a write of `writeOf` or `restWritesOf`, as soon as its key accepts one. Resolves to the answer. */
+  /**
+   * Sends a write of `writeOf` or `restWritesOf`, as soon as its key accepts one. Resolves to the
+   * answer.
+   */
   async write({ key, request, ttl }, city) {
-    if (this.#written.has(key))
-      await this.advance(this.#written.get(key) + WRITE_INTERVAL - (await this.#now()));
+    if (this.#written.has(key)) {
+      const earliest = this.#written.get(key) + WRITE_INTERVAL;
+      await this.advance(earliest - (await this.#now()));
+    }
 
     const begun = await this.#now();
     const answer = await this.send(request, city);
@@ -85,7 +93,10 @@ export class Timeline {
     return answer;
   }
 
-  /** The keys whose values may have expired. Pauses and delays move only this clock, so they can still be current. */
+  /**
+   * The keys whose values may have expired. Pauses and delays move only this clock, so they can
+   * still be current.
+   */
   async expiredKeys() {
     const now = await this.#now();
     const expired = new Set();
