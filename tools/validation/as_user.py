@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Goes the way of a user with Redis, PostgreSQL and nginx: measure, `calibrate`, `probe`, `validate`.
+"""Does what a user does with a real store: measure, `calibrate`, `probe`, `validate`.
 
     tools/validation/as_user.py redis-replica postgres nginx-ttl
 
-The stores are those of the arrangements, at two locations with a round trip of about 200 ms. Of the scenario, only the
-policy and the time of the commands are written by hand.
-The exit code is 0 if all shares of stale reads agree.
+The stores are those of the arrangements, at two locations with a round trip of about 200 ms. Of the
+scenario, only the policy and the time of the commands are written by hand. The exit code is 0 if
+all shares of stale reads agree.
 """
 
 import argparse
@@ -16,26 +16,68 @@ import pathlib
 import statistics
 import sys
 import tempfile
-
 import tomllib
+import typing
+from collections.abc import Callable
+
 from testbed import clock, http
 from testbed.processes import Processes
 from validate import HERE, load_arrangement
 
 POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default="postgresql")
-DELAY = 'shifted = { by = "95ms", rest.exponential.mean = "5ms" }'
-NETWORK = "[network.legs]\n" + "".join(
-    f"{leg}.{DELAY}\n" for leg in ("request", "response", "write_request", "write_ack")
-)
-REPLICAS = (
-    'replicas = ["FRA", "SIN"]\nreplication.primary-backup = { primary = "FRA", fan_out = "log" }\n'
-)
-# nginx counts whole seconds: `proxy_cache_valid 1s` ends at the second full second after a fill. Reads then miss for 200 ms,
-# and the last of them fills the cache 200 ms later. So an entry lives 1.6 s.
-CACHE = (
-    'replicas = ["FRA"]\nreplication.single = {}\ncache.edge = { ttl = "1.6s", coalesce = false }\n'
-)
 PINGS = 100
+
+NETWORK = """\
+[network.legs]
+request.shifted = { by = "95ms", rest.exponential.mean = "5ms" }
+response.shifted = { by = "95ms", rest.exponential.mean = "5ms" }
+write_request.shifted = { by = "95ms", rest.exponential.mean = "5ms" }
+write_ack.shifted = { by = "95ms", rest.exponential.mean = "5ms" }
+"""
+REPLICAS = """\
+replicas = ["FRA", "SIN"]
+replication.primary-backup = { primary = "FRA", fan_out = "log" }
+"""
+# nginx counts whole seconds: `proxy_cache_valid 1s` ends at the second full second after a fill.
+# Reads then miss for 200 ms, and the last of them fills the cache 200 ms later. So an entry lives
+# 1.6 s.
+CACHE = """\
+replicas = ["FRA"]
+replication.single = {}
+cache.edge = { ttl = "1.6s", coalesce = false }
+"""
+
+# The scenario from which the testbed starts the real programs.
+REAL_SCENARIO = """\
+{network}
+[namespace.{namespace}]
+keys.count = 1
+{policy}
+[client.readers]
+at = ["SIN"]
+"""
+# The scenario that the user writes.
+USER_SCENARIO = """\
+extends = "measured.toml"
+horizon = "1min"
+
+[namespace.store]
+keys.count = 1
+{policy}
+[client.users]
+at = ["FRA", "SIN"]
+namespace = "store"
+arrivals.poisson = "1/s"
+access = "{access_ns}ns"
+"""
+
+
+class Prepared(typing.NamedTuple):
+    """The name of a file with measured service times, and the commands for `edgelag probe`."""
+
+    times: str
+    put: str
+    get: str
 
 
 async def run(*command, folder):
@@ -47,38 +89,38 @@ async def run(*command, folder):
 
 
 async def redis(stores, folder):
-    """Measures service times into a file. Returns its name, and the commands that write and read."""
-    primary, replica = (stores.servers[at].port for at in ("FRA", "SIN"))
-    times = await run(
-        "redis-benchmark", "-p", primary, *"-c 1 -n 5000 -t get,set --csv".split(), folder=folder
-    )
-    (folder / "times.csv").write_text(times)
-    return (
-        "times.csv",
-        f"redis-cli -p {primary} set {{key}} {{value}}",
-        f"redis-cli -p {replica} get {{key}}",
+    primary = stores.servers["FRA"].port
+    replica = stores.servers["SIN"].port
+
+    benchmark = f"redis-benchmark -p {primary} -c 1 -n 5000 -t get,set --csv"
+    (folder / "times.csv").write_text(await run(*benchmark.split(), folder=folder))
+
+    return Prepared(
+        times="times.csv",
+        put=f"redis-cli -p {primary} set {{key}} {{value}}",
+        get=f"redis-cli -p {replica} get {{key}}",
     )
 
 
 async def postgres(stores, folder):
     await stores.local.query("CREATE TABLE probe (key text PRIMARY KEY, value text)")
-    primary, replica = (
-        f"-h 127.0.0.1 -U postgres -p {stores.servers[at].port}" for at in ("FRA", "SIN")
-    )
+    primary = f"-h 127.0.0.1 -U postgres -p {stores.servers['FRA'].port}"
+    replica = f"-h 127.0.0.1 -U postgres -p {stores.servers['SIN'].port}"
+
     (folder / "read.sql").write_text("SELECT version FROM item WHERE key = 0")
-    await run(
-        POSTGRES / "pgbench",
-        *primary.split(),
-        *"-n -t 2000 -f read.sql --log postgres".split(),
-        folder=folder,
-    )
-    put = "INSERT INTO probe VALUES ('{key}', '{value}') ON CONFLICT (key) DO UPDATE SET value = '{value}'"
-    get = "SELECT value FROM probe WHERE key = '{key}'"
+    options = f"{primary} -n -t 2000 -f read.sql --log postgres"
+    await run(POSTGRES / "pgbench", *options.split(), folder=folder)
     [times] = folder.glob("pgbench_log.*")
-    return (
-        times.name,
-        f'{POSTGRES}/psql -X {primary} -c "{put}"',
-        f'{POSTGRES}/psql -XAt {replica} -c "{get}"',
+
+    put = (
+        "INSERT INTO probe VALUES ('{key}', '{value}') "
+        "ON CONFLICT (key) DO UPDATE SET value = '{value}'"
+    )
+    get = "SELECT value FROM probe WHERE key = '{key}'"
+    return Prepared(
+        times=times.name,
+        put=f'{POSTGRES}/psql -X {primary} -c "{put}"',
+        get=f'{POSTGRES}/psql -XAt {replica} -c "{get}"',
     )
 
 
@@ -86,42 +128,55 @@ async def nginx(stores, folder):
     def put(path):
         _, key, value = path.split("/")
         stores.versions[f"/{key}"] = value
-        return 200, {}, b""
+        return http.Response(200)
 
-    port = stores.processes.free_port()
-    await http.serve(port, put)
-    columns = "time_namelookup", "time_connect", "time_pretransfer", "time_starttransfer"
-    row = ",".join(f"%{{{column}}}" for column in columns) + "\n"
+    editor = stores.processes.free_port()
+    await http.serve(editor, put)
+
+    columns = ["time_namelookup", "time_connect", "time_pretransfer", "time_starttransfer"]
+    row = ",".join("%{" + column + "}" for column in columns) + "\n"
+    options = ["-s", "-H", "Connection: close", "-o", "/dev/null", "-w", row]
     pages = f"http://127.0.0.1:{stores.origin.port}/[1-500]"
-    times = await run(
-        "curl", "-s", "-H", "Connection: close", "-o", "/dev/null", "-w", row, pages, folder=folder
-    )
+    times = await run("curl", *options, pages, folder=folder)
     (folder / "times.csv").write_text(",".join(columns) + "\n" + times)
+
     cache = stores.caches["SIN"].port
-    return (
-        "times.csv",
-        f"curl -sf http://127.0.0.1:{port}/{{key}}/{{value}}",
-        f"curl -sf http://127.0.0.1:{cache}/{{key}}",
+    return Prepared(
+        times="times.csv",
+        put=f"curl -sf http://127.0.0.1:{editor}/{{key}}/{{value}}",
+        get=f"curl -sf http://127.0.0.1:{cache}/{{key}}",
     )
 
 
-# For each arrangement: its namespace, what the user writes by hand, and how the user measures.
+class Store(typing.NamedTuple):
+    namespace: str  # as its arrangement names it
+    policy: str  # what the user writes by hand
+    prepare: Callable
+
+
 STORES = {
-    "redis-replica": ("store", REPLICAS, redis),
-    "postgres": ("store", REPLICAS, postgres),
-    "nginx-ttl": ("pages", CACHE, nginx),
+    "redis-replica": Store("store", REPLICAS, redis),
+    "postgres": Store("store", REPLICAS, postgres),
+    "nginx-ttl": Store("pages", CACHE, nginx),
 }
+
+
+async def start_echo(processes):
+    """Starts a server in FRA that only answers. Returns the port at which SIN reaches it."""
+    port = processes.free_port()
+    await http.serve(port, lambda _path: http.Response(200))
+    return processes.relay("SIN", "FRA", port)
 
 
 async def ping(port):
     """Round trips through a relay, written as ping does. Relays pass only TCP."""
-    echo, lines = http.Http(port), ["PING FRA (127.0.0.1) 56(84) bytes of data."]
+    echo = http.Http(port)
+    lines = ["PING FRA (127.0.0.1) 56(84) bytes of data."]
     for number in range(1, PINGS + 1):
         start = clock.now()
         await echo.get("/")
-        lines.append(
-            f"64 bytes from FRA: icmp_seq={number} ttl=64 time={(clock.now() - start) * 1e3:.1f} ms"
-        )
+        milliseconds = (clock.now() - start) * 1e3
+        lines.append(f"64 bytes from FRA: icmp_seq={number} ttl=64 time={milliseconds:.1f} ms")
     return "\n".join(lines) + "\n"
 
 
@@ -132,47 +187,49 @@ def command_time(path):
     return statistics.median_low(int(row["end_ns"]) - int(row["start_ns"]) for row in reads)
 
 
-async def go(stores, folder, options):
+async def act_as_user(stores, folder, options):
     """Returns the share of stale reads as `validate` reports it."""
-    _, by_hand, measure = STORES[stores.name]
-    await stores.start()
-    echo = stores.processes.free_port()
-    await http.serve(echo, lambda _: (200, {}, b""))
-    echo = stores.processes.relay("SIN", "FRA", echo)
-    times, put, get = await measure(stores, folder)
-    stores.processes.start_delays(clock.now())
-    (folder / "ping-sin-fra.txt").write_text(await ping(echo))
 
     async def edgelag(*arguments):
         return await run(options.edgelag, *arguments, folder=folder)
 
+    store = STORES[stores.name]
+    await stores.start()
+    echo = await start_echo(stores.processes)
+    times, put, get = await store.prepare(stores, folder)
+
+    stores.processes.start_delays(clock.now())
+    (folder / "ping-sin-fra.txt").write_text(await ping(echo))
     await edgelag("calibrate", "ping-sin-fra.txt", times, "-o", "measured.toml")
     await edgelag("probe", "--put", f"FRA={put}", "--get", f"SIN={get}", "--writes", options.writes)
-    (folder / "store.toml").write_text(
-        f'extends = "measured.toml"\nhorizon = "1min"\n[namespace.store]\nkeys.count = 1\n{by_hand}'
-        '[client.users]\nat = ["FRA", "SIN"]\nnamespace = "store"\narrivals.poisson = "1/s"\n'
-        f'access = "{command_time(folder / "probe.csv")}ns"\n'
-    )
+
+    access_ns = command_time(folder / "probe.csv")
+    scenario = USER_SCENARIO.format(policy=store.policy, access_ns=access_ns)
+    (folder / "store.toml").write_text(scenario)
+
     print(await edgelag("validate", "store.toml", "probe.csv"))
-    values = json.loads(await edgelag("validate", "store.toml", "probe.csv", "--format", "json"))[
-        "values"
-    ]
-    return next(value for value in values if value["measured"]["metric"] == "stale_rate")
+    result = json.loads(await edgelag("validate", "store.toml", "probe.csv", "--format", "json"))
+    return next(value for value in result["values"] if value["measured"]["metric"] == "stale_rate")
 
 
 def agrees(name, options):
-    namespace, by_hand, _ = STORES[name]
-    by_hand = by_hand.replace("1.6s", "1s")
-    text = f'{NETWORK}[namespace.{namespace}]\nkeys.count = 1\n{by_hand}[client.readers]\nat = ["SIN"]\n'
+    """Whether the predicted share of stale reads of a store agrees with the probed one."""
+    store = STORES[name]
+    # nginx gets the TTL that its entries outlive.
+    policy = store.policy.replace("1.6s", "1s")
+    scenario = REAL_SCENARIO.format(network=NETWORK, namespace=store.namespace, policy=policy)
+
     with tempfile.TemporaryDirectory() as temporary:
         folder = (options.out or pathlib.Path(temporary)) / name
         folder.mkdir(parents=True)
         path = pathlib.Path(temporary, f"{name}.toml")
-        path.write_text(text)
+        path.write_text(scenario)
+
         print(name)
         with Processes(path) as processes:
-            stores = load_arrangement(name)(tomllib.loads(text), processes)
-            return clock.run(go(stores, folder, options))["verdict"] == "pass"
+            stores = load_arrangement(name)(tomllib.loads(scenario), processes)
+            stale_reads = clock.run(act_as_user(stores, folder, options))
+    return stale_reads["verdict"] == "pass"
 
 
 def main():
@@ -189,7 +246,10 @@ def main():
     )
     options = parser.parse_args()
     options.edgelag = options.edgelag.resolve()
-    return 0 if all([agrees(name, options) for name in options.store]) else 1
+
+    # A list, so that a store that differs does not keep the others from running.
+    results = [agrees(name, options) for name in options.store]
+    return 0 if all(results) else 1
 
 
 if __name__ == "__main__":

@@ -11,22 +11,20 @@ import importlib.util
 import pathlib
 import sys
 
-import tomllib
-from testbed import clock, prediction, report
+from testbed import clock, prediction, report, scenarios
 from testbed.arrangement import Arrangement
 from testbed.estimates import GROUPS
 from testbed.flows import has_flows
-from testbed.measurement import measure
+from testbed.measurement import Series, measure
 from testbed.priority import precise_timers
 from testbed.processes import MissingProgram, Processes
-from testbed.units import seconds
 
 HERE = pathlib.Path(__file__).resolve().parent
 ARRANGEMENTS = HERE / "arrangements"
 # Arrangements and their durations in seconds for a short check.
 SHORT = {"redis-replica": 20, "nginx-ttl": 40}
-# Arrangements that are measured several times, each time with new programs: a run has only one fault, and what
-# happens in it is random.
+# Arrangements that are measured several times, each time with new programs: a run has only one
+# fault, and what happens in it is random.
 RUNS = {
     "etcd-five-killed": 30,
     "nginx-origin-errors": 10,
@@ -47,6 +45,7 @@ def main():
         for name in names():
             print(f"{name:32}{load_scenario(name)['title']}")
         return 0
+
     if options.short:
         agree = [agrees_briefly(name, options, duration) for name, duration in SHORT.items()]
     else:
@@ -76,7 +75,9 @@ def parse_options():
         default=HERE.parent.parent / "target/release/edgelag",
         help="the edgelag program",
     )
+
     options = parser.parse_args()
+
     if not (options.arrangement or options.all or options.short or options.list):
         parser.error("name an arrangement, or use --all, --short or --list")
     if unknown := set(options.arrangement) - set(names()):
@@ -88,32 +89,40 @@ def names():
     return sorted(path.stem for path in ARRANGEMENTS.glob("*.toml"))
 
 
+def scenario_path(name):
+    return ARRANGEMENTS / f"{name}.toml"
+
+
 def load_scenario(name):
-    with open(ARRANGEMENTS / f"{name}.toml", "rb") as file:
-        return tomllib.load(file)
+    return scenarios.load(scenario_path(name))
 
 
 def load_arrangement(name):
     """The subclass of `Arrangement` in NAME.py. Variants such as `NAME-cut` can omit their file."""
     while not (ARRANGEMENTS / f"{name}.py").exists() and "-" in name:
         name = name.rpartition("-")[0]
+
     spec = importlib.util.spec_from_file_location(name, ARRANGEMENTS / f"{name}.py")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
-    return next(
-        item
-        for item in vars(module).values()
-        if isinstance(item, type) and issubclass(item, Arrangement) and item.__module__ == name
-    )
+
+    for item in vars(module).values():
+        if isinstance(item, type) and issubclass(item, Arrangement) and item.__module__ == name:
+            return item
+    raise Refused(f"{name}.py has no subclass of Arrangement")
 
 
 def agrees_briefly(name, options, duration):
-    """Whether a short measurement agrees, or shows nothing because the machine was too busy. The second try makes a
-    wrong alarm unlikely: one of a thousand correct metrics exceeds its interval, and machines are seldom busy twice."""
+    """Whether a short measurement agrees, or shows nothing because the machine was too busy.
+
+    The second try makes a false alarm unlikely: one of a thousand correct metrics exceeds its
+    interval, and machines are seldom busy twice.
+    """
     for seed in (1, 2):
-        result = validate(name, options, duration, 0.999, seed)
+        result = validate(name, options, duration, confidence=0.999, seed=seed)
         if result.agrees:
             return True
+
     if result.was_disturbed:
         print(f"inconclusive: the machine was too busy to measure {name}")
     return result.was_disturbed
@@ -121,31 +130,18 @@ def agrees_briefly(name, options, duration):
 
 def validate(name, options, duration=None, confidence=0.99, seed=1):
     """Measures and predicts one arrangement, by default until its horizon. Returns the report."""
-    scenario, path = load_scenario(name), ARRANGEMENTS / f"{name}.toml"
+    scenario = load_scenario(name)
     if duration and "fault" in scenario:
         raise Refused(f"{name} has faults at fixed times, so it needs its whole horizon")
-    duration = duration or seconds(scenario["horizon"])
-    if duration <= seconds(scenario.get("warmup", "0s")):
+    duration = duration or scenarios.horizon_of(scenario)
+    if duration <= scenarios.warmup_of(scenario):
         raise Refused(f"{name} needs more than its warm-up of {scenario['warmup']}")
+
     with precise_timers() as priority:
-        measurements = [
-            measure_once(name, duration, seed + run) for run in range(RUNS.get(name, 1))
-        ]
-    settings = {**measurements[0].services, "horizon": f"{duration}s"}
-    trials = max(GROUPS, len(measurements))
-    if has_flows(scenario):
-        predicted = prediction.flows(options.edgelag, path, settings, trials)
-        result = report.of_flows(scenario, predicted, measurements, duration, priority, confidence)
-    else:
-        predicted = prediction.trials(options.edgelag, path, settings, trials)
-        traffic = (
-            prediction.traffic(options.edgelag, path, settings, trials)
-            if name in WITH_TRAFFIC
-            else None
-        )
-        result = report.create(
-            scenario, predicted, measurements, duration, priority, confidence, traffic
-        )
+        runs = [measure_once(name, duration, seed + run) for run in range(RUNS.get(name, 1))]
+    measured = Series(runs, duration, priority)
+
+    result = compare(name, measured, options.edgelag, confidence)
     result.print()
     if options.out:
         result.write(options.out / name)
@@ -154,9 +150,27 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
 
 def measure_once(name, duration, seed):
     """Starts the programs of an arrangement, measures one run, and ends them."""
-    with Processes(ARRANGEMENTS / f"{name}.toml", seed) as processes:
+    with Processes(scenario_path(name), seed) as processes:
         arrangement = load_arrangement(name)(load_scenario(name), processes)
         return clock.run(measure(arrangement, duration))
+
+
+def compare(name, measured, edgelag, confidence):
+    """Predicts an arrangement with its measured service times, and returns the report."""
+    scenario = load_scenario(name)
+    path = scenario_path(name)
+    settings = {**measured.runs[0].services, "horizon": f"{measured.duration}s"}
+    trials = max(GROUPS, len(measured.runs))
+
+    if has_flows(scenario):
+        predicted = prediction.flows(edgelag, path, settings, trials)
+        return report.of_flows(scenario, predicted, measured, confidence)
+
+    predicted = prediction.trials(edgelag, path, settings, trials)
+    traffic = None
+    if name in WITH_TRAFFIC:
+        traffic = prediction.traffic(edgelag, path, settings, trials)
+    return report.of_operations(scenario, predicted, measured, confidence, traffic)
 
 
 if __name__ == "__main__":

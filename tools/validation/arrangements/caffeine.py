@@ -1,4 +1,4 @@
-"""Java applications that keep the pages of an origin in their own memory, with the library Caffeine."""
+"""Java applications that keep the pages of an origin in their own memory, with Caffeine."""
 
 import pathlib
 
@@ -25,23 +25,26 @@ class Caffeine(EdgeCaches):
     def start_cache(self, at, tier, source):
         if not LIBRARY.exists():
             raise MissingProgram("libcaffeine-java is not installed")
+
         port = self.processes.free_port()
         spec = ",".join(self.rules(tier))
-        self.processes.start(
-            at, "java", *OPTIONS, "-cp", LIBRARY, APPLICATION, port, source, spec, port=port
-        )
+        command = ["java", *OPTIONS, "-cp", LIBRARY, APPLICATION, port, source, spec]
+        self.processes.start(at, *command, port=port)
         return port
 
     def rules(self, tier):
         """The settings of Caffeine for the rules of a tier."""
-        # A load locks a bin of the hash table. With room for all keys, no key waits for the load of another one.
+        # A load locks a bin of the hash table. With room for all keys, no key waits for the load of
+        # another one.
         yield f"initialCapacity={self.scenario['namespace']['pages']['keys']['count']}"
+
         if "ttl" in tier:
             yield f"expireAfterWrite={whole_seconds(tier['ttl'])}s"
         if "sliding_ttl" in tier:
             yield f"expireAfterAccess={whole_seconds(tier['sliding_ttl'])}s"
         if "refresh_ahead" in tier:
-            yield f"refreshAfterWrite={whole_seconds(tier['ttl']) - whole_seconds(tier['refresh_ahead'])}s"
+            age = whole_seconds(tier["ttl"]) - whole_seconds(tier["refresh_ahead"])
+            yield f"refreshAfterWrite={age}s"
 
     def services(self):
         """Only the origin: in edgelag, a hit in a local cache takes no time."""

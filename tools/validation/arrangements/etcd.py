@@ -1,5 +1,7 @@
-"""Three members of an etcd cluster, connected by relays. Clients use the member at their location, which asks the
-leader if necessary."""
+"""Three members of an etcd cluster, connected by relays.
+
+Clients use the member at their location, which asks the leader if necessary.
+"""
 
 import asyncio
 import contextlib
@@ -13,6 +15,7 @@ class EtcdCluster(Arrangement):
         store = self.scenario["namespace"]["store"]
         self.leader = store["replication"]["consensus"]["leader"]
         self.is_serializable = store["replication"]["consensus"]["reads"] == "local"
+
         ports = {at: self.processes.free_port() for at in store["replicas"]}
         peers = {
             at: f"http://127.0.0.1:{self.processes.relay('anybody', at, port)}"
@@ -21,6 +24,7 @@ class EtcdCluster(Arrangement):
         cluster = ",".join(f"{at}={peer}" for at, peer in peers.items())
         self.members = {at: self.start_etcd(at, ports[at], peers[at], cluster) for at in ports}
         await self.lead()
+
         self.commits = {}
         self.watches = [
             asyncio.create_task(self.note_commits(member)) for member in self.members.values()
@@ -33,22 +37,14 @@ class EtcdCluster(Arrangement):
         self.processes.start(
             at,
             "etcd",
-            "--name",
-            at,
-            "--data-dir",
-            self.processes.subfolder(at),
-            "--log-level",
-            "warn",
-            "--listen-client-urls",
-            address,
-            "--advertise-client-urls",
-            address,
-            "--listen-peer-urls",
-            f"http://127.0.0.1:{port}",
-            "--initial-advertise-peer-urls",
-            peer,
-            "--initial-cluster",
-            cluster,
+            f"--name={at}",
+            f"--data-dir={self.processes.subfolder(at)}",
+            "--log-level=warn",
+            f"--listen-client-urls={address}",
+            f"--advertise-client-urls={address}",
+            f"--listen-peer-urls=http://127.0.0.1:{port}",
+            f"--initial-advertise-peer-urls={peer}",
+            f"--initial-cluster={cluster}",
             "--pre-vote",
             at=at,
         )
@@ -56,17 +52,24 @@ class EtcdCluster(Arrangement):
 
     async def lead(self):
         """Waits until the cluster is ready, and makes the leader of the scenario lead."""
-        status = {at: await self.status(at) for at in self.members}
-        identity = {at: status[at]["header"]["member_id"] for at in status}
-        while (leader := (await self.status(self.leader)).get("leader")) != identity[self.leader]:
-            leading = next((at for at in identity if identity[at] == leader), None)
-            if leading:
-                await self.members[leading].call(
-                    "maintenance/transfer-leadership", targetID=identity[self.leader]
-                )
+        ids = {}
+        for at in self.members:
+            status = await self.status(at)
+            ids[at] = status["header"]["member_id"]
+        members_by_id = {ids[at]: member for at, member in self.members.items()}
+
+        wanted = ids[self.leader]
+        while True:
+            status = await self.status(self.leader)
+            if status.get("leader") == wanted:
+                return
+
+            if leading := members_by_id.get(status.get("leader")):
+                await leading.call("maintenance/transfer-leadership", targetID=wanted)
             await asyncio.sleep(0.1)
 
     async def status(self, at):
+        """The status of a member, as soon as it answers."""
         while True:
             try:
                 return await self.members[at].call("maintenance/status")
@@ -74,7 +77,10 @@ class EtcdCluster(Arrangement):
                 await asyncio.sleep(0.1)
 
     async def note_commits(self, member):
-        """Notes when the first member applies a write. This is the leader, as soon as the write has committed."""
+        """Notes when the first member applies a write.
+
+        This is the leader, as soon as the write has committed.
+        """
         while True:
             with contextlib.suppress(OSError, EOFError):
                 async for revision in member.watch():

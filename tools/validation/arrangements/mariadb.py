@@ -18,26 +18,32 @@ class MariaDbReplicas(Arrangement):
             at: self.start_mariadb(at, number, *options)
             for number, at in enumerate(store["replicas"], 1)
         }
+
         primary, *replicas = store["replicas"]
         self.primary = self.servers[primary]
         for replica in replicas:
-            stream = self.processes.relay(
-                primary, replica, self.primary.port, sends="write_ack", receives="write_request"
-            )
-            await self.servers[replica].execute(
-                f"CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT={stream}, MASTER_USER='root'"
-            )
-            await self.servers[replica].execute("START SLAVE")
+            await self.follow(primary, replica)
         await self.primary.execute(
             "CREATE TABLE mysql.item (id INT PRIMARY KEY, version INT) ENGINE=InnoDB"
         )
+
         rows = ", ".join(f"({key}, 0)" for key in range(store["keys"]["count"]))
         await self.primary.execute(f"INSERT INTO mysql.item VALUES {rows}")
         for replica in replicas:
             await self.wait_for_rows(replica)
 
+    async def follow(self, primary, replica):
+        """Lets a replica read the log of the primary through a relay."""
+        stream = self.processes.relay(
+            primary, replica, self.primary.port, sends="write_ack", receives="write_request"
+        )
+        source = f"MASTER_HOST='127.0.0.1', MASTER_PORT={stream}, MASTER_USER='root'"
+        await self.servers[replica].execute(f"CHANGE MASTER TO {source}")
+        await self.servers[replica].execute("START SLAVE")
+
     def start_mariadb(self, at, number, *options):
-        folder, port = self.processes.subfolder(at, "mysql"), self.processes.free_port()
+        folder = self.processes.subfolder(at, "mysql")
+        port = self.processes.free_port()
         self.processes.run(
             "mariadb-install-db",
             *OPTIONS,
@@ -45,6 +51,7 @@ class MariaDbReplicas(Arrangement):
             "--auth-root-authentication-method=normal",
             user="mysql",
         )
+
         self.processes.start(
             at,
             "mariadbd",

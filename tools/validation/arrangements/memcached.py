@@ -1,11 +1,14 @@
-"""memcached beside a database. Applications read through it, and delete what they write. Redis is the database."""
+"""memcached beside a database.
+
+Applications read through it, and delete what they write. Redis is the database.
+"""
 
 import asyncio
 
+from testbed import redis
 from testbed.arrangement import Arrangement
 from testbed.distributions import sampler
 from testbed.memcached import Memcached
-from testbed.redis import Redis
 from testbed.units import names
 
 # With a lease, the first miss creates an empty entry for this many seconds.
@@ -16,70 +19,55 @@ class CacheAside(Arrangement):
     async def start(self):
         store = self.scenario["namespace"]["store"]
         self.purge = store["cache"]["edge"]["purge"]
-        port, folder = self.processes.free_port(), self.processes.subfolder("database")
-        self.processes.start(
-            "database",
-            "redis-server",
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            port,
-            "--dir",
-            folder,
-            "--save",
-            "",
-            port=port,
-        )
-        self.database = Redis(port)
+        self.database = redis.start_server(self.processes, "database")
+
+        locations = names(self.scenario["client"]["readers"]["at"])
+        self.caches = {at: self.start_memcached(at) for at in locations}
+        # The running requests to the database, by location and key.
         self.fetches = {}
-        self.caches = {
-            at: self.start_memcached(at) for at in names(self.scenario["client"]["readers"]["at"])
-        }
 
     def start_memcached(self, at):
         port = self.processes.free_port()
-        self.processes.start(
-            at,
-            "memcached",
-            "-u",
-            "root",
-            "-l",
-            "127.0.0.1",
-            "-p",
-            port,
-            "-U",
-            0,
-            "-t",
-            1,
-            port=port,
-        )
+        command = f"memcached -u root -l 127.0.0.1 -p {port} -U 0 -t 1"
+        self.processes.start(at, *command.split(), port=port)
         return Memcached(port)
 
     async def read(self, at, key):
-        """Reads a key from the cache. Reads at one location that miss it share a request to the database."""
+        """Reads a key from the cache.
+
+        Reads at one location that miss it share a request to the database.
+        """
         token = None
         if (at, key) not in self.fetches:
             token, value = await self.look_up(at, key)
             if value:
                 return int(value)
+
+        # Another read may have started a fetch in the meantime.
         if (at, key) not in self.fetches:
             self.fetches[at, key] = asyncio.create_task(self.fetch(at, key, token))
         return await self.fetches[at, key]
 
     async def look_up(self, at, key):
-        """The value in the cache. If there is none, a lease returns a token that allows to store it."""
+        """A token that allows to store the value, if there are leases, and the cached value."""
         lease = f" c N{LEASE_SECONDS}" if self.purge.get("lease") else ""
         flags, value = await self.caches[at].command(f"mg {key} v{lease}")
-        return next((flag[1:] for flag in flags if flag.startswith("c")), None), value
+
+        for flag in flags:
+            if flag.startswith("c"):
+                return flag.removeprefix("c"), value
+        return None, value
 
     async def fetch(self, at, key, token):
-        """Reads a key from the database and stores it in the cache. The cache rejects a token if the entry was deleted
-        in the meantime."""
+        """Reads a key from the database and stores it in the cache.
+
+        The cache rejects a token if the entry was deleted in the meantime.
+        """
         async with self.exchange(at, "database"):
             version = await self.read_database(key)
-        await self.caches[at].command(
-            f"ms {key} {len(str(version))}{f' C{token}' if token else ''}", version
-        )
+
+        condition = f" C{token}" if token else ""
+        await self.caches[at].command(f"ms {key} {len(str(version))}{condition}", version)
         del self.fetches[at, key]
         return version
 
@@ -88,7 +76,8 @@ class CacheAside(Arrangement):
 
     async def write(self, at, key):
         async with self.exchange(at, "database"):
-            version, committed = await self.database.command("INCR", key), self.now()
+            version = await self.database.command("INCR", key)
+            committed = self.now()
             for cache in self.caches:
                 asyncio.create_task(self.delete_entry(cache, key))
         return version, committed

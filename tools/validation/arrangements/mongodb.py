@@ -1,5 +1,8 @@
-"""A replica set of MongoDB, connected by relays. Writes wait for a majority, and clients read from the member at their
-location: with the read concern "local" if the scenario has `uncommitted_reads`, otherwise with "majority"."""
+"""A replica set of MongoDB, connected by relays.
+
+Writes wait for a majority, and clients read from the member at their location: with the read
+concern "local" if the scenario has `uncommitted_reads`, otherwise with "majority".
+"""
 
 import asyncio
 
@@ -15,6 +18,7 @@ class ReplicaSet(Arrangement):
         options = store["replication"]["consensus"]
         self.primary = options["leader"]
         self.read_concern = "local" if options.get("uncommitted_reads") else "majority"
+
         self.members = {at: self.start_mongod(at) for at in store["replicas"]}
         await self.members[self.primary].command("admin", replSetInitiate=self.configuration())
         for member in self.members.values():
@@ -27,21 +31,14 @@ class ReplicaSet(Arrangement):
         self.processes.start(
             at,
             "mongod",
-            "--replSet",
-            "testbed",
-            "--bind_ip",
-            "127.0.0.1",
-            "--port",
-            port,
+            "--replSet=testbed",
+            "--bind_ip=127.0.0.1",
+            f"--port={port}",
             "--nounixsocket",
-            "--dbpath",
-            self.processes.subfolder(at),
-            "--wiredTigerCacheSizeGB",
-            0.25,
-            "--oplogSize",
-            50,
-            "--setParameter",
-            "diagnosticDataCollectionEnabled=false",
+            f"--dbpath={self.processes.subfolder(at)}",
+            "--wiredTigerCacheSizeGB=0.25",
+            "--oplogSize=50",
+            *("--setParameter", "diagnosticDataCollectionEnabled=false"),
             port=port,
             at=at,
         )
@@ -49,14 +46,11 @@ class ReplicaSet(Arrangement):
 
     def configuration(self):
         """Only the leader of the scenario can become the primary, and all others copy from it."""
-        members = [
-            {
-                "_id": number,
-                "host": f"127.0.0.1:{self.processes.relay('anybody', at, member.port)}",
-                "priority": int(at == self.primary),
-            }
-            for number, (at, member) in enumerate(self.members.items())
-        ]
+        members = []
+        for number, (at, member) in enumerate(self.members.items()):
+            port = self.processes.relay("anybody", at, member.port)
+            priority = 1 if at == self.primary else 0
+            members.append({"_id": number, "host": f"127.0.0.1:{port}", "priority": priority})
         return {"_id": "testbed", "members": members, "settings": {"chainingAllowed": False}}
 
     async def is_ready(self, member):
@@ -76,7 +70,8 @@ class ReplicaSet(Arrangement):
 
     async def write(self, at, key):
         async with self.exchange(at, self.primary):
-            version, committed = await self.increment(key, acknowledgements="majority"), self.now()
+            version = await self.increment(key, acknowledgements="majority")
+            committed = self.now()
         return version, committed
 
     async def increment(self, key, acknowledgements):
@@ -95,7 +90,5 @@ class ReplicaSet(Arrangement):
         """The time of an idle write includes the work of the secondaries."""
         return {
             "site.secondaries.service.replica_read": lambda: self.read("b", 0),
-            "site.primary.service.replica_write": lambda: self.increment(
-                0, acknowledgements="majority"
-            ),
+            "site.primary.service.replica_write": lambda: self.increment(0, "majority"),
         }

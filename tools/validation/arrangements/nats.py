@@ -1,5 +1,7 @@
-"""A key-value bucket of NATS JetStream on three servers, connected by relays. Clients use the server at their
-location."""
+"""A key-value bucket of NATS JetStream on three servers, connected by relays.
+
+Clients use the server at their location.
+"""
 
 import asyncio
 import contextlib
@@ -38,6 +40,7 @@ class NatsBucket(Arrangement):
         self.servers = {
             at: self.start_nats(at, cluster_ports[at], addresses) for at in store["replicas"]
         }
+
         await self.api("STREAM.CREATE.KV_store", **BUCKET)
         leader = store["replication"]["consensus"]["leader"]
         while (await self.api("STREAM.INFO.KV_store"))["cluster"].get("leader") != leader:
@@ -45,10 +48,12 @@ class NatsBucket(Arrangement):
             await asyncio.sleep(0.5)
 
     def start_nats(self, at, cluster_port, addresses):
-        folder, port = self.processes.subfolder(at), self.processes.free_port()
+        folder = self.processes.subfolder(at)
+        port = self.processes.free_port()
         routes = ", ".join(
             f'"nats://{address}"' for other, address in addresses.items() if other != at
         )
+
         configuration = folder / "nats.conf"
         configuration.write_text(
             CONFIGURATION.format(
@@ -65,15 +70,17 @@ class NatsBucket(Arrangement):
 
     async def api(self, method, **request):
         """Calls a method of JetStream, again and again until the cluster can answer."""
-        server, body = (
-            next(iter(self.servers.values())),
-            json.dumps(request).encode() if request else b"",
-        )
+        [server, *_] = self.servers.values()
+        body = json.dumps(request).encode() if request else b""
+
         while True:
             with contextlib.suppress(TimeoutError):
                 _, answer = await asyncio.wait_for(server.request(f"$JS.API.{method}", body), 1)
-                if answer and "error" not in (decoded := json.loads(answer)):
-                    return decoded
+                # Without a responder, the answer is empty.
+                if answer:
+                    decoded = json.loads(answer)
+                    if "error" not in decoded:
+                        return decoded
             await asyncio.sleep(0.1)
 
     async def read(self, at, key):

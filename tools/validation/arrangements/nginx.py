@@ -39,42 +39,49 @@ http {{
 
 class Nginx(EdgeCaches):
     def start_cache(self, at, tier, source):
-        folder, port = self.processes.subfolder(at), self.processes.free_port()
+        folder = self.processes.subfolder(at)
+        port = self.processes.free_port()
+        locations = " ".join(self.locations(tier))
+
         configuration = folder / "nginx.conf"
         configuration.write_text(
-            CONFIGURATION.format(
-                folder=folder, port=port, source=source, locations=" ".join(self.locations(tier))
-            )
+            CONFIGURATION.format(folder=folder, port=port, source=source, locations=locations)
         )
         self.processes.start(at, "nginx", "-c", configuration, port=port)
         return port
 
     async def remove(self, at, key):
-        """Purges by deleting the file of the entry. Debian's module for purges (2.3-4) crashes nginx 1.22."""
+        """Purges by deleting the file of the entry.
+
+        Debian's module for purges (2.3-4) crashes nginx 1.22.
+        """
         name = hashlib.md5(f"/{key}".encode()).hexdigest()
         (self.processes.folder / at / "cache" / name).unlink(missing_ok=True)
 
     def locations(self, tier):
-        """The block for pages with the rules of a tier, and one for the folder of each other namespace."""
+        """A block for the pages with the rules of a tier, and one for each other namespace."""
         for name, namespace in self.scenario["namespace"].items():
-            path, own = (
-                ("/", tier)
-                if name == "pages"
-                else (f"/{name}/", namespace.get("cache", {}).get("edge"))
-            )
+            if name == "pages":
+                path, own = "/", tier
+            else:
+                path, own = f"/{name}/", namespace.get("cache", {}).get("edge")
             rules = " ".join(self.rules(own)) if own else ""
             yield f"location {path} {{ proxy_pass http://source; {rules} }}"
 
     def rules(self, tier):
-        """The directives for the rules of a tier. nginx adds up to a second to each TTL, so the scenarios have the mean
-        lifetimes of entries, and nginx their whole seconds."""
-        ttl, negative_ttl = (
-            int(seconds(text)) for text in (tier["ttl"], tier.get("negative_ttl", tier["ttl"]))
-        )
+        """The directives for the rules of a tier.
+
+        nginx adds up to a second to each TTL, so the scenarios have the mean lifetimes of entries,
+        and nginx their whole seconds.
+        """
+        ttl = int(seconds(tier["ttl"]))
+        negative_ttl = int(seconds(tier.get("negative_ttl", tier["ttl"])))
+
         yield "proxy_cache pages;"
         yield f"proxy_cache_valid 200 {ttl}s;"
         yield f"proxy_cache_valid 404 {negative_ttl}s;"
         yield f"proxy_cache_lock {'on' if tier.get('coalesce', True) else 'off'};"
+
         if "stale_while_revalidate" in tier:
             yield "proxy_cache_use_stale updating;"
             yield "proxy_cache_background_update on;"

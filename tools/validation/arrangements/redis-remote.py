@@ -1,34 +1,19 @@
 """A Redis server, and clients elsewhere that reach it through relays."""
 
+from testbed import redis
 from testbed.arrangement import Arrangement
-from testbed.redis import Redis
 from testbed.units import names
 
 
 class RemoteRedis(Arrangement):
     async def start(self):
         [at] = self.scenario["namespace"]["store"]["replicas"]
-        port, folder = self.processes.free_port(), self.processes.subfolder(at)
-        self.processes.start(
-            at,
-            "redis-server",
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            port,
-            "--dir",
-            folder,
-            "--save",
-            "",
-            port=port,
-            at=at,
-        )
-        self.server = Redis(port)
-        clients = names(self.scenario["client"]["readers"]["at"])
-        self.connections = {
-            at: self.server,
-            **{client: Redis(self.processes.relay(client, at, port)) for client in clients},
-        }
+        self.server = redis.start_server(self.processes, at, at=at)
+
+        self.connections = {at: self.server}
+        for client in names(self.scenario["client"]["readers"]["at"]):
+            port = self.processes.relay(client, at, self.server.port)
+            self.connections[client] = redis.Redis(port)
 
     async def read(self, at, key):
         return int(await self.connections[at].command("GET", key) or 0)

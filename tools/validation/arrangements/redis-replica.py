@@ -2,60 +2,41 @@
 
 import asyncio
 
+from testbed import redis
 from testbed.arrangement import Arrangement
-from testbed.redis import Redis
+from testbed.scenarios import faults_of
 
 
 class RedisReplicas(Arrangement):
     async def start(self):
         store = self.scenario["namespace"]["store"]
         options = store["replication"]["primary-backup"]
-        self.restarts = any(
-            "site-down" in fault["what"] for fault in self.scenario.get("fault", {}).values()
-        )
+        self.restarts = any("site-down" in fault["what"] for fault in faults_of(self.scenario))
         self.awaited_replicas = options.get("mode", {}).get("semi-synchronous", 0)
+
         primary, *replicas = store["replicas"]
         self.servers = {primary: self.start_redis(primary)}
         source = primary
         for replica in replicas:
-            stream = self.processes.relay(
-                source,
-                replica,
-                self.servers[source].port,
-                sends="write_ack",
-                receives="write_request",
-            )
-            self.servers[replica] = self.start_redis(replica, "--replicaof", "127.0.0.1", stream)
-            while b"master_link_status:up" not in await self.servers[replica].command(
-                "INFO", "replication"
-            ):
-                await asyncio.sleep(0.05)
+            self.servers[replica] = await self.start_replica(replica, source)
             if "tree" in options["fan_out"]:
                 source = replica
 
+    async def start_replica(self, at, source):
+        """Starts a server that follows the one at `source`, and waits until it does."""
+        port = self.servers[source].port
+        stream = self.processes.relay(source, at, port, sends="write_ack", receives="write_request")
+        server = self.start_redis(at, "--replicaof", "127.0.0.1", stream)
+
+        while b"master_link_status:up" not in await server.command("INFO", "replication"):
+            await asyncio.sleep(0.05)
+        return server
+
     def start_redis(self, at, *options):
         """Starts a server. It keeps its data if its location fails, in a log of commands."""
-        port, folder = self.processes.free_port(), self.processes.subfolder(at)
-        self.processes.start(
-            at,
-            "redis-server",
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            port,
-            "--dir",
-            folder,
-            "--save",
-            "",
-            "--appendonly",
-            "yes" if self.restarts else "no",
-            "--repl-diskless-sync-delay",
-            0,
-            *options,
-            port=port,
-            at=at,
-        )
-        return Redis(port)
+        keeps_log = "yes" if self.restarts else "no"
+        common = ["--appendonly", keeps_log, "--repl-diskless-sync-delay", 0]
+        return redis.start_server(self.processes, at, *common, *options, at=at)
 
     async def read(self, at, key):
         return int(await self.servers[at].command("GET", key) or 0)
@@ -68,9 +49,8 @@ class RedisReplicas(Arrangement):
         return version, self.now()
 
     def services(self):
+        primary = self.servers["primary"]
         return {
             "site.servers.service.replica_read": lambda: self.read("replica-1", 0),
-            "site.servers.service.replica_write": lambda: self.servers["primary"].command(
-                "INCR", 0
-            ),
+            "site.servers.service.replica_write": lambda: primary.command("INCR", 0),
         }

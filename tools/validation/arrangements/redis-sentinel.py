@@ -1,22 +1,29 @@
-"""A Redis server and a Sentinel at each location, all behind relays. Before each write, a client asks the Sentinel at
-its location for the primary.
+"""A Redis server and a Sentinel at each location, all behind relays.
 
-A write appends a unique number to the list of its key. So the lists of the last primary show which writes survived.
+Before each write, a client asks the Sentinel at its location for the primary.
+
+A write appends a unique number to the list of its key. So the lists of the last primary show which
+writes survived.
 """
 
 import asyncio
-import contextlib
 import itertools
 
+from testbed import redis
 from testbed.arrangement import Arrangement
 from testbed.failover import lost_share
-from testbed.redis import Redis
 from testbed.units import seconds
 
 GROUP = "store"
 SECONDS_TO_SETTLE = 60
 # A title of the process would overwrite its environment, in which relays look for its location.
-SERVER = ["--bind", "127.0.0.1", "--set-proc-title", "no"]
+KEEP_ENVIRONMENT = ["--set-proc-title", "no"]
+
+SENTINEL_CONFIGURATION = """\
+sentinel announce-port {relay}
+sentinel monitor {group} 127.0.0.1 {primary} {majority}
+sentinel down-after-milliseconds {group} {down_after_ms:.0f}
+"""
 
 
 class RedisWithSentinel(Arrangement):
@@ -25,69 +32,55 @@ class RedisWithSentinel(Arrangement):
         self.options = self.store["replication"]["primary-backup"]
         self.numbers = itertools.count()
         self.commits = {}
+
         ports = {at: self.processes.free_port() for at in self.store["replicas"]}
         self.relays = {at: self.processes.relay("anybody", at, port) for at, port in ports.items()}
         self.servers = {at: self.start_redis(at, port) for at, port in ports.items()}
         await self.wait_for_one_primary()
+
         self.sentinels = {at: self.start_sentinel(at) for at in ports}
         for sentinel in self.sentinels.values():
             while not await self.knows_all_others(sentinel):
                 await asyncio.sleep(0.1)
 
     def start_redis(self, at, port):
-        """Starts a server that tells others the port of its relay instead of its own."""
-        options = ["--replica-announce-port", self.relays[at]]
-        if at != self.options["primary"]:
-            options += ["--replicaof", "127.0.0.1", self.relays[self.options["primary"]]]
+        """Starts a server that announces the port of its relay instead of its own."""
+        options = [*KEEP_ENVIRONMENT, "--repl-diskless-sync-delay", 0]
+        options += ["--replica-announce-port", self.relays[at]]
+
+        primary = self.options["primary"]
+        if at != primary:
+            options += ["--replicaof", "127.0.0.1", self.relays[primary]]
         if fence_after := self.options.get("fence_after"):
-            options += [
-                "--min-replicas-to-write",
-                1,
-                "--min-replicas-max-lag",
-                round(seconds(fence_after)),
-            ]
-        self.processes.start(
-            at,
-            "redis-server",
-            *SERVER,
-            "--port",
-            port,
-            "--dir",
-            self.processes.subfolder(at),
-            "--save",
-            "",
-            "--repl-diskless-sync-delay",
-            0,
-            *options,
-            port=port,
-            at=at,
-        )
-        return Redis(port)
+            options += ["--min-replicas-to-write", 1]
+            options += ["--min-replicas-max-lag", round(seconds(fence_after))]
+
+        return redis.start_server(self.processes, at, *options, port=port, at=at)
 
     def start_sentinel(self, at):
-        """Starts a Sentinel. `promote_after` is its time until it considers the primary to be down."""
-        port, folder = self.processes.free_port(), self.processes.subfolder(f"sentinel-{at}")
-        majority = len(self.servers) // 2 + 1
+        """Starts a Sentinel.
+
+        `promote_after` is its time until it considers the primary to be down.
+        """
+        name = f"sentinel-{at}"
+        port = self.processes.free_port()
+        folder = self.processes.subfolder(name)
+
         configuration = folder / "sentinel.conf"
         configuration.write_text(
-            f"sentinel announce-port {self.processes.relay('anybody', at, port)}\n"
-            f"sentinel monitor {GROUP} 127.0.0.1 {self.relays[self.options['primary']]} {majority}\n"
-            f"sentinel down-after-milliseconds {GROUP} {seconds(self.options['promote_after']) * 1000:.0f}\n"
+            SENTINEL_CONFIGURATION.format(
+                relay=self.processes.relay("anybody", at, port),
+                group=GROUP,
+                primary=self.relays[self.options["primary"]],
+                majority=len(self.servers) // 2 + 1,
+                down_after_ms=seconds(self.options["promote_after"]) * 1000,
+            )
         )
-        self.processes.start(
-            f"sentinel-{at}",
-            "redis-server",
-            configuration,
-            "--sentinel",
-            *SERVER,
-            "--port",
-            port,
-            "--dir",
-            folder,
-            port=port,
-            at=at,
-        )
-        return Redis(port)
+
+        command = ["redis-server", configuration, "--sentinel", *KEEP_ENVIRONMENT]
+        command += ["--bind", "127.0.0.1", "--port", port, "--dir", folder]
+        self.processes.start(name, *command, port=port, at=at)
+        return redis.Redis(port)
 
     async def knows_all_others(self, sentinel):
         known = await sentinel.commands(
@@ -100,15 +93,17 @@ class RedisWithSentinel(Arrangement):
         async with asyncio.timeout(SECONDS_TO_SETTLE):
             while True:
                 for server in self.servers.values():
-                    # A server closes its connections when its role changes.
-                    with contextlib.suppress(EOFError, ConnectionError):
-                        state = await server.command("INFO", "replication")
-                        if (
-                            b"role:master" in state
-                            and state.count(b"state=online") == len(self.servers) - 1
-                        ):
-                            return server
+                    if await self.leads_all_others(server):
+                        return server
                 await asyncio.sleep(0.1)
+
+    async def leads_all_others(self, server):
+        try:
+            state = await server.command("INFO", "replication")
+        except (EOFError, ConnectionError):
+            # A server closes its connections when its role changes.
+            return False
+        return b"role:master" in state and state.count(b"state=online") == len(self.servers) - 1
 
     async def primary_for(self, at):
         """The location of the primary, as the Sentinel at a location believes."""
@@ -116,7 +111,8 @@ class RedisWithSentinel(Arrangement):
         return next(location for location, relay in self.relays.items() if relay == int(port))
 
     async def write(self, at, key):
-        primary, number = await self.primary_for(at), next(self.numbers)
+        primary = await self.primary_for(at)
+        number = next(self.numbers)
         async with self.exchange(at, primary):
             version = await self.servers[primary].command("RPUSH", key, number)
             self.commits[number] = self.now()
@@ -124,12 +120,11 @@ class RedisWithSentinel(Arrangement):
 
     async def lost_writes(self, warmup):
         primary = await self.wait_for_one_primary()
-        lists = await primary.commands(
-            *(("LRANGE", key, 0, -1) for key in range(self.store["keys"]["count"]))
-        )
-        return lost_share(
-            self.commits, {int(number) for numbers in lists for number in numbers}, warmup
-        )
+        keys = range(self.store["keys"]["count"])
+        lists = await primary.commands(*(("LRANGE", key, 0, -1) for key in keys))
+
+        surviving = {int(number) for numbers in lists for number in numbers}
+        return lost_share(self.commits, surviving, warmup)
 
     def services(self):
         """The time of a write includes the question to the Sentinel."""

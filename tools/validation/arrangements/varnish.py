@@ -29,7 +29,8 @@ sub vcl_backend_response {{
 
 class Varnish(EdgeCaches):
     def start_cache(self, at, tier, source):
-        folder, port = self.processes.subfolder(at), self.processes.free_port()
+        folder = self.processes.subfolder(at)
+        port = self.processes.free_port()
         configuration = folder / "cache.vcl"
         configuration.write_text(
             CONFIGURATION.format(
@@ -39,24 +40,10 @@ class Varnish(EdgeCaches):
                 purge="hash" if tier.get("purge", {}).get("soft") else "purge",
             )
         )
-        self.processes.start(
-            at,
-            "varnishd",
-            "-F",
-            "-j",
-            "none",
-            "-n",
-            folder / "state",
-            "-s",
-            "malloc,16m",
-            "-f",
-            configuration,
-            "-a",
-            f"127.0.0.1:{port}",
-            "-p",
-            "timeout_idle=3600",
-            port=port,
-        )
+
+        command = ["varnishd", "-F", "-j", "none", "-s", "malloc,16m", "-p", "timeout_idle=3600"]
+        command += ["-n", folder / "state", "-f", configuration, "-a", f"127.0.0.1:{port}"]
+        self.processes.start(at, *command, port=port)
         return port
 
     async def remove(self, at, key):

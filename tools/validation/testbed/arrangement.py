@@ -8,7 +8,10 @@ from .network import Network
 
 
 class Arrangement:
-    """Subclasses start processes and say how clients use them. README.md explains how to write one."""
+    """Subclasses start processes and say how clients use them.
+
+    README.md explains how to write one.
+    """
 
     def __init__(self, scenario, processes):
         self.scenario = scenario
@@ -23,12 +26,17 @@ class Arrangement:
         raise NotImplementedError
 
     async def read(self, at, key):
-        """Reads a key for a client at a location. Returns the version, 0 if the key was never written."""
+        """Reads a key for a client at a location.
+
+        Returns the version, 0 if the key was never written.
+        """
         raise NotImplementedError
 
     async def write(self, at, key):
-        """Writes a key for a client at a location. Returns the version, as numbered by the store, and `self.now()` at
-        the commit."""
+        """Writes a key for a client at a location.
+
+        Returns the version, as numbered by the store, and `self.now()` at the commit.
+        """
         raise NotImplementedError
 
     async def delete(self, at, key):
@@ -40,16 +48,24 @@ class Arrangement:
         return item
 
     async def has_version(self, at, key, version):
-        """Asks for one version of a key by its name, for a step with `keep`. Returns whether it can be had."""
+        """Asks for one version of a key by its name, for a step with `keep`.
+
+        Returns whether it can be had.
+        """
         raise NotImplementedError
 
     async def lost_writes(self, warmup):
-        """After the trial: the share of the writes that committed after the warm-up, but that the store does not have
-        any more. `None` if the arrangement does not look for them."""
+        """The share of the writes after the warm-up that committed, but that the store has lost.
+
+        It is called after the trial. `None` means that the arrangement does not look for them.
+        """
         return None
 
     def services(self):
-        """Service times to measure while the processes are idle: scenario keys with functions that do the work once."""
+        """Service times to measure while the processes are idle.
+
+        Returns keys of the scenario, each with a function that does the work once.
+        """
         return {}
 
     def now(self):
@@ -58,7 +74,7 @@ class Arrangement:
 
     @contextlib.asynccontextmanager
     async def exchange(self, asking, answering, request="request", response="response"):
-        """Delays the enclosed work as a request between two locations, and its result as the response."""
+        """Delays the enclosed work as a request between locations, and its end as the response."""
         await self.message(asking, answering, request)
         yield
         await self.message(asking, answering, response)
@@ -67,6 +83,7 @@ class Arrangement:
         """Waits as long as a message travels; forever if it is lost."""
         if asking == answering and leg in ("request", "response"):
             return
+
         delay = self.network.delay(asking, answering, leg, self.now())
         if delay is None:
             await asyncio.get_running_loop().create_future()

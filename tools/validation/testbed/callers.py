@@ -1,4 +1,7 @@
-"""Finds out which program opened a connection to a relay. Programs that share one address of a server need it."""
+"""Finds out which program opened a connection to a relay.
+
+Programs that share one address of a server need it.
+"""
 
 import os
 import pathlib
@@ -8,26 +11,36 @@ LOCATION = "EDGELAG_LOCATION"
 
 
 def location(port, testbed):
-    """The location of the program whose end of a connection has this port; `None` if it has closed it already.
-    `testbed` is the process that started the program."""
+    """The location of the program whose end of a connection has this port.
+
+    `testbed` is the process that started the program. Returns `None` if the connection is closed.
+    """
     socket = f"socket:[{inode(port)}]"
     for children in pathlib.Path(f"/proc/{testbed}/task").glob("*/children"):
         for pid in children.read_text().split():
             if socket in open_files(pid):
-                variables = pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0")
-                return next(
-                    text.partition("=")[2] for text in variables if text.startswith(f"{LOCATION}=")
-                )
+                return environment(pid)[LOCATION]
     return None
 
 
+def environment(pid):
+    """The environment variables with which a process has started."""
+    variables = {}
+    for entry in pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0"):
+        name, _, value = entry.partition("=")
+        variables[name] = value
+    return variables
+
+
 def inode(port):
-    """The number of the socket with this port."""
-    lines = pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]
-    return next(
-        (line.split()[9] for line in lines if int(line.split()[1].partition(":")[2], 16) == port),
-        None,
-    )
+    """The number of the socket with this port; `None` if there is none."""
+    _heading, *lines = pathlib.Path("/proc/net/tcp").read_text().splitlines()
+    for line in lines:
+        columns = line.split()
+        _address, _, local_port = columns[1].partition(":")
+        if int(local_port, 16) == port:
+            return columns[9]
+    return None
 
 
 def open_files(pid):

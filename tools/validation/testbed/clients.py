@@ -1,4 +1,4 @@
-"""Clients that start operations at planned times, whether or not earlier ones have been answered."""
+"""Clients that start operations at planned times, without waiting for earlier answers."""
 
 import asyncio
 import contextlib
@@ -11,17 +11,21 @@ SECONDS_FOR_LAST_ANSWERS = 5
 
 async def run(arrangement, planned, timeout, lateness):
     """Carries out the planned operations. Returns them after the last answer."""
-    operations, running = [], set()
+    operations = []
+    running = set()
     for plan in planned:
         start = arrangement.trial_start + plan.start
         await asyncio.sleep(start - clock.now())
         lateness.record(start)
+
         kind = "write" if plan.kind == "delete" else plan.kind
         operation = Operation(plan.client, kind, plan.key, arrangement.now())
         operations.append(operation)
+
         task = asyncio.create_task(carry_out(arrangement, plan, operation, timeout))
         running.add(task)
         task.add_done_callback(running.discard)
+
     if running:
         await asyncio.wait(running, timeout=SECONDS_FOR_LAST_ANSWERS)
     for task in running:
@@ -41,11 +45,15 @@ async def carry_out(arrangement, plan, operation, timeout):
 
 
 async def attempt(arrangement, plan, operation, timeout):
-    """Tries an operation once. After `timeout` its client does not wait any longer, but the last attempt continues."""
+    """Tries an operation once.
+
+    After `timeout` its client does not wait any longer, but the last attempt continues.
+    """
     start = arrangement.now()
     there, back = plan.access
     if there:
         await asyncio.sleep(there)
+
     try:
         if plan.kind == "read":
             operation.version = await arrangement.read(plan.at, plan.key)
@@ -57,4 +65,5 @@ async def attempt(arrangement, plan, operation, timeout):
         operation.answered = arrangement.now() - start <= timeout
     except Exception as error:
         operation.error = repr(error)
+
     operation.end = min(arrangement.now(), start + timeout)

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import selectors
 import time
+import typing
 
 now = time.monotonic
 # Timers that are later than this in one of a hundred cases change the results.
@@ -12,11 +13,22 @@ PAUSE_BETWEEN_TIMERS = 0.005
 
 
 def run(main):
-    """Runs a coroutine. `select` waits to the microsecond; the default `epoll` rounds timers up to a millisecond."""
-    with asyncio.Runner(
-        loop_factory=lambda: asyncio.SelectorEventLoop(selectors.SelectSelector())
-    ) as runner:
+    """Runs a coroutine with precise timers."""
+    with asyncio.Runner(loop_factory=precise_loop) as runner:
         return runner.run(main)
+
+
+def precise_loop():
+    # `select` waits to the microsecond. The default `epoll` rounds timers up to a millisecond.
+    return asyncio.SelectorEventLoop(selectors.SelectSelector())
+
+
+class Quantiles(typing.NamedTuple):
+    """How late the timers of a program were, in seconds."""
+
+    median: float
+    p99: float
+    max: float
 
 
 class Lateness:
@@ -43,13 +55,19 @@ class Lateness:
         task.cancel()
 
     def quantiles(self):
-        """The median, the 99th percentile and the maximum."""
         ordered = sorted(self.values) or [0.0]
-        return [
-            ordered[min(int(share * len(ordered)), len(ordered) - 1)] for share in (0.5, 0.99, 1)
-        ]
+        count = len(ordered)
+        return Quantiles(ordered[count // 2], ordered[int(0.99 * count)], ordered[-1])
+
+
+def worst(lateness):
+    """The largest of each of several `Quantiles`; `None` if there are none."""
+    known = [quantiles for quantiles in lateness if quantiles]
+    if not known:
+        return None
+    return Quantiles(*(max(values) for values in zip(*known)))
 
 
 def was_disturbed(*lateness):
-    """Whether the machine was too busy for precise timers, by the quantiles of their lateness in some programs."""
-    return any(p99 > MAX_LATENESS for _, p99, _ in filter(None, lateness))
+    """Whether the machine was too busy for precise timers, by the `Quantiles` of some programs."""
+    return any(quantiles.p99 > MAX_LATENESS for quantiles in lateness if quantiles)

@@ -33,102 +33,101 @@ class Row:
 
 
 def compare(scenario, predicted, measured, confidence):
-    """One row for each metric. Differences are allowed up to the joint confidence interval or the metric's tolerance,
-    whichever is larger."""
+    """One row for each metric that both lists of samples have."""
     rows = []
     for metric in metrics(scenario):
-        estimates = [
-            estimate([sample.operations for sample in samples], metric.statistic, metric.is_pooled)
-            for samples in (predicted, measured)
-        ]
-        if None not in estimates:
-            one, other = estimates[0], with_error(estimates[1], estimates[0])
-            allowed = max(
-                joint_interval(one, other, confidence),
-                metric.tolerance,
-                metric.relative * one.value,
-            )
-            rows.append(Row(metric.name, metric.unit, one, other, allowed))
-    return (
-        rows
-        + lost_writes_row(predicted, measured, confidence)
-        + visibility_row(predicted, measured)
-    )
+        expected = estimate_of(metric, predicted)
+        found = estimate_of(metric, measured)
+        if expected is None or found is None:
+            continue
+
+        found = with_error(found, expected)
+        allowed = metric.allowed_difference(expected, found, confidence)
+        rows.append(Row(metric.name, metric.unit, expected, found, allowed))
+
+    rows += lost_writes_row(predicted, measured, confidence)
+    rows += visibility_row(predicted, measured)
+    return rows
+
+
+def estimate_of(metric, samples):
+    groups = [sample.operations for sample in samples]
+    return estimate(groups, metric.statistic, metric.is_pooled)
 
 
 def with_error(measured, predicted):
-    """A measurement during faults is a single sample. If the prediction is right, it varies as much as one trial."""
+    """The measured estimate with a standard error.
+
+    A measurement during faults is a single sample. If the prediction is right, it varies as much as
+    one trial.
+    """
     if measured.standard_error is not None:
         return measured
     return Estimate(measured.value, predicted.standard_error * math.sqrt(GROUPS))
 
 
 def lost_writes_row(predicted, measured, confidence):
-    """The share of lost writes, if both sides know it. It belongs to whole trials, not to their operations."""
-    one, other = (
-        estimate([sample.log for sample in samples], lambda log: log.lost_writes, is_pooled=False)
-        for samples in (predicted, measured)
-    )
-    if one is None or other is None:
+    """The share of lost writes, if both sides know it.
+
+    It belongs to whole trials, not to their operations.
+    """
+    share = operator.attrgetter("log.lost_writes")
+    expected = estimate(predicted, share, is_pooled=False)
+    found = estimate(measured, share, is_pooled=False)
+    if expected is None or found is None:
         return []
-    other = with_error(other, one)
-    return [
-        Row(
-            "lost writes",
-            "%",
-            one,
-            other,
-            max(joint_interval(one, other, confidence), LOSS_TOLERANCE),
-        )
-    ]
+
+    found = with_error(found, expected)
+    allowed = max(joint_interval(expected, found, confidence), LOSS_TOLERANCE)
+    return [Row("lost writes", "%", expected, found, allowed)]
 
 
 def traffic_rows(predicted, measured, confidence):
-    """One row for each measured figure of caches. Both sides are lists with the figures of each trial or batch."""
+    """One row for each measured figure of caches.
+
+    Both sides are lists with the figures of each trial or batch.
+    """
     rows = []
     for figure in measured[0]:
-        one, other = (
-            estimate(groups, operator.itemgetter(figure), is_pooled=False)
-            for groups in (predicted, measured)
-        )
-        other = with_error(other, one)
-        interval = joint_interval(one, other, confidence)
-        if figure.metric == "origin_requests":
-            name = (
-                "origin requests"
-                if figure.phase == "*"
-                else f"origin requests {figure.phase} the fault"
-            )
-            rows.append(Row(name, "/s", one, other, interval))
+        value = operator.itemgetter(figure)
+        expected = estimate(predicted, value, is_pooled=False)
+        found = with_error(estimate(measured, value, is_pooled=False), expected)
+        interval = joint_interval(expected, found, confidence)
+
+        if figure.metric == "hit_ratio":
+            rows.append(Row("hit ratio", "%", expected, found, max(interval, HIT_TOLERANCE)))
         else:
-            rows.append(Row("hit ratio", "%", one, other, max(interval, HIT_TOLERANCE)))
+            when = "" if figure.phase == "*" else f" {figure.phase} the fault"
+            rows.append(Row(f"origin requests{when}", "/s", expected, found, interval))
     return rows
 
 
 def visibility_row(predicted, measured):
-    """The root mean square difference between both curves of t-visibility. `predicted` is the difference that random
-    errors alone cause; twice as much is allowed."""
+    """The root mean square difference between both curves of t-visibility.
+
+    The row's prediction is the difference that random errors alone cause. Twice as much is allowed.
+    """
     window = visibility_window(predicted)
     if not window:
         return []
-    pairs = []
+
+    differences = []
+    errors = []
     for one, other in zip(visibility(predicted, window), visibility(measured, window)):
-        predicted_share = Estimate(one.y, one.standard_error)
-        pairs.append(
-            (predicted_share, with_error(Estimate(other.y, other.standard_error), predicted_share))
-        )
-    difference = root_mean_square(one.value - other.value for one, other in pairs)
-    noise = root_mean_square(joint_error(one, other) for one, other in pairs)
-    allowed = max(VISIBILITY_TOLERANCE, 2 * noise) - noise
-    return [
-        Row(
-            "t-visibility, RMS difference",
-            "%",
-            Estimate(noise, 0),
-            Estimate(difference, 0),
-            allowed,
-        )
-    ]
+        expected = Estimate(one.y, one.standard_error)
+        found = with_error(Estimate(other.y, other.standard_error), expected)
+        differences.append(expected.value - found.value)
+        errors.append(joint_error(expected, found))
+
+    noise = root_mean_square(errors)
+    row = Row(
+        metric="t-visibility, RMS difference",
+        unit="%",
+        predicted=Estimate(noise, 0),
+        measured=Estimate(root_mean_square(differences), 0),
+        allowed=max(VISIBILITY_TOLERANCE, 2 * noise) - noise,
+    )
+    return [row]
 
 
 def root_mean_square(values):

@@ -1,10 +1,11 @@
 """Curves of predicted and measured operations over the same points."""
 
+import dataclasses
 import math
 import typing
 
-from .estimates import quantile
-from .metrics import staleness_ages
+from .estimates import Estimate, quantile
+from .metrics import answered_reads, staleness_ages
 
 VISIBILITY_POINTS = 15
 CDF_SHARES = [number / 100 for number in range(100)]
@@ -24,71 +25,83 @@ class Point(typing.NamedTuple):
     standard_error: float | None = None  # `None` if there is no estimate
 
 
+@dataclasses.dataclass(slots=True)
+class Count:
+    """How many of some attempts were hits."""
+
+    hits: int = 0
+    attempts: int = 0
+
+    def add(self, is_hit):
+        self.hits += is_hit
+        self.attempts += 1
+
+
 def visibility_window(samples):
     """The time after a commit in which nearly all stale reads happen."""
-    return quantile([age for sample in samples for age in staleness_ages(sample.operations)], 0.999)
+    ages = [age for sample in samples for age in staleness_ages(sample.operations)]
+    return quantile(ages, 0.999)
 
 
 def visibility(samples, window):
-    """t-visibility: the share of reads that return a version or a newer one, by the time since its commit."""
+    """t-visibility: the share of reads that have a version, by the time since its commit."""
     counts = [visibility_counts(sample, window) for sample in samples]
-    width = window / VISIBILITY_POINTS
-    for index, groups in enumerate(zip(*counts)):
-        if share := ratio(groups):
-            yield Point((index + 0.5) * width, *share)
+    return shares(counts, window / VISIBILITY_POINTS)
 
 
 def visibility_counts(sample, window):
-    """Fresh reads and all reads in each part of the window."""
-    counts = [[0, 0] for _ in range(VISIBILITY_POINTS)]
-    for read in sample.operations:
-        if read.kind == "read" and read.answered:
-            for since, version in sample.log.commits_before(read, window):
-                count = counts[min(int(since / window * VISIBILITY_POINTS), VISIBILITY_POINTS - 1)]
-                count[0] += read.version >= version
-                count[1] += 1
+    """The reads in each part of the window. A hit returns the version or a newer one."""
+    counts = [Count() for _ in range(VISIBILITY_POINTS)]
+    for read in answered_reads(sample.operations):
+        for since, version in sample.log.commits_before(read, window):
+            index = min(int(since / window * VISIBILITY_POINTS), VISIBILITY_POINTS - 1)
+            counts[index].add(read.version >= version)
     return counts
 
 
+def timeline(samples, duration, judge):
+    """The share of operations for which `judge` is true, by time.
+
+    Ignores those for which it is `None`.
+    """
+    counts = [timeline_counts(sample, duration, judge) for sample in samples]
+    return shares(counts, duration / TIMELINE_SLICES)
+
+
+def timeline_counts(sample, duration, judge):
+    counts = [Count() for _ in range(TIMELINE_SLICES)]
+    for operation in sample.operations:
+        is_hit = judge(operation)
+        if is_hit is not None and operation.start < duration:
+            counts[int(operation.start / duration * TIMELINE_SLICES)].add(is_hit)
+    return counts
+
+
+def shares(counts, width):
+    """A point in the middle of each slice of time that has attempts.
+
+    `counts` has a `Count` for each sample and slice.
+    """
+    for index, groups in enumerate(zip(*counts)):
+        if share := ratio(groups):
+            yield Point((index + 0.5) * width, share.value, share.standard_error)
+
+
 def ratio(groups):
-    """Hits divided by attempts over all groups, with the standard error of this ratio. `None` without attempts."""
-    hits, attempts = (sum(column) for column in zip(*groups))
+    """The estimate of the share of hits from the `Count` of each group; `None` without attempts."""
+    attempts = sum(group.attempts for group in groups)
     if not attempts:
         return None
-    share, number = hits / attempts, len(groups)
-    if number == 1:
-        return share, None
-    deviations = sum((own_hits - share * own_attempts) ** 2 for own_hits, own_attempts in groups)
-    return share, math.sqrt(deviations * number / (number - 1)) / attempts
+
+    share = sum(group.hits for group in groups) / attempts
+    if len(groups) == 1:
+        return Estimate(share, None)
+
+    deviations = sum((group.hits - share * group.attempts) ** 2 for group in groups)
+    return Estimate(share, math.sqrt(deviations * len(groups) / (len(groups) - 1)) / attempts)
 
 
 def cumulative(values):
     """The share of values up to a value, without the largest hundredth."""
     ordered = sorted(values)
     return [Point(ordered[int(share * len(ordered))], share) for share in CDF_SHARES]
-
-
-def is_stale(operation):
-    """Whether a read is stale; `None` for operations that cannot be."""
-    return (
-        operation.overdue is not None if operation.kind == "read" and operation.answered else None
-    )
-
-
-def is_answered(operation):
-    return operation.answered
-
-
-def timeline(samples, duration, count):
-    """The share of operations for which `count` is true, by time. Ignores those for which it is `None`."""
-    groups = [[[0, 0] for _ in range(TIMELINE_SLICES)] for _ in samples]
-    for sample, counts in zip(samples, groups):
-        for operation in sample.operations:
-            hit = count(operation)
-            if hit is not None and operation.start < duration:
-                part = counts[int(operation.start / duration * TIMELINE_SLICES)]
-                part[0] += hit
-                part[1] += 1
-    for index, parts in enumerate(zip(*groups)):
-        if share := ratio(parts):
-            yield Point((index + 0.5) * duration / TIMELINE_SLICES, *share)

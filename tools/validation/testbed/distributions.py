@@ -8,7 +8,10 @@ from .units import seconds, share
 
 
 def sampler(spec):
-    """A function that draws a time in seconds with a random generator. `spec` is a time or a distribution."""
+    """A function that draws a time in seconds with a random generator.
+
+    `spec` is a time or a distribution.
+    """
     if isinstance(spec, str):
         constant = seconds(spec)
         return lambda rng: constant
@@ -27,12 +30,14 @@ def exponential(options):
 
 
 def normal(options):
+    """Without negative values: they are drawn again."""
     mean, deviation = seconds(options["mean"]), seconds(options["sd"])
 
     def draw(rng):
-        while (value := rng.gauss(mean, deviation)) < 0:
-            pass
-        return value
+        while True:
+            value = rng.gauss(mean, deviation)
+            if value >= 0:
+                return value
 
     return draw
 
@@ -70,6 +75,7 @@ def mixture(parts):
 
 
 def quantiles(points):
+    """Linear between the given points."""
     shares = [share(point["at"]) for point in points]
     values = [seconds(point["value"]) for point in points]
 

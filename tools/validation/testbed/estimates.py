@@ -1,8 +1,9 @@
 """Estimates with confidence intervals from ten groups of operations.
 
-A prediction has ten trials. A measurement is one run, cut into ten batches of equal length (the method of batch
-means). Both give ten nearly independent values, so Student's distribution with nine degrees of freedom applies.
-Some arrangements have more than ten runs and trials; their intervals are up to a tenth too wide.
+A prediction has ten trials. A measurement is one run, cut into ten batches of equal length (the
+method of batch means). Both give ten nearly independent values, so Student's distribution with nine
+degrees of freedom applies. Some arrangements have more than ten runs and trials; their intervals
+are up to a tenth too wide.
 """
 
 import math
@@ -29,13 +30,17 @@ def batches(operations, start, end, count):
 
 
 def estimate(groups, statistic, is_pooled=True):
-    """A statistic of all operations together, or its mean over the groups. Its error follows from the differences
-    between the groups. `statistic` returns `None` for too few operations; the estimate of such groups is `None` too."""
+    """A statistic of all operations together, or its mean over the groups.
+
+    Its error follows from the differences between the groups. `statistic` returns `None` for too
+    few operations; the estimate of such groups is `None` too.
+    """
     values = [statistic(group) for group in groups]
     if None in values:
         return None
     if len(values) == 1:
         return Estimate(values[0], None)
+
     if is_pooled:
         value = statistic([operation for group in groups for operation in group])
     else:
@@ -55,4 +60,13 @@ def joint_interval(one, other, confidence):
 
 def quantile(values, share):
     """The smallest value that at least this share of the values does not exceed."""
-    return sorted(values)[max(math.ceil(share * len(values)), 1) - 1] if values else None
+    if not values:
+        return None
+    rank = max(math.ceil(share * len(values)), 1)
+    return sorted(values)[rank - 1]
+
+
+def mean(values):
+    """The mean of numbers, or the share of true values; `None` if there are none."""
+    values = list(values)
+    return statistics.fmean(values) if values else None

@@ -13,10 +13,10 @@ class EtcdError(Exception):
 class Etcd(Http):
     async def call(self, method, **request):
         """Calls a method such as `kv/put`. Returns its answer."""
-        status, _, body = await self.request("POST", f"/v3/{method}", json.dumps(request).encode())
-        if status != 200:
-            raise EtcdError(body.decode())
-        return json.loads(body)
+        response = await self.request("POST", f"/v3/{method}", json.dumps(request).encode())
+        if response.status != 200:
+            raise EtcdError(response.body.decode())
+        return json.loads(response.body)
 
     async def watch(self):
         """Yields the revision of each write from now on, as soon as this member applies it."""
@@ -24,9 +24,11 @@ class Etcd(Http):
         async with self.connection() as (reader, writer):
             writer.write(encode("POST", "/v3/watch", json.dumps(all_keys).encode()))
             await read_head(reader)
+
             while chunk := await read_chunk(reader):
-                answer = json.loads(chunk) if chunk.strip() else {"result": {}}
-                for event in answer["result"].get("events", []):
+                if not chunk.strip():
+                    continue
+                for event in json.loads(chunk)["result"].get("events", []):
                     yield int(event["kv"]["mod_revision"])
 
 

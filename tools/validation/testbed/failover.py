@@ -1,15 +1,12 @@
-"""What a failover costs: the time in which no write is answered, and the acknowledged writes that are lost."""
+"""What a failover costs: the time without answered writes, and lost writes."""
 
 import itertools
 
 
 def has_failover(scenario):
     """Whether the scenario has faults, and a store that replaces its leader or primary."""
-    return (
-        promotes(scenario)
-        or "fault" in scenario
-        and any("consensus" in policy for policy in policies(scenario))
-    )
+    elects = any("consensus" in policy for policy in policies(scenario))
+    return promotes(scenario) or (elects and "fault" in scenario)
 
 
 def promotes(scenario):
@@ -18,31 +15,35 @@ def promotes(scenario):
 
 
 def policies(scenario):
-    return [
-        namespace.get("replication", {}) for namespace in scenario.get("namespace", {}).values()
-    ]
+    """The table `replication` of each namespace."""
+    namespaces = scenario.get("namespace", {}).values()
+    return [namespace.get("replication", {}) for namespace in namespaces]
 
 
 def time_without_writes(operations, population, fault, horizon):
-    """The longest time between two answers to writes of a population, of those times that overlap a fault. `fault` is
-    its start and its end. If no answer follows, the time ends at the horizon."""
+    """The longest time between two answers to writes of a population that overlaps a fault.
+
+    `fault` is its start and its end. If no answer follows, the time ends at the horizon.
+    """
+    answers = []
+    for operation in operations:
+        is_own = operation.client.startswith(f"{population}/")
+        if is_own and operation.kind == "write" and operation.answered:
+            answers.append(operation.end)
+    answers.sort()
+
     fault_start, fault_end = fault
-    answers = sorted(
-        operation.end
-        for operation in operations
-        if operation.kind == "write"
-        and operation.answered
-        and operation.client.startswith(f"{population}/")
-    )
-    pauses = itertools.pairwise([*answers, horizon])
-    return max(
-        (end - start for start, end in pauses if end > fault_start and start < fault_end),
-        default=None,
-    )
+    pauses = []
+    for start, end in itertools.pairwise([*answers, horizon]):
+        if end > fault_start and start < fault_end:
+            pauses.append(end - start)
+    return max(pauses, default=None)
 
 
 def lost_share(writes, surviving, warmup):
-    """The share of the writes that committed after the warm-up, but are not among the surviving ones. `writes` has the
-    time of the commit for the name of each write."""
+    """The share of the writes that committed after the warm-up, but have not survived.
+
+    `writes` has the time of the commit for the name of each write.
+    """
     measured = {name for name, committed in writes.items() if committed >= warmup}
     return len(measured - surviving) / len(measured)

@@ -1,7 +1,8 @@
 """Flows: what the clients of a scenario do in several steps, and where it breaks.
 
-A read with `keep` asks for the version that it requires by name, as a page does with its assets, so the real system
-decides whether it breaks. Other reads ask for the key and compare the version. See docs/src/model/flows.md.
+A read with `keep` asks for the version that it requires by name, as a page does with its assets, so
+the real system decides whether it breaks. Other reads ask for the key and compare the version. See
+docs/src/model/flows.md.
 """
 
 import asyncio
@@ -10,12 +11,14 @@ import random
 
 from . import clock
 from .distributions import sampler
-from .units import names, seconds
+from .scenarios import refuse_unsupported, warmup_of
+from .units import names
 from .workload import arrivals, chooser, waits
 
 CLIENT_KEYS = {"at", "namespace", "arrivals", "steps"}
 STEP_KEYS = {"read", "write", "at", "after", "retries", "keep", "by_version"}
-# After a flow has missed its own write, the testbed looks for the write this often, and for this long, in seconds.
+# After a flow has missed its own write, the testbed looks for the write this often, and for this
+# long, in seconds.
 PAUSE_BETWEEN_LOOKS = 0.05
 LONGEST_LOOK = 60
 
@@ -43,10 +46,10 @@ class Flow:
     end: float | None = None
     cause: str | None = None  # why it broke: "too_new", "too_old", "own_missed" or "failed"
     retries: int = 0
-    keep_needed: float | None = (
-        None  # if the version that it asked for by name had been replaced: how long ago
-    )
-    wait_needed: float | None = None  # if it missed its own write: how much later a read found it
+    # If the version that it asked for by name had been replaced: how long ago.
+    keep_needed: float | None = None
+    # If it missed its own write: how much later a read found it.
+    wait_needed: float | None = None
     error: str | None = None
 
 
@@ -56,33 +59,50 @@ def has_flows(scenario):
 
 
 def plan(scenario, duration, seed):
-    """All flows of a trial, in order of their start. A client without steps has flows of one read. As in
-    `workload.plan`, the reads of each key begin at a random time in the first half of the warm-up."""
+    """All flows of a trial, in order of their start."""
     if "fault" in scenario:
         raise ValueError("the testbed does not support faults with flows")
-    warmup = seconds(scenario.get("warmup", "0s"))
+
     flows = []
     for name, client in scenario["client"].items():
-        steps = client.get("steps") or [{"read": client["namespace"]}]
-        if unknown := (client.keys() - CLIENT_KEYS) | {
-            key for step in steps for key in step.keys() - STEP_KEYS
-        }:
-            raise ValueError(
-                f"the testbed does not support {', '.join(sorted(unknown))} with flows (client.{name})"
-            )
-        kind, namespace = action(steps[0])
-        keys = scenario["namespace"][namespace]["keys"]
+        where = f"with flows (client.{name})"
+        refuse_unsupported(client, CLIENT_KEYS, where)
+        for step in steps_of(client):
+            refuse_unsupported(step, STEP_KEYS, where)
+
         for at in names(client["at"]):
-            # Clients that begin with the same key share its first time, or the earliest of theirs would count.
-            phases = random.Random(f"{seed}/first reads/{namespace}/{at}")
-            first_reads = [phases.uniform(0, warmup / 2) for _ in range(keys["count"])]
-            rng = random.Random(f"{seed}/{name}/{at}")
-            choose = chooser(keys, {}, rng)
-            for start in arrivals(client["arrivals"], duration, rng):
-                item = choose()
-                if kind != "read" or start >= first_reads[item]:
-                    flows.append(Flow(name, item, start, [draw(step, at, rng) for step in steps]))
+            flows += flows_at(scenario, name, at, duration, seed)
     return sorted(flows, key=lambda flow: flow.start)
+
+
+def flows_at(scenario, name, at, duration, seed):
+    """The flows of one client at one location.
+
+    As in `workload.plan`, the reads of each key begin at a random time in the first half of the
+    warm-up.
+    """
+    client = scenario["client"][name]
+    steps = steps_of(client)
+    kind, namespace = action(steps[0])
+    keys = scenario["namespace"][namespace]["keys"]
+
+    # Clients that begin with the same key share its first time, or the earliest of theirs would
+    # count.
+    phases = random.Random(f"{seed}/first reads/{namespace}/{at}")
+    latest = warmup_of(scenario) / 2
+    first_reads = [phases.uniform(0, latest) for _ in range(keys["count"])]
+
+    rng = random.Random(f"{seed}/{name}/{at}")
+    choose = chooser(keys, {}, rng)
+    for start in arrivals(client["arrivals"], duration, rng):
+        item = choose()
+        if kind != "read" or start >= first_reads[item]:
+            yield Flow(name, item, start, [draw(step, at, rng) for step in steps])
+
+
+def steps_of(client):
+    """A client without steps has flows of one read."""
+    return client.get("steps") or [{"read": client["namespace"]}]
 
 
 def action(step):
@@ -93,12 +113,14 @@ def action(step):
 
 def draw(step, at, rng):
     """A step of a scenario, for a user at a location."""
+    kind, namespace = action(step)
     return Step(
-        *action(step),
-        rng.choice(names(step.get("at", at))),
-        sampler(step.get("after", "0s"))(rng),
-        waits(step.get("retries"), rng),
-        "keep" in step,
+        kind=kind,
+        namespace=namespace,
+        at=rng.choice(names(step.get("at", at))),
+        after=sampler(step.get("after", "0s"))(rng),
+        retries=waits(step.get("retries"), rng),
+        is_by_name="keep" in step,
     )
 
 
@@ -115,7 +137,10 @@ async def run(arrangement, flows, lateness):
 
 
 class User:
-    """Carries out one flow. `commits` has the time of each key and version, and is shared by all users."""
+    """Carries out one flow.
+
+    `commits` has the time of each key and version, and is shared by all users.
+    """
 
     def __init__(self, arrangement, flow, commits):
         self.arrangement = arrangement
@@ -127,6 +152,7 @@ class User:
     async def carry_out(self):
         flow = self.flow
         flow.start = self.arrangement.now()
+
         for step in flow.steps:
             if step.after:
                 await asyncio.sleep(step.after)
@@ -134,6 +160,7 @@ class User:
             flow.cause = await self.with_retries(step, key)
             if flow.cause:
                 break
+
         flow.end = self.arrangement.now()
         if flow.cause == "own_missed":
             flow.wait_needed = await self.time_until_found(step, key)
@@ -141,22 +168,22 @@ class User:
     async def with_retries(self, step, key):
         """Carries out a step. Returns why it failed for good, or `None`."""
         for wait in step.retries:
-            if (cause := await self.attempt(step, key)) in (None, "too_new"):
+            cause = await self.attempt(step, key)
+            # No retry brings an older version back.
+            if cause in (None, "too_new"):
                 return cause
             self.flow.retries += 1
             await asyncio.sleep(wait)
         return await self.attempt(step, key)
 
     async def attempt(self, step, key):
-        work = (
-            self.write
-            if step.kind == "write"
-            else self.read_by_name
-            if step.is_by_name
-            else self.read
-        )
+        """Tries a step once. Returns why it failed, or `None`."""
         try:
-            return await work(step.at, key)
+            if step.kind == "write":
+                return await self.write(step.at, key)
+            if step.is_by_name:
+                return await self.read_by_name(step.at, key)
+            return await self.read(step.at, key)
         except Exception as error:
             self.flow.error = repr(error)
             return "failed"
@@ -167,7 +194,11 @@ class User:
         self.commits[key, version] = committed
 
     async def read(self, at, key):
-        """Keys of one change are always written together, so versions with the same number belong together."""
+        """Reads a key, and compares its version with what the flow has written or seen.
+
+        Keys of one change are always written together, so versions with the same number belong
+        together.
+        """
         found = await self.arrangement.read(at, key)
         if key in self.written:
             return "own_missed" if found < self.written[key] else None
@@ -177,9 +208,11 @@ class User:
         return None
 
     async def read_by_name(self, at, key):
+        """Asks for the version that the flow has seen."""
         is_there = await self.arrangement.has_version(at, key, self.seen)
         if (replaced := self.commits.get((key, self.seen + 1))) is not None:
             self.flow.keep_needed = self.arrangement.now() - replaced
+
         if is_there:
             return None
         return "too_old" if replaced is None else "too_new"

@@ -1,8 +1,17 @@
 """A small client and server for HTTP/1.1."""
 
 import asyncio
+import dataclasses
 
 from .connections import Connections
+
+
+@dataclasses.dataclass(slots=True)
+class Response:
+    status: int
+    body: bytes = b""
+    # Only of a received response. Their names are in lower case.
+    headers: dict = dataclasses.field(default_factory=dict)
 
 
 class Http(Connections):
@@ -10,26 +19,29 @@ class Http(Connections):
         return await self.request("GET", path)
 
     async def request(self, method, path, content=b""):
-        """Requests a page. Returns its status, its headers with lower-case names, and its body."""
+        """Requests a page. Returns the `Response`."""
         async with self.connection() as (reader, writer):
             writer.write(encode(method, path, content))
-            status, headers = await read_head(reader)
+            status_line, headers = await read_head(reader)
             body = await read_body(reader, headers)
-        return int(status.split()[1]), headers, body
+        return Response(int(status_line.split()[1]), body, headers)
 
 
 def encode(method, path, content):
-    return (
-        f"{method} {path} HTTP/1.1\r\nHost: testbed\r\nContent-Length: {len(content)}\r\n\r\n".encode()
-        + content
-    )
+    head = f"{method} {path} HTTP/1.1\r\nHost: testbed\r\nContent-Length: {len(content)}\r\n\r\n"
+    return head.encode() + content
 
 
 async def read_head(reader):
     """The first line of a request or response, and its headers."""
-    first, *lines = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n")[:-2]
-    headers = dict(line.split(":", 1) for line in lines)
-    return first, {name.lower(): value.strip() for name, value in headers.items()}
+    head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1")
+    first, *lines = head.removesuffix("\r\n\r\n").split("\r\n")
+
+    headers = {}
+    for line in lines:
+        name, value = line.split(":", 1)
+        headers[name.lower()] = value.strip()
+    return first, headers
 
 
 async def read_body(reader, headers):
@@ -52,18 +64,16 @@ async def read_chunk(reader):
 
 
 async def serve(port, answer):
-    """Starts a server. `answer` returns the status, headers and body for a path."""
+    """Starts a server. `answer` returns the `Response` for a path."""
 
     async def handle(reader, writer):
         try:
             while True:
-                request, _ = await read_head(reader)
-                status, headers, body = answer(request.split()[1])
-                head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-                writer.write(
-                    f"HTTP/1.1 {status} \r\nContent-Length: {len(body)}\r\n{head}\r\n".encode()
-                    + body
-                )
+                request_line, _ = await read_head(reader)
+                response = answer(request_line.split()[1])
+                length = len(response.body)
+                head = f"HTTP/1.1 {response.status} \r\nContent-Length: {length}\r\n\r\n"
+                writer.write(head.encode() + response.body)
         except (asyncio.IncompleteReadError, ConnectionError, asyncio.CancelledError):
             writer.close()
 

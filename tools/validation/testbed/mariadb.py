@@ -9,6 +9,12 @@ CAPABILITIES = 0x200 | 0x8000
 MAX_PACKET = 1 << 24
 UTF8 = 33
 QUERY = b"\3"
+# First bytes of packets and of values.
+NULL = 0xFB
+END = 0xFE
+ERROR = 0xFF
+# The number of bytes that follow in a long number, by its first byte.
+NUMBER_SIZES = {0xFC: 2, 0xFD: 3, 0xFE: 8}
 
 
 class MariaDbError(Exception):
@@ -31,8 +37,10 @@ class MariaDb(Connections):
         async with self.connection() as (reader, writer):
             writer.write(packet(QUERY + statement.encode()))
             [columns] = await read_packet(reader)
+            # A packet describes each column, and one more ends them.
             for _ in range(columns + 1):
                 await read_packet(reader)
+
             rows = []
             while not is_end(row := await read_packet(reader)):
                 rows.append(list(values(row)))
@@ -43,8 +51,10 @@ class MariaDb(Connections):
         async with self.connection() as (reader, writer):
             writer.write(packet(QUERY + statement.encode()))
             answer = await read_packet(reader)
-        _, position = number(answer, 1)
-        return number(answer, position)[0]
+
+        _affected_rows, position = number(answer, 1)
+        last_insert_id, _ = number(answer, position)
+        return last_insert_id
 
 
 def packet(body, sequence=0):
@@ -54,21 +64,21 @@ def packet(body, sequence=0):
 async def read_packet(reader):
     [head] = struct.unpack("<I", await reader.readexactly(4))
     body = await reader.readexactly(head & 0xFFFFFF)
-    if body[0] == 0xFF:
+    if body[0] == ERROR:
         raise MariaDbError(body[3:].decode())
     return body
 
 
 def is_end(body):
     """Whether a packet ends the rows of an answer."""
-    return body[0] == 0xFE and len(body) < 9
+    return body[0] == END and len(body) < 9
 
 
 def values(row):
     """The values of a row; `None` for NULL."""
     position = 0
     while position < len(row):
-        if row[position] == 0xFB:
+        if row[position] == NULL:
             position += 1
             yield None
         else:
@@ -79,7 +89,7 @@ def values(row):
 
 def number(body, position):
     """A number in one, three, four or nine bytes, and the position after it."""
-    size = {0xFC: 2, 0xFD: 3, 0xFE: 8}.get(body[position])
+    size = NUMBER_SIZES.get(body[position])
     if size is None:
         return body[position], position + 1
     start = position + 1

@@ -1,15 +1,15 @@
-"""Runs an arrangement once: starts its processes, measures idle service times, then carries out the workload."""
+"""Runs an arrangement once: starts it, measures idle service times, and applies the workload."""
 
 import asyncio
 import dataclasses
 import gc
 
-from . import clients, clock, flows
+from . import clients, clock, flows, workload
 from .estimates import quantile
 from .operations import Log
+from .scenarios import faults_of, period, warmup_of
 from .traffic import Traffic
 from .units import names, seconds
-from .workload import plan
 
 # Requests to measure a service time, and the pause between them in seconds.
 SERVICE_REQUESTS = 300
@@ -19,83 +19,110 @@ SERVICE_SHARES = (0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1)
 
 @dataclasses.dataclass
 class Measurement:
+    """What one run has shown."""
+
     log: Log
     services: dict  # scenario keys with the distributions of idle service times
-    client_lateness: list  # median, 99th percentile and maximum in seconds
-    relay_lateness: list
+    client_lateness: clock.Quantiles
+    relay_lateness: clock.Quantiles | None
     traffic: Traffic | None
-    flows: list = ()  # of a scenario with steps, whose `log` is empty
+    flows: list  # of a scenario with steps, whose `log` is empty
 
     @property
     def was_disturbed(self):
         return clock.was_disturbed(self.client_lateness, self.relay_lateness)
 
 
+@dataclasses.dataclass
+class Series:
+    """All runs of an arrangement."""
+
+    runs: list[Measurement]
+    duration: float  # of each run, in seconds
+    priority: str  # as `precise_timers` names it
+
+    @property
+    def was_disturbed(self):
+        return any(run.was_disturbed for run in self.runs)
+
+
 async def measure(arrangement, duration):
     """Measures one trial of this many seconds."""
-    scenario, processes = arrangement.scenario, arrangement.processes
+    scenario = arrangement.scenario
+    processes = arrangement.processes
     has_flows = flows.has_flows(scenario)
-    planned = (flows.plan if has_flows else plan)(scenario, duration, processes.seed)
+    plan = flows.plan if has_flows else workload.plan
+    planned = plan(scenario, duration, processes.seed)
+
     await arrangement.start()
     services = {key: await service_time(work) for key, work in arrangement.services().items()}
+
     arrangement.trial_start = clock.now() + 0.1
     processes.start_delays(arrangement.trial_start)
     schedule_outages(scenario, processes, arrangement.trial_start)
+
     lateness = clock.Lateness()
+    operations = []
+    finished_flows = []
     # A garbage collection would stop all clients for some milliseconds.
     gc.disable()
     try:
         if has_flows:
-            operations, followed = [], await flows.run(arrangement, planned, lateness)
+            finished_flows = await flows.run(arrangement, planned, lateness)
         else:
-            operations, followed = (
-                await clients.run(arrangement, planned, client_timeout(scenario), lateness),
-                (),
-            )
+            operations = await clients.run(arrangement, planned, client_timeout(scenario), lateness)
     finally:
         gc.enable()
-    lost_writes = await arrangement.lost_writes(seconds(scenario.get("warmup", "0s")))
-    log = Log(operations, lost_writes)
+
+    lost_writes = await arrangement.lost_writes(warmup_of(scenario))
     return Measurement(
-        log,
-        services,
-        lateness.quantiles(),
-        processes.relay_lateness(),
-        arrangement.traffic,
-        followed,
+        log=Log(operations, lost_writes),
+        services=services,
+        client_lateness=lateness.quantiles(),
+        relay_lateness=processes.relay_lateness(),
+        traffic=arrangement.traffic,
+        flows=finished_flows,
     )
 
 
 def schedule_outages(scenario, processes, trial_start):
     """Plans when programs end and start again because their location is down."""
     loop = asyncio.get_running_loop()
-    for fault in scenario.get("fault", {}).values():
+    for fault in faults_of(scenario):
         if outage := fault["what"].get("site-down"):
-            start = trial_start + seconds(fault["at"])
-            loop.call_at(start, processes.fail, names(outage["at"]))
-            loop.call_at(start + seconds(fault["for"]), processes.restore, names(outage["at"]))
+            start, end = period(fault)
+            loop.call_at(trial_start + start, processes.fail, names(outage["at"]))
+            loop.call_at(trial_start + end, processes.restore, names(outage["at"]))
 
 
 async def service_time(work):
-    """Does some work again and again. Returns the distribution of its duration, as a scenario writes it."""
+    """Does some work again and again.
+
+    Returns the distribution of its duration, as a scenario writes it.
+    """
     durations = []
     for _ in range(SERVICE_REQUESTS):
         await asyncio.sleep(SERVICE_PAUSE)
         start = clock.now()
         await work()
         durations.append(clock.now() - start)
-    points = (
-        f'{{ at = {share}, value = "{quantile(durations, share) * 1e9:.0f}ns" }}'
-        for share in SERVICE_SHARES
-    )
+
+    points = []
+    for share in SERVICE_SHARES:
+        nanoseconds = quantile(durations, share) * 1e9
+        points.append(f'{{ at = {share}, value = "{nanoseconds:.0f}ns" }}')
     return f"{{ quantiles = [{', '.join(points)}] }}"
 
 
 def client_timeout(scenario):
-    """How long clients wait for an answer, in seconds. The timeout of a namespace with caches is that of the caches."""
+    """How long clients wait for an answer, in seconds.
+
+    The timeout of a namespace with caches is that of the caches.
+    """
     stores = [namespace for namespace in scenario["namespace"].values() if "cache" not in namespace]
     tables = [*scenario["client"].values(), *stores]
-    default = 5.0 if "fault" in scenario else float("inf")
-    return min(
-        (seconds(table["timeout"]) for table in tables if "timeout" in table), default=default
-    )
+    timeouts = [seconds(table["timeout"]) for table in tables if "timeout" in table]
+
+    if timeouts:
+        return min(timeouts)
+    return 5.0 if "fault" in scenario else float("inf")

@@ -1,134 +1,114 @@
 """The metrics that are compared, and how large their differences may be."""
 
 import typing
+from functools import partial
 
-from .estimates import quantile
+from .estimates import joint_interval, mean, quantile
 from .failover import has_failover, time_without_writes
+from .operations import is_stale
 from .recovery import recovery
-from .units import seconds
+from .scenarios import horizon_of, period, warmup_of
 
-MILLISECOND = 0.001
+SHARE_TOLERANCE = 0.005
 
 
 class Metric(typing.NamedTuple):
-    """A metric that is a share (unit "%") or a time in seconds (unit "ms"). `statistic` computes it from operations; it
-    returns `None` if there are none to compute it from. A difference is allowed up to `tolerance`, or up to the share
-    `relative` of the prediction. Operations of several trials are pooled unless their order matters."""
+    """A share (unit "%") or a time in seconds (unit "ms")."""
 
     name: str
     unit: str
+    # Computes it from operations. Returns `None` if there are none to compute it from.
     statistic: typing.Callable
+    # Differences up to this value, or up to the share `relative` of the prediction, are allowed.
     tolerance: float
     relative: float = 0.0
+    # Operations of several trials are pooled unless their order matters.
     is_pooled: bool = True
+
+    def allowed_difference(self, predicted, measured, confidence):
+        """The joint confidence interval of two estimates, or the tolerance if that is larger."""
+        interval = joint_interval(predicted, measured, confidence)
+        return max(interval, self.tolerance, self.relative * predicted.value)
+
+
+def time_metric(name, statistic, is_pooled=True):
+    """A time that may differ by 1 ms or by 5 %."""
+    return Metric(name, "ms", statistic, tolerance=0.001, relative=0.05, is_pooled=is_pooled)
 
 
 def metrics(scenario):
     """All metrics that a scenario can have."""
-    yield Metric("stale reads", "%", stale_rate, 0.005)
+    yield Metric("stale reads", "%", stale_rate, SHARE_TOLERANCE)
     for share in (0.5, 0.95):
-        yield Metric(
-            f"age of staleness p{share * 100:g}", "ms", staleness_age(share), MILLISECOND, 0.05
-        )
+        yield time_metric(f"age of staleness p{share * 100:g}", partial(staleness_age, share))
+
     if any("sessions" in client for client in scenario["client"].values()):
-        yield Metric("read-your-writes violations", "%", violations("read_your_writes"), 0.005)
-        yield Metric("monotonic-read violations", "%", violations("monotonic_reads"), 0.005)
-    yield Metric("answered operations", "%", availability, 0.01)
+        own_writes = partial(violations, "read_your_writes")
+        monotonic = partial(violations, "monotonic_reads")
+        yield Metric("read-your-writes violations", "%", own_writes, SHARE_TOLERANCE)
+        yield Metric("monotonic-read violations", "%", monotonic, SHARE_TOLERANCE)
+
+    yield Metric("answered operations", "%", availability, tolerance=0.01)
     for kind in ("read", "write"):
         for share in (0.5, 0.95, 0.99):
-            yield Metric(
-                f"{kind} latency p{share * 100:g}", "ms", latency(kind, share), MILLISECOND, 0.05
-            )
+            yield time_metric(f"{kind} latency p{share * 100:g}", partial(latency, kind, share))
+
     for name, fault in scenario.get("fault", {}).items():
-        if period(fault)[1] < seconds(scenario["horizon"]):
-            yield Metric(
-                f"recovery from {name}",
-                "ms",
-                recovery_from(fault, scenario),
-                0.5,
-                0.1,
-                is_pooled=False,
-            )
-        if has_failover(scenario):
-            for population in scenario["client"]:
-                yield Metric(
-                    f"time without answered writes in {name}: {population}",
-                    "ms",
-                    pause_in(fault, population, scenario),
-                    MILLISECOND,
-                    0.05,
-                    is_pooled=False,
-                )
+        yield from fault_metrics(scenario, name, period(fault))
+
+
+def fault_metrics(scenario, name, fault):
+    """The metrics of one fault, which is a `Period`."""
+    horizon = horizon_of(scenario)
+    if fault.end < horizon:
+        time = partial(recovery, fault=fault, warmup=warmup_of(scenario), horizon=horizon)
+        yield Metric(
+            f"recovery from {name}", "ms", time, tolerance=0.5, relative=0.1, is_pooled=False
+        )
+
+    if has_failover(scenario):
+        for population in scenario["client"]:
+            time = partial(time_without_writes, population=population, fault=fault, horizon=horizon)
+            title = f"time without answered writes in {name}: {population}"
+            yield time_metric(title, time, is_pooled=False)
 
 
 def answered_reads(operations):
-    return [
-        operation for operation in operations if operation.kind == "read" and operation.answered
-    ]
+    return [operation for operation in operations if operation.is_answered_read]
 
 
 def stale_rate(operations):
     """The share of the answered reads that are stale."""
-    reads = answered_reads(operations)
-    return sum(read.overdue is not None for read in reads) / len(reads) if reads else None
+    return mean(is_stale(read) for read in answered_reads(operations))
 
 
-def staleness_age(share):
+def staleness_age(share, operations):
     """A quantile of the age of staleness of stale reads."""
-    return lambda operations: quantile(staleness_ages(operations), share)
+    return quantile(staleness_ages(operations), share)
 
 
 def staleness_ages(operations):
     return [operation.overdue for operation in operations if operation.overdue is not None]
 
 
-def violations(guarantee):
+def violations(guarantee, operations):
     """The share of the answered reads that violate a session guarantee."""
-
-    def statistic(operations):
-        reads = answered_reads(operations)
-        return sum(guarantee in read.broken for read in reads) / len(reads) if reads else None
-
-    return statistic
+    return mean(guarantee in read.broken for read in answered_reads(operations))
 
 
 def availability(operations):
     """The share of the operations that were answered in time."""
-    return (
-        sum(operation.answered for operation in operations) / len(operations)
-        if operations
-        else None
-    )
+    return mean(operation.answered for operation in operations)
 
 
-def latency(kind, share):
+def latency(kind, share, operations):
     """A quantile of the latency of answered reads or writes."""
-    return lambda operations: quantile(latencies(kind)(operations), share)
+    return quantile(latencies(kind, operations), share)
 
 
-def latencies(kind):
-    """The function that lists the latencies of answered reads or writes."""
-    return lambda operations: [
+def latencies(kind, operations):
+    return [
         operation.end - operation.start
         for operation in operations
         if operation.kind == kind and operation.answered
     ]
-
-
-def recovery_from(fault, scenario):
-    """The time from the end of a fault until failures and stale reads are as frequent as they were before the fault."""
-    warmup, horizon = seconds(scenario.get("warmup", "0s")), seconds(scenario["horizon"])
-    return lambda operations: recovery(operations, period(fault), warmup, horizon)
-
-
-def pause_in(fault, population, scenario):
-    """The longest time during a fault in which no write of a population is answered."""
-    return lambda operations: time_without_writes(
-        operations, population, period(fault), seconds(scenario["horizon"])
-    )
-
-
-def period(fault):
-    """The start and the end of a fault."""
-    start = seconds(fault["at"])
-    return start, start + seconds(fault["for"])

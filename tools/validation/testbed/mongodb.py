@@ -6,10 +6,23 @@ import struct
 from .connections import Connections
 
 OP_MSG = 2013
-# Length, number of the message, number of the message that it answers, operation, flags, kind of the only section.
+# Length, number of the message, number of the message that it answers, operation, flags, kind of
+# the only section.
 HEADER = struct.Struct("<iiiiIB")
-DOUBLE, STRING, DOCUMENT, ARRAY, BINARY, OBJECT_ID, BOOLEAN, DATE, NULL = 1, 2, 3, 4, 5, 7, 8, 9, 10
-INT32, TIMESTAMP, INT64 = 16, 17, 18
+
+# The types of BSON.
+DOUBLE = 1
+STRING = 2
+DOCUMENT = 3
+ARRAY = 4
+BINARY = 5
+OBJECT_ID = 7
+BOOLEAN = 8
+DATE = 9
+NULL = 10
+INT32 = 16
+TIMESTAMP = 17
+INT64 = 18
 # The formats of the types that have a fixed size.
 FORMATS = {
     DOUBLE: "<d",
@@ -34,6 +47,7 @@ class Mongo(Connections):
             writer.write(HEADER.pack(HEADER.size + len(body), 0, 0, OP_MSG, 0, 0) + body)
             length, *_ = HEADER.unpack(await reader.readexactly(HEADER.size))
             answer = decode(io.BytesIO(await reader.readexactly(length - HEADER.size)))
+
         if not answer["ok"]:
             raise MongoError(answer["errmsg"])
         if "writeConcernError" in answer:
@@ -72,9 +86,17 @@ def decode(stream):
     read(stream, "<i")  # its length
     document = {}
     while kind := read(stream, "B"):
-        name = b"".join(iter(lambda: read(stream, "c"), b"\0")).decode()
+        name = decode_name(stream)
         document[name] = decode_value(kind, stream)
     return document
+
+
+def decode_name(stream):
+    """A text that ends with a zero."""
+    name = b""
+    while (byte := read(stream, "c")) != b"\0":
+        name += byte
+    return name.decode()
 
 
 def decode_value(kind, stream):

@@ -1,38 +1,57 @@
-"""The network of a scenario: how long each message takes, and which messages faults delay or lose."""
+"""The network of a scenario: the delay of each message, and what faults do to it."""
 
 import random
+import typing
 
 from .distributions import sampler
+from .scenarios import faults_of, period
 from .units import names, seconds, share
 
 # Legs of an exchange that go back to the location that asked.
 ANSWERS = {"response", "read_response", "write_ack"}
 
 
+# Faults that lose all messages that they affect.
+TOTAL_LOSS = {"link-down", "cut-off", "site-down"}
+
+
+class Link(typing.NamedTuple):
+    ends: dict  # the optional keys `from` and `to`
+    samplers: dict  # by leg
+
+
 class Network:
-    """Draws the delays of messages. All times are in seconds since the start of the trial. Before it, messages take no
-    time, so that stores can be set up quickly."""
+    """Draws the delays of messages.
+
+    All times are in seconds since the start of the trial. Before it, messages take no time, so that
+    stores can be set up quickly.
+    """
 
     def __init__(self, scenario, seed):
         network = scenario.get("network", {})
-        if not {"legs", "link"} & network.keys() and "constant" not in network.get("rtt", {}):
+        rtt = network.get("rtt", {})
+        if not ("legs" in network or "link" in network or "constant" in rtt):
             raise ValueError(
-                "the testbed needs network.legs, link or rtt.constant; it cannot draw geographic delays"
+                "the testbed needs network.legs, link or rtt.constant; "
+                "it cannot draw geographic delays"
             )
-        self.one_way = seconds(network.get("rtt", {}).get("constant", "0s")) / 2
+        self.one_way = seconds(rtt.get("constant", "0s")) / 2
         self.jitter = sampler(network.get("jitter", "0s"))
-        links = [{"legs": network.get("legs", {})}, *network.get("link", [])]
-        self.links = [
-            (link, {leg: sampler(law) for leg, law in link["legs"].items()})
-            for link in reversed(links)
-        ]
-        self.faults = [LinkFault(fault) for fault in scenario.get("fault", {}).values()]
+
+        # Later links override earlier ones, and all override `network.legs`.
+        self.links = []
+        for table in reversed([{"legs": network.get("legs", {})}, *network.get("link", [])]):
+            samplers = {leg: sampler(law) for leg, law in table["legs"].items()}
+            self.links.append(Link(table, samplers))
+
+        self.faults = [LinkFault(fault) for fault in faults_of(scenario)]
         self.random = random.Random(seed)
 
     def delay(self, asking, answering, leg, now):
-        """The delay of one message of an exchange between two locations, or `None` if the message is lost."""
+        """The delay of one message of an exchange between two locations; `None` if it is lost."""
         if now < 0:
             return 0.0
+
         delay = self.delay_without_faults(asking, answering, leg)
         extra = 0.0
         sender, receiver = (answering, asking) if leg in ANSWERS else (asking, answering)
@@ -44,9 +63,9 @@ class Network:
         return delay + extra
 
     def delay_without_faults(self, asking, answering, leg):
-        for link, laws in self.links:
-            if leg in laws and connects(link, asking, answering):
-                return laws[leg](self.random)
+        for link in self.links:
+            if leg in link.samplers and connects(link.ends, asking, answering):
+                return link.samplers[leg](self.random)
         return 0.0 if asking == answering else self.one_way + self.jitter(self.random)
 
 
@@ -55,13 +74,8 @@ class LinkFault:
 
     def __init__(self, fault):
         [(self.kind, self.what)] = fault["what"].items()
-        self.start = seconds(fault["at"])
-        self.end = self.start + seconds(fault["for"])
-        self.loss = (
-            1.0
-            if self.kind in ("link-down", "cut-off", "site-down")
-            else share(self.what.get("share", 0))
-        )
+        self.start, self.end = period(fault)
+        self.loss = 1.0 if self.kind in TOTAL_LOSS else share(self.what.get("share", 0))
         self.factor = self.what.get("factor", 1) if self.kind == "link-slow" else 1
         self.added = seconds(self.what.get("added", "0s"))
 
@@ -69,6 +83,7 @@ class LinkFault:
         """Whether the fault applies to a message that is sent now."""
         if not self.start <= now < self.end:
             return False
+
         at = names(self.what.get("at", []))
         if self.kind == "cut-off":
             return (sender in at) != (receiver in at)
@@ -77,12 +92,9 @@ class LinkFault:
         if self.kind == "site-slow":
             return sender in at and sender != receiver
         if self.kind.startswith("link-"):
-            is_both_ways = not self.what.get("one_way")
-            return (
-                connects(self.what, sender, receiver)
-                or is_both_ways
-                and connects(self.what, receiver, sender)
-            )
+            is_forward = connects(self.what, sender, receiver)
+            is_backward = connects(self.what, receiver, sender)
+            return is_forward or (is_backward and not self.what.get("one_way"))
         return False
 
 

@@ -5,6 +5,11 @@ import struct
 from .connections import Connections
 
 PROTOCOL_VERSION = 3 << 16
+# The kinds of messages.
+QUERY = b"Q"
+ROW = b"D"
+ERROR = b"E"
+READY = b"Z"
 
 
 class PostgresError(Exception):
@@ -12,7 +17,10 @@ class PostgresError(Exception):
 
 
 class Postgres(Connections):
-    """Connects as the user `postgres`, without a password. `settings` apply to these connections only."""
+    """Connects as the user `postgres`, without a password.
+
+    `settings` apply to these connections only.
+    """
 
     def __init__(self, port, **settings):
         super().__init__(port)
@@ -20,38 +28,41 @@ class Postgres(Connections):
 
     async def open(self):
         reader, writer = await super().open()
-        texts = [
-            "user",
-            "postgres",
-            *(text for setting in self.settings.items() for text in setting),
-            "",
-        ]
-        body = struct.pack("!i", PROTOCOL_VERSION) + b"".join(
-            text.encode() + b"\0" for text in texts
-        )
-        writer.write(struct.pack("!i", 4 + len(body)) + body)
+
+        body = struct.pack("!i", PROTOCOL_VERSION)
+        for name, value in {"user": "postgres", **self.settings}.items():
+            body += f"{name}\0{value}\0".encode()
+        writer.write(with_length(body + b"\0"))
+
         await read_rows(reader)
         return reader, writer
 
     async def query(self, statement):
         """Executes a statement and returns its rows, with all values as text."""
-        text = statement.encode() + b"\0"
         async with self.connection() as (reader, writer):
-            writer.write(b"Q" + struct.pack("!i", 4 + len(text)) + text)
+            writer.write(QUERY + with_length(statement.encode() + b"\0"))
             return await read_rows(reader)
 
 
+def with_length(body):
+    """The body of a message after its length, which counts its own four bytes."""
+    return struct.pack("!i", 4 + len(body)) + body
+
+
 async def read_rows(reader):
-    """Reads messages until the server is ready for the next statement. Returns the rows among them."""
+    """Reads messages until the server is ready for the next statement.
+
+    Returns the rows among them.
+    """
     rows = []
     while True:
         kind, length = struct.unpack("!ci", await reader.readexactly(5))
         body = await reader.readexactly(length - 4)
-        if kind == b"D":
+        if kind == ROW:
             rows.append(list(values(body)))
-        elif kind == b"E":
+        elif kind == ERROR:
             raise PostgresError(body.replace(b"\0", b" ").decode())
-        elif kind == b"Z":
+        elif kind == READY:
             return rows
 
 

@@ -1,4 +1,4 @@
-"""What edgelag predicts: the operations of simulated trials, in the same form as measured ones."""
+"""What edgelag predicts: the operations of simulated trials, in the form of measured ones."""
 
 import csv
 import pathlib
@@ -6,8 +6,7 @@ import subprocess
 import tempfile
 import typing
 
-import tomllib
-
+from . import scenarios
 from .failover import promotes
 from .operations import Log, Operation
 from .traffic import Figure
@@ -17,50 +16,59 @@ def trials(edgelag, scenario, settings, count):
     """Simulates the trials of a scenario. `settings` override its values."""
     settings = {**settings, "trials": count}
     logs = [trial(edgelag, scenario, settings, number) for number in range(count)]
-    if promotes(tomllib.loads(scenario.read_text())):
+    if promotes(scenarios.load(scenario)):
         for log, share in zip(logs, lost_writes(edgelag, scenario, settings), strict=True):
             log.lost_writes = share
     return logs
 
 
 def lost_writes(edgelag, scenario, settings):
-    """The share of lost writes in each trial. This is edgelag's own figure: exported operations do not show it."""
-    rows = each_trial(edgelag, scenario, settings)
-    return [
-        float(row["value"]) for row in rows if (row["metric"], row["phase"]) == ("lost_writes", "*")
-    ]
+    """The share of lost writes in each trial.
+
+    This is edgelag's own figure: exported operations do not show it.
+    """
+    shares = []
+    for row in each_trial(edgelag, scenario, settings):
+        if row["metric"] == "lost_writes" and row["phase"] == "*":
+            shares.append(float(row["value"]))
+    return shares
 
 
 def traffic(edgelag, scenario, settings, count):
-    """For each trial, edgelag's own value of each `Figure` that is a rate of reads at all locations."""
+    """For each trial, edgelag's own value of each `Figure` that is a rate of all reads."""
     figures = [{} for _ in range(count)]
     for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
-        if (row["location"], row["op"], row["stat"]) == ("*", "read", "rate") and row["value"]:
-            figures[int(row["trial"])][Figure(row["metric"], row["phase"])] = float(row["value"])
+        is_rate_of_reads = row["op"] == "read" and row["stat"] == "rate"
+        if is_rate_of_reads and row["location"] == "*" and row["value"]:
+            figure = Figure(row["metric"], row["phase"])
+            figures[int(row["trial"])][figure] = float(row["value"])
     return figures
 
 
 class PredictedFlows(typing.NamedTuple):
-    figures: dict  # by client, then by metric and statistic: the value of each trial
-    longest: dict  # by client and "keep" or "further_wait": the longest time that a flow needed in any trial
+    # By client, then by metric and statistic: the value of each trial.
+    figures: dict
+    # By client and "keep" or "further_wait": the longest time that a flow needed in any trial.
+    longest: dict
 
 
 def flows(edgelag, scenario, settings, count):
     """edgelag's own figures of the flows of each client."""
-    rows, points = tables(
-        edgelag, scenario, {**settings, "trials": count}, "trials.csv", "flow_times.csv"
-    )
+    settings = {**settings, "trials": count}
+    rows, points = tables(edgelag, scenario, settings, "trials.csv", "flow_times.csv")
+
     figures = {}
     for row in rows:
         table, _, client = row["namespace"].partition(".")
-        if (table, row["location"], row["phase"]) == ("client", "*", "*") and row["value"]:
-            figures.setdefault(client, {}).setdefault((row["metric"], row["stat"]), []).append(
-                float(row["value"])
-            )
+        is_total = row["location"] == "*" and row["phase"] == "*"
+        if table == "client" and is_total and row["value"]:
+            of_client = figures.setdefault(client, {})
+            values = of_client.setdefault((row["metric"], row["stat"]), [])
+            values.append(float(row["value"]))
+
     # Each curve ends at the longest time.
-    return PredictedFlows(
-        figures, {(point["client"], point["time"]): float(point["t_s"]) for point in points}
-    )
+    longest = {(point["client"], point["time"]): float(point["t_s"]) for point in points}
+    return PredictedFlows(figures, longest)
 
 
 def each_trial(edgelag, scenario, settings):
@@ -70,62 +78,62 @@ def each_trial(edgelag, scenario, settings):
 
 
 def tables(edgelag, scenario, settings, *names):
-    """The rows of each of these tables of one run. edgelag writes no table without rows."""
+    """The rows of each of these tables of one run."""
     with tempfile.TemporaryDirectory() as folder:
         command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", folder]
         subprocess.run([*command, *overrides(settings)], check=True)
-        paths = (pathlib.Path(folder, name) for name in names)
-        return [
-            csv.DictReader(path.read_text().splitlines() if path.exists() else []) for path in paths
-        ]
+        return [read_table(pathlib.Path(folder, name)) for name in names]
+
+
+def read_table(path):
+    # edgelag writes no table without rows.
+    if not path.exists():
+        return []
+    return list(csv.DictReader(path.read_text().splitlines()))
 
 
 def trial(edgelag, scenario, settings, number):
-    """The operations of one trial. edgelag exports the ends of writes either as answers or as commits, in the same
-    order, so two exports together have both."""
-    answers, commits = (
-        export(edgelag, scenario, settings, number, write_end) for write_end in ("return", "commit")
-    )
-    attempts = (operation(answer, commit) for answer, commit in zip(answers, commits, strict=True))
-    with open(scenario, "rb") as file:
-        retrying = {
-            name for name, client in tomllib.load(file)["client"].items() if "retries" in client
-        }
+    """The operations of one trial.
+
+    edgelag exports the ends of writes either as answers or as commits, in the same order, so two
+    exports together have both.
+    """
+    answers = export(edgelag, scenario, settings, number, "return")
+    commits = export(edgelag, scenario, settings, number, "commit")
+    attempts = [operation(answer, commit) for answer, commit in zip(answers, commits, strict=True)]
+
+    clients = scenarios.load(scenario)["client"]
+    retrying = {name for name, client in clients.items() if "retries" in client}
     return Log(joined(attempts, retrying))
 
 
 def joined(attempts, retrying):
-    """The operations to which attempts belong. edgelag exports each attempt by itself. Clients that retry have no
-    sessions, so each client has one operation."""
+    """The operations to which attempts belong: the last attempt, with the start of the first.
+
+    edgelag exports each attempt by itself. The populations in `retrying` have no sessions, so each
+    of their clients has one operation.
+    """
     operations = {}
-    for last in sorted(attempts, key=lambda attempt: attempt.start):
-        key = last.client if last.client.split("/")[0] in retrying else len(operations)
-        if key in operations:
-            last.start = operations[key].start
-        operations[key] = last
+    for number, attempt in enumerate(sorted(attempts, key=lambda attempt: attempt.start)):
+        population = attempt.client.partition("/")[0]
+        identity = attempt.client if population in retrying else number
+        if identity in operations:
+            attempt.start = operations[identity].start
+        operations[identity] = attempt
     return operations.values()
 
 
 def export(edgelag, scenario, settings, number, write_end, *options):
-    command = [
-        edgelag,
-        "history",
-        "export",
-        scenario,
-        "--trial",
-        str(number),
-        "--write-end",
-        write_end,
-    ]
-    done = subprocess.run(
-        [*command, *options, *overrides(settings)], check=True, stdout=subprocess.PIPE, text=True
-    )
-    return csv.DictReader(done.stdout.splitlines())
+    """The rows of the history of one trial."""
+    command = [edgelag, "history", "export", scenario, f"--trial={number}"]
+    command += [f"--write-end={write_end}", *options, *overrides(settings)]
+    history = subprocess.check_output(command, text=True)
+    return csv.DictReader(history.splitlines())
 
 
 def overrides(settings):
     """The options of edgelag that change these settings."""
-    return [option for key, value in settings.items() for option in ("--set", f"{key}={value}")]
+    return [f"--set={key}={value}" for key, value in settings.items()]
 
 
 def operation(answer, commit):

@@ -1,4 +1,7 @@
-"""The processes of an arrangement. When the testbed ends, for whatever reason, they end too, and their files go."""
+"""The processes of an arrangement.
+
+When the testbed ends, for whatever reason, they end too, and their files go.
+"""
 
 import ctypes
 import dataclasses
@@ -15,7 +18,7 @@ import tempfile
 import time
 import typing
 
-from . import callers, priority
+from . import callers, clock, priority
 
 PR_SET_PDEATHSIG = 1
 SECONDS_TO_START = 20
@@ -30,7 +33,7 @@ class MissingProgram(Exception):
 
 
 def substitute(user):
-    """The user for a program that refuses to run as root; `None` if the testbed does not run as root."""
+    """The user for a program that refuses to run as root; `None` unless the testbed is root."""
     if user is None or os.geteuid() != 0:
         return None
     try:
@@ -51,7 +54,10 @@ class Program:
 
 
 class Processes:
-    """Starts programs on the loopback interface, with a folder for their files. Use it in a `with` statement."""
+    """Starts programs on the loopback interface, with a folder for their files.
+
+    Use it in a `with` statement.
+    """
 
     def __init__(self, scenario, seed=1):
         self.scenario = scenario
@@ -65,6 +71,7 @@ class Processes:
         memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="edgelag-validation-", dir=memory))
         self.folder.chmod(0o755)
+
         self.remover = subprocess.Popen(
             ["sh", "-c", REMOVE_FOLDER, self.folder], stdin=subprocess.PIPE, start_new_session=True
         )
@@ -76,6 +83,7 @@ class Processes:
         for relay in self.relays:
             relay.stdin.close()
             relay.stdout.close()
+
         deadline = time.monotonic() + SECONDS_TO_STOP
         for program in reversed(self.programs):
             try:
@@ -83,11 +91,12 @@ class Processes:
             except subprocess.TimeoutExpired:
                 program.process.kill()
                 program.process.wait()
+
         self.remover.stdin.close()
         self.remover.wait()
 
     def free_port(self):
-        """A port of the loopback interface that nobody uses, and that no program of the testbed is about to use."""
+        """A port of the loopback interface that is free, and was not handed out before."""
         while True:
             with socket.socket() as free:
                 free.bind(("127.0.0.1", 0))
@@ -97,7 +106,7 @@ class Processes:
                 return port
 
     def subfolder(self, name, user=None):
-        """Creates a folder for the files of one process, which may run as another user if the testbed runs as root."""
+        """Creates a folder for the files of one process, which may run as another user."""
         folder = self.folder / name
         folder.mkdir(mode=0o700)
         if substitute(user):
@@ -105,8 +114,11 @@ class Processes:
         return folder
 
     def start(self, name, *command, port=None, at=None, user=None, stop=signal.SIGTERM, **options):
-        """Starts a program and waits until it listens on `port`. Its output goes to the file NAME.log. `at` is its
-        location, whose faults end it; `stop` is the signal that ends it at last."""
+        """Starts a program and waits until it listens on `port`.
+
+        Its output goes to the file NAME.log. `at` is its location, whose faults end it; `stop` is
+        the signal that ends it at last. `options` are those of `subprocess.Popen`.
+        """
 
         def prepare():
             ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, stop, 0, 0, 0)
@@ -114,19 +126,21 @@ class Processes:
 
         def launch():
             with open(self.folder / f"{name}.log", "ab") as output:
+                streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
                 return subprocess.Popen(
                     [str(part) for part in command],
                     user=substitute(user),
                     start_new_session=True,
                     preexec_fn=prepare,
                     env={**os.environ, callers.LOCATION: at or ""},
-                    **{"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output, **options},
+                    **(streams | options),
                 )
 
         try:
             process = launch()
         except FileNotFoundError:
             raise MissingProgram(f"{command[0]} is not installed") from None
+
         self.programs.append(Program(launch, stop, at, process))
         if port:
             self.wait_for_port(name, process, port)
@@ -146,6 +160,7 @@ class Processes:
             )
         except FileNotFoundError:
             raise MissingProgram(f"{command[0]} is not installed") from None
+
         if done.returncode:
             raise RuntimeError(f"{command[0]} failed:\n{done.stdout[-2000:]}")
 
@@ -170,28 +185,23 @@ class Processes:
                 return
             except OSError:
                 time.sleep(0.02)
+
         output = (self.folder / f"{name}.log").read_text(errors="replace")
         raise RuntimeError(f"{name} does not listen on port {port}:\n{output[-2000:]}")
 
     def relay(self, asking, answering, port, sends="request", receives="response"):
-        """Puts a relay in front of `port`, for exchanges that `asking` starts and `answering` answers. `sends` and
-        `receives` are the legs of the exchanges that the connecting program sends and receives. `asking` is `anybody`
-        if programs at several locations connect. Returns the port to connect to."""
+        """Puts a relay in front of `port`, and returns the port to connect to.
+
+        The relay is for exchanges that `asking` starts and `answering` answers. `asking` is
+        `anybody` if programs at several locations connect. `sends` and `receives` are the legs of
+        the exchanges that the connecting program sends and receives.
+        """
         own_port = self.free_port()
         seed = f"{self.seed}/{len(self.relays)}"
+        arguments = [self.scenario, seed, asking, answering, sends, receives, own_port, port]
         process = self.start(
             f"relay-{asking}-{answering}-{own_port}",
-            sys.executable,
-            "-m",
-            "testbed.relay",
-            self.scenario,
-            seed,
-            asking,
-            answering,
-            sends,
-            receives,
-            own_port,
-            port,
+            *(sys.executable, "-m", "testbed.relay", *arguments),
             port=own_port,
             cwd=PACKAGE_PARENT,
             stdin=subprocess.PIPE,
@@ -201,12 +211,18 @@ class Processes:
         return own_port
 
     def start_delays(self, start):
-        """Starts the delays of the relays. `start` is the time of the monotonic clock at which the trial starts."""
+        """Starts the delays of the relays.
+
+        `start` is the time of the monotonic clock at which the trial starts.
+        """
         for relay in self.relays:
             relay.stdin.write(f"{start!r}\n".encode())
             relay.stdin.flush()
 
     def relay_lateness(self):
-        """Ends the relays. Returns how late they were in seconds: the largest median, 99th percentile and maximum."""
-        lateness = [json.loads(relay.communicate()[0]) for relay in self.relays]
-        return [max(values) for values in zip(*lateness)]
+        """Ends the relays. Returns the worst `Quantiles` of their timers; `None` without relays."""
+        lateness = []
+        for relay in self.relays:
+            output, _ = relay.communicate()
+            lateness.append(clock.Quantiles(*json.loads(output)))
+        return clock.worst(lateness)

@@ -1,55 +1,60 @@
 """How long a system needs to recover from a fault, by the definition in docs/src/model/faults.md.
 
-After the end of the fault a window moves forward. The system has recovered when the share of failures in the window is
-at most two standard errors above its level before the fault, and the share of stale reads too.
+After the end of the fault a window moves forward. The system has recovered when the share of
+failures in the window is at most two standard errors above its level before the fault, and the
+share of stale reads too.
 """
 
 import bisect
 import math
+
+from .operations import is_stale
 
 # The window is one slice of edgelag's timeline, and moves by a tenth of it.
 SLICES = 60
 STEPS = 10
 
 
-def failed(operation):
+def has_failed(operation):
     return not operation.answered
 
 
-def stale(operation):
-    """Whether a read is stale; `None` for operations that cannot be."""
-    return (
-        operation.overdue is not None if operation.kind == "read" and operation.answered else None
-    )
-
-
 def recovery(operations, fault, warmup, horizon):
-    """The time from the end of a fault to the recovery, in seconds; the rest of the trial if it is not observed.
-    `fault` is the start and the end of the fault."""
-    return max(
-        time_to_level(operations, event, fault, warmup, horizon) for event in (failed, stale)
-    )
+    """The seconds from the end of a fault to the recovery; the rest of the trial if there is none.
+
+    `fault` is a `Period`.
+    """
+    failures = Events(operations, has_failed)
+    stale_reads = Events(operations, is_stale)
+    return max(time_to_level(events, fault, warmup, horizon) for events in (failures, stale_reads))
 
 
-def time_to_level(operations, event, fault, warmup, horizon):
+class Events:
+    """Whether something happened to each operation that `judge` does not return `None` for."""
+
+    def __init__(self, operations, judge):
+        judged = [operation for operation in operations if judge(operation) is not None]
+        self.times = [operation.start for operation in judged]
+        self.happened = [judge(operation) for operation in judged]
+
+    def share(self, start, end):
+        """The share of events between two times, and the number of operations, at least 1."""
+        first = bisect.bisect_left(self.times, start)
+        last = bisect.bisect_left(self.times, end)
+        count = max(last - first, 1)
+        return sum(self.happened[first:last]) / count, count
+
+
+def time_to_level(events, fault, warmup, horizon):
     """The time until one kind of event is as frequent as it was before the fault."""
-    events = [
-        (operation.start, event(operation))
-        for operation in operations
-        if event(operation) is not None
-    ]
-    fault_start, fault_end = fault
+    level, _ = events.share(warmup, fault.start)
     window = horizon / SLICES
 
-    def share(start, end):
-        part = events[bisect.bisect_left(events, (start,)) : bisect.bisect_left(events, (end,))]
-        return sum(happened for _, happened in part) / max(len(part), 1), max(len(part), 1)
-
-    level, _ = share(warmup, fault_start)
-    start = fault_end
+    start = fault.end
     while start + window < horizon:
-        found, count = share(start, start + window)
-        if found <= level + 2 * math.sqrt(level * (1 - level) / count):
+        found, count = events.share(start, start + window)
+        standard_error = math.sqrt(level * (1 - level) / count)
+        if found <= level + 2 * standard_error:
             break
         start += window / STEPS
-    return start - fault_end
+    return start - fault.end

@@ -1,4 +1,4 @@
-"""A client for Redis."""
+"""A client for Redis, and the start of a server."""
 
 from .connections import Connections
 
@@ -18,22 +18,39 @@ class Redis(Connections):
         async with self.connection() as (reader, writer):
             writer.write(b"".join(map(encode, commands)))
             answers = [await read_answer(reader) for _ in commands]
+
         for answer in answers:
             if isinstance(answer, RedisError):
                 raise answer
         return answers
 
 
+def start_server(processes, name, *options, port=None, at=None):
+    """Starts a server that takes no snapshots, and returns its client.
+
+    `at` is the location whose faults end it.
+    """
+    port = port or processes.free_port()
+    command = ["redis-server", "--bind", "127.0.0.1", "--port", port]
+    command += ["--dir", processes.subfolder(name), "--save", "", *options]
+    processes.start(name, *command, port=port, at=at)
+    return Redis(port)
+
+
 def encode(command):
-    parts = [str(part).encode() for part in command]
-    return b"*%d\r\n" % len(parts) + b"".join(
-        b"$%d\r\n%s\r\n" % (len(part), part) for part in parts
-    )
+    """A command as an array of bulk strings."""
+    encoded = b"*%d\r\n" % len(command)
+    for part in command:
+        text = str(part).encode()
+        encoded += b"$%d\r\n%s\r\n" % (len(text), text)
+    return encoded
 
 
 async def read_answer(reader):
+    """The next answer. An error is returned, not raised, so that later answers are read, too."""
     line = await reader.readuntil(b"\r\n")
     kind, text = line[:1], line[1:-2]
+
     if kind == b"+":
         return text
     if kind == b"-":

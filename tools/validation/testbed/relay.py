@@ -1,12 +1,15 @@
-"""A relay between two programs. It delays what they send to each other by the network of a scenario.
+"""A relay between two programs.
+
+It delays what they send to each other by the network of a scenario.
 
     python3 -m testbed.relay SCENARIO SEED ASKING ANSWERING SENDS RECEIVES LISTEN_PORT TARGET_PORT
 
-Connections to LISTEN_PORT continue to TARGET_PORT. The connecting program sends one leg of the exchanges between ASKING
-and ANSWERING, and receives the other one. If ASKING is `anybody`, it is the location of the connecting program.
-Each piece of data that arrives is a message with its own delay. Messages of a connection never overtake one another, as
-in TCP. The first line of standard input is the time of the system's monotonic clock at which the trial starts; until
-then there are no delays. At the end of standard input the relay prints how late it was and ends.
+Connections to LISTEN_PORT continue to TARGET_PORT. The connecting program sends one leg of the
+exchanges between ASKING and ANSWERING, and receives the other one. If ASKING is `anybody`, it is
+the location of the connecting program. Each piece of data that arrives is a message with its own
+delay. Messages of a connection never overtake one another, as in TCP. The first line of standard
+input is the time of the system's monotonic clock at which the trial starts; until then there are no
+delays. At the end of standard input the relay prints how late it was and ends.
 """
 
 import asyncio
@@ -15,9 +18,7 @@ import math
 import os
 import sys
 
-import tomllib
-
-from . import callers, clock, priority
+from . import callers, clock, priority, scenarios
 from .network import Network
 
 # TCP sends lost data again after this time, then after twice as long each time (minimum on Linux).
@@ -38,16 +39,20 @@ class Relay:
         self.lateness = clock.Lateness()
 
     def transmit(self, asking, leg, departure):
-        """Sends a message, if necessary again and again. Returns when it left successfully, and when it arrives."""
+        """Sends a message, if necessary again and again.
+
+        Returns when it left successfully, and when it arrives.
+        """
         if self.start is None:
             return departure, departure
+
         timeout = RETRANSMISSION_TIMEOUT
-        while (
-            delay := self.network.delay(asking, self.answering, leg, departure - self.start)
-        ) is None:
+        while True:
+            delay = self.network.delay(asking, self.answering, leg, departure - self.start)
+            if delay is not None:
+                return departure, departure + delay
             departure += timeout
             timeout *= 2
-        return departure, departure + delay
 
 
 class Side(asyncio.Protocol):
@@ -73,13 +78,15 @@ class Side(asyncio.Protocol):
             self.deliver_later(self.other.transport.close)
 
     def deliver_later(self, action, *data):
-        """Sends a message after all earlier ones. Times of delivery grow strictly, because the event loop does not keep
-        the order of equal times."""
-        self.last_departure, arrival = self.relay.transmit(
-            self.asking, self.leg, max(clock.now(), self.last_departure)
-        )
+        """Sends a message after all earlier ones."""
+        earliest = max(clock.now(), self.last_departure)
+        self.last_departure, arrival = self.relay.transmit(self.asking, self.leg, earliest)
+        # Times of delivery grow strictly, because the event loop does not keep the order of equal
+        # times.
         self.last_delivery = max(arrival, math.nextafter(self.last_delivery, math.inf))
-        # Messages that wait for earlier ones arrive in bursts, which say nothing about the precision of timers.
+
+        # Messages that wait for earlier ones arrive in bursts, which say nothing about the
+        # precision of timers.
         planned = arrival if arrival == self.last_delivery else None
         asyncio.get_running_loop().call_at(self.last_delivery, self.deliver, planned, action, *data)
 
@@ -97,14 +104,19 @@ class Caller(Side):
         super().connection_made(transport)
         transport.pause_reading()
         if self.asking == ANYBODY:
-            self.asking = callers.location(transport.get_extra_info("peername")[1], os.getppid())
+            _, port = transport.get_extra_info("peername")
+            self.asking = callers.location(port, os.getppid())
+        # The event loop keeps only a weak reference to a task.
         self.connecting = asyncio.create_task(self.connect())
 
     async def connect(self):
-        loop, relay = asyncio.get_running_loop(), self.relay
+        def answering_side():
+            return Side(self.relay, self.relay.receives, self.asking, other=self)
+
+        loop = asyncio.get_running_loop()
         try:
             _, self.other = await loop.create_connection(
-                lambda: Side(relay, relay.receives, self.asking, self), "127.0.0.1", relay.port
+                answering_side, "127.0.0.1", self.relay.port
             )
             self.transport.resume_reading()
         except ConnectionError:
@@ -112,10 +124,10 @@ class Caller(Side):
 
 
 async def main(scenario, seed, asking, answering, sends, receives, port, target):
-    with open(scenario, "rb") as file:
-        relay = Relay(tomllib.load(file), seed, answering, receives, int(target))
+    relay = Relay(scenarios.load(scenario), seed, answering, receives, int(target))
     loop = asyncio.get_running_loop()
     await loop.create_server(lambda: Caller(relay, sends, asking), "127.0.0.1", int(port))
+
     start = await loop.run_in_executor(None, sys.stdin.readline)
     if start:
         relay.start = float(start)

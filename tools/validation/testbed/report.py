@@ -9,11 +9,12 @@ import shutil
 import subprocess
 import time
 
-from . import curves, metrics
+from . import clock, curves, metrics
 from .comparison import compare, traffic_rows
 from .estimates import GROUPS, STUDENT, batches
 from .flow_metrics import flow_rows
-from .units import seconds
+from .operations import is_answered, is_stale
+from .scenarios import warmup_of
 
 PACKAGES = [
     "redis-server",
@@ -46,29 +47,33 @@ class Report:
     def agrees(self):
         return all(row.agrees for row in self.rows)
 
+    def table(self):
+        return [COLUMNS, *map(cells, self.rows)]
+
     def print(self):
-        lines = [COLUMNS, *map(cells, self.rows)]
-        widths = [max(map(len, column)) for column in zip(*lines)]
+        lines = self.table()
+        first_width, *widths = [max(map(len, column)) for column in zip(*lines)]
+
         print(f"\n{self.title}")
         for metric, *others in lines:
-            print(
-                metric.ljust(widths[0]),
-                *(cell.rjust(width) for cell, width in zip(others, widths[1:])),
-                sep="  ",
-            )
+            aligned = [cell.rjust(width) for cell, width in zip(others, widths)]
+            print(metric.ljust(first_width), *aligned, sep="  ")
         for name, value in self.facts.items():
             print(f"{name}: {value}")
 
     def write(self, folder):
         folder.mkdir(parents=True, exist_ok=True)
-        with open(folder / "comparison.csv", "w", newline="") as file:
-            csv.writer(file, lineterminator="\n").writerows([COLUMNS, *map(cells, self.rows)])
-        (folder / "run.json").write_text(
-            json.dumps(self.facts, indent=2, ensure_ascii=False) + "\n"
-        )
+        write_csv(folder / "comparison.csv", self.table())
         if self.curves:
-            with open(folder / "curves.csv", "w", newline="") as file:
-                csv.writer(file, lineterminator="\n").writerows([CURVE_COLUMNS, *self.curves])
+            write_csv(folder / "curves.csv", [CURVE_COLUMNS, *self.curves])
+
+        text = json.dumps(self.facts, indent=2, ensure_ascii=False)
+        (folder / "run.json").write_text(text + "\n")
+
+
+def write_csv(path, rows):
+    with open(path, "w", newline="") as file:
+        csv.writer(file, lineterminator="\n").writerows(rows)
 
 
 def cells(row):
@@ -86,46 +91,46 @@ def cells(row):
     return [row.metric, row.unit, *(f"{number * factor:.2f}" for number in numbers), verdict]
 
 
-def create(
-    scenario, predicted, measurements, duration, priority, confidence, predicted_traffic=None
-):
-    """Compares the logs of predicted trials with one or more measured runs; also their traffic, if it is given."""
-    warmup = seconds(scenario.get("warmup", "0s"))
-    predicted = [curves.Sample(log, log.since(warmup)) for log in predicted]
+def of_operations(scenario, logs, series, confidence, predicted_traffic=None):
+    """Compares the logs of predicted trials with a measured `Series`, and traffic if given."""
+    warmup = warmup_of(scenario)
+    predicted = [curves.Sample(log, log.since(warmup)) for log in logs]
+
     # With faults, batches would differ, so each run is a single sample.
     count = 1 if "fault" in scenario else GROUPS
-    measured = [
-        curves.Sample(run.log, part)
-        for run in measurements
-        for part in batches(run.log.since(warmup), warmup, duration, count)
-    ]
+    measured = []
+    for run in series.runs:
+        for batch in batches(run.log.operations, warmup, series.duration, count):
+            measured.append(curves.Sample(run.log, batch))
+
     rows = compare(scenario, predicted, measured, confidence)
     if predicted_traffic:
-        traffic = [
-            part for run in measurements for part in run.traffic.batches(scenario, duration, count)
-        ]
+        traffic = []
+        for run in series.runs:
+            traffic += run.traffic.batches(scenario, series.duration, count)
         rows += traffic_rows(predicted_traffic, traffic, confidence)
+
     return Report(
         title=scenario["title"],
         rows=rows,
-        curves=curve_rows(predicted, measured, duration),
-        facts=facts(measurements, duration, priority),
-        was_disturbed=any(run.was_disturbed for run in measurements),
+        curves=curve_rows(predicted, measured, series.duration),
+        facts=facts(series),
+        was_disturbed=series.was_disturbed,
     )
 
 
-def of_flows(scenario, predicted, measurements, duration, priority, confidence):
-    """Compares `PredictedFlows` with the flows of one or more measured runs."""
-    warmup = seconds(scenario.get("warmup", "0s"))
-    measured = [
-        part for run in measurements for part in batches(run.flows, warmup, duration, GROUPS)
-    ]
+def of_flows(scenario, predicted, series, confidence):
+    """Compares `PredictedFlows` with the flows of a measured `Series`."""
+    measured = []
+    for run in series.runs:
+        measured += batches(run.flows, warmup_of(scenario), series.duration, GROUPS)
+
     return Report(
         title=scenario["title"],
         rows=flow_rows(predicted, measured, confidence),
         curves=[],
-        facts=facts(measurements, duration, priority),
-        was_disturbed=any(run.was_disturbed for run in measurements),
+        facts=facts(series),
+        was_disturbed=series.was_disturbed,
     )
 
 
@@ -135,26 +140,31 @@ def curve_rows(predicted, measured, duration):
     rows = []
     for source, samples in [("predicted", predicted), ("measured", measured)]:
         for name, points in curves_of(samples, window, duration):
-            for point in points:
-                rows.append(
-                    [name, source, *("" if number is None else f"{number:.6g}" for number in point)]
-                )
+            rows += [[name, source, *map(curve_cell, point)] for point in points]
     return rows
+
+
+def curve_cell(number):
+    return "" if number is None else f"{number:.6g}"
 
 
 def curves_of(samples, window, duration):
     """The names and points of the curves for which there are operations."""
     if window:
         yield "t_visibility", curves.visibility(samples, window)
-    for name, times in [
-        ("read_latency", metrics.latencies("read")),
-        ("write_latency", metrics.latencies("write")),
-        ("staleness_age", metrics.staleness_ages),
-    ]:
-        if values := [time for sample in samples for time in times(sample.operations)]:
-            yield name, curves.cumulative(values)
-    yield "stale_reads", curves.timeline(samples, duration, curves.is_stale)
-    yield "answered", curves.timeline(samples, duration, curves.is_answered)
+
+    operations = [operation for sample in samples for operation in sample.operations]
+    distributions = {
+        "read_latency": metrics.latencies("read", operations),
+        "write_latency": metrics.latencies("write", operations),
+        "staleness_age": metrics.staleness_ages(operations),
+    }
+    for name, times in distributions.items():
+        if times:
+            yield name, curves.cumulative(times)
+
+    yield "stale_reads", curves.timeline(samples, duration, is_stale)
+    yield "answered", curves.timeline(samples, duration, is_answered)
 
 
 def packages():
@@ -175,40 +185,47 @@ def mongodb():
     return found.stdout.splitlines()[0].removeprefix("db version v")
 
 
-def facts(measurements, duration, priority):
-    """Of several runs, the scheduling errors are the largest ones, and the service times those of the first run."""
+def facts(series):
+    """What is needed to judge a measurement and to repeat it.
 
-    def microseconds(runs):
-        lateness = map(max, zip(*runs))
-        return ", ".join(
-            f"{name} {value * 1e6:.0f} µs"
-            for name, value in zip(("median", "p99", "max"), lateness)
-        )
-
-    errors = sorted(
-        {
-            work.error
-            for run in measurements
-            for work in (*run.log.operations, *run.flows)
-            if work.error
-        }
-    )
-    disturbed = sum(run.was_disturbed for run in measurements)
-    return {
+    Of several runs, the scheduling errors are the largest ones, and the service times those of the
+    first run.
+    """
+    runs = series.runs
+    found = {
         "date": time.strftime("%Y-%m-%d"),
         "machine": f"{os.cpu_count()} cores, {platform.system()} {platform.release()}",
         "packages": packages(),
-        **({"mongodb": mongodb()} if shutil.which("mongod") else {}),
-        "duration": f"{duration:g} s",
-        **(
-            {"runs": f"{len(measurements)}, of which {disturbed} were disturbed"}
-            if len(measurements) > 1
-            else {}
-        ),
-        "priority": priority,
-        "scheduling error of clients": microseconds(run.client_lateness for run in measurements),
-        "scheduling error of relays": microseconds(run.relay_lateness for run in measurements),
-        "disturbed": "yes" if disturbed else "no",
-        **({"errors": "; ".join(errors[:5])} if errors else {}),
-        **measurements[0].services,
     }
+    if shutil.which("mongod"):
+        found["mongodb"] = mongodb()
+
+    found["duration"] = f"{series.duration:g} s"
+    if len(runs) > 1:
+        disturbed = sum(run.was_disturbed for run in runs)
+        found["runs"] = f"{len(runs)}, of which {disturbed} were disturbed"
+
+    found["priority"] = series.priority
+    found["scheduling error of clients"] = worst_lateness(run.client_lateness for run in runs)
+    found["scheduling error of relays"] = worst_lateness(run.relay_lateness for run in runs)
+    found["disturbed"] = "yes" if series.was_disturbed else "no"
+
+    if errors := errors_of(runs):
+        found["errors"] = "; ".join(errors[:5])
+    return found | runs[0].services
+
+
+def worst_lateness(lateness):
+    """The largest of several `Quantiles` as text; empty if there are none."""
+    worst = clock.worst(lateness)
+    if worst is None:
+        return ""
+    return ", ".join(f"{name} {value * 1e6:.0f} µs" for name, value in worst._asdict().items())
+
+
+def errors_of(runs):
+    """The distinct errors of operations and flows."""
+    errors = set()
+    for run in runs:
+        errors.update(work.error for work in (*run.log.operations, *run.flows) if work.error)
+    return sorted(errors)

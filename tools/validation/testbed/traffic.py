@@ -1,11 +1,11 @@
-"""What operations do not show: which reads were hits, and how many requests reached the origin."""
+"""What operations do not show: the hits of caches, and the requests to the origin."""
 
 import dataclasses
 import itertools
 import typing
 
-from .metrics import period
-from .units import seconds
+from .estimates import mean
+from .scenarios import faults_of, period, warmup_of
 
 
 class Figure(typing.NamedTuple):
@@ -15,27 +15,34 @@ class Figure(typing.NamedTuple):
     phase: str  # "*" for the whole trial; "before", "during" or "after" the faults
 
 
+class Lookup(typing.NamedTuple):
+    """A read at a cache."""
+
+    start: float
+    is_hit: bool
+
+
 @dataclasses.dataclass
 class Traffic:
     """What caches did in one run. Times are in seconds since the start of the trial."""
 
-    lookups: list = dataclasses.field(
-        default_factory=list
-    )  # (start of a read, whether it was a hit)
-    origin_requests: list = dataclasses.field(default_factory=list)  # times of arrival
+    lookups: list[Lookup] = dataclasses.field(default_factory=list)
+    origin_requests: list[float] = dataclasses.field(default_factory=list)  # times of arrival
 
     def hit_ratio(self, start, end):
         """The share of hits among the reads that start between two times; `None` without reads."""
-        hits = [is_hit for time, is_hit in self.lookups if start <= time < end]
-        return sum(hits) / len(hits) if hits else None
+        return mean(is_hit for time, is_hit in self.lookups if start <= time < end)
 
     def origin_rate(self, start, end):
         """The requests per second that reach the origin between two times."""
         return sum(start <= time < end for time in self.origin_requests) / (end - start)
 
     def batches(self, scenario, duration, count):
-        """The figures of each of `count` batches of equal length. A run with faults must be a single batch."""
-        warmup = seconds(scenario.get("warmup", "0s"))
+        """The figures of each of `count` batches of equal length.
+
+        A run with faults must be a single batch.
+        """
+        warmup = warmup_of(scenario)
         bounds = [warmup + (duration - warmup) * number / count for number in range(count + 1)]
         return [self.figures(scenario, start, end) for start, end in itertools.pairwise(bounds)]
 
@@ -51,7 +58,8 @@ def phases(scenario, start, end):
     """The start and the end of each phase between two times."""
     if "fault" not in scenario:
         return {"*": (start, end)}
-    [fault] = scenario["fault"].values()
+
+    [fault] = faults_of(scenario)
     fault_start, fault_end = period(fault)
     return {
         "before": (start, fault_start),

@@ -5,6 +5,7 @@ import itertools
 import random
 
 from .distributions import sampler
+from .scenarios import refuse_unsupported, warmup_of
 from .units import names, per_second, seconds, share
 
 CLIENT_KEYS = {
@@ -35,66 +36,72 @@ class Planned:
 
 
 def plan(scenario, duration, seed):
-    """All operations of a trial, in order of their start. In the first half of the warm-up, the reads of each key begin
-    at a random time at each location. Otherwise cache entries would all expire together for a long time."""
-    warmup = seconds(scenario.get("warmup", "0s"))
+    """All operations of a trial, in order of their start.
+
+    In the first half of the warm-up, the reads of each key begin at a random time at each location.
+    Otherwise cache entries would all expire together for a long time.
+    """
+    latest_first_read = warmup_of(scenario) / 2
     planned = []
     for name, client in scenario["client"].items():
-        if unknown := client.keys() - CLIENT_KEYS:
-            raise ValueError(f"the testbed does not support {', '.join(unknown)} of client.{name}")
-        if {"retries", "sessions"} <= client.keys():
+        refuse_unsupported(client, CLIENT_KEYS, f"of client.{name}")
+        if "retries" in client and "sessions" in client:
             raise ValueError(f"the testbed does not support retries with sessions (client.{name})")
+
         keys = scenario["namespace"][client["namespace"]]["keys"]
         for at in names(client["at"]):
             rng = random.Random(f"{seed}/{name}/{at}")
-            first_reads = [rng.uniform(0, warmup / 2) for _ in range(keys["count"])]
-            planned += (
-                operation
-                for operation in population(client, keys, f"{name}/{at}", duration, rng)
-                if operation.kind != "read" or operation.start >= first_reads[operation.key]
-            )
+            first_reads = [rng.uniform(0, latest_first_read) for _ in range(keys["count"])]
+            for operation in population(name, client, keys, at, duration, rng):
+                if operation.kind != "read" or operation.start >= first_reads[operation.key]:
+                    planned.append(operation)
+
     return sorted(planned, key=lambda operation: operation.start)
 
 
-def population(client, keys, name, duration, rng):
+def population(name, client, keys, at, duration, rng):
     """The operations of the clients at one location."""
-    access = sampler(client.get("access", "0s"))
     mix = client.get("mix", {"read": 1})
-    if unknown := mix.keys() - {"read", "write", "delete"}:
-        raise ValueError(f"the testbed does not support {', '.join(unknown)} in mix")
-    kinds, weights = zip(*((kind, share(weight)) for kind, weight in mix.items()))
-    choose = {"read": chooser(keys, client.get("keys", {}), rng)}
-    choose["write"] = (
-        chooser(keys, client["write_keys"], rng) if "write_keys" in client else choose["read"]
-    )
-    choose["delete"] = choose["write"]
+    refuse_unsupported(mix, {"read", "write", "delete"}, "in mix")
+    kinds = list(mix)
+    weights = [share(weight) for weight in mix.values()]
+
+    key_to_read = chooser(keys, client.get("keys", {}), rng)
+    key_to_write = key_to_read
+    if "write_keys" in client:
+        key_to_write = chooser(keys, client["write_keys"], rng)
+
+    access = sampler(client.get("access", "0s"))
     users = client.get("sessions", {}).get("users")
     for number, start in enumerate(arrivals(client["arrivals"], duration, rng)):
         [kind] = rng.choices(kinds, weights)
         user = number if users is None else rng.randrange(users)
         yield Planned(
-            start,
-            f"{name}/{user}",
-            name.split("/")[1],
-            kind,
-            choose[kind](),
-            (access(rng), access(rng)),
-            waits(client.get("retries"), rng),
+            start=start,
+            client=f"{name}/{at}/{user}",
+            at=at,
+            kind=kind,
+            key=key_to_read() if kind == "read" else key_to_write(),
+            access=(access(rng), access(rng)),
+            retries=waits(client.get("retries"), rng),
         )
 
 
 def waits(retries, rng):
-    """The waits before the retries of one operation. They double, and are random unless `jitter` is off."""
+    """The waits before the retries of one operation.
+
+    They double, and are random unless `jitter` is off.
+    """
     if retries is None:
         return []
-    if unknown := retries.keys() - {"retries", "backoff", "jitter"}:
-        raise ValueError(f"the testbed does not support {', '.join(unknown)} in retries")
+    refuse_unsupported(retries, {"retries", "backoff", "jitter"}, "in retries")
+
     backoff = seconds(retries.get("backoff", "0s"))
-    factors = (
-        rng.uniform(0, 2) if retries.get("jitter", True) else 1
-        for _ in range(retries.get("retries", 3))
-    )
-    return [backoff * 2**number * factor for number, factor in enumerate(factors)]
+    times = []
+    for number in range(retries.get("retries", 3)):
+        jitter = rng.uniform(0, 2) if retries.get("jitter", True) else 1
+        times.append(backoff * 2**number * jitter)
+    return times
 
 
 def arrivals(spec, duration, rng):
@@ -117,16 +124,24 @@ def chooser(keys, own, rng):
     popularity = own.get("popularity", keys.get("popularity", "uniform"))
     if popularity == "uniform":
         return lambda: rng.randrange(count)
-    [(kind, value)] = popularity.items()
-    if kind == "zipf":
-        weights = [rank**-value for rank in range(1, count + 1)]
-    elif kind == "hot-spot":
-        hot, operations = round(share(value["keys"]) * count), share(value["operations"])
-        weights = [operations / hot] * hot + [(1 - operations) / (count - hot)] * (count - hot)
-    else:
-        raise ValueError(f"the testbed does not support popularity.{kind}")
+
     order = list(range(count))
     if own.get("shuffled"):
         rng.shuffle(order)
-    cumulated = list(itertools.accumulate(weights))
+    cumulated = list(itertools.accumulate(weights_by_rank(popularity, count)))
     return lambda: rng.choices(order, cum_weights=cumulated)[0]
+
+
+def weights_by_rank(popularity, count):
+    """The weights of `count` keys, the most popular first."""
+    [(kind, value)] = popularity.items()
+    if kind == "zipf":
+        return [rank**-value for rank in range(1, count + 1)]
+
+    if kind == "hot-spot":
+        hot_keys = round(share(value["keys"]) * count)
+        cold_keys = count - hot_keys
+        hot_share = share(value["operations"])
+        return [hot_share / hot_keys] * hot_keys + [(1 - hot_share) / cold_keys] * cold_keys
+
+    raise ValueError(f"the testbed does not support popularity.{kind}")

@@ -10,7 +10,11 @@ import unittest
 from testbed import callers
 from testbed.processes import Processes
 
-CONNECT = "import socket, sys, time; connection = socket.create_connection(('127.0.0.1', sys.argv[1])); time.sleep(60)"
+CONNECT = """
+import socket, sys, time
+connection = socket.create_connection(("127.0.0.1", sys.argv[1]))
+time.sleep(60)
+"""
 
 
 class Location(unittest.TestCase):
@@ -18,16 +22,12 @@ class Location(unittest.TestCase):
         with (
             tempfile.NamedTemporaryFile() as scenario,
             Processes(pathlib.Path(scenario.name)) as processes,
+            socket.create_server(("127.0.0.1", 0)) as server,
         ):
-            with socket.create_server(("127.0.0.1", 0)) as server:
-                for at in ("east", "west"):
-                    processes.start(
-                        at, sys.executable, "-c", CONNECT, server.getsockname()[1], at=at
-                    )
-                    connection, (_, port) = server.accept()
-                    with connection:
-                        self.assertEqual(callers.location(port, os.getpid()), at)
+            _, server_port = server.getsockname()
+            for at in ("east", "west"):
+                processes.start(at, sys.executable, "-c", CONNECT, server_port, at=at)
 
-
-if __name__ == "__main__":
-    unittest.main()
+                connection, (_, port) = server.accept()
+                with connection:
+                    self.assertEqual(callers.location(port, os.getpid()), at)

@@ -1,14 +1,14 @@
-"""The difference between two curves of t-visibility that follow the same law is due to random errors alone."""
+"""Two curves of t-visibility that follow the same law differ by random errors alone."""
 
 import random
 import statistics
-import types
 import unittest
 from unittest import mock
 
 from testbed import comparison
 from testbed.curves import Sample
 from testbed.estimates import GROUPS
+from testbed.operations import Operation
 
 READS = 1500
 
@@ -28,7 +28,7 @@ def samples(dice, fresh):
     for _ in range(GROUPS):
         versions = [int(dice.random() < fresh) for _ in range(READS)]
         reads = [
-            types.SimpleNamespace(kind="read", answered=True, version=version)
+            Operation("readers/a/0", "read", 0, start=0, answered=True, version=version)
             for version in versions
         ]
         yield Sample(Commits(dice), reads)
@@ -39,24 +39,20 @@ class Visibility(unittest.TestCase):
         with mock.patch.object(comparison, "visibility_window", return_value=1.0):
             for seed in range(20):
                 dice = random.Random(seed)
-                yield from comparison.visibility_row(
-                    list(samples(dice, 0.8)), list(samples(dice, measured))
-                )
+                expected = list(samples(dice, 0.8))
+                found = list(samples(dice, measured))
+                yield from comparison.visibility_row(expected, found)
 
     def test_the_same_law(self):
-        # 15,000 reads in 15 parts: a share of 80 % has an error of sqrt(0.8 * 0.2 / 1000), a difference sqrt(2) times that.
+        # 15,000 reads in 15 parts: a share of 80 % has an error of sqrt(0.8 * 0.2 / 1000), a
+        # difference sqrt(2) times that.
         rows = list(self.rows(0.8))
-        self.assertAlmostEqual(
-            statistics.mean(row.predicted.value for row in rows), 0.0179, delta=0.0018
-        )
-        self.assertAlmostEqual(
-            statistics.mean(row.measured.value for row in rows), 0.0179, delta=0.0018
-        )
+        noise = statistics.mean(row.predicted.value for row in rows)
+        difference = statistics.mean(row.measured.value for row in rows)
+
+        self.assertAlmostEqual(noise, 0.0179, delta=0.0018)
+        self.assertAlmostEqual(difference, 0.0179, delta=0.0018)
         self.assertTrue(all(row.agrees for row in rows))
 
     def test_another_law(self):
         self.assertFalse(any(row.agrees for row in self.rows(0.85)))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,4 +1,7 @@
-"""Clients of databases read values as the protocols define them. The expected bytes are encoded by hand."""
+"""Clients of databases read values as the protocols define them.
+
+The expected bytes are encoded by hand.
+"""
 
 import io
 import unittest
@@ -19,41 +22,30 @@ class Rows(unittest.TestCase):
 
 
 class Bson(unittest.TestCase):
+    def assert_encoded(self, document, *parts):
+        data = b"".join(parts)
+        self.assertEqual(mongodb.encode(document), data)
+        self.assertEqual(mongodb.decode(io.BytesIO(data)), document)
+
     def test_documents_are_written_and_read(self):
-        # The length; the type, name and value of each element; a zero. An array is a document with the names 0, 1, ...
-        for document, data in [
-            ({"hello": "world"}, b"\x16\0\0\0" + b"\2hello\0" + b"\6\0\0\0world\0" + b"\0"),
-            (
-                {"n": -2, "b": True},
-                b"\x10\0\0\0" + b"\x10n\0\xfe\xff\xff\xff" + b"\x08b\0\1" + b"\0",
-            ),
-            (
-                {"a": [{}]},
-                b"\x15\0\0\0"
-                + b"\4a\0"
-                + b"\x0d\0\0\0"
-                + b"\x030\0"
-                + b"\5\0\0\0\0"
-                + b"\0"
-                + b"\0",
-            ),
-        ]:
-            with self.subTest(document=document):
-                self.assertEqual(mongodb.encode(document), data)
-                self.assertEqual(mongodb.decode(io.BytesIO(data)), document)
+        # The length; the type, name and value of each element; a zero.
+        self.assert_encoded({"hello": "world"}, b"\x16\0\0\0", b"\2hello\0\6\0\0\0world\0", b"\0")
+
+        number = b"\x10n\0\xfe\xff\xff\xff"
+        boolean = b"\x08b\0\1"
+        self.assert_encoded({"n": -2, "b": True}, b"\x10\0\0\0", number, boolean, b"\0")
+
+    def test_an_array_is_a_document_with_numbers_as_names(self):
+        empty = b"\5\0\0\0\0"
+        array = b"\x0d\0\0\0" + b"\x030\0" + empty + b"\0"
+        self.assert_encoded({"a": [{}]}, b"\x15\0\0\0", b"\4a\0", array, b"\0")
 
     def test_types_that_only_answers_have(self):
-        double, binary, null = (
-            b"\1d\0" + b"\0" * 6 + b"\xf0\x3f",
-            b"\5b\0" + b"\2\0\0\0" + b"\0xy",
-            b"\x0an\0",
-        )
+        double = b"\1d\0" + b"\0" * 6 + b"\xf0\x3f"
+        binary = b"\5b\0" + b"\2\0\0\0" + b"\0xy"
+        null = b"\x0an\0"
         long = b"\x12l\0" + b"\0\0\0\0\1\0\0\0"
         data = b"\x28\0\0\0" + double + binary + null + long + b"\0"
         self.assertEqual(
             mongodb.decode(io.BytesIO(data)), {"d": 1.0, "b": b"xy", "n": None, "l": 2**32}
         )
-
-
-if __name__ == "__main__":
-    unittest.main()

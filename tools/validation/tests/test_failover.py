@@ -42,10 +42,8 @@ class TimeWithoutWrites(unittest.TestCase):
             ({"primary-backup": {}}, {"fault": {}}, False),
         ]:
             with self.subTest(policy=policy, faults=faults):
-                self.assertEqual(
-                    has_failover({"namespace": {"store": {"replication": policy}}, **faults}),
-                    expected,
-                )
+                scenario = {"namespace": {"store": {"replication": policy}}, **faults}
+                self.assertEqual(has_failover(scenario), expected)
 
 
 class LostWrites(unittest.TestCase):

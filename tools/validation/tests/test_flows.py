@@ -1,4 +1,7 @@
-"""What the testbed notes about flows, with a store whose answers are given. Expected values are counted by hand."""
+"""What the testbed notes about flows, with a store whose answers are given.
+
+Expected values are counted by hand.
+"""
 
 import unittest
 
@@ -9,7 +12,10 @@ from testbed.prediction import PredictedFlows
 
 
 class Store:
-    """Writes get the version 1. Reads get the given answers, one after the other. It is always 10 s."""
+    """Writes get the version 1.
+
+    Reads get the given answers, one after the other. It is always 10 s.
+    """
 
     def __init__(self, answers):
         self.answers = iter(answers)
@@ -41,10 +47,10 @@ def carried_out(steps, answers, commits=()):
 
 class Outcomes(unittest.TestCase):
     def test_two_keys_must_have_the_same_version(self):
+        steps = [step("read", "page"), step("read", "data")]
         for second, cause in [(1, "too_old"), (2, None), (3, "too_new")]:
-            self.assertEqual(
-                carried_out([step("read", "page"), step("read", "data")], [2, second]).cause, cause
-            )
+            flow = carried_out(steps, answers=[2, second])
+            self.assertEqual(flow.cause, cause)
 
     def test_a_reader_retries_until_it_finds_its_write(self):
         steps = [step("write", "db"), step("read", "db", retries=2)]
@@ -63,15 +69,18 @@ class Outcomes(unittest.TestCase):
             self.assertEqual((flow.cause, flow.keep_needed), (cause, 3.0))
 
     def test_unknown_settings_are_rejected(self):
+        scenario = {"client": {"users": {"steps": [{"read": "db", "keys": 20}]}}}
         with self.assertRaisesRegex(
             ValueError, r"does not support keys with flows \(client.users\)"
         ):
-            plan({"client": {"users": {"steps": [{"read": "db", "keys": 20}]}}}, 10, 1)
+            plan(scenario, duration=10, seed=1)
 
 
 class Rows(unittest.TestCase):
     def test_shares_and_needed_times_have_verdicts(self):
-        batch = [Flow("users", 0, 0, [], 1), Flow("users", 0, 0, [], 1, "too_new", keep_needed=8.0)]
+        intact = Flow("users", item=0, start=0, steps=[], end=1)
+        broken = Flow("users", item=0, start=0, steps=[], end=1, cause="too_new", keep_needed=8.0)
+        batch = [intact, broken]
         for share, keep, agrees in [(0.5, 8.2, True), (0.4, 7.0, False)]:
             predicted = PredictedFlows(
                 {"users": {("broken", "rate"): [share] * 10}}, {("users", "keep"): keep}

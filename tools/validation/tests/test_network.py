@@ -37,17 +37,18 @@ class Delays(unittest.TestCase):
 
     def test_cut_off_location(self):
         net = Network(network({"cut-off": {"at": "a"}}), 1)
-        messages = ("ab", 9.9), ("ab", 10), ("ba", 19.9), ("bc", 15), ("ab", 20)
-        delays = [net.delay(*ends, "request", now) for ends, now in messages]
-        self.assertEqual(delays, [0.01, None, None, 0.01, 0.01])
+        for sender, receiver, now, delay in [
+            ("a", "b", 9.9, 0.01),
+            ("a", "b", 10, None),
+            ("b", "a", 19.9, None),
+            ("b", "c", 15, 0.01),
+            ("a", "b", 20, 0.01),
+        ]:
+            self.assertEqual(net.delay(sender, receiver, "request", now), delay)
 
     def test_slow_direction(self):
-        net = Network(
-            network(
-                {"link-slow": {"from": "a", "to": "b", "one_way": True, "added": "1s", "factor": 3}}
-            ),
-            1,
-        )
+        slow = {"from": "a", "to": "b", "one_way": True, "added": "1s", "factor": 3}
+        net = Network(network({"link-slow": slow}), 1)
         self.assertAlmostEqual(net.delay("a", "b", "request", 10), 1.03)
         self.assertEqual(net.delay("a", "b", "response", 10), 0.005)
 
@@ -60,8 +61,11 @@ class Delays(unittest.TestCase):
 
 class Retransmissions(unittest.TestCase):
     def test_connection_resumes_at_a_retransmission(self):
-        """A message that is lost at 10.1 s is sent again at 10.3 s, 10.7 s, 11.5 s, 13.1 s, 16.3 s and 22.7 s. Real TCP
-        with a timeout of 0.21 s was measured: Redis replicas continued 13.3 s after the start of a cut of 10 s."""
+        """A message that is lost at 10.1 s is sent again at 10.3, 10.7, 11.5, 13.1, 16.3, 22.7 s.
+
+        Real TCP with a timeout of 0.21 s was measured: Redis replicas continued 13.3 s after the
+        start of a cut of 10 s.
+        """
         relay = Relay(network({"link-down": {}}), 1, "b", "response", None)
         relay.start = 100
         departure, arrival = relay.transmit("a", "request", 110.1)
@@ -72,6 +76,7 @@ class Retransmissions(unittest.TestCase):
 class Distributions(unittest.TestCase):
     def test_means(self):
         rng = random.Random(1)
+        points = [{"at": 0, "value": "0s"}, {"at": "50%", "value": "1s"}, {"at": 1, "value": "5s"}]
         for spec, mean in [
             ({"uniform": {"min": "1s", "max": "3s"}}, 2),
             ({"exponential": {"mean": "2s"}}, 2),
@@ -82,16 +87,7 @@ class Distributions(unittest.TestCase):
             ({"pareto": {"min": "1s", "shape": 5}}, 1.25),  # 5 / 4
             ({"shifted": {"by": "1s", "rest": {"exponential": {"mean": "1s"}}}}, 2),
             ({"mixture": [{"weight": 1, "of": "1s"}, {"weight": 3, "of": "5s"}]}, 4),
-            (
-                {
-                    "quantiles": [
-                        {"at": 0, "value": "0s"},
-                        {"at": "50%", "value": "1s"},
-                        {"at": 1, "value": "5s"},
-                    ]
-                },
-                1.75,
-            ),
+            ({"quantiles": points}, 1.75),
         ]:
             with self.subTest(spec=spec):
                 draw = sampler(spec)
@@ -109,7 +105,3 @@ class Units(unittest.TestCase):
         self.assertEqual([share("5%"), share(0.5)], [0.05, 0.5])
         with self.assertRaises(ValueError):
             seconds("5 parsecs")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -6,17 +6,28 @@ from testbed.operations import Log, Operation
 
 
 def write(start, committed, version, key=0):
-    return Operation("w/a/0", "write", key, start, committed, True, version, committed)
+    return Operation(
+        "w/a/0",
+        "write",
+        key,
+        start,
+        end=committed,
+        answered=True,
+        version=version,
+        committed=committed,
+    )
 
 
-def read(start, version, key=0):
-    return Operation("r/b/0", "read", key, start, start, True, version)
+def read(start, version, key=0, client="r/b/0"):
+    return Operation(client, "read", key, start, end=start, answered=True, version=version)
+
+
+def judged_reads(operations):
+    return [operation for operation in Log(operations).operations if operation.kind == "read"]
 
 
 def overdue(*operations):
-    return [
-        operation.overdue for operation in Log(operations).operations if operation.kind == "read"
-    ]
+    return [judged.overdue for judged in judged_reads(operations)]
 
 
 class Staleness(unittest.TestCase):
@@ -54,25 +65,17 @@ class Staleness(unittest.TestCase):
 
 class Sessions(unittest.TestCase):
     def broken(self, *operations):
-        return [
-            sorted(operation.broken)
-            for operation in Log(operations).operations
-            if operation.kind == "read"
-        ]
+        return [sorted(judged.broken) for judged in judged_reads(operations)]
 
     def test_missed_own_write(self):
-        own = Operation("c/a/1", "write", 0, 0, 1, True, 1, 0.5)
-        during, after = (Operation("c/a/1", "read", 0, start, start, True, 0) for start in (0.9, 1))
-        other = Operation("c/a/2", "read", 0, 2, 2, True, 0)
+        own = Operation(
+            "c/a/1", "write", 0, start=0, end=1, answered=True, version=1, committed=0.5
+        )
+        during = read(0.9, version=0, client="c/a/1")
+        after = read(1, version=0, client="c/a/1")
+        other = read(2, version=0, client="c/a/2")
         self.assertEqual(self.broken(own, during, after, other), [[], ["read_your_writes"], []])
 
     def test_older_version_than_before(self):
-        reads = [
-            Operation("c/a/1", "read", 0, time, time, True, version)
-            for time, version in enumerate((2, 3, 2))
-        ]
+        reads = [read(0, version=2), read(1, version=3), read(2, version=2)]
         self.assertEqual(self.broken(*reads), [[], [], ["monotonic_reads"]])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -22,9 +22,13 @@ def descendants(pid):
 
 def is_running(pid):
     try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
+        stat = pathlib.Path(f"/proc/{pid}/stat").read_text()
     except (FileNotFoundError, ProcessLookupError):
         return False
+
+    # The state follows the name, which is in parentheses. Z is a process that has ended.
+    state = stat.rpartition(")")[2].split()[0]
+    return state != "Z"
 
 
 def folder_of(pids):
@@ -57,11 +61,8 @@ class Interruption(unittest.TestCase):
                 started = descendants(run.pid)
                 folder = folder_of(started)
                 self.assertTrue(folder.exists())
+
                 run.send_signal(number)
                 run.wait(SECONDS_TO_END)
                 self.assertTrue(wait_until(lambda: not any(map(is_running, started))))
                 self.assertTrue(wait_until(lambda: not folder.exists()))
-
-
-if __name__ == "__main__":
-    unittest.main()

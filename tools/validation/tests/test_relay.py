@@ -22,8 +22,11 @@ CRITICAL_DISTANCE = 1.95 / math.sqrt(CONNECTIONS * MESSAGES)
 
 
 async def answer_with_delays(reader, writer):
-    """A store that does nothing. Messages contain the time when they were sent. It answers with this time, and with how
-    long the message travelled."""
+    """A store that does nothing.
+
+    Messages contain the time when they were sent. It answers with this time, and with how long the
+    message travelled.
+    """
     while data := await reader.read(8 * MESSAGES):
         for (sent,) in struct.iter_unpack("d", data):
             writer.write(struct.pack("dd", sent, clock.now() - sent))
@@ -43,7 +46,10 @@ async def delays_one_by_one(port):
 
 
 async def order_at_once(port):
-    """Sends messages without waiting for answers. Returns when they were sent, in the order in which they arrived."""
+    """Sends messages without waiting for answers.
+
+    Returns when they were sent, in the order in which they arrived.
+    """
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     for _ in range(MESSAGES):
         writer.write(struct.pack("d", clock.now()))
@@ -54,7 +60,10 @@ async def order_at_once(port):
 
 
 async def through_relay(processes, send):
-    """Sends messages over several connections through a relay. Returns the results, and whether timers were late."""
+    """Sends messages over several connections through a relay.
+
+    Returns the results, and whether timers were late.
+    """
     lateness = clock.Lateness()
     port = processes.free_port()
     async with await asyncio.start_server(answer_with_delays, "127.0.0.1", port):
@@ -62,18 +71,23 @@ async def through_relay(processes, send):
         processes.start_delays(clock.now())
         async with lateness.observed():
             results = await asyncio.gather(*(send(relay) for _ in range(CONNECTIONS)))
+
         # The ends of the connections pass the relay, too.
         await asyncio.sleep(0.5)
     return results, clock.was_disturbed(lateness.quantiles(), processes.relay_lateness())
 
 
 def distance(values, cdf):
-    """The largest distance between the distribution of the values and a law (Kolmogorov–Smirnov)."""
-    ordered, count = sorted(values), len(values)
-    return max(
-        max((index + 1) / count - cdf(value), cdf(value) - index / count)
-        for index, value in enumerate(ordered)
-    )
+    """The largest distance between the distribution of the values and a law.
+
+    This is the statistic of Kolmogorov and Smirnov.
+    """
+    largest = 0
+    for index, value in enumerate(sorted(values)):
+        below = index / len(values)
+        up_to = (index + 1) / len(values)
+        largest = max(largest, up_to - cdf(value), cdf(value) - below)
+    return largest
 
 
 class RelayTest(unittest.TestCase):
@@ -88,6 +102,7 @@ class RelayTest(unittest.TestCase):
         results, was_disturbed = self.measure(delays_one_by_one)
         delays = [delay for delays in results for delay in delays]
         found = distance(delays, lambda delay: 1 - math.exp(-max(delay - 0.02, 0) / 0.03))
+
         print(f"largest distance {found:.4f}, allowed {CRITICAL_DISTANCE:.4f}")
         if found >= CRITICAL_DISTANCE and was_disturbed:
             self.skipTest("inconclusive: the machine was too busy for precise timers")
@@ -97,7 +112,3 @@ class RelayTest(unittest.TestCase):
         results, _ = self.measure(order_at_once)
         for sent in results:
             self.assertEqual(sent, sorted(sent))
-
-
-if __name__ == "__main__":
-    unittest.main()

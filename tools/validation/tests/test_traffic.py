@@ -1,4 +1,7 @@
-"""Hits and requests to the origin, and the rules that Caffeine gets. Expected values are counted by hand."""
+"""Hits and requests to the origin, and the rules that Caffeine gets.
+
+Expected values are counted by hand.
+"""
 
 import types
 import unittest
@@ -43,7 +46,8 @@ class Figures(unittest.TestCase):
         )
 
     def test_a_single_run_may_vary_as_much_as_a_trial(self):
-        # Trials have a standard deviation of 1.054, so 3.25 * 1.054 * sqrt(1.1) = 3.59 requests a second are allowed.
+        # Trials have a standard deviation of 1.054, so 3.25 * 1.054 * sqrt(1.1) = 3.59 requests a
+        # second are allowed.
         during = Figure("origin_requests", "during")
         predicted = [{during: rate} for rate in [79, 81] * 5]
         for rate, verdict in [(83.5, "agrees"), (83.7, "DIFFERS"), (0, "DIFFERS")]:
@@ -71,7 +75,3 @@ class Arrangements(unittest.TestCase):
     def test_caffeine_refuses_fractions_of_seconds(self):
         with self.assertRaisesRegex(ValueError, "Caffeine needs whole seconds, not 1.5s"):
             list(arrangement("caffeine-sliding").rules({"sliding_ttl": "1.5s"}))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -27,7 +27,3 @@ class ShortValidation(unittest.TestCase):
                 mock.patch.object(validate, "validate", side_effect=results),
             ):
                 self.assertEqual(validate.agrees_briefly("redis-replica", None, 20), passes)
-
-
-if __name__ == "__main__":
-    unittest.main()
