@@ -2,8 +2,11 @@
 """Measures the commands that people run, for the table in benches/README.md.
 
     cargo build --release
-    python3 benches/commands.py                    CPU seconds on one thread, median of RUNS runs (default 5)
-    python3 benches/commands.py --before PROGRAM   in turn with another program, and the ratio of the medians
+    python3 benches/commands.py
+    python3 benches/commands.py --before PROGRAM
+
+It prints the CPU seconds on one thread, as the median of RUNS runs (default 5). With `--before`, it
+runs another program in turn, and adds the ratio of the medians.
 
 Needs only the standard library, and os.wait4, which Windows lacks.
 """
@@ -14,8 +17,8 @@ import statistics
 import subprocess
 import sys
 import tempfile
-from collections import namedtuple
 from pathlib import Path
+from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parent.parent
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
@@ -36,7 +39,10 @@ COMMANDS = [
     "run preset:corrosion",
 ]
 
-Usage = namedtuple("Usage", "seconds megabytes")
+
+class Usage(NamedTuple):
+    seconds: float
+    megabytes: float
 
 
 def usage_of(program, command):
@@ -54,8 +60,22 @@ def usage_of(program, command):
     return Usage(usage.ru_utime + usage.ru_stime, usage.ru_maxrss * unit / 1e6)
 
 
-def cpu_seconds(program, command):
-    return usage_of(program, command.split()).seconds
+def median_seconds(programs, command):
+    """The CPU time of a command with each program. They run in turn, so noise hits all alike."""
+    rounds = []
+    for _ in range(RUNS):
+        rounds.append([usage_of(program, command.split()).seconds for program in programs])
+    return [statistics.median(seconds) for seconds in zip(*rounds)]
+
+
+def print_head(*headings):
+    """Begins a table in Markdown."""
+    print_row(*headings)
+    print("|" + "---|" * len(headings), flush=True)
+
+
+def print_row(*cells):
+    print(f"| {' | '.join(cells)} |", flush=True)
 
 
 def main():
@@ -65,20 +85,19 @@ def main():
     parser.add_argument("--before", type=Path, help="a program to compare with")
     options = parser.parse_args()
 
-    before = options.before
-    print("| command | CPU s |" + (" before | ratio |" if before else ""))
-    print("|---|---|" + ("---|---|" if before else ""))
+    if options.before:
+        print_head("command", "CPU s", "before", "ratio")
+    else:
+        print_head("command", "CPU s")
+
     for command in COMMANDS:
-        runs = [
-            (cpu_seconds(EDGELAG, command), cpu_seconds(before, command) if before else 0)
-            for _ in range(RUNS)
-        ]
-        now, then = (statistics.median(column) for column in zip(*runs))
         name = command.replace("scenarios/", "").replace(".toml", "")
-        print(
-            f"| `{name}` | {now:.2f} |" + (f" {then:.2f} | {now / then:.2f} |" if before else ""),
-            flush=True,
-        )
+        if options.before:
+            now, before = median_seconds([EDGELAG, options.before], command)
+            print_row(f"`{name}`", f"{now:.2f}", f"{before:.2f}", f"{now / before:.2f}")
+        else:
+            [now] = median_seconds([EDGELAG], command)
+            print_row(f"`{name}`", f"{now:.2f}")
 
 
 if __name__ == "__main__":

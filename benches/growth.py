@@ -5,8 +5,9 @@
     python3 benches/growth.py              all axes, in about three minutes and with 4 GB
     python3 benches/growth.py keys rate    only these
 
-Each axis is doubled twice. An exponent of 1 means growth in proportion, and 0 no growth. The exit code is 1 if an
-exponent exceeds its limit. RUNS=3 takes the least of three runs, for a machine that does other work.
+Each axis is doubled twice. An exponent of 1 means growth in proportion, and 0 no growth. The exit
+code is 1 if an exponent exceeds its limit. RUNS=3 takes the least of three runs, for a machine that
+does other work.
 
 Needs only the standard library, and os.wait4, which Windows lacks.
 """
@@ -15,9 +16,11 @@ import math
 import os
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
-from commands import EDGELAG, usage_of
+from commands import EDGELAG, Usage, print_head, print_row, usage_of
 
 RUNS = int(os.environ.get("RUNS", "1"))
 # The largest size of an axis, relative to the smallest.
@@ -51,6 +54,7 @@ mix = {{ read = {1 - writes}, {kind} = {writes} }}
 
 
 def head(cities=10, horizon=20, trials=1, sample='sample = "off"'):
+    """The keys of a scenario that come before its tables."""
     return f"""
 trials = {trials}
 horizon = "{horizon}s"
@@ -61,15 +65,12 @@ network.rtt.geo.profile = "backbone"
 
 
 def cases(count):
-    sweep = (
-        f'[sweep]\n"namespace.kv.cache.edge.ttl" = {{ from = "1s", to = "4s", steps = {count} }}\n'
-    )
-    return (
-        head(cities=2, horizon=10, trials=2)
-        + f"limits.cases = {count}\n"
-        + store(cities=2, rate=10)
-        + sweep
-    )
+    limit = f"limits.cases = {count}\n"
+    sweep = f"""\
+[sweep]
+"namespace.kv.cache.edge.ttl" = {{ from = "1s", to = "4s", steps = {count} }}
+"""
+    return head(cities=2, horizon=10, trials=2) + limit + store(cities=2, rate=10) + sweep
 
 
 def namespaces(count):
@@ -83,62 +84,81 @@ def planet(rate, keys):
     return head(cities=300, horizon=86_400, trials=5, sample="") + traffic
 
 
-# The smallest size, the scenario of a size, and the limit for memory. Cities and users bring their traffic with them.
+def cities(count):
+    """Cities bring their traffic with them."""
+    return head(cities=count, trials=2) + store(cities=count, rate=500 * count)
+
+
+def users(count):
+    """Users bring their traffic with them."""
+    return head() + store(keys=100, rate=5 * count, writes=0.05, ttl="5s", users=count)
+
+
+class Axis(NamedTuple):
+    smallest: int
+    scenario: Callable[[int], str]
+    memory_limit: float = LINEAR
+
+
 AXES = {
-    "cases": (2_500, cases, LINEAR),
-    "namespaces": (2_500, namespaces, LINEAR),
-    "cities": (75, lambda n: head(cities=n, trials=2) + store(cities=n, rate=500 * n), LINEAR),
-    "keys": (25_000_000, lambda n: head() + store(keys=n, rate=100_000), LINEAR),
-    "users": (
-        5_000,
-        lambda n: head() + store(keys=100, rate=5 * n, writes=0.05, ttl="5s", users=n),
-        LINEAR,
-    ),
-    "horizon": (500, lambda n: head(horizon=n) + store(kind="update"), CONSTANT),
+    "cases": Axis(2_500, cases),
+    "namespaces": Axis(2_500, namespaces),
+    "cities": Axis(75, cities),
+    "keys": Axis(25_000_000, lambda keys: head() + store(keys=keys, rate=100_000)),
+    "users": Axis(5_000, users),
+    "horizon": Axis(500, lambda seconds: head(horizon=seconds) + store(kind="update"), CONSTANT),
     # Without updates, writes run before reads. That is faster, but holds them all, up to a limit.
-    "horizon-by-location": (500, lambda n: head(horizon=n) + store(), LINEAR),
-    "rate": (200_000, lambda n: head() + store(rate=n), LINEAR),
+    "horizon-by-location": Axis(500, lambda seconds: head(horizon=seconds) + store()),
+    "rate": Axis(200_000, lambda rate: head() + store(rate=rate)),
 }
 
 
 def measure(scenario):
-    """The CPU seconds and the peak memory in MB of a run."""
+    """The least CPU time and the least peak memory of the runs of a scenario."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "growth.toml"
         path.write_text(scenario)
         runs = [usage_of(EDGELAG, ["run", path]) for _ in range(RUNS)]
-    return min(run.seconds for run in runs), min(run.megabytes for run in runs)
+    return Usage(min(run.seconds for run in runs), min(run.megabytes for run in runs))
 
 
 def judged(value, limit):
-    return f"{value:.2f}" + (f" EXCEEDS {limit}" if value > limit else "")
+    return f"{value:.2f} EXCEEDS {limit}" if value > limit else f"{value:.2f}"
 
 
 def print_axis(name):
     """Returns whether the axis is within its limits."""
-    size, scenario, memory_limit = AXES[name]
-    seconds, megabytes = zip(measure(scenario(size)), measure(scenario(FACTOR * size)))
-    of_time, of_memory = (math.log(large / small, FACTOR) for small, large in (seconds, megabytes))
+    axis = AXES[name]
+    largest = FACTOR * axis.smallest
+    small = measure(axis.scenario(axis.smallest))
+    large = measure(axis.scenario(largest))
 
-    print(
-        f"| {name} | {size:,} to {FACTOR * size:,} | {seconds[0]:.1f} to {seconds[1]:.1f} | {judged(of_time, LINEAR)} "
-        f"| {megabytes[0]:.0f} to {megabytes[1]:.0f} | {judged(of_memory, memory_limit)} |",
-        flush=True,
+    time_exponent = math.log(large.seconds / small.seconds, FACTOR)
+    memory_exponent = math.log(large.megabytes / small.megabytes, FACTOR)
+    print_row(
+        name,
+        f"{axis.smallest:,} to {largest:,}",
+        f"{small.seconds:.1f} to {large.seconds:.1f}",
+        judged(time_exponent, LINEAR),
+        f"{small.megabytes:.0f} to {large.megabytes:.0f}",
+        judged(memory_exponent, axis.memory_limit),
     )
-    return of_time <= LINEAR and of_memory <= memory_limit
+    return time_exponent <= LINEAR and memory_exponent <= axis.memory_limit
 
 
 def print_planet():
-    """Returns whether the times are within their limit. A namespace cannot have ten times as many keys."""
-    usual, megabytes = measure(planet(10**6, 10**8))
-    faster, _ = measure(planet(10**7, 10**8))
-    fewer_keys, _ = measure(planet(10**6, 10**7))
-    of_rate, of_keys = faster / usual, usual / fewer_keys
+    """Returns whether the times are within their limit."""
+    usual = measure(planet(rate=10**6, keys=10**8))
+    faster = measure(planet(rate=10**7, keys=10**8))
+    # A namespace cannot have ten times as many keys.
+    fewer_keys = measure(planet(rate=10**6, keys=10**7))
 
-    print(f"\nplanet, sampled: {usual:.1f} CPU s, {megabytes:.0f} MB")
-    print(f"with ten times the rate: {judged(of_rate, SAMPLED_RATIO)} times as long")
-    print(f"beside a tenth of the keys: {judged(of_keys, SAMPLED_RATIO)} times as long")
-    return max(of_rate, of_keys) <= SAMPLED_RATIO
+    rate_ratio = faster.seconds / usual.seconds
+    keys_ratio = usual.seconds / fewer_keys.seconds
+    print(f"\nplanet, sampled: {usual.seconds:.1f} CPU s, {usual.megabytes:.0f} MB")
+    print(f"with ten times the rate: {judged(rate_ratio, SAMPLED_RATIO)} times as long")
+    print(f"beside a tenth of the keys: {judged(keys_ratio, SAMPLED_RATIO)} times as long")
+    return max(rate_ratio, keys_ratio) <= SAMPLED_RATIO
 
 
 def main():
@@ -147,8 +167,7 @@ def main():
     if not set(names) <= set(known):
         raise SystemExit(f"{__doc__}\nThe axes: {', '.join(known)}")
 
-    print("| axis | size | CPU s | exponent | MB | exponent |")
-    print("|---|---|---|---|---|---|")
+    print_head("axis", "size", "CPU s", "exponent", "MB", "exponent")
     are_within = [print_axis(name) for name in AXES if name in names]
     if "planet" in names:
         are_within.append(print_planet())

@@ -5,13 +5,15 @@
     python3 benches/peers.py              all comparisons, about ten minutes
     python3 benches/peers.py pbs queue    only those whose names begin like this
 
-Each comparison runs edgelag and its peer in turn, RUNS times (default 5; RUNS=3 python3 …), and takes medians. The
-figures are the CPU time of whole processes on one thread. For Python, the time to start and to import libraries is
-subtracted. For bounded caches, both sides also draw the keys: numpy for libcachesim, whose time for the replay alone
-stands in brackets. Traces need no drawing. Both programs also report a result of the simulation: if the results differ,
-the work was not the same, and the comparison fails.
+Each comparison runs edgelag and its peer in turn, RUNS times (default 5; RUNS=3 python3 …), and
+takes medians. The figures are the CPU time of whole processes on one thread. For Python, the time
+to start and to import libraries is subtracted. For bounded caches, both sides also draw the keys:
+numpy for libcachesim, whose time for the replay alone stands in brackets. Traces need no drawing.
+Both programs also report a result of the simulation: if the results differ, the work was not the
+same, and the comparison fails.
 
-The peers are installed into target/peers. benches/peers/ contains their programs and the scenarios for edgelag.
+The peers are installed into target/peers. benches/peers/ contains their programs and the scenarios
+for edgelag.
 """
 
 import csv
@@ -25,14 +27,14 @@ import sys
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
-ROOT = Path(__file__).resolve().parent.parent
+from commands import EDGELAG, ROOT, RUNS, print_head, print_row
+
 WORK = ROOT / "benches/peers"
 PEERS = ROOT / "target/peers"
 PYTHON = PEERS / "bin/python"
 PACKAGES = ["libcachesim==0.3.5", "numpy>=2", "simpy==4.1.2"]
-EDGELAG = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "release/edgelag"
-RUNS = int(os.environ.get("RUNS", "5"))
 
 # Numbers of operations. They match the scenarios.
 CACHE_READS = 10_000_000
@@ -60,8 +62,9 @@ class Comparison:
     library: str
     program: list[str]
     peer_operations: int
-    # The metric that both programs report, and the accepted relative difference.
-    metric: tuple[str, str]
+    # The figure that both programs report, and the accepted relative difference.
+    metric: str
+    stat: str
     tolerance: float
     # A program that draws the peer's input, if edgelag does the same during its run.
     drawing: list[str] | None = None
@@ -69,47 +72,50 @@ class Comparison:
 
 def cache(policy):
     return Comparison(
-        f"cache-{policy}",
-        f"reads through a bounded cache, {policy.upper()}",
-        "benches/peers/cache.toml",
-        ["--set", f"site.all.cache.eviction={policy}"],
-        CACHE_READS,
-        "libcachesim",
-        ["cache.py", policy, str(KEYS)],
-        CACHE_READS,
-        ("hit_ratio", "rate"),
-        0.01,
+        name=f"cache-{policy}",
+        work=f"reads through a bounded cache, {policy.upper()}",
+        scenario="benches/peers/cache.toml",
+        options=["--set", f"site.all.cache.eviction={policy}"],
+        operations=CACHE_READS,
+        library="libcachesim",
+        program=["cache.py", policy, str(KEYS)],
+        peer_operations=CACHE_READS,
+        metric="hit_ratio",
+        stat="rate",
+        tolerance=0.01,
         drawing=["cache.py", "draw", str(CACHE_READS), str(KEYS)],
     )
 
 
 def trace(name, work, file):
     return Comparison(
-        name,
-        work,
-        "benches/peers/trace.toml",
-        ["--set", f"client.users.trace.file={file}"],
-        TRACE_ROWS,
-        "libcachesim",
-        ["cache.py", "lru", str(TRACE)],
-        TRACE_ROWS,
-        ("hit_ratio", "rate"),
-        1e-6,
+        name=name,
+        work=work,
+        scenario="benches/peers/trace.toml",
+        options=["--set", f"client.users.trace.file={file}"],
+        operations=TRACE_ROWS,
+        library="libcachesim",
+        program=["cache.py", "lru", str(TRACE)],
+        peer_operations=TRACE_ROWS,
+        metric="hit_ratio",
+        stat="rate",
+        tolerance=1e-6,
     )
 
 
-def pbs(name, work, scenario, delays):
+def pbs(delays, work, scenario):
     return Comparison(
-        name,
-        f"pairs of a write and a read (PBS), {work}",
-        scenario,
-        [],
-        PAIRS,
-        "numpy",
-        ["pbs.py", delays, str(NUMPY_PAIRS)],
-        NUMPY_PAIRS,
-        ("fresh_at_commit", "rate"),
-        0.002,
+        name=f"pbs-{delays}",
+        work=f"pairs of a write and a read (PBS), {work}",
+        scenario=scenario,
+        options=[],
+        operations=PAIRS,
+        library="numpy",
+        program=["pbs.py", delays, str(NUMPY_PAIRS)],
+        peer_operations=NUMPY_PAIRS,
+        metric="fresh_at_commit",
+        stat="rate",
+        tolerance=0.002,
     )
 
 
@@ -124,53 +130,73 @@ COMPARISONS = [
         "the same with the file compressed by gzip; the peer reads it uncompressed",
         f"{TRACE}.gz",
     ),
-    pbs("pbs-exponential", "exponential delays", "scenarios/bench/pbs.toml", "exponential"),
-    pbs("pbs-lnkd-ssd", "LNKD-SSD", "scenarios/bench/pbs-lnkd-ssd.toml", "lnkd-ssd"),
+    pbs("exponential", "exponential delays", "scenarios/bench/pbs.toml"),
+    pbs("lnkd-ssd", "LNKD-SSD", "scenarios/bench/pbs-lnkd-ssd.toml"),
     Comparison(
-        "queue",
-        "jobs of an M/M/1 queue, load 0.8",
-        "benches/peers/queue.toml",
-        [],
-        JOBS,
-        "SimPy",
-        ["mm1.py", str(SIMPY_JOBS)],
-        SIMPY_JOBS,
-        ("latency", "mean"),
-        0.1,
+        name="queue",
+        work="jobs of an M/M/1 queue, load 0.8",
+        scenario="benches/peers/queue.toml",
+        options=[],
+        operations=JOBS,
+        library="SimPy",
+        program=["mm1.py", str(SIMPY_JOBS)],
+        peer_operations=SIMPY_JOBS,
+        metric="latency",
+        stat="mean",
+        tolerance=0.1,
     ),
     Comparison(
-        "store",
-        "reads of a cached store in three cities",
-        "benches/peers/store.toml",
-        [],
-        STORE_READS,
-        "SimPy",
-        ["store.py", str(SIMPY_STORE_READS)],
-        SIMPY_STORE_READS,
-        ("stale_rate", "rate"),
-        0.05,
+        name="store",
+        work="reads of a cached store in three cities",
+        scenario="benches/peers/store.toml",
+        options=[],
+        operations=STORE_READS,
+        library="SimPy",
+        program=["store.py", str(SIMPY_STORE_READS)],
+        peer_operations=SIMPY_STORE_READS,
+        metric="stale_rate",
+        stat="rate",
+        tolerance=0.05,
     ),
 ]
 
 
+class Run(NamedTuple):
+    """One run of either side. Costs are CPU seconds for each operation."""
+
+    result: float
+    cost: float
+    # A part of `cost`.
+    cost_of_drawing: float = 0
+
+
+class Finished(NamedTuple):
+    cpu_seconds: float
+    output: str
+
+
 def main():
-    chosen = [
-        it for it in COMPARISONS if not sys.argv[1:] or it.name.startswith(tuple(sys.argv[1:]))
-    ]
+    beginnings = tuple(sys.argv[1:]) or ""
+    chosen = [comparison for comparison in COMPARISONS if comparison.name.startswith(beginnings)]
     if not chosen:
-        sys.exit(f"unknown comparison; there are: {', '.join(it.name for it in COMPARISONS)}")
+        names = [comparison.name for comparison in COMPARISONS]
+        sys.exit(f"unknown comparison; there are: {', '.join(names)}")
     if not EDGELAG.exists():
         sys.exit(f"{EDGELAG} does not exist; build it first: cargo build --release")
+
     install()
     draw()
-    print(
-        f"{processor()}, {platform.system()}, {datetime.date.today()}; medians of {RUNS} runs, one thread\n"
-    )
-    print("| work | edgelag, M/s | peer, M/s | ratio | result: edgelag, peer |")
-    print("|---|---|---|---|---|", flush=True)
-    differ = [it.name for it in chosen if not compare(it)]
-    if differ:
-        sys.exit(f"\nThe results differ, so the work was not the same: {', '.join(differ)}")
+
+    machine = f"{processor()}, {platform.system()}"
+    print(f"{machine}, {datetime.date.today()}; medians of {RUNS} runs, one thread\n")
+    print_head("work", "edgelag, M/s", "peer, M/s", "ratio", "result: edgelag, peer")
+
+    differing = []
+    for comparison in chosen:
+        if not compare(comparison):
+            differing.append(comparison.name)
+    if differing:
+        sys.exit(f"\nThe results differ, so the work was not the same: {', '.join(differing)}")
 
 
 def install():
@@ -178,6 +204,7 @@ def install():
     imports = [PYTHON, "-c", "import libcachesim, numpy, simpy"]
     if PYTHON.exists() and subprocess.run(imports, capture_output=True).returncode == 0:
         return
+
     print("Installing the peers into target/peers …", file=sys.stderr)
     shutil.rmtree(PEERS, ignore_errors=True)
     for command in (
@@ -196,70 +223,80 @@ def draw():
     for operations, file in ((CACHE_READS, KEYS), (TRACE_ROWS, TRACE)):
         if not file.exists():
             print(f"Drawing {file.relative_to(ROOT)} …", file=sys.stderr)
-            subprocess.run(
-                [PYTHON, WORK / "cache.py", "draw", str(operations), str(file)], check=True
-            )
+            run_peer_program("cache.py", "draw", str(operations), str(file))
 
 
-def compare(it):
+def compare(comparison):
     """Prints a row of the table. Returns whether the results agree."""
-    edgelag, peer, alone = [], [], []
+    ours = []
+    theirs = []
     for _ in range(RUNS):
-        seconds, result = run_edgelag(it)
-        edgelag.append(seconds / it.operations)
-        start, _ = run([PYTHON, WORK / it.program[0]])
-        seconds, printed = run([PYTHON, WORK / it.program[0], *it.program[1:]])
-        alone.append((seconds - start) / it.peer_operations)
-        drawing = (
-            run([PYTHON, WORK / it.drawing[0], *it.drawing[1:]])[0] - start if it.drawing else 0
-        )
-        peer.append(alone[-1] + drawing / it.peer_operations)
-    ratio = statistics.median(theirs / ours for ours, theirs in zip(edgelag, peer))
-    speed = lambda costs: f"{1e-6 / statistics.median(costs):.2f}"
-    peers_speed = speed(peer) + (f" ({speed(alone)})" if it.drawing else "")
-    print(
-        f"| {it.work} | {speed(edgelag)} | {it.library} {peers_speed} | {ratio:.2f} "
-        f"| {it.metric[0]} {result:.4g}, {float(printed):.4g} |",
-        flush=True,
+        ours.append(run_edgelag(comparison))
+        theirs.append(run_peer(comparison))
+
+    peer_speed = speed(run.cost for run in theirs)
+    if comparison.drawing:
+        peer_speed += f" ({speed(run.cost - run.cost_of_drawing for run in theirs)})"
+    ratio = statistics.median(peer.cost / own.cost for own, peer in zip(ours, theirs))
+
+    result = ours[-1].result
+    peer_result = theirs[-1].result
+    print_row(
+        comparison.work,
+        speed(run.cost for run in ours),
+        f"{comparison.library} {peer_speed}",
+        f"{ratio:.2f}",
+        f"{comparison.metric} {result:.4g}, {peer_result:.4g}",
     )
-    return abs(result / float(printed) - 1) <= it.tolerance
+    return abs(result / peer_result - 1) <= comparison.tolerance
 
 
-def run_edgelag(it):
-    """CPU seconds and the compared result of a run."""
+def speed(costs):
+    """Millions of operations in a CPU second, by the median of their costs."""
+    return f"{1e-6 / statistics.median(costs):.2f}"
+
+
+def run_edgelag(comparison):
     with tempfile.TemporaryDirectory() as out:
-        command = [
-            EDGELAG,
-            "run",
-            ROOT / it.scenario,
-            "-q",
-            "--threads",
-            "1",
-            "-o",
-            out,
-            *it.options,
-        ]
-        seconds, _ = run(command)
+        options = ["--quiet", "--threads=1", f"--out={out}", *comparison.options]
+        finished = execute([EDGELAG, "run", ROOT / comparison.scenario, *options])
         with open(Path(out) / "summary.csv", newline="") as file:
-            rows = [
-                row
-                for row in csv.DictReader(file)
-                if row["location"] == "*" and row["op"] == "read"
-            ]
-    return seconds, next(
-        float(row["value"]) for row in rows if (row["metric"], row["stat"]) == it.metric
-    )
+            rows = list(csv.DictReader(file))
+
+    wanted = {"location": "*", "op": "read", "metric": comparison.metric, "stat": comparison.stat}
+    row = next(row for row in rows if wanted.items() <= row.items())
+    return Run(float(row["value"]), finished.cpu_seconds / comparison.operations)
 
 
-def run(command):
-    """CPU seconds of a process, and what it prints."""
+def run_peer(comparison):
+    # Without arguments, a program only starts and imports its libraries.
+    start = run_peer_program(comparison.program[0]).cpu_seconds
+    finished = run_peer_program(*comparison.program)
+    work = finished.cpu_seconds - start
+
+    drawing = 0
+    if comparison.drawing:
+        drawing = run_peer_program(*comparison.drawing).cpu_seconds - start
+
+    operations = comparison.peer_operations
+    return Run(float(finished.output), (work + drawing) / operations, drawing / operations)
+
+
+def run_peer_program(name, *arguments):
+    return execute([PYTHON, WORK / name, *arguments])
+
+
+def execute(command):
+    """Runs a process to its end. Exits if it fails."""
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    printed, errors = process.stdout.read(), process.stderr.read()
+    output = process.stdout.read()
+    errors = process.stderr.read()
+
     _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode != 0:
         sys.exit(f"{' '.join(map(str, command))} failed:\n{errors}")
-    return usage.ru_utime + usage.ru_stime, printed
+    return Finished(usage.ru_utime + usage.ru_stime, output)
 
 
 def processor():

@@ -1,12 +1,14 @@
 """The README's pictures of the report, light and dark. Taking them needs Chromium.
 
-Their pixels differ between versions of the browser. So a file beside them says which page they show.
+Their pixels differ between versions of the browser. So a file beside them says which page they
+show.
 """
 
 import hashlib
 import subprocess
 
-# So narrow that the text stays readable if a phone shrinks the picture. It ends below the first chart.
+# So narrow that the text stays readable if a phone shrinks the picture. It ends below the first
+# chart.
 WIDTH, HEIGHT = 500, 736
 # The values of Chromium's setting `preferredColorScheme`.
 SCHEMES = {"report-dark.png": 0, "report-light.png": 1}

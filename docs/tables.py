@@ -5,19 +5,32 @@
 
 import csv
 import re
-from pathlib import Path
-
 import tomllib
+from dataclasses import dataclass
+from pathlib import Path
+from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parent.parent
 ARRANGEMENTS = ROOT / "tools/validation/arrangements"
-# Figures of the PBS paper: operation, metric and statistic in edgelag, and the unit of the published value.
+
+
+class PbsFigure(NamedTuple):
+    """A figure of the PBS paper: its row in summary.csv, and the unit of the published value."""
+
+    op: str
+    metric: str
+    stat: str
+    unit: str
+
+
 PBS_FIGURES = {
-    "fresh at commit": ("read", "fresh_at_commit", "rate", "%", 100),
-    "t-visibility p99.9": ("read", "t_visibility", "p99.9", "ms", 1000),
-    "read latency p99.9": ("read", "latency", "p99.9", "ms", 1000),
-    "write latency p99.9": ("write", "latency", "p99.9", "ms", 1000),
+    "fresh at commit": PbsFigure("read", "fresh_at_commit", "rate", "%"),
+    "t-visibility p99.9": PbsFigure("read", "t_visibility", "p99.9", "ms"),
+    "read latency p99.9": PbsFigure("read", "latency", "p99.9", "ms"),
+    "write latency p99.9": PbsFigure("write", "latency", "p99.9", "ms"),
 }
+# From shares and seconds to these units.
+FACTORS = {"%": 100, "ms": 1000}
 PBS_PLACES = {
     "LNKD-SSD": "lnkd-ssd",
     "LNKD-DISK": "lnkd-disk",
@@ -28,6 +41,7 @@ PBS_PLACES = {
 CARD_FIGURE = re.compile(r"^ (\S.*?) {2,}(.+?) {2,}(.+?) {2,}(?:! )?([-+]?\d+ %)$")
 # The rest of a metric, of an estimate, or of both.
 CARD_CONTINUATION = re.compile(r"^ (\S+(?: \S+)*)?(?: {10,}(\S+(?: \S+)*))?$")
+CARD_TITLE = re.compile(r"^([\w-]+): ")
 CARD_WORKLOAD = re.compile(r"^With (.+?):?$")
 
 
@@ -37,25 +51,60 @@ def markdown(head, rows):
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 
 
+def read_csv(path):
+    with open(path, newline="") as file:
+        return list(csv.DictReader(file))
+
+
+class Validation:
+    """The results of `tools/validation/validate.py` for one arrangement."""
+
+    def __init__(self, comparison):
+        self.scenario = (ARRANGEMENTS / f"{comparison.parent.name}.toml").read_text()
+        self.title = tomllib.loads(self.scenario)["title"]
+        self.metrics = {row["metric"]: row for row in read_csv(comparison)}
+
+    def predicted_and_measured(self, name):
+        """Both values of a metric with their units; empty if the arrangement does not have it."""
+        row = self.metrics.get(name)
+        if row is None:
+            return "", ""
+        return f"{row['predicted']} {row['unit']}", f"{row['measured']} {row['unit']}"
+
+    def visibility(self):
+        """The difference between the curves of t-visibility, and that of random errors alone."""
+        row = self.metrics.get("t-visibility, RMS difference")
+        return f"{row['measured']} % ({row['predicted']} %)" if row else ""
+
+    def known_differences(self):
+        """What the first lines of the scenario say about differences to the real system."""
+        found = re.search(r"^# Differences: (.*\n(?:#  .*\n)*)", self.scenario, re.M)
+        return re.sub(r"\n#\s+", " ", found[1]).strip() if found else ""
+
+
+def validations():
+    paths = sorted((ROOT / "results/validation").glob("*/comparison.csv"))
+    return [Validation(path) for path in paths]
+
+
 def real_systems():
     """The results of `tools/validation/validate.py --all`."""
     rows = []
-    for path in sorted((ROOT / "results/validation").glob("*/comparison.csv")):
-        with open(path, newline="") as file:
-            metrics = {name: values for name, *values in list(csv.reader(file))[1:]}
-        visibility = metrics.get("t-visibility, RMS difference")
-        scenario = (ARRANGEMENTS / f"{path.parent.name}.toml").read_text()
-        differing = [name for name, values in metrics.items() if values[-1] != "agrees"]
+    for validation in validations():
+        metrics = validation.metrics
+        differing = [name for name, row in metrics.items() if row["verdict"] != "agrees"]
+        differences = f"{'; '.join(differing)}. {validation.known_differences()}"
         rows.append(
             [
-                tomllib.loads(scenario)["title"],
-                *predicted_and_measured(metrics.get("stale reads")),
-                *predicted_and_measured(metrics.get("read latency p99")),
-                f"{visibility[3]} % ({visibility[1]} %)" if visibility else "",
+                validation.title,
+                *validation.predicted_and_measured("stale reads"),
+                *validation.predicted_and_measured("read latency p99"),
+                validation.visibility(),
                 f"{len(metrics) - len(differing)} of {len(metrics)}",
-                f"{'; '.join(differing)}. {known_differences(scenario)}" if differing else "",
+                differences if differing else "",
             ]
         )
+
     head = [
         "arrangement",
         "stale reads: predicted",
@@ -87,73 +136,79 @@ def flows():
 def chosen_metrics(*beginnings):
     """The metrics of all arrangements whose names have one of these beginnings."""
     rows = []
-    for path in sorted((ROOT / "results/validation").glob("*/comparison.csv")):
-        title = tomllib.loads((ARRANGEMENTS / f"{path.parent.name}.toml").read_text())["title"]
-        for name, *values in csv.reader(path.read_text().splitlines()):
+    for validation in validations():
+        for name, row in validation.metrics.items():
             if name.startswith(beginnings):
-                rows.append([title, name, *predicted_and_measured(values), values[-1].lower()])
+                values = validation.predicted_and_measured(name)
+                rows.append([validation.title, name, *values, row["verdict"].lower()])
     return markdown(["arrangement", "metric", "predicted", "measured", "verdict"], rows)
-
-
-def predicted_and_measured(values):
-    """Both values of a metric with their units; empty if the arrangement does not have it."""
-    if values is None:
-        return "", ""
-    unit, predicted, _, measured, *_ = values
-    return f"{predicted} {unit}", f"{measured} {unit}"
-
-
-def known_differences(scenario):
-    """What the first lines of a scenario say about differences between the model and the real system."""
-    found = re.search(r"^# Differences: (.*\n(?:#  .*\n)*)", scenario, re.M)
-    return re.sub(r"\n#\s+", " ", found[1]).strip() if found else ""
 
 
 def pbs():
     """The figures of the PBS paper in `pbs.csv`, and those of `scenarios/pbs.toml`."""
-    with open(ROOT / "target/guide/pbs/summary.csv", newline="") as file:
-        found = {
-            (row["case"], row["op"], row["metric"], row["stat"]): float(row["value"])
-            for row in csv.DictReader(file)
-            if row["location"] == "*"
-        }
-    rows = {}
-    with open(ROOT / "docs/pbs.csv", newline="") as file:
-        for row in csv.DictReader(file):
-            op, metric, stat, unit, factor = PBS_FIGURES[row["metric"]]
-            case = f"at={PBS_PLACES[row['fit']]} r={row['r']} w={row['w']}"
-            published, value = float(row["published"]), found[case, op, metric, stat] * factor
-            cells = rows.setdefault(
-                (row["fit"], row["r"], row["w"]), dict.fromkeys(PBS_FIGURES, "")
-            )
-            cells[row["metric"]] = (
-                f"{published:.4g} / {value:.4g} {unit} ({round(100 * (value / published - 1)):+} %)"
-            )
-    return markdown(
-        ["fit", "R", "W", *PBS_FIGURES],
-        [[*quorum, *cells.values()] for quorum, cells in rows.items()],
-    )
+    simulated = {}
+    for row in read_csv(ROOT / "target/guide/pbs/summary.csv"):
+        if row["location"] == "*":
+            simulated[row["case"], row["op"], row["metric"], row["stat"]] = float(row["value"])
+
+    cells_by_quorum = {}
+    for row in read_csv(ROOT / "docs/pbs.csv"):
+        figure = PBS_FIGURES[row["metric"]]
+        case = f"at={PBS_PLACES[row['fit']]} r={row['r']} w={row['w']}"
+        value = simulated[case, figure.op, figure.metric, figure.stat] * FACTORS[figure.unit]
+        published = float(row["published"])
+        deviation = round(100 * (value / published - 1))
+
+        quorum = (row["fit"], row["r"], row["w"])
+        cells = cells_by_quorum.setdefault(quorum, dict.fromkeys(PBS_FIGURES, ""))
+        cells[row["metric"]] = f"{published:.4g} / {value:.4g} {figure.unit} ({deviation:+} %)"
+
+    rows = [[*quorum, *cells.values()] for quorum, cells in cells_by_quorum.items()]
+    return markdown(["fit", "R", "W", *PBS_FIGURES], rows)
+
+
+@dataclass
+class CardFigure:
+    """A row on the card of a preset, as the card shows it."""
+
+    preset: str
+    metric: str
+    published: str
+    estimate: str
+    deviation: str
+
+    def extend(self, metric, estimate):
+        """Adds the rest of its cells from the next line of the card."""
+        # Only names of regions are divided at spaces.
+        if metric[:1].isupper():
+            self.metric += " "
+        self.metric += metric
+        self.estimate = f"{self.estimate} {estimate}".strip()
+
+    def cells(self):
+        without_source = re.sub(r" ?\[\d+\]$", "", self.metric)
+        metric, is_fitted = re.subn(r" ?\(fitted\)", "", without_source)
+        deviation = f"{self.deviation}, fitted" if is_fitted else self.deviation
+        return [self.preset, f"`{metric}`", self.published, self.estimate, deviation]
 
 
 def presets():
     """The figures on the cards of all presets."""
-    rows, system, workload = [], "", ""
+    figures = []
+    system = ""
+    workload = ""
     for line in (ROOT / "results/presets/cards.txt").read_text().splitlines():
-        if figure := CARD_FIGURE.match(line):
-            rows.append([f"`{system}`{workload}", *figure.groups()])
+        if row := CARD_FIGURE.match(line):
+            figures.append(CardFigure(f"`{system}`{workload}", *row.groups()))
         elif rest := CARD_CONTINUATION.match(line):
-            metric, estimate = rest.groups("")
-            # Only names of regions are divided at spaces.
-            rows[-1][1] += " " * metric[:1].isupper() + metric
-            rows[-1][3] = f"{rows[-1][3]} {estimate}".strip()
-        elif title := re.match(r"^([\w-]+): ", line):
-            system, workload = title[1], ""
+            figures[-1].extend(*rest.groups(""))
+        elif title := CARD_TITLE.match(line):
+            system = title[1]
+            workload = ""
         elif heading := CARD_WORKLOAD.match(line):
             workload = " with " + heading[1].split(", which")[0]
-    for row in rows:
-        metric, fitted = re.subn(r" ?\(fitted\)", "", re.sub(r" ?\[\d+\]$", "", row[1]))
-        row[1] = f"`{metric}`"
-        row[-1] += ", fitted" * fitted
+
+    rows = [figure.cells() for figure in figures]
     return markdown(["preset", "metric", "published", "edgelag", "deviation"], rows)
 
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Interrupts `edgelag run` at random moments: started directly, under `timeout`, from Python and from npm.
+"""Interrupts `edgelag run` at random moments: directly, under `timeout`, from Python, from npm.
 
-After each interruption, no process and no temporary file may be left, the exit code must name the signal, and all
-finished trials must be saved. Every second run is endless, so it has to obey the signal. The others are short, so that
-signals also arrive while results are computed and written; they are resumed, and must give the bytes of an undisturbed run.
+After each interruption, no process and no temporary file may be left, the exit code must name the
+signal, and all finished trials must be saved. Every second run is endless, so it has to obey the
+signal. The others are short, so that signals also arrive while results are computed and written;
+they are resumed, and must give the bytes of an undisturbed run.
 
 It needs Linux, Node.js and `timeout`.
 """
@@ -45,11 +46,15 @@ SHORT_TRIALS = 20
 ENDLESS_TRIALS = 20_000
 
 ARGUMENTS = ["run", "scenario.toml", "--out", "out", "--threads", "2"]
-# Python can swallow a KeyboardInterrupt while it imports modules, so the moments count from the line that it prints.
+# Python can swallow a KeyboardInterrupt while it imports modules, so the moments count from the
+# line that it prints.
 PYTHON = "import edgelag; print(flush=True); edgelag.run('scenario.toml', out='out', threads=2)"
 
 JOURNAL = "trials.edgelag"
-# Seconds after which a process counts as left behind. Stopping takes a tenth of a second on an idle machine.
+# The bytes before the content of an entry. Its length is at the offset 8.
+ENTRY_HEAD = 32
+# Seconds after which a process counts as left behind. Stopping takes a tenth of a second on an idle
+# machine.
 PATIENCE = 15
 
 
@@ -61,7 +66,8 @@ class Violation(Exception):
 class Interruption:
     way: str
     signal: signal.Signals
-    # A terminal signals the whole process group, `kill` only one process. `timeout` always does both.
+    # A terminal signals the whole process group, `kill` only one process. `timeout` always does
+    # both.
     to_group: bool
     # Seconds after the start.
     moment: float
@@ -124,7 +130,10 @@ class Run:
         return {path.name: path.read_bytes() for path in self.out.glob("*")}
 
     def saved_trials(self) -> list[bytes]:
-        """The complete entries of the journal after its header. src/command/run/journal/entries.rs has the format."""
+        """The complete entries of the journal after its header.
+
+        src/command/run/journal/entries.rs has the format.
+        """
         try:
             journal = (self.out / JOURNAL).read_bytes()
         except FileNotFoundError:
@@ -132,8 +141,8 @@ class Run:
 
         entries = []
         start = 0
-        while start + 32 <= len(journal):
-            end = start + 32 + int.from_bytes(journal[start + 8 : start + 16], "little")
+        while start + ENTRY_HEAD <= len(journal):
+            end = start + ENTRY_HEAD + int.from_bytes(journal[start + 8 : start + 16], "little")
             if end <= len(journal):
                 entries.append(journal[start:end])
             start = end
@@ -164,10 +173,12 @@ class Run:
 
 
 def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> str:
-    """Interrupts the run, and returns the phase that the signal has hit. `expected` are the results of a short run."""
-    process = run.start(
-        interruption.way, (f"--signal={interruption.signal.name}", f"{interruption.moment:.4f}")
-    )
+    """Interrupts the run, and returns the phase that the signal has hit.
+
+    `expected` are the results of a short run.
+    """
+    timeout = (f"--signal={interruption.signal.name}", f"{interruption.moment:.4f}")
+    process = run.start(interruption.way, timeout)
     time.sleep(interruption.moment)
     finished = run.saved_trials()
     if interruption.way != "timeout":
@@ -179,7 +190,8 @@ def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> s
     files = run.files()
     is_complete = files == expected
 
-    # A shell shows 128 plus the signal both for this exit code and for a process that the signal has ended.
+    # A shell shows 128 plus the signal both for this exit code and for a process that the signal
+    # has ended.
     names_signal = code in (128 + interruption.signal, -interruption.signal)
     if not names_signal and not (code == 0 and is_complete):
         raise Violation(f"the exit code is {code}")
@@ -194,11 +206,8 @@ def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> s
     if saved[: len(finished)] != finished:
         raise Violation(f"{len(finished)} trials had finished, but {len(saved)} are saved")
     # The Python module raises an exception instead.
-    if (
-        saved
-        and interruption.way != "python"
-        and f"interrupted: {len(saved)} of" not in run.messages()
-    ):
+    has_message = f"interrupted: {len(saved)} of" in run.messages()
+    if saved and not has_message and interruption.way != "python":
         raise Violation(f"no message says that {len(saved)} trials are saved")
 
     if not saved:
@@ -243,10 +252,8 @@ def check_way(way: str, count: int, program: Path, chance: random.Random) -> int
             finally:
                 run.kill()
 
-    print(
-        f"{way}: " + ", ".join(f"{times} {outcome}" for outcome, times in sorted(outcomes.items())),
-        flush=True,
-    )
+    counts = [f"{times} {outcome}" for outcome, times in sorted(outcomes.items())]
+    print(f"{way}: {', '.join(counts)}", flush=True)
     return outcomes["violations"]
 
 
@@ -262,7 +269,8 @@ def main() -> int:
     )
     options = parser.parse_args()
 
-    # Children would inherit signals that a background job or `nohup` ignores. A handler is not inherited.
+    # Children would inherit signals that a background job or `nohup` ignores. A handler is not
+    # inherited.
     for number in (signal.SIGINT, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
 

@@ -4,18 +4,22 @@
     npm pack world-atlas@2.0.2 && tar xzf world-atlas-2.0.2.tgz
     python3 tools/land.py package/land-110m.json
 
-Source: Natural Earth 1:110m land, version 4.1 (https://www.naturalearthdata.com/, public domain), as
-TopoJSON in the npm package `world-atlas` 2.0.2 (https://github.com/topojson/world-atlas, ISC licence).
+Source: Natural Earth 1:110m land, version 4.1 (https://www.naturalearthdata.com/, public domain),
+as TopoJSON in the npm package `world-atlas` 2.0.2 (https://github.com/topojson/world-atlas, ISC
+licence).
 
-Omits land south of 60° S, small islands, and the points that form the smallest triangles with their neighbours
-(Visvalingam and Whyatt, 1993). Rings are written in tenths of a degree as Google's encoded polylines
-(https://developers.google.com/maps/documentation/utilities/polylinealgorithm), longitude first.
+Omits land south of 60° S, small islands, and the points that form the smallest triangles with their
+neighbours (Visvalingam and Whyatt, 1993). Rings are written in tenths of a degree as Google's
+encoded polylines (https://developers.google.com/maps/documentation/utilities/polylinealgorithm),
+longitude first.
 
 The same input gives the same bytes.
 """
 
 import heapq
+import itertools
 import json
+import operator
 import sys
 from pathlib import Path
 
@@ -23,109 +27,140 @@ LAND = Path(__file__).resolve().parent.parent / "src/report/page/land.js"
 # Minimum areas in square degrees: of a triangle, and of an island.
 LEAST_TRIANGLE = 0.09
 LEAST_ISLAND = 0.8
+LEAST_POINTS = 4
 SOUTH_END = -60
 
-HEADER = """\
-// The outline of the continents: rings of (longitude, latitude) in tenths of a degree, as encoded polylines.
-// Made by tools/land.py from Natural Earth 1:110m land (naturalearthdata.com, public domain), by way of the
-// npm package world-atlas 2.0.2 (ISC licence), {date}. Simplified; without Antarctica.
-"""
-DATE = "2026-11-26"
+HEADER = (
+    "// The outline of the continents: rings of (longitude, latitude) in tenths of a degree, "
+    "as encoded polylines.\n"
+    "// Made by tools/land.py from Natural Earth 1:110m land (naturalearthdata.com, public "
+    "domain), by way of the\n"
+    "// npm package world-atlas 2.0.2 (ISC licence), 2026-11-26. Simplified; without Antarctica.\n"
+)
 
 
-def arcs(topology):
-    """Decodes the arcs to degrees."""
-    scale, translate = topology["transform"]["scale"], topology["transform"]["translate"]
+def decoded_arcs(topology):
+    """The arcs as lists of (longitude, latitude) in degrees.
+
+    The file has differences of integers.
+    """
+    scale_x, scale_y = topology["transform"]["scale"]
+    shift_x, shift_y = topology["transform"]["translate"]
+
     for arc in topology["arcs"]:
         x = y = 0
         points = []
         for dx, dy in arc:
-            x, y = x + dx, y + dy
-            points.append((x * scale[0] + translate[0], y * scale[1] + translate[1]))
+            x += dx
+            y += dy
+            points.append((x * scale_x + shift_x, y * scale_y + shift_y))
         yield points
 
 
 def rings(topology):
     """All outer and inner rings of the land, each without its closing point."""
-    known = list(arcs(topology))
+    arcs = list(decoded_arcs(topology))
     for geometry in topology["objects"]["land"]["geometries"]:
         for polygon in geometry["arcs"]:
             for ring in polygon:
-                points = []
-                for at in ring:
-                    arc = known[at] if at >= 0 else known[~at][::-1]
-                    points.extend(arc[1:])
-                yield points
+                yield joined(arcs, ring)
 
 
-def unwrapped(points):
+def joined(arcs, indices):
+    """The points of these arcs. The complement of an index means its arc in reverse."""
+    points = []
+    for index in indices:
+        arc = arcs[index] if index >= 0 else arcs[~index][::-1]
+        points.extend(arc[1:])
+    return points
+
+
+def edges(ring):
+    """Each point of a ring after the point before it."""
+    return zip(ring[-1:] + ring[:-1], ring)
+
+
+def unwrapped(ring):
     """The ring with continuous longitudes, which may exceed 180°."""
-    turns, last, whole = 0, points[-1][0], []
-    for lon, lat in points:
-        turns += (lon - last < -180) - (lon - last > 180)
-        last = lon
-        whole.append((lon + 360 * turns, lat))
-    return whole
+    turns = 0
+    points = []
+    for (previous_lon, _), (lon, lat) in edges(ring):
+        if lon - previous_lon < -180:
+            turns += 1
+        elif lon - previous_lon > 180:
+            turns -= 1
+        points.append((lon + 360 * turns, lat))
+    return points
 
 
-def clipped(points, inside, edge):
-    """The part of a ring on one side of a meridian (Sutherland and Hodgman, 1974)."""
+def clipped(ring, is_inside, meridian):
+    """The part of a ring whose longitudes pass `is_inside(longitude, meridian)`.
+
+    Source: Sutherland and Hodgman, 1974.
+    """
     kept = []
-    for (x, y), (u, v) in zip(points[-1:] + points[:-1], points):
-        if inside(x) != inside(u):
-            kept.append((edge, y + (v - y) * (edge - x) / (u - x)))
-        if inside(u):
-            kept.append((u, v))
+    for (x0, y0), (x1, y1) in edges(ring):
+        if is_inside(x0, meridian) != is_inside(x1, meridian):
+            kept.append((meridian, y0 + (y1 - y0) * (meridian - x0) / (x1 - x0)))
+        if is_inside(x1, meridian):
+            kept.append((x1, y1))
     return kept
 
 
-def split(points):
+def split(ring):
     """Splits the ring at the antimeridian."""
-    points = unwrapped(points)
+    ring = unwrapped(ring)
     for turn in (-360, 0, 360):
-        west, east = -180 - turn, 180 - turn
-        piece = (
-            clipped(clipped(points, lambda x: x >= west, west), lambda x: x <= east, east)
-            if points
-            else []
-        )
+        piece = clipped(ring, operator.ge, -180 - turn)
+        piece = clipped(piece, operator.le, 180 - turn)
         if piece:
-            yield [(x + turn, y) for x, y in piece]
+            yield [(lon + turn, lat) for lon, lat in piece]
 
 
-def triangle(a, b, c):
+def triangle_area(a, b, c):
     return abs((b[0] - a[0]) * (c[1] - a[1]) - (c[0] - a[0]) * (b[1] - a[1])) / 2
 
 
-def area(points):
-    return abs(sum(a[0] * b[1] - b[0] * a[1] for a, b in zip(points, points[1:] + points[:1]))) / 2
+def area(ring):
+    """By the shoelace formula."""
+    return abs(sum(x0 * y1 - x1 * y0 for (x0, y0), (x1, y1) in edges(ring))) / 2
 
 
-def simplified(points):
+def simplified(ring):
     """Removes points whose triangles are below the minimum area, the smallest first."""
-    count = len(points)
-    before = [(i - 1) % count for i in range(count)]
-    after = [(i + 1) % count for i in range(count)]
-    size = [triangle(points[before[i]], points[i], points[after[i]]) for i in range(count)]
-    heap = [(size[i], i) for i in range(count)]
+    count = len(ring)
+    before = [(index - 1) % count for index in range(count)]
+    after = [(index + 1) % count for index in range(count)]
+
+    def triangle_at(index):
+        return triangle_area(ring[before[index]], ring[index], ring[after[index]])
+
+    areas = [triangle_at(index) for index in range(count)]
+    heap = [(areas[index], index) for index in range(count)]
     heapq.heapify(heap)
-    gone = set()
-    while heap and count - len(gone) > 4:
-        least, i = heapq.heappop(heap)
-        if i in gone or least != size[i]:
+
+    removed = set()
+    while heap and count - len(removed) > LEAST_POINTS:
+        smallest, index = heapq.heappop(heap)
+        is_outdated = index in removed or smallest != areas[index]
+        if is_outdated:
             continue
-        if least >= LEAST_TRIANGLE:
+        if smallest >= LEAST_TRIANGLE:
             break
-        gone.add(i)
-        a, c = before[i], after[i]
-        after[a], before[c] = c, a
-        for j in (a, c):
-            size[j] = max(least, triangle(points[before[j]], points[j], points[after[j]]))
-            heapq.heappush(heap, (size[j], j))
-    return [point for i, point in enumerate(points) if i not in gone]
+
+        removed.add(index)
+        left, right = before[index], after[index]
+        after[left] = right
+        before[right] = left
+        for neighbour in (left, right):
+            areas[neighbour] = max(smallest, triangle_at(neighbour))
+            heapq.heappush(heap, (areas[neighbour], neighbour))
+
+    return [point for index, point in enumerate(ring) if index not in removed]
 
 
-def number(value):
+def encoded_number(value):
+    """An integer of a polyline: the sign in the lowest bit, and five bits in each character."""
     value = ~(value << 1) if value < 0 else value << 1
     text = ""
     while value >= 0x20:
@@ -134,27 +169,30 @@ def number(value):
     return text + chr(value + 63)
 
 
-def encoded(points):
-    text, last = "", (0, 0)
-    for point in points:
-        text += number(point[0] - last[0]) + number(point[1] - last[1])
-        last = point
+def polyline(points):
+    """Points with integer coordinates, each as its difference from the one before."""
+    text = ""
+    for (x0, y0), (x1, y1) in itertools.pairwise([(0, 0), *points]):
+        text += encoded_number(x1 - x0) + encoded_number(y1 - y0)
     return text
+
+
+def is_shown(ring):
+    return max(lat for _, lat in ring) >= SOUTH_END and area(ring) >= LEAST_ISLAND
 
 
 def main():
     topology = json.loads(Path(sys.argv[1]).read_text())
-    kept, count = [], 0
-    for ring in (piece for ring in rings(topology) for piece in split(ring)):
-        if max(lat for _, lat in ring) < SOUTH_END or area(ring) < LEAST_ISLAND:
-            continue
-        tenths = [(round(lon * 10), round(lat * 10)) for lon, lat in simplified(ring)]
-        kept.append(encoded(tenths))
-        count += len(tenths)
-    lines = "\n".join(f"  {json.dumps(ring)}," for ring in kept)
-    text = HEADER.format(date=DATE) + f"const LAND = [\n{lines}\n];\n"
+
+    outlines = []
+    for ring in rings(topology):
+        for piece in filter(is_shown, split(ring)):
+            outlines.append([(round(lon * 10), round(lat * 10)) for lon, lat in simplified(piece)])
+
+    lines = "".join(f"  {json.dumps(polyline(outline))},\n" for outline in outlines)
+    text = f"{HEADER}const LAND = [\n{lines}];\n"
     LAND.write_text(text)
-    print(f"{len(kept)} rings, {count} points, {len(text)} bytes")
+    print(f"{len(outlines)} rings, {sum(map(len, outlines))} points, {len(text)} bytes")
 
 
 if __name__ == "__main__":

@@ -10,24 +10,29 @@ locations), with the coordinates of the airport, from the Python package `airpor
 corrects cities that the package omits, misspells, or replaces by the suburb of the airport.
 
 Cloud regions: tools/places/cloud_regions.csv, coordinates of the city or county that the provider
-names, accurate to about ten kilometres (2026-11-23). Names are `provider:site` in lower case with `-` for blanks.
+names, accurate to about ten kilometres (2026-11-23). Names are `provider:site` in lower case with
+`-` for blanks.
 
 The hub region of a location follows from its country (tools/places/country_region.csv).
 
-The same inputs give the same bytes. A code without coordinates or a country without a region is an error.
+The same inputs give the same bytes. A code without coordinates or a country without a region is an
+error.
 """
 
+import collections
 import csv
+import sys
 from pathlib import Path
+from typing import NamedTuple
 
 import airportsdata
 
 PACKAGE = "20260905"
-TOOLS = Path(__file__).resolve().parent / "places"
-PLACES = TOOLS.parent.parent / "src/core/model/topology/places.csv"
+SOURCES = Path(__file__).resolve().parent / "places"
+PLACES = SOURCES.parent.parent / "src/core/model/topology/places.csv"
 
-# Codes that edge networks use but the package does not list as IATA codes, with the ICAO code of the same
-# airport.
+# Codes that edge networks use but the package does not list as IATA codes, with the ICAO code of
+# the same airport.
 BY_ICAO = {
     "FRU": "UCFM",  # Bishkek: Manas, IATA code now BSZ
     "QWJ": "SDAI",  # Americana, Brazil: the municipal airport
@@ -44,54 +49,69 @@ BY_HAND = {
 }
 
 
+class Place(NamedTuple):
+    name: str
+    kind: str  # "edge" or "cloud"
+    city: str
+    country: str
+    lat: float
+    lon: float
+
+
 def rows(name):
-    with open(TOOLS / name, encoding="utf-8", newline="") as file:
+    with open(SOURCES / name, encoding="utf-8", newline="") as file:
         return list(csv.DictReader(file))
 
 
 def edges():
-    by_iata, by_icao = airportsdata.load("IATA"), airportsdata.load("ICAO")
+    by_iata = airportsdata.load("IATA")
+    by_icao = airportsdata.load("ICAO")
     city_served = {row["code"]: row["city"] for row in rows("cities.csv")}
-    codes = (TOOLS / "edge_codes.txt").read_text(encoding="ascii").split()
-    for code in codes:
+
+    for code in (SOURCES / "edge_codes.txt").read_text(encoding="ascii").split():
         if code in BY_HAND:
-            yield (code, "edge", *BY_HAND[code])
+            yield Place(code, "edge", *BY_HAND[code])
             continue
+
         airport = by_icao[BY_ICAO[code]] if code in BY_ICAO else by_iata.get(code)
         if airport is None:
-            raise SystemExit(
-                f"{code}: no coordinates; add it to BY_ICAO or BY_HAND, with its source"
-            )
+            sys.exit(f"{code}: no coordinates; add it to BY_ICAO or BY_HAND, with its source")
         city = city_served.get(code, airport["city"])
-        yield code, "edge", city, airport["country"], airport["lat"], airport["lon"]
+        yield Place(code, "edge", city, airport["country"], airport["lat"], airport["lon"])
 
 
 def clouds():
     for row in rows("cloud_regions.csv"):
         name = f"{row['provider']}:{row['site']}".lower().replace(" ", "-")
-        yield name, "cloud", row["city"], row["country"], float(row["lat"]), float(row["lon"])
+        yield Place(
+            name, "cloud", row["city"], row["country"], float(row["lat"]), float(row["lon"])
+        )
 
 
-def line(region_of, name, kind, city, country, lat, lon):
+def line(place, region_of):
+    """The line of a place, with the hub region of its country."""
+    name, kind, city, country, lat, lon = place
     if country not in region_of:
-        raise SystemExit(f"{name}: country {country} is not in country_region.csv")
+        sys.exit(f"{name}: country {country} is not in country_region.csv")
     if not city or set(city) & set(',"\r\n'):
-        raise SystemExit(f"{name}: city {city!r} is empty or needs quotes; name it in cities.csv")
+        sys.exit(f"{name}: city {city!r} is empty or needs quotes; name it in cities.csv")
+
     # Four decimals correspond to eleven metres.
     return f"{name},{kind},{city},{country},{round(lat, 4)},{round(lon, 4)},{region_of[country]}\n"
 
 
 def main():
     if airportsdata.__version__ != PACKAGE:
-        raise SystemExit(
-            f"airportsdata {airportsdata.__version__} is installed, {PACKAGE} is meant"
-        )
-    region_of = {row["country"]: row["region"] for row in rows("country_region.csv")}
+        sys.exit(f"airportsdata {airportsdata.__version__} is installed, {PACKAGE} is meant")
+
     places = sorted([*edges(), *clouds()])
-    names = [place[0] for place in places]
-    if len(set(names)) < len(names):
-        raise SystemExit(f"named twice: {sorted({n for n in names if names.count(n) > 1})}")
-    text = "name,kind,city,country,lat,lon,region\n" + "".join(line(region_of, *p) for p in places)
+    counts = collections.Counter(place.name for place in places)
+    if repeated := [name for name, count in counts.items() if count > 1]:
+        sys.exit(f"named twice: {repeated}")
+
+    region_of = {row["country"]: row["region"] for row in rows("country_region.csv")}
+    lines = [line(place, region_of) for place in places]
+    text = "name,kind,city,country,lat,lon,region\n" + "".join(lines)
     PLACES.write_bytes(text.encode("utf-8"))
 
 

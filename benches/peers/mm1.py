@@ -1,5 +1,8 @@
-"""An M/M/1 queue in SimPy with a load of 0.8, for benches/peers.py: `mm1.py JOBS`. Prints the mean time of a job in the
-system, in seconds.
+"""An M/M/1 queue in SimPy with a load of 0.8, for benches/peers.py.
+
+    mm1.py JOBS
+
+Prints the mean time of a job in the system, in seconds.
 """
 
 import random
@@ -20,7 +23,8 @@ def job(env, server, rng, times):
 
 
 def arrivals(env, jobs, times):
-    rng, server = random.Random(1), simpy.Resource(env)
+    rng = random.Random(1)
+    server = simpy.Resource(env)
     for _ in range(jobs):
         yield env.timeout(rng.expovariate(ARRIVALS_A_SECOND))
         env.process(job(env, server, rng, times))
@@ -28,7 +32,8 @@ def arrivals(env, jobs, times):
 
 match sys.argv[1:]:
     case [jobs]:
-        env, times = simpy.Environment(), []
+        env = simpy.Environment()
+        times = []
         env.process(arrivals(env, int(jobs), times))
         env.run()
         print(sum(times) / len(times))

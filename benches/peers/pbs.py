@@ -33,7 +33,11 @@ def fresh_within(draw, pairs):
     fresh = numpy.zeros(len(DELAYS), int)
     columns = numpy.arange(BLOCK)
     for _ in range(pairs // BLOCK):
-        write, acknowledgement, request, response = draw(10), draw(1), draw(1), draw(1)
+        write = draw(10)
+        acknowledgement = draw(1)
+        request = draw(1)
+        response = draw(1)
+
         committed = (write + acknowledgement).min(axis=0)
         first = (request + response).argmin(axis=0)
         needed = write[first, columns] - request[first, columns] - committed

@@ -1,5 +1,8 @@
-"""A store with a cache in each of three cities, in SimPy, for benches/peers.py: `store.py READS`. Prints the share of
-stale reads. The model is that of store.toml.
+"""A store with a cache in each of three cities, in SimPy, for benches/peers.py.
+
+    store.py READS
+
+Prints the share of stale reads. The model is that of store.toml.
 """
 
 import random
@@ -42,14 +45,18 @@ class Store:
 
 class Cache:
     def __init__(self, store, one_way):
-        self.store, self.env, self.one_way = store, store.env, one_way
+        self.store = store
+        self.env = store.env
+        self.one_way = one_way
         self.entries = {}
         self.fetches = {}
 
     def reader(self):
         while True:
             yield self.env.timeout(self.store.rng.expovariate(READS_A_SECOND))
-            key, now = self.store.key(), self.env.now
+            key = self.store.key()
+            now = self.env.now
+
             version, expires = self.entries.get(key, (0, 0.0))
             if now < expires:
                 self.store.count(now, self.store.versions[key], version)
@@ -63,6 +70,7 @@ class Cache:
         yield self.env.timeout(self.one_way)
         version = self.store.versions[key]
         yield self.env.timeout(self.one_way)
+
         self.entries[key] = (version, self.env.now + TTL)
         for begun, newest in self.fetches.pop(key):
             self.store.count(begun, newest, version)

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Hits of libcachesim on traces, for tests/it/cache/independent.rs.
 
-Reads lines from stdin: `trace` begins a trace, whose requests follow as `object size`; `cache POLICY LIMIT` answers with a line of
-0 (miss) and 1 (hit), one for each request of that trace.
+Reads lines from stdin: `trace` begins a trace, whose requests follow as `object size`;
+`cache POLICY LIMIT` answers with a line of 0 (miss) and 1 (hit), one for each request of that
+trace.
 """
 
 import sys

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds each target with cargo-fuzz, runs it, and prints its executions, CPU seconds and findings.
+"""Builds and runs each target of cargo-fuzz, and prints its executions and findings.
 
 A finding is a panic, a hang, or more than 1 GiB of memory. The exit code is 1 if there is any.
 The corpus grows from run to run, below the target folder.
@@ -49,6 +49,7 @@ SEEDS = {
     ],
 }
 NEED_SIMULATOR = {"scenario", "trace"}
+EXTREME_VALUES = '"1ns" "0s" "100y" "1e15/s" "100%" 65535 4294967295 1e308 nan inf'.split()
 
 RUST_STRING = re.compile(r'r#"(?P<raw>.*?)"#|(?<!\')"(?P<escaped>(?:[^"\\]|\\.)*)"', re.DOTALL)
 ESCAPES = {"n": "\n", "t": "\t", "r": "\r"}
@@ -68,6 +69,7 @@ def build(target):
 
 
 def texts_in_rust(source):
+    """The string literals with several lines."""
     for match in RUST_STRING.finditer(source):
         text = match["raw"]
         if text is None:
@@ -78,6 +80,7 @@ def texts_in_rust(source):
 
 
 def seeds(target, more_folders):
+    """The first inputs of a target."""
     paths = [path for pattern in SEEDS[target] for path in ROOT.glob(pattern)]
     paths += [path for folder in more_folders for path in folder.rglob("*")]
 
@@ -85,7 +88,9 @@ def seeds(target, more_folders):
         texts = texts_in_rust(path.read_text()) if path.suffix == ".rs" else [path.read_bytes()]
         for text in texts:
             if target == "trace":
-                yield from (bytes([settings]) + text for settings in range(4))
+                # This target takes its settings from the first byte.
+                for settings in range(4):
+                    yield bytes([settings]) + text
             elif target != "scenario" or b"namespace" in text or b"extends" in text:
                 yield text
 
@@ -102,18 +107,7 @@ def write_dictionary():
     """Lists the keys of scenarios, and values at the ends of their ranges."""
     reference = (ROOT / "docs/src/reference/scenario.md").read_text()
     words = set(re.findall(r"`([a-z][a-z_-]+)`", reference))
-    words |= {
-        '"1ns"',
-        '"0s"',
-        '"100y"',
-        '"1e15/s"',
-        '"100%"',
-        "65535",
-        "4294967295",
-        "1e308",
-        "nan",
-        "inf",
-    }
+    words.update(EXTREME_VALUES)
 
     path = WORK / "scenario.dict"
     path.write_text("".join(json.dumps(word) + "\n" for word in sorted(words)))
@@ -125,35 +119,43 @@ def cpu_seconds_of_children():
     return usage.ru_utime + usage.ru_stime
 
 
-def fuzz(target, seconds, more_folders):
-    """Fuzzes a target for this many seconds, and returns the number of findings."""
-    program = build(target)
+def libfuzzer_options(target, more_folders):
+    """The folders and the limits for a target."""
     corpus = WORK / "corpus" / target
-    findings_folder = WORK / "findings" / target
-    for folder in (corpus, findings_folder):
+    findings = WORK / "findings" / target
+    for folder in (corpus, findings):
         folder.mkdir(parents=True, exist_ok=True)
 
-    command = [
-        program,
+    options = [
         corpus,
         write_seeds(target, more_folders),
-        f"-artifact_prefix={findings_folder}/",
+        f"-artifact_prefix={findings}/",
         f"-max_len={MAX_INPUT_BYTES}",
         f"-rss_limit_mb={MAX_MEMORY_MIB}",
         f"-timeout={HANG_SECONDS}",
         "-print_final_stats=1",
     ]
     if target == "scenario":
-        command.append(f"-dict={write_dictionary()}")
+        options.append(f"-dict={write_dictionary()}")
+    return options
+
+
+def fuzz(target, seconds, more_folders):
+    """Fuzzes a target for this many seconds, and returns the number of findings."""
+    program = build(target)
+    options = libfuzzer_options(target, more_folders)
 
     executions = 0
     findings = []
     cpu_before = cpu_seconds_of_children()
     deadline = time.monotonic() + seconds
-    while (remaining := round(deadline - time.monotonic())) > 0 and len(findings) < MAX_FINDINGS:
-        ran = subprocess.run(
-            [*command, f"-max_total_time={remaining}"], stderr=subprocess.PIPE, errors="replace"
-        )
+    while len(findings) < MAX_FINDINGS:
+        remaining = round(deadline - time.monotonic())
+        if remaining <= 0:
+            break
+
+        command = [program, *options, f"-max_total_time={remaining}"]
+        ran = subprocess.run(command, stderr=subprocess.PIPE, errors="replace")
         (WORK / f"{target}.log").write_text(ran.stderr)
         executions += sum(map(int, re.findall(r"number_of_executed_units: (\d+)", ran.stderr)))
         if ran.returncode == 0:
@@ -166,22 +168,19 @@ def fuzz(target, seconds, more_folders):
         findings.append(finding)
 
     cpu_seconds = cpu_seconds_of_children() - cpu_before
-    print(
-        f"{target}: {executions:,} executions, {cpu_seconds:.0f} CPU seconds, {len(findings)} findings",
-        flush=True,
-    )
-    for finding in findings:
-        print(finding, flush=True)
+    effort = f"{executions:,} executions, {cpu_seconds:.0f} CPU seconds"
+    print(f"{target}: {effort}, {len(findings)} findings", *findings, sep="\n", flush=True)
     return len(findings)
 
 
 def describe_finding(program, ran):
-    reason = re.search(r"panicked at .*\n.*|libFuzzer: .*", ran.stderr)
-    reason = reason[0].replace("\n", " ") if reason else f"exit code {ran.returncode}"
+    """Why libFuzzer has ended, and the command that repeats it."""
+    message = re.search(r"panicked at .*\n.*|libFuzzer: .*", ran.stderr)
+    reason = message[0].replace("\n", " ") if message else f"exit code {ran.returncode}"
+
     saved = re.search(r"Test unit written to (.*)", ran.stderr)
-    return (
-        f"  {reason}\n    reproduce it: {program} {saved[1] if saved else '(no input was saved)'}"
-    )
+    file = saved[1] if saved else "(no input was saved)"
+    return f"  {reason}\n    reproduce it: {program} {file}"
 
 
 def main():
