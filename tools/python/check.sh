@@ -4,29 +4,51 @@
 #   tools/python/check.sh PROGRAM TOOLS --engines   Dask, Ray, MPI and submitit; takes some minutes
 # TOOLS is a folder that keeps tools and downloads between runs.
 set -euo pipefail
-program=$(realpath "$1") tools=$(realpath -m "$2")
+program=$(realpath "$1")
+tools=$(realpath -m "$2")
 cd "$(dirname "$0")/../.."
-root=$PWD scratch=$(mktemp -d)
+root=$PWD
+scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-[ -x "$tools/bin/maturin" ] || { python3 -m venv "$tools" && "$tools/bin/pip" install -q uv==0.13.15 maturin==1.17.0; }
+
+if [ ! -x "$tools/bin/maturin" ]; then
+  python3 -m venv "$tools"
+  "$tools/bin/pip" install -q uv==0.13.15 maturin==1.17.0
+fi
 
 # maturin would compile the program again. This Cargo reports a copy of the given program as the result of the build.
 cp "$program" "$scratch/edgelag"
 cat >"$scratch/cargo" <<CARGO
 #!/bin/sh
-case \$1 in build | rustc) cat "$scratch/artifact.json" ;; *) exec "$(command -v cargo)" "\$@" ;; esac
+case \$1 in
+  build | rustc) cat "$scratch/artifact.json" ;;
+  *) exec "$(command -v cargo)" "\$@" ;;
+esac
 CARGO
 chmod +x "$scratch/cargo"
+
 cargo metadata --no-deps --format-version 1 | python3 -c '
 import json, sys
-package = next(package for package in json.load(sys.stdin)["packages"] if package["name"] == "edgelag")
+
+packages = json.load(sys.stdin)["packages"]
+package = next(package for package in packages if package["name"] == "edgelag")
+target = next(target for target in package["targets"] if target["kind"] == ["bin"])
+profile = {"opt_level": "3", "debug_assertions": False, "overflow_checks": False, "test": False}
+
 print(json.dumps({
-    "reason": "compiler-artifact", "package_id": package["id"], "manifest_path": package["manifest_path"],
-    "target": next(target for target in package["targets"] if target["kind"] == ["bin"]),
-    "profile": {"opt_level": "3", "debug_assertions": False, "overflow_checks": False, "test": False},
-    "features": [], "filenames": [sys.argv[1]], "executable": sys.argv[1], "fresh": True,
+    "reason": "compiler-artifact",
+    "package_id": package["id"],
+    "manifest_path": package["manifest_path"],
+    "target": target,
+    "profile": profile,
+    "features": [],
+    "filenames": [sys.argv[1]],
+    "executable": sys.argv[1],
+    "fresh": True,
 }))' "$scratch/edgelag" >"$scratch/artifact.json"
-CARGO=$scratch/cargo "$tools/bin/maturin" build --target-dir "$scratch/target" --compression-method stored --out "$scratch"
+
+CARGO=$scratch/cargo "$tools/bin/maturin" build \
+  --target-dir "$scratch/target" --compression-method stored --out "$scratch"
 
 export UV_CACHE_DIR=$tools/downloads UV_NATIVE_TLS=1
 python=$scratch/environment/bin/python
@@ -35,6 +57,7 @@ install() { "$tools/bin/uv" pip install -q --python "$python" "$@"; }
 # uv would keep each wheel for ever.
 install --no-cache "$scratch"/edgelag-*-py3-none-*.whl
 cd "$scratch"
+
 if [ "${3:-}" = --engines ]; then
   install 'dask[distributed]' ray submitit mpi4py mpich
   "$python" -m unittest discover -v -s "$root/tools/python/tests" -p engines.py

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Submits a sweep as a Slurm job array, and a job that merges the shards after all tasks have succeeded:
+# Submits a sweep as a Slurm job array, and a job that merges the shards after all tasks have
+# succeeded:
 #   tools/slurm/submit.sh SCENARIO TASKS RESULTS
 # Both jobs need edgelag in the PATH and folders that all nodes can access.
 set -eu

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Packs the validation of a commit into one file that a paper can cite: measurements, predictions, the testbed, and the
-# source that predicted. The same commit gives the same content.
+# Packs the validation of a commit into one file that a paper can cite: measurements, predictions,
+# the testbed, and the source that predicted. The same commit gives the same content.
 #
 #     tools/validation/archive.sh [COMMIT]      writes edgelag-validation-HASH.tar.gz, and prints its SHA-256
 set -eu

@@ -5,12 +5,18 @@
 #   tools/wasm/build.sh
 #   edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
 #
-# Arguments go to cargo: where there is no prebuilt standard library, `-Zbuild-std=std,panic_abort` builds it.
+# Arguments go to cargo: where there is no prebuilt standard library, `-Zbuild-std=std,panic_abort`
+# builds it.
 set -eu
 cd "$(dirname "$0")/../.."
 target=${CARGO_TARGET_DIR:-target/wasm}
-# The parser of scenarios and `serde` recurse deeper than the default stack of 1 MiB permits. Less inlining saves bytes.
-export CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS="-C link-arg=-zstack-size=8388608 -C llvm-args=-inline-threshold=185"
-CARGO_TARGET_DIR=$target cargo build -p edgelag-wasm --profile browser --target wasm32-unknown-unknown "$@"
+
+# The parser of scenarios and `serde` recurse deeper than the default stack of 1 MiB permits. Less
+# inlining saves bytes.
+stack="-C link-arg=-zstack-size=8388608"
+inlining="-C llvm-args=-inline-threshold=185"
+export CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS="$stack $inlining"
+CARGO_TARGET_DIR=$target cargo build -p edgelag-wasm \
+  --profile browser --target wasm32-unknown-unknown "$@"
 mkdir -p target/wasm
 cp "$target/wasm32-unknown-unknown/browser/edgelag_wasm.wasm" target/wasm/engine.wasm

@@ -11,7 +11,8 @@ it("signs up and out; another city accepts the session until its cache ends", as
       secret: "a secret that is only used in this check, 0123456789",
       database: memoryAdapter(tables),
       emailAndPassword: { enabled: true },
-      // Its interface also has two atomic operations, which KV cannot offer; sessions do not need them.
+      // Its interface also has two atomic operations, which KV cannot offer; sessions do not need
+      // them.
       secondaryStorage: {
         get: (key) => kv.get(key),
         set: (key, value, ttl) => kv.put(key, value, { expirationTtl: ttl && Math.max(ttl, 60) }),

@@ -4,7 +4,10 @@ import { rateLimiter } from "hono-rate-limiter";
 import { expect, it } from "vitest";
 import { advance, paris, tokyo } from "./store.js";
 
-/** Sends one request for each city, with a pause after each. The limit is two requests in ten minutes. */
+/**
+ * Sends one request for each city, with a pause after each. The limit is two requests in ten
+ * minutes.
+ */
 async function answers(cities, pause) {
   const texts = [];
   for (const namespace of cities) {

@@ -21,12 +21,14 @@ it("puts, gets and deletes a value with metadata", async () => {
   expect(await (await namespaces.values.get("a b/ü", kv)).text()).toBe("x");
   expect(await namespaces.metadata.get("a b/ü", kv)).toEqual({ n: 1 });
   expect(await tokyo.getWithMetadata("a b/ü")).toMatchObject({ value: "x", metadata: { n: 1 } });
+
   await namespaces.values.delete("a b/ü", kv);
   await advance(61);
   await expect(namespaces.values.get("a b/ü", kv)).rejects.toMatchObject({ status: 404 });
 });
 
-// The SDK sends the form field `metadata[n]`. Workers KV loses it too: github.com/cloudflare/cloudflare-typescript/issues/2664
+// The SDK sends the form field `metadata[n]`. Workers KV loses it too:
+// github.com/cloudflare/cloudflare-typescript/issues/2664
 it("loses metadata that is given as an object", async () => {
   await namespaces.values.update("plain", { ...kv, value: "x", metadata: { n: 1 } });
   await advance(61);
@@ -42,15 +44,15 @@ it("writes, reads and deletes in bulk, and lists page by page", async () => {
   });
   expect(written.successful_key_count).toBe(25);
   await advance(61);
-  const list = async () =>
-    (await Array.fromAsync(namespaces.keys.list("kv", { ...account, limit: 10 }))).map(
-      (key) => key.name,
-    );
+
+  async function list() {
+    const listed = await Array.fromAsync(namespaces.keys.list("kv", { ...account, limit: 10 }));
+    return listed.map((key) => key.name);
+  }
   expect(await list()).toEqual(keys);
-  expect((await namespaces.bulkGet("kv", { ...account, keys: ["key10", "none"] })).values).toEqual({
-    key10: "key10",
-    none: null,
-  });
+
+  const { values } = await namespaces.bulkGet("kv", { ...account, keys: ["key10", "none"] });
+  expect(values).toEqual({ key10: "key10", none: null });
   await namespaces.bulkDelete("kv", { ...account, body: keys });
   await advance(61);
   expect(await list()).toEqual([]);
@@ -58,7 +60,7 @@ it("writes, reads and deletes in bulk, and lists page by page", async () => {
 
 it("creates and lists namespaces", async () => {
   expect(await namespaces.create({ ...account, title: "users" })).toMatchObject({ title: "users" });
-  expect(
-    (await Array.fromAsync(namespaces.list(account))).map((namespace) => namespace.id),
-  ).toContain("kv");
+
+  const listed = await Array.fromAsync(namespaces.list(account));
+  expect(listed.map((namespace) => namespace.id)).toContain("kv");
 });

@@ -63,9 +63,12 @@ const CALLS = [
   (kv) => kv.delete("missing"),
 ];
 
+/** A result in a form that survives JSON. */
 async function describe(value) {
-  if (value instanceof ReadableStream)
-    return { stream: await describe(await new Response(value).arrayBuffer()) };
+  if (value instanceof ReadableStream) {
+    const content = await new Response(value).arrayBuffer();
+    return { stream: await describe(content) };
+  }
   if (value instanceof ArrayBuffer) return { bytes: [...new Uint8Array(value)] };
   if (value instanceof Map) return { map: [...value] };
   return value === undefined ? "nothing" : { value };
@@ -74,7 +77,9 @@ async function describe(value) {
 /** The outcome of each call on an empty namespace. */
 export async function outcomes(kv) {
   const all = [];
-  for (const call of CALLS)
-    all.push(await call(kv).then(describe, (error) => `${error.name}: ${error.message}`));
-  return all.map((outcome, call) => ({ call, outcome }));
+  for (const [index, call] of CALLS.entries()) {
+    const outcome = await call(kv).then(describe, (error) => `${error.name}: ${error.message}`);
+    all.push({ call: index, outcome });
+  }
+  return all;
 }

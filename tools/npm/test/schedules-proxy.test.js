@@ -21,15 +21,25 @@ function run(options, steps) {
 async function rounds(call) {
   const seen = [];
   for (let round = 0; round < 8; round++) {
-    for (const key of ["a", "b%2F%C3%BC", `new${round}`])
-      assert.equal((await call("PUT", `/${key}`, `${round}`)).status, 200);
-    const bulk = JSON.parse(
-      (await call("POST", "/bulk/get", JSON.stringify({ keys: ["a", "b/ü"] }))).text,
-    );
-    const list = JSON.parse((await call("GET", "/?prefix=new")).text);
-    seen.push([(await call("GET", "/a")).text, bulk.a, bulk["b/ü"], `${list.keys.length - 1}`]);
+    for (const key of ["a", "b%2F%C3%BC", `new${round}`]) {
+      const put = await call("PUT", `/${key}`, `${round}`);
+      assert.equal(put.status, 200);
+    }
+
+    const bulk = await call("POST", "/bulk/get", JSON.stringify({ keys: ["a", "b/ü"] }));
+    const names = await listed(call, "/?prefix=new");
+    const single = await call("GET", "/a");
+
+    const values = JSON.parse(bulk.text);
+    seen.push([single.text, values.a, values["b/ü"], `${names.length - 1}`]);
   }
   return seen;
+}
+
+/** The names of the keys in a list. */
+async function listed(call, path) {
+  const { text } = await call("GET", path);
+  return JSON.parse(text).keys.map((key) => key.name);
 }
 
 /** A current answer is the number of its round. */
@@ -40,6 +50,7 @@ test("gets, bulk gets and lists are stale only where that is allowed", async () 
   const all = await run({}, rounds);
   assert.equal(wrongAnswers(all), all.staleReads.length);
   assert.equal(wrongAnswers(await run({ allowed: [] }, rounds)), 0);
+
   for (const kind of ["get", "bulk get", "list"]) {
     // Of a bulk get with two stale values, only one must remain.
     const isWanted = (read, at, reads) =>
@@ -58,11 +69,14 @@ test("current values have metadata, expire, and end with a reset; errors keep th
     await call("PUT", "/brief?expiration_ttl=60", "x", { "cf-kv-metadata": metadata });
     await call("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/values/lasting", "y");
     assert.equal((await call("GET", "/brief")).headers["cf-kv-metadata"], metadata);
+
     await call("POST", "/edgelag/advance?seconds=61");
     assert.equal((await call("GET", "/brief")).status, 404);
     assert.equal((await call("GET", "/lasting")).text, "y");
+
     await call("POST", "/edgelag/reset");
     assert.equal((await call("GET", "/lasting")).status, 404);
+
     assert.match((await call("PUT", "/a?expiration_ttl=5")).reason, /must be at least 60/);
     for (const [method, path] of [
       ["GET", "/%ff"],
@@ -97,13 +111,17 @@ test("requests of other sites are refused before they change anything", async ()
   assert.equal(operations, 0);
 });
 
-/** The operations of a test that shares no key with others. Yields after each request; returns what it has read. */
+/**
+ * The operations of a test that shares no key with others. Yields after each request; returns what
+ * it has read.
+ */
 async function* independentTest(call, name) {
   const seen = [];
   const token = `session:${randomUUID()}`;
   for (let round = 0; round < 4; round++) {
-    for (const key of [`${name}:a`, `${name}:new${round}`, token])
+    for (const key of [`${name}:a`, `${name}:new${round}`, token]) {
       yield await call("PUT", `/${key}`, `${round}`);
+    }
 
     const bulk = JSON.stringify({ keys: [`${name}:a`, token] });
     for (const request of [
@@ -113,20 +131,27 @@ async function* independentTest(call, name) {
       ["POST", "/bulk/get", bulk],
     ]) {
       const { text } = await call(...request);
-      yield seen.push(text.replace(token, "token"));
+      seen.push(text.replace(token, "token"));
+      yield;
     }
   }
   return seen;
 }
 
-/** Runs three such tests. `choose(count)` gives the position of the unfinished test that sends the next request. */
+/**
+ * Runs three such tests. `choose(count)` gives the position of the unfinished test that sends the
+ * next request.
+ */
 async function interleave(call, choose) {
   const seen = {};
   const running = ["x", "y", "z"].map((name) => ({ name, steps: independentTest(call, name) }));
   while (running.length > 0) {
     const position = choose(running.length);
     const { done, value } = await running[position].steps.next();
-    if (done) seen[running.splice(position, 1)[0].name] = value;
+    if (done) {
+      const [{ name }] = running.splice(position, 1);
+      seen[name] = value;
+    }
   }
   return seen;
 }
@@ -153,12 +178,15 @@ test("hundreds of other keys change neither answers nor explanations", async () 
     const seen = [];
     for (let round = 0; round < 8; round++) {
       await call("PUT", "/a", `${round}`);
-      if (round === 4) for (let key = 0; key < others; key++) await call("PUT", `/other${key}`);
+      if (round === 4) {
+        for (let key = 0; key < others; key++) await call("PUT", `/other${key}`);
+      }
       seen.push((await call("GET", "/a")).text);
     }
     for (let key = 0; key < others; key++) await call("GET", `/other${key}`);
     return seen;
   };
+
   const known = [["kv", "a"]];
   const alone = await run({ known }, steps(0));
   const allowed = alone.staleReads.slice(-1).map((read) => read.id);
@@ -180,7 +208,8 @@ test("the pauses of a schedule let no value expire", () =>
     assert.equal((await call("GET", "/brief")).text, "x");
   }));
 
-// After 50 s, the pauses let the value expire in the lagging store only; after 61 s, it has expired in both.
+// After 50 s, the pauses let the value expire in the lagging store only; after 61 s, it has expired
+// in both.
 for (const [seconds, brief] of [
   [50, ["new-brief"]],
   [61, []],
@@ -194,18 +223,17 @@ for (const [seconds, brief] of [
       const lists = [];
       for (let round = 0; round < 8; round++) {
         await call("PUT", `/new${round}`, "y");
-        lists.push(
-          JSON.parse((await call("GET", "/?prefix=new")).text).keys.map((key) => key.name),
-        );
+        lists.push(await listed(call, "/?prefix=new"));
       }
       return lists;
     });
 
     for (const names of seen) {
-      const listed = names.filter((name) => name === "new-brief");
-      assert.deepEqual(listed, brief);
+      const briefNames = names.filter((name) => name === "new-brief");
+      assert.deepEqual(briefNames, brief);
       assert.deepEqual(names, names.toSorted());
     }
+
     const incomplete = seen.filter((names, round) => names.length < brief.length + round + 1);
     assert.ok(incomplete.length > 0);
     assert.equal(staleReads.length, incomplete.length);
@@ -227,10 +255,11 @@ test("bindings see the writes of the REST API", async () => {
     await call("POST", "/edgelag/advance?seconds=120");
 
     const texts = [];
-    for (const key of ["a%2F%C3%BC", "b", "c", "d"])
+    for (const key of ["a%2F%C3%BC", "b", "c", "d"]) {
       texts.push((await call("GET", `/${key}`)).text);
+    }
     assert.deepEqual(texts, ["x", "y", "", "w"]);
-    assert.equal(JSON.parse((await call("GET", "/")).text).keys.length, 3);
+    assert.equal((await listed(call, "/")).length, 3);
   });
   assert.deepEqual(staleReads, []);
 });

@@ -18,6 +18,7 @@ test("decisions depend neither on the order of other keys nor on random names", 
     const schedule = new Schedule(seed, ["CDG", "NRT", "SYD", "GRU"], known);
     return keys.map((key) => schedule.next("kv", key)).filter((_, at) => keys[at] === wanted);
   };
+
   assert.deepEqual(decisions(1, ["b", "a", "x", "a"], "a"), decisions(1, ["a", "a"], "a"));
   assert.deepEqual(
     decisions(1, ["x", "session:q"], "session:q"),
@@ -28,17 +29,19 @@ test("decisions depend neither on the order of other keys nor on random names", 
 
 test("shrinking finds exactly the reads that a failure needs, within its limit", async () => {
   let runs;
-  const shrunk = (needed, limit) => {
+  function shrunk(needed, limit) {
     runs = 0;
-    return shrink(
-      IDS,
-      (ids) => (runs++, needed.every((id) => ids.includes(id)) ? ids : undefined),
-      limit,
-    );
-  };
+    function attempt(ids) {
+      runs++;
+      const fails = needed.every((id) => ids.includes(id));
+      return fails ? ids : undefined;
+    }
+    return shrink(IDS, attempt, limit);
+  }
   // Bisection: at most two runs for each of the five halvings.
   for (const id of IDS) assert.deepEqual(await shrunk([id], 10), { ids: [id], isMinimal: true });
   assert.deepEqual(await shrunk([3, 17, 30], 1000), { ids: [3, 17, 30], isMinimal: true });
+
   assert.equal((await shrunk([3, 17, 30], 5)).isMinimal, false);
   assert.equal(runs, 5);
 });
@@ -55,10 +58,9 @@ test("a failure that does not repeat, or needs no stale read, is no finding", as
       output: "",
       staleReads: allowed.map((id) => ({ id })),
     });
-    const { code, lines } = report(
-      await search({ run, seeds: [1, 2], hasTime: () => true, progress() {} }),
-      {},
-    );
+    const result = await search({ run, seeds: [1, 2], hasTime: () => true, progress() {} });
+
+    const { code, lines } = report(result, {});
     assert.equal(code, 3);
     assert.match(lines.join("\n"), message);
   }

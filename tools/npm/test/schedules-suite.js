@@ -1,5 +1,6 @@
-// A suite for the tests of `edgelag test`: the example application on Node.js, with a KV binding that needs no wrangler.
-// `node --test` may run this file too; without the argument it does nothing.
+// A suite for the tests of `edgelag test`: the example application on Node.js, with a KV binding
+// that needs no wrangler. `node --test` may run this file too; without the argument it does
+// nothing.
 import assert from "node:assert/strict";
 import { createApp } from "../examples/sessions/src/app.js";
 
@@ -31,19 +32,18 @@ async function suite(sessions) {
     });
     return app.fetch(request, { NOTICES: binding("NOTICES") });
   };
+
   // Stale reads that do no harm.
   for (const body of "abcdefghij") {
     await call("PUT", "/notice", { body });
     await call("GET", "/notice");
   }
+
   const { token } = await (await call("POST", "/sign-in", { body: "ada" })).json();
   await call("GET", "/account", { token });
   await call("POST", "/sign-out", { token });
-  assert.equal(
-    (await call("GET", "/account", { token })).status,
-    401,
-    "the session outlives its sign-out",
-  );
+  const { status } = await call("GET", "/account", { token });
+  assert.equal(status, 401, "the session outlives its sign-out");
 }
 
 const variant = process.argv[2];

@@ -42,6 +42,7 @@ test("the session that outlives its sign-out is found, shrunk, drawn and repeate
     found.out,
     /SESSIONS: get "session:\S+" at \w+\n {2}returned: ada\n {2}current: {2}not found/,
   );
+
   const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(found.out);
   assert.match(readFileSync(join(cwd, `edgelag-seed-${seed}.svg`), "utf8"), /<svg[^]*<\/svg>/);
 
@@ -59,10 +60,8 @@ test("the mended application passes, although it gets stale values", async () =>
 });
 
 test("the time limit ends the search after a schedule", async () => {
-  assert.match(
-    (await edgelagTest("--time-limit", "0s", ...suite("mended"))).out,
-    /passed on 1 schedule /,
-  );
+  const { out } = await edgelagTest("--time-limit", "0s", ...suite("mended"));
+  assert.match(out, /passed on 1 schedule /);
 });
 
 // The codes are those of `edgelag test --help`.
@@ -86,6 +85,7 @@ test("wrong arguments and the suite's own failures have the code 2", async () =>
 test("Ctrl-C ends the children of the suite", { skip: process.platform === "win32" }, async () => {
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
+
   // The connection stays open for as long as the grandchild lives.
   const grandchild = `require("net").connect(${server.address().port}, "127.0.0.1")`;
   const child = start(

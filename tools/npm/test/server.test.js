@@ -1,4 +1,5 @@
-// No server outlives the process that started it. The tests wait for events, so a failure is a time-out.
+// No server outlives the process that started it. The tests wait for events, so a failure is a
+// time-out.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -10,38 +11,44 @@ import { fileURLToPath } from "node:url";
 import { startServer } from "../lib/index.js";
 
 const command = fileURLToPath(new URL("../bin/edgelag.js", import.meta.url));
-const start = `console.log((await (await import("${new URL("../lib/index.js", import.meta.url)}")).startServer()).url);`;
-const answers = (url) =>
-  fetch(`${url}/edgelag/clock`).then(
-    () => true,
-    () => false,
-  );
+const library = new URL("../lib/index.js", import.meta.url);
 
-for (const [name, args, signal] of [
-  ["a process that ends", ["--input-type=module", "-e", `${start} process.stdin.resume()`]],
-  [
-    "a process that is killed",
-    ["--input-type=module", "-e", `${start} process.stdin.resume()`],
-    "SIGKILL",
-  ],
-  [
-    "the command that is killed",
-    [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"],
-    "SIGKILL",
-  ],
-  [
-    "the command that is interrupted",
-    [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"],
-    "SIGINT",
-  ],
+/**
+ * Arguments of Node.js that start a server and print its address. The script ends with its input.
+ */
+const SCRIPT = [
+  "--input-type=module",
+  "-e",
+  `import { startServer } from "${library}";
+  console.log((await startServer()).url);
+  process.stdin.resume();`,
+];
+const COMMAND = [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"];
+
+async function answers(url) {
+  try {
+    await fetch(`${url}/edgelag/clock`);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+for (const [name, args, end] of [
+  ["a process that ends", SCRIPT, (parent) => parent.stdin.end()],
+  ["a process that is killed", SCRIPT, (parent) => parent.kill("SIGKILL")],
+  ["the command that is killed", COMMAND, (parent) => parent.kill("SIGKILL")],
+  ["the command that is interrupted", COMMAND, (parent) => parent.kill("SIGINT")],
 ]) {
-  test(`the server ends with ${name}`, { timeout: 30_000 }, async ({ signal: timeout }) => {
+  test(`the server ends with ${name}`, { timeout: 30_000 }, async ({ signal }) => {
     const parent = spawn(process.execPath, args);
-    const url = /http:\S+/.exec(await once(createInterface(parent.stdout), "line"))[0];
+    const [line] = await once(createInterface(parent.stdout), "line");
+    const [url] = /http:\S+/.exec(line);
     assert.ok(await answers(url));
-    signal ? parent.kill(signal) : parent.stdin.end();
+
+    end(parent);
     await once(parent, "exit");
-    while (await answers(url)) await setTimeout(50, null, { signal: timeout });
+    while (await answers(url)) await setTimeout(50, null, { signal });
   });
 }
 

@@ -1,4 +1,5 @@
-// The expected values follow from Cloudflare's documentation: a city keeps a value for 60 seconds, also "not found".
+// The expected values follow from Cloudflare's documentation: a city keeps a value for 60 seconds,
+// also "not found".
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { plugins, startServer } from "../lib/index.js";
@@ -33,6 +34,7 @@ test("why explains the last stale read, also after a fresh one", async () => {
     await why(),
     /^Stale read of "theme" in NRT: version 1 instead of version 2 \(edge-cache\).*Durable Object/s,
   );
+
   await tokyo.get("new");
   await paris.put("new", "x");
   await tokyo.get("new");
@@ -57,19 +59,18 @@ test("reset empties a store, and close ends it", async () => {
   await assert.rejects(advance("soon"), /advance failed/);
   await reset();
   assert.equal(await tokyo.get("theme"), null);
+
   await close();
+
   await assert.rejects(tokyo.get("theme"), /has ended/);
 });
 
 test("each binding of the plugin has its own namespace, unless it names one", async () => {
-  const bindings = Object.entries({
-    A: { url },
-    B: { url },
-    C: { url, namespace: "A", location: "Tokyo" },
-  });
-  const { A, B, C } = await plugins.edgelag.getNodeBindings(
-    bindings.map(([name, options]) => ({ name, options })),
-  );
+  const { A, B, C } = await plugins.edgelag.getNodeBindings([
+    { name: "A", options: { url } },
+    { name: "B", options: { url } },
+    { name: "C", options: { url, namespace: "A", location: "Tokyo" } },
+  ]);
   await A.put("key", "a");
   await openSession(url, { session: "" }).advance(5);
   assert.deepEqual([await B.get("key"), await C.get("key")], [null, "a"]);

@@ -1,11 +1,14 @@
-// What users see after they change a setting, when their next request reaches another city. Cloudflare documents that
-// other cities can return the old value for up to 60 seconds.
+// What users see after they change a setting, when their next request reaches another city.
+// Cloudflare documents that other cities can return the old value for up to 60 seconds.
 import { staleKV } from "edgelag/vitest";
 import { expect, test } from "vitest";
 import worker from "./worker.js";
 
-const call = async (kv, request) =>
-  (await worker.fetch(new Request("http://app/ada", request), { MY_KV_NAMESPACE: kv })).json();
+async function call(kv, options) {
+  const request = new Request("http://app/ada", options);
+  const response = await worker.fetch(request, { MY_KV_NAMESPACE: kv });
+  return response.json();
+}
 const read = (kv) => call(kv);
 const change = (kv, preferences) => call(kv, { method: "PUT", body: JSON.stringify(preferences) });
 

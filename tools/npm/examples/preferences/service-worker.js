@@ -1,4 +1,5 @@
-// Preferences of users: GET /USER returns them, PUT /USER changes some of them. In the older service-worker syntax.
+// Preferences of users: GET /USER returns them, PUT /USER changes some of them. In the older
+// service-worker syntax.
 addEventListener("fetch", (event) => event.respondWith(answer(event.request)));
 
 async function answer(request) {

@@ -1,4 +1,5 @@
-// The bindings of wrangler.toml in workerd. A city keeps a value for 60 seconds, as Cloudflare documents.
+// The bindings of wrangler.toml in workerd. A city keeps a value for 60 seconds, as Cloudflare
+// documents.
 import { env, exports } from "cloudflare:workers";
 import { staleKV } from "edgelag/vitest";
 import { beforeEach, expect, test } from "vitest";

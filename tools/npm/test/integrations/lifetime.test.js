@@ -1,4 +1,5 @@
-// When a store ends, and which failure it explains. The expected values are the promises of the guide.
+// When a store ends, and which failure it explains. The expected values are the promises of the
+// guide.
 import { staleKV } from "edgelag/vitest";
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 
@@ -23,12 +24,17 @@ test("only its own store has ended", async () => {
 });
 
 describe("a store of beforeEach", () => {
-  beforeEach(async () => void (own = await staleKV()));
+  beforeEach(async () => {
+    own = await staleKV();
+  });
 
   test("works with fake timers and a replaced fetch", async ({ onTestFinished }) => {
     vi.useFakeTimers();
     vi.stubGlobal("fetch", () => expect.unreachable());
-    onTestFinished(() => void (vi.useRealTimers(), vi.unstubAllGlobals()));
+    onTestFinished(() => {
+      vi.useRealTimers();
+      vi.unstubAllGlobals();
+    });
     expect(await readStale(own, "key")).toBe(null);
   });
 });
@@ -60,7 +66,9 @@ describe("failures", () => {
       `get the explanation of their own read of ${key}`,
       async ({ onTestFinished, task }) => {
         // These hooks run in reverse order.
-        onTestFinished(() => void (messages[key] = task.result.errors[0].message));
+        onTestFinished(() => {
+          messages[key] = task.result.errors[0].message;
+        });
         expect(await readStale(await staleKV({ onTestFinished }), key)).toBe("new");
       },
     );

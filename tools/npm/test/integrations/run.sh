@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the packed package beside Cloudflare's tools, and runs the example with each of them. The versions are those in
-# the guide for the Node.js in PATH. They take about 1 GB.
+# Installs the packed package beside Cloudflare's tools, and runs the example with each of them. The
+# versions are those in the guide for the Node.js in PATH. They take about 1 GB.
 #
 # usage: run.sh PROGRAM [FOLDER]      FOLDER keeps the installation for further runs
 set -euo pipefail
@@ -19,16 +19,21 @@ else
   pool=@cloudflare/vitest-plugin
   tools=(wrangler@4.173.1 vitest@5.1.2 "$pool@1.11.3" @cloudflare/vite-plugin@1.72.0)
 fi
+
 unset EDGELAG_BINARY EDGELAG_URL
 export CI=1 NO_COLOR=1 WRANGLER_SEND_METRICS=false
 echo '{ "type": "module", "private": true }' >package.json
 rm -rf node_modules/{,@}edgelag node_modules/.vite package-lock.json vite{,st}.config.js
-npm install -D --prefer-offline --no-audit --no-fund "$temporary"/*.tgz "${tools[@]}" vite@8.4.6 typescript@7.1.2
+npm install -D --prefer-offline --no-audit --no-fund \
+  "$temporary"/*.tgz "${tools[@]}" vite@8.4.6 typescript@7.1.2
+
 example=$here/../../examples/preferences
 cp "$example"/{worker.js,wrangler.toml,preferences.test.js} "$here"/*.[jt]s "$here/../calls.js" .
 
 echo "Vitest in Node.js"
-for kind in forks threads; do npx vitest run --pool "$kind" preferences.test.js lifetime.test.js; done
+for kind in forks threads; do
+  npx vitest run --pool "$kind" preferences.test.js lifetime.test.js
+done
 
 echo "Vitest in workerd"
 sed "s|@cloudflare/vitest-plugin|$pool|" "$example/vitest.config.js" >vitest.config.js
@@ -36,8 +41,12 @@ npx vitest run preferences.test.js lifetime.test.js bindings.test.js
 
 echo "Types"
 npx wrangler types >/dev/null
-npx tsc --noEmit --strict --skipLibCheck --module nodenext --lib esnext worker-configuration.d.ts types.ts
+npx tsc --noEmit --strict --skipLibCheck --module nodenext --lib esnext \
+  worker-configuration.d.ts types.ts
 
 echo "wrangler dev, Vite, getPlatformProxy"
-echo 'import { cloudflare } from "@cloudflare/vite-plugin"; export default { plugins: [cloudflare({ inspectorPort: false })] };' >vite.config.js
+cat >vite.config.js <<'CONFIG'
+import { cloudflare } from "@cloudflare/vite-plugin";
+export default { plugins: [cloudflare({ inspectorPort: false })] };
+CONFIG
 node --test dev-servers.js

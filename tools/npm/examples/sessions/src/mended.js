@@ -1,5 +1,5 @@
-// The version without the bug: each session is a Durable Object, which is never stale. The notice stays in KV, because
-// an old notice does no harm.
+// The version without the bug: each session is a Durable Object, which is never stale. The notice
+// stays in KV, because an old notice does no harm.
 import { DurableObject } from "cloudflare:workers";
 import { createApp } from "./app.js";
 
