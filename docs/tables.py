@@ -147,7 +147,7 @@ def chosen_metrics(*beginnings):
 def pbs():
     """The figures of the PBS paper in `pbs.csv`, and those of `scenarios/pbs.toml`."""
     simulated = {}
-    for row in read_csv(ROOT / "target/guide/pbs/summary.csv"):
+    for row in read_csv(ROOT / "target/guide/validation/results/pbs/summary.csv"):
         if row["location"] == "*":
             simulated[row["case"], row["op"], row["metric"], row["stat"]] = float(row["value"])
 

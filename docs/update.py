@@ -9,6 +9,8 @@ paragraph 2, `2:1-4`. Omitted parts appear as `…`. After `<!-- published: SCEN
 block shows such parts of a published answer; after `<!-- tables: FILE NAME... -->`, these tables of
 a scenario. After `<!-- table: NAME -->` comes a table from tables.py. With --check nothing is
 written, and the exit code is 1 if a page is out of date.
+
+The commands of a page run in a folder of its own, target/guide/PAGE, which has only `scenarios`.
 """
 
 import argparse
@@ -24,7 +26,8 @@ from tables import TABLES
 
 ROOT = Path(__file__).resolve().parent.parent
 IMAGES = ROOT / "docs/src/images"
-PICTURE_SOURCES = [ROOT / "results/published", ROOT / "target/guide"]
+FOLDERS = ROOT / "target/guide"
+PICTURE_SOURCES = [ROOT / "results/published", FOLDERS]
 
 # A block of commands, or a block that shows a part of their output.
 BLOCK = re.compile(
@@ -42,7 +45,15 @@ TABLE = re.compile(r"^(?P<start><!-- table: (?P<name>\S+) -->\n\n)(?:\|.*\n)*", 
 EXIT_CODES_WITH_RESULTS = (0, 1, 3)
 
 
-def run(commands, binary):
+def empty_folder(page):
+    """A folder for the commands of a page, so that none depends on the files of another page."""
+    folder = FOLDERS / page.stem
+    folder.mkdir(parents=True)
+    (folder / "scenarios").symlink_to(ROOT / "scenarios")
+    return folder
+
+
+def run(commands, binary, folder):
     """The standard output of a block of commands. A block that calls Cargo does not run."""
     commands = commands.replace("cargo run -- ", "edgelag ")
     if "cargo " in commands:
@@ -50,7 +61,7 @@ def run(commands, binary):
 
     environment = {**os.environ, "PATH": f"{binary.parent}:{os.environ['PATH']}"}
     ran = subprocess.run(
-        ["bash", "-c", commands], cwd=ROOT, env=environment, text=True, capture_output=True
+        ["bash", "-c", commands], cwd=folder, env=environment, text=True, capture_output=True
     )
     if ran.returncode not in EXIT_CODES_WITH_RESULTS:
         sys.exit(f"exit code {ran.returncode} of:\n{commands}{ran.stderr}")
@@ -123,14 +134,14 @@ def generated_table(block):
     return block["start"] + TABLES[block["name"]]()
 
 
-def updated(page, binary):
+def updated(page, binary, folder=ROOT):
     """The text of a page with the outputs of today."""
     output = ""
 
     def run_or_show(block):
         nonlocal output
         if block["commands"] is not None:
-            output = run(block["commands"], binary)
+            output = run(block["commands"], binary, folder)
             return block[0]
         return f"{block['start']}{excerpt(output, block['parts'])}```"
 
@@ -147,7 +158,7 @@ def update_pages(binary, writes):
         if not re.search("^<!-- (output|table): ", text, re.M):
             continue
 
-        new_text = updated(text, binary)
+        new_text = updated(text, binary, empty_folder(path))
         if new_text != text:
             outdated.append(path)
             if writes:
@@ -172,7 +183,7 @@ def update_charts(writes):
 def update_screenshots(writes):
     """Returns the screenshots that were out of date."""
     # The README's first command has just written this page.
-    report = ROOT / "results/quickstart/report.html"
+    report = FOLDERS / "README/results/quickstart/report.html"
     if screenshots.are_current(report, IMAGES):
         return []
 
@@ -192,7 +203,7 @@ def main():
     options = parser.parse_args()
     writes = not options.check
 
-    shutil.rmtree(ROOT / "target/guide", ignore_errors=True)
+    shutil.rmtree(FOLDERS, ignore_errors=True)
     outdated = update_pages(options.edgelag.resolve(), writes)
     outdated += update_charts(writes)
     outdated += update_screenshots(writes)
