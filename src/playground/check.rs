@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
-use super::ScenarioText;
 use super::controls::Control;
 use super::named_controls::all_controls;
+use super::scenario_text::ScenarioText;
 use edgelag_core::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
@@ -22,10 +22,8 @@ pub(super) enum Checked {
 pub(super) struct Overview {
     title: String,
     question: String,
-    warnings: Vec<String>,
     /// The requested trials of each case.
     trials: u32,
-    cases: usize,
     /// Expected number of simulated operations of one trial of each case.
     operations: f64,
     controls: Vec<Control>,
@@ -42,18 +40,8 @@ pub(super) struct TextError {
     place: Option<(usize, usize)>,
 }
 
-/// Loads a scenario.
-///
-/// # Errors
-/// All errors in its text.
-pub(super) fn load(scenario: &ScenarioText) -> Result<Scenario, LoadError> {
-    edgelag_scenario::load(&scenario.file(), scenario.text.as_bytes(), &[], &|name| {
-        scenario.open(name)
-    })
-}
-
 pub(super) fn check(scenario: &ScenarioText) -> Checked {
-    match load(scenario) {
+    match scenario.load() {
         Ok(loaded) => Checked::Valid(Box::new(overview(&loaded, &scenario.text))),
         Err(LoadError {
             sources,
@@ -61,7 +49,7 @@ pub(super) fn check(scenario: &ScenarioText) -> Checked {
         }) => {
             let errors = diagnostics
                 .iter()
-                .map(|error| TextError::new(error, &sources, &scenario.file()));
+                .map(|error| TextError::new(error, &sources, &scenario.file_name()));
             Checked::Invalid {
                 errors: errors.collect(),
             }
@@ -79,9 +67,7 @@ fn overview(scenario: &Scenario, text: &str) -> Overview {
     Overview {
         title: scenario.title.clone(),
         question: scenario.question.clone(),
-        warnings: [scenario.warnings(), scenario.notes.clone()].concat(),
         trials,
-        cases: scenario.cases.len(),
         operations: scenario.cases.iter().map(Case::simulated_operations).sum(),
         controls: all_controls(scenario, text),
     }

@@ -3,6 +3,7 @@
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use crate::error::RequestError;
 use edgelag_scenario::text::{Document, Node, Table};
 
 /// A new value for a setting.
@@ -28,14 +29,16 @@ const OFF: &str = "#off ";
 ///
 /// # Errors
 /// The text is invalid, or has no place for the value.
-pub(super) fn set(Change { text, path, value }: &Change) -> Result<Changed, String> {
+pub(super) fn set(Change { text, path, value }: &Change) -> Result<Changed, RequestError> {
     let changed = match value.as_str() {
         "off" => switch_off(text, path),
         "on" => Some(switch_on(text, path)),
         _ => assign(text, path, value),
     };
-    let failure = || format!("`{path}` cannot be changed in this text; edit the text instead");
-    changed.map(|text| Changed { text }).ok_or_else(failure)
+    match changed {
+        Some(text) => Ok(Changed { text }),
+        None => Err(RequestError::Unchangeable { path: path.clone() }),
+    }
 }
 
 fn parse(text: &str) -> Option<Document> {

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::lessons::lessons;
-use super::{ScenarioText, check};
+use crate::error::RequestError;
+use crate::lessons::lessons;
+use crate::scenario_text::ScenarioText;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_experiment::recording::{Recording, RecordingSelector, city, record};
@@ -11,7 +12,6 @@ use edgelag_experiment::why::{
     Budget, Explanation, ReadSelector, RemedyPlan, Selection, TrialContext, pick,
 };
 use edgelag_report::why::Why;
-use edgelag_scenario::Scenario;
 use edgelag_world::{record_trial, trace_key};
 
 /// A stale read, as the moving world names it.
@@ -33,7 +33,7 @@ pub(super) struct StaleRead {
 
 /// The explanation of a read.
 #[derive(Debug, Serialize)]
-pub(super) struct Answer {
+pub(super) struct ExplainedRead {
     heading: String,
     sentences: Vec<String>,
     /// The chart of the read.
@@ -54,55 +54,55 @@ struct RemedyText {
 ///
 /// # Errors
 /// No case can be recorded.
-pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, String> {
-    let lesson = lessons().iter().find(|lesson| lesson.name == scenario.name);
-    let at = lesson
-        .and_then(|it| it.explained_ns)
-        .map(|nanos| Time::ZERO + Span::from_nanos(nanos));
-    let read = lesson.map(|_| ReadSelector {
-        at,
-        ..ReadSelector::default()
-    });
-    let scenario = load(scenario)?;
-    let mut failure = "the scenario has no case".to_owned();
-    for case in &scenario.cases {
-        match record(
-            case,
-            0,
-            &RecordingSelector {
-                read,
-                ..RecordingSelector::default()
-            },
-        ) {
-            Ok(recording) if recording.featured.is_some() || scenario.cases.len() == 1 => {
+pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, RequestError> {
+    let selector = RecordingSelector {
+        read: read_of_lesson(&scenario.name),
+        ..RecordingSelector::default()
+    };
+    let cases = scenario.load()?.cases;
+
+    let mut failure = RequestError::NoStaleRead;
+    for case in &cases {
+        match record(case, 0, &selector) {
+            Ok(recording) if recording.featured.is_some() || cases.len() == 1 => {
                 return Ok(recording);
             }
-            Ok(_) => failure = String::from("no read is stale"),
-            Err(error) => failure = error.to_string(),
+            Ok(_) => failure = RequestError::NoStaleRead,
+            Err(error) => failure = error.into(),
         }
     }
     Err(failure)
+}
+
+/// The read that the lesson of this name explains; `None` if there is no such lesson.
+fn read_of_lesson(name: &str) -> Option<ReadSelector> {
+    let lesson = lessons().iter().find(|lesson| lesson.name == name)?;
+    let since_start = lesson.explained_ns.map(Span::from_nanos);
+
+    Some(ReadSelector {
+        at: since_start.map(|span| Time::ZERO + span),
+        ..ReadSelector::default()
+    })
 }
 
 /// Explains a stale read.
 ///
 /// # Errors
 /// The scenario has no such read.
-pub(super) fn explain(read: &StaleRead) -> Result<Answer, String> {
-    let scenario = load(&read.scenario)?;
-    let unknown = || "the scenario has no such read".to_owned();
-    let index = scenario
-        .cases
-        .iter()
-        .position(|case| case.label == read.case)
-        .ok_or_else(unknown)?;
-    let case = scenario.cases[index].in_trial(read.trial);
-    let (namespace, selector) = read.selector(case).ok_or_else(unknown)?;
-    let traced = trace_key(case, read.trial, namespace, KeyId(read.key))
-        .map_err(|error| error.to_string())?;
-    let Selection::Stale(picks) = pick(&traced.history, &selector) else {
-        return Err(unknown());
+pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
+    let scenario = read.scenario.load()?;
+    let mut labels = scenario.cases.iter().map(|case| &case.label);
+    let Some(index) = labels.position(|label| *label == read.case) else {
+        return Err(RequestError::UnknownRead);
     };
+    let case = scenario.cases[index].in_trial(read.trial);
+    let (namespace, selector) = read.selector(case).ok_or(RequestError::UnknownRead)?;
+
+    let traced = trace_key(case, read.trial, namespace, KeyId(read.key))?;
+    let Selection::Stale(picks) = pick(&traced.history, &selector) else {
+        return Err(RequestError::UnknownRead);
+    };
+
     let trial_context = TrialContext {
         case,
         single_case: &scenario.single_case(index, read.trial),
@@ -113,8 +113,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<Answer, String> {
 
     let mut ranking = None;
     if read.with_remedies {
-        let (observations, history) =
-            record_trial(case, read.trial).map_err(|error| error.to_string())?;
+        let (observations, history) = record_trial(case, read.trial)?;
         let plan = RemedyPlan::new(
             &trial_context,
             &history,
@@ -135,7 +134,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<Answer, String> {
         flows: &[],
         remedies: ranking.as_ref(),
     };
-    Ok(Answer::new(&why, &explanation))
+    Ok(ExplainedRead::new(&why, &explanation))
 }
 
 /// The explanation stands beside the map, which names cities.
@@ -149,15 +148,15 @@ fn with_city_names(case: &Case) -> Case {
     named
 }
 
-impl Answer {
-    fn new(why: &Why, read: &Explanation) -> Answer {
+impl ExplainedRead {
+    fn new(why: &Why, read: &Explanation) -> ExplainedRead {
         let story = why.story(read);
         let remedies = why.remedy_lines().into_iter().map(|line| RemedyText {
             text: line.text,
             is_recommended: line.is_recommended,
         });
 
-        Answer {
+        ExplainedRead {
             heading: story.heading,
             sentences: story.sentences,
             svg: why.diagram(read),
@@ -165,10 +164,6 @@ impl Answer {
             remedies: remedies.collect(),
         }
     }
-}
-
-fn load(scenario: &ScenarioText) -> Result<Scenario, String> {
-    check::load(scenario).map_err(|failure| failure.to_string())
 }
 
 impl StaleRead {
@@ -181,6 +176,7 @@ impl StaleRead {
             .locations
             .iter()
             .position(|location| location.name == self.location)?;
+
         let namespace = NamespaceIx::from_position(namespace);
         let selector = ReadSelector {
             namespace: Some(namespace),

@@ -5,23 +5,25 @@
 
 mod check;
 mod controls;
-mod draw;
 mod edit;
+mod error;
 mod explain;
 mod lessons;
 mod library;
 mod named_controls;
 mod reads;
 mod run;
+mod scenario_text;
 
-pub use lessons::{Lesson, Prediction, lessons};
-pub use library::{Library, library};
-
-use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_core::base::{Bytes, SourceFile};
+use edgelag_core::base::Bytes;
+use error::RequestError;
+pub use lessons::{Lesson, Prediction, lessons};
+pub use library::{Library, library};
+pub use scenario_text::ScenarioText;
 
 /// A request of the page.
 #[derive(Debug, Deserialize)]
@@ -32,9 +34,7 @@ enum Request {
     /// Changes a setting in the text of a scenario.
     Set(edit::Change),
     /// Runs a scenario.
-    Run(run::Order),
-    /// Draws a chart.
-    Draw(draw::Order),
+    Run(run::RunRequest),
     /// Records what happens to one key, for the moving world.
     Record(ScenarioText),
     /// Simulates the readers of "Catch the old value".
@@ -43,68 +43,48 @@ enum Request {
     Explain(explain::StaleRead),
 }
 
-/// A scenario as the page has it.
-#[derive(Debug, Deserialize)]
-struct ScenarioText {
-    /// The name of its results.
-    name: String,
-    text: String,
-    /// The files that the page contains, by the names that scenarios use for them.
-    #[serde(default)]
-    inputs: BTreeMap<String, String>,
-}
-
-impl ScenarioText {
-    /// The name of the scenario's file.
-    fn file(&self) -> String {
-        format!("{}.toml", self.name)
-    }
-
-    /// Opens a file that the scenario names.
-    fn open(&self, name: &str) -> Result<SourceFile, String> {
-        let missing = "the page does not contain it; run the scenario with `edgelag run`";
-        self.inputs
-            .get(name)
-            .map(|text| text.as_str().into())
-            .ok_or_else(|| missing.to_owned())
-    }
-}
-
-/// Answers a request. An answer is a JSON object; if the request fails, its only field is
-/// `failure`. To stop it, the caller ends its process, or the worker of the page.
+/// Answers a request with a JSON object, which is a [`failure`] if the request fails. To stop it,
+/// the caller ends its process, or the worker of the page.
 pub fn answer(request: &[u8]) -> Vec<u8> {
-    let answer = match serde_json::from_slice(request) {
-        Ok(Request::Check(scenario)) => to_json(&check::check(&scenario)),
-        Ok(Request::Set(change)) => edit::set(&change).and_then(|text| to_json(&text)),
-        Ok(Request::Run(order)) => run::run(&order).and_then(|results| to_json(&results)),
-        Ok(Request::Draw(order)) => to_json(&draw::draw(&order)),
-        Ok(Request::Record(scenario)) => {
-            explain::record_world(&scenario).and_then(|it| to_json(&it))
-        }
-        Ok(Request::Reads(readers)) => reads::simulate(readers).and_then(|it| to_json(&it)),
-        Ok(Request::Explain(read)) => explain::explain(&read).and_then(|it| to_json(&it)),
-        Err(error) => Err(format!("invalid request: {error}")),
+    try_to_answer(request).unwrap_or_else(|error| failure(&error))
+}
+
+fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
+    let answer = match serde_json::from_slice(request)? {
+        Request::Check(scenario) => to_json(&check::check(&scenario)),
+        Request::Set(change) => to_json(&edit::set(&change)?),
+        Request::Run(request) => to_json(&run::run(&request)?),
+        Request::Record(scenario) => to_json(&explain::record_world(&scenario)?),
+        Request::Reads(readers) => to_json(&reads::simulate(readers)?),
+        Request::Explain(read) => to_json(&explain::explain(&read)?),
     };
-    let failure = |message: String| {
-        serde_json::json!({ "failure": message })
-            .to_string()
-            .into_bytes()
-    };
-    answer.unwrap_or_else(failure)
+    Ok(answer)
+}
+
+/// The answer to a request that has failed: a JSON object whose only field is `failure`.
+pub fn failure(reason: &impl Display) -> Vec<u8> {
+    #[derive(Serialize)]
+    struct Failure {
+        failure: String,
+    }
+
+    to_json(&Failure {
+        failure: reason.to_string(),
+    })
 }
 
 /// The `limits.memory` of the scenario that a request simulates; `None` for other requests, and for
 /// invalid ones.
 pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
     let scenario = match serde_json::from_slice(request).ok()? {
-        Request::Run(order) => order.scenario,
+        Request::Run(request) => request.scenario,
         Request::Record(scenario) => scenario,
         Request::Explain(read) => read.scenario,
-        Request::Check(_) | Request::Set(_) | Request::Draw(_) | Request::Reads(_) => return None,
+        Request::Check(_) | Request::Set(_) | Request::Reads(_) => return None,
     };
-    Some(check::load(&scenario).ok()?.max_memory)
+    Some(scenario.load().ok()?.max_memory)
 }
 
-fn to_json(answer: &impl Serialize) -> Result<Vec<u8>, String> {
-    serde_json::to_vec(answer).map_err(|error| error.to_string())
+fn to_json(answer: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(answer).expect("all keys of answers are strings")
 }

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ScenarioText, check};
-use edgelag_world::{Record, record_trial};
+use crate::error::RequestError;
+use crate::scenario_text::ScenarioText;
+use edgelag_world::record_trial;
 
 /// The time to live in seconds, and the CSV trace of the changes and the readers.
 #[derive(Debug, Deserialize)]
@@ -15,33 +16,31 @@ pub(super) struct Readers {
 /// The reads in the order of their start: the version that each one returned, and its latency in
 /// nanoseconds.
 #[derive(Debug, Serialize)]
-pub(super) struct Answer {
+pub(super) struct Reads {
     reads: Vec<(u32, u64)>,
 }
 
-pub(super) fn simulate(Readers { ttl, trace }: Readers) -> Result<Answer, String> {
-    let text = include_str!("readers.toml").replace("\"60s\"", &format!("\"{ttl}s\""));
-    let inputs = [("readers.csv".to_owned(), trace)].into();
-    let scenario = check::load(&ScenarioText {
+/// Simulates one trial with these readers.
+///
+/// # Errors
+/// The trace is invalid, or exceeds a limit.
+pub(super) fn simulate(readers: Readers) -> Result<Reads, RequestError> {
+    let ttl = format!("\"{}s\"", readers.ttl);
+    let scenario = ScenarioText {
         name: "readers".to_owned(),
-        text,
-        inputs,
-    });
-    let case = &scenario.map_err(|failure| failure.to_string())?.cases[0];
-    let (_, history) = record_trial(case, 0).map_err(|error| error.to_string())?;
-    let is_reader = |read: &&Record| case.populations[read.client.population].trace.is_some();
-    let reads = history
-        .records
-        .iter()
-        .filter(|record| !record.writes())
-        .filter(is_reader);
-    let answer = |read: &Record| {
-        (
-            read.version.number(),
-            read.ended.since(read.begun).as_nanos(),
-        )
+        text: include_str!("readers.toml").replace("\"60s\"", &ttl),
+        inputs: [("readers.csv".to_owned(), readers.trace)].into(),
     };
-    Ok(Answer {
-        reads: reads.map(answer).collect(),
-    })
+    let case = &scenario.load()?.cases[0];
+    let (_, history) = record_trial(case, 0)?;
+
+    let mut reads = Vec::new();
+    for record in &history.records {
+        let is_of_trace = case.populations[record.client.population].trace.is_some();
+        if is_of_trace && !record.writes() {
+            let latency = record.ended.since(record.begun);
+            reads.push((record.version.number(), latency.as_nanos()));
+        }
+    }
+    Ok(Reads { reads })
 }

@@ -28,8 +28,8 @@ pub use files::columns::{Column, TABLES, TableFile};
 pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{
-    COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash,
-    embedded, head, page_sources, world_script,
+    COMMON_SCRIPTS, Excerpt, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE,
+    csp_hash, embedded, head, world_script,
 };
 pub use part::Part;
 pub use text::format::with_unit;

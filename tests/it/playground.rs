@@ -2,7 +2,10 @@
 
 mod server;
 mod settings;
+mod starters;
 mod wasm;
+
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use snapbox::str;
@@ -70,20 +73,84 @@ fn scenarios_can_name_files_of_the_page() {
     );
 }
 
-/// All scenarios that the page offers are valid, and most have settings to change.
+fn items(list: &Value) -> &[Value] {
+    list.as_array()
+        .unwrap_or_else(|| panic!("{list} is no list"))
+}
+
+fn text_of(value: &Value) -> &str {
+    value
+        .as_str()
+        .unwrap_or_else(|| panic!("{value} is no text"))
+}
+
+fn library() -> Value {
+    serde_json::to_value(edgelag_playground::library()).expect("it is JSON")
+}
+
+/// All scenarios that the page offers are valid, and each has an address of its own.
 #[test]
 fn the_library_is_valid() {
-    let library = serde_json::to_value(edgelag_playground::library()).expect("it is JSON");
-    let entries = ["lessons", "examples", "systems"]
-        .map(|kind| library[kind].as_array().expect("a list").clone());
-    assert!(entries[0].len() >= 12 && entries[1].len() >= 5 && entries[2].len() >= 40);
-    for entry in entries.iter().flatten() {
-        let text = entry.get("text").unwrap_or(&entry["scenario"]);
-        let request = json!({ "request": "check", "name": entry["name"], "text": text });
-        let answer = ask(&request);
-        assert!(answer["errors"].is_null(), "{}: {answer}", entry["name"]);
-        assert_ne!(entry["title"], "");
+    let library = library();
+    let mut groups = vec![
+        &library["starters"],
+        &library["lessons"],
+        &library["examples"],
+    ];
+    for family in items(&library["systems"]) {
+        groups.push(&family["entries"]);
     }
+
+    let mut names = BTreeSet::new();
+    for group in groups {
+        assert!(items(group).len() >= 4, "{group}");
+        for entry in items(group) {
+            let name = text_of(&entry["name"]);
+            assert!(names.insert(name), "two scenarios are called {name}");
+            assert_ne!(entry["title"], "");
+
+            let text = entry.get("text").unwrap_or(&entry["scenario"]);
+            let answer = ask(&json!({ "request": "check", "name": name, "text": text }));
+            assert!(answer["errors"].is_null(), "{name}: {answer}");
+        }
+    }
+
+    for preset in edgelag_scenario::presets() {
+        assert!(names.contains(preset.name), "{} is missing", preset.name);
+    }
+}
+
+/// One replica is too few for `w = 2`. That must not prevent the comparison of the other values.
+#[test]
+fn a_comparison_omits_impossible_values() {
+    let values = [
+        r#"["IAD"]"#,
+        r#"["IAD", "FRA"]"#,
+        r#"["IAD", "FRA", "SIN"]"#,
+    ];
+    let answer = ask(&json!({
+        "request": "run", "name": "mine", "text": QUICKSTART, "trials": 2,
+        "vary": { "path": "namespace.preferences.replicas", "values": values },
+    }));
+
+    let evidence = text_of(&answer["report"]["evidence"]);
+    assert_eq!(evidence.matches("Washington, Frankfurt</bdi>").count(), 2);
+    assert!(!evidence.contains("<bdi>Washington</bdi>"));
+}
+
+/// The page inserts these parts as HTML, and a link of somebody else can hold any names.
+#[test]
+fn names_do_not_become_markup() {
+    let text = QUICKSTART
+        .replace("namespace.preferences", "namespace.\"<img>\"")
+        .replace("\"preferences\"", "\"<img>\"")
+        .replace("title = \"", "title = \"<img>");
+    let text = format!("{text}[variant.\"<img>\"]\n[variant.other]\n");
+    let answer = ask(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
+
+    let report = &answer["report"];
+    let html = [text_of(&report["verdict"]), text_of(&report["evidence"])].concat();
+    assert!(html.contains("&lt;img&gt;") && !html.contains("<img"));
 }
 
 /// The request to explain the stale read that the moving world of [`SMALL`] shows first.

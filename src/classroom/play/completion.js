@@ -157,10 +157,19 @@ class Completion {
       );
     };
     this.list.replaceChildren(...this.found.map(item));
-    const before = field.value.slice(0, field.selectionStart).split("\n");
-    this.list.style.top = `calc(${before.length} * var(--line-height))`;
-    this.list.style.left = `${before.at(-1).length - this.context.typed.length}ch`;
+    this.placeList();
     field.setAttribute("aria-activedescendant", `suggestion-${this.at}`);
+  }
+
+  /** Puts the list below the line of the cursor, and keeps it within the editor. */
+  placeList() {
+    const { value, selectionStart } = this.editor.field;
+    const line = this.editor.lineAt(selectionStart);
+    const lineStart = value.slice(0, selectionStart).lastIndexOf("\n") + 1;
+    const column = selectionStart - lineStart - this.context.typed.length;
+
+    this.list.style.top = `${line.offsetTop + line.offsetHeight}px`;
+    this.list.style.left = `min(${column}ch, 100% - var(--width))`;
   }
 
   key(event) {
@@ -195,7 +204,6 @@ class Completion {
     const text = needsQuotes ? `"${this.found[at].text}"` : this.found[at].text;
     field.setRangeText(text, field.selectionStart - typed.length, field.selectionStart, "end");
     this.close();
-    this.editor.draw([]);
-    this.editor.onEdit(field.value);
+    this.editor.edited();
   }
 }

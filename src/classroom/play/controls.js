@@ -1,146 +1,157 @@
-// Sliders and switches for the settings of the scenario.
+// Sliders and switches for the settings of the scenario. src/playground/controls.rs finds them.
 
-/** Further settings are shown on request, unless the scenario names those to show. */
-const FIRST_CONTROLS = 6;
+/** Further controls are shown on request, unless the scenario names those to show. */
+const FIRST_CONTROLS = 3;
 
 /** The value that a control has at present. */
 function presentChoice(control) {
   return control.choices[control.at];
 }
 
-/**
- * Adds the choices of earlier texts to a control. Otherwise a value that is not among the usual ones would disappear
- * with the first move of its slider.
- */
-function withEarlierChoices(control, earlier) {
-  const known = new Map(control.choices.map((choice) => [choice.size, choice]));
-  for (const choice of earlier) if (!known.has(choice.size)) known.set(choice.size, choice);
-  const choices = [...known.values()].sort((a, b) => a.size - b.size);
-  return { ...control, choices, at: choices.indexOf(presentChoice(control)) };
+function isSwitch(control) {
+  return control.label === "Fault";
+}
+
+/** The label of a control, with its namespace, clients or fault if the label is not enough. */
+function nameOfControl(control, all) {
+  const isAmbiguous = all.some((other) => other !== control && other.label === control.label);
+  return isSwitch(control) || isAmbiguous ? `${control.label} "${control.of}"` : control.label;
+}
+
+/** Such as `Edge cache TTL: 10 s`. */
+function settingInWords(control) {
+  const name = nameOfControl(control, []);
+  return `${name}: ${presentChoice(control).label}`;
 }
 
 /**
- * The controls of a scenario. `onMove(control, at, isFinal)` receives the new position, also while a slider moves;
- * `onSweep(control)` runs all its values.
+ * Adds the choices of earlier texts to a control. Otherwise a value that is not among the usual
+ * ones would disappear with the first move of its slider.
  */
-class Controls {
-  constructor(host, { onMove, onSweep }) {
-    Object.assign(this, { host, onMove, onSweep, shown: "", rows: new Map() });
-  }
+function withEarlierChoices(control, earlier) {
+  const bySize = new Map([...earlier, ...control.choices].map((choice) => [choice.size, choice]));
+  const choices = [...bySize.values()].sort((a, b) => a.size - b.size);
+  return { ...control, choices, at: choices.indexOf(presentChoice(control)) };
+}
 
-  /**
-   * Shows the controls. Rows stay if only values have changed, so that a slider keeps the focus. `moving` is the
-   * path of a control that is ahead of the scenario.
-   */
-  show(controls, moving = null) {
-    const paths = JSON.stringify(controls.map((control) => control.path));
-    if (paths !== this.shown) {
-      this.shown = paths;
-      this.rows = new Map(controls.map((control) => [control.path, this.row(control, controls)]));
-      const rows = [...this.rows.values()].map((row) => row.element);
-      const more = rows.splice(
-        controls.filter((control) => control.is_named).length || FIRST_CONTROLS,
-      );
-      const others =
-        more.length > 0 &&
-        h("details", {}, h("summary", {}, counted(more.length, "more setting")), ...more);
-      this.host.replaceChildren(...rows, ...(others ? [others] : []));
-    }
-    controls.forEach((control) =>
-      this.rows.get(control.path).update(control, control.path === moving),
-    );
-  }
-
-  row(control, controls) {
-    const isAmbiguous = controls.some(
-      (other) => other !== control && other.label === control.label,
-    );
-    const isSwitch = control.label === "Fault";
-    const name = isSwitch || isAmbiguous ? [`${control.label} `, bdi(control.of)] : [control.label];
-    return isSwitch ? this.switch(control, name) : this.slider(control, name);
-  }
-
-  switch(control, name) {
-    let present = control;
-    const change = (event) => this.onMove(present, Number(event.target.checked), true);
-    const input = h("input", {
+class Switch {
+  constructor(control, name, onMove) {
+    this.control = control;
+    this.input = h("input", {
       type: "checkbox",
       role: "switch",
       "data-path": control.path,
-      onchange: change,
+      onchange: () => onMove(this.control, Number(this.input.checked), true),
     });
-    const update = (now) => {
-      present = now;
-      input.checked = now.at === 1;
-    };
-    return {
-      element: h("label", { class: "control switch" }, input, h("span", {}, ...name)),
-      update,
-    };
+    this.element = h("label", { class: "control switch" }, this.input, bdi(name));
   }
 
-  slider(control, name) {
-    let present = control;
-    const id = `set-${control.path}`;
-    const output = h("output", { for: id });
-    const move = (isFinal) => (event) => {
-      const at = Number(event.target.value);
-      describe(present.choices[at]);
-      this.onMove(present, at, isFinal);
+  update(control) {
+    this.control = control;
+    this.input.checked = control.at === 1;
+  }
+}
+
+class Slider {
+  constructor(control, name, onMove) {
+    this.control = control;
+    const move = (isFinal) => {
+      this.showValue();
+      onMove(this.control, Number(this.input.value), isFinal);
     };
-    const events = { oninput: move(false), onchange: move(true) };
-    const input = h("input", {
+
+    const id = `set-${control.path}`;
+    this.input = h("input", {
       type: "range",
       id,
       min: 0,
       step: 1,
       "data-path": control.path,
-      ...events,
+      oninput: () => move(false),
+      onchange: () => move(true),
     });
-    const describe = (choice) => {
-      output.textContent = choice.label;
-      input.setAttribute("aria-valuetext", choice.label);
-    };
-    const sweep = h(
-      "button",
-      {
-        type: "button",
-        class: "sweep",
-        title: "Run every value and draw the curve",
-        onclick: () => this.onSweep(present),
-      },
-      "Curve",
-    );
-    const update = (now, isMoving) => {
-      present = now;
-      input.max = now.choices.length - 1;
-      if (isMoving) return;
-      input.value = now.at;
-      describe(presentChoice(now));
-    };
-    const heading = h("div", { class: "heading" }, h("label", { for: id }, ...name), output);
-    return {
-      element: h("div", { class: "control" }, heading, h("div", { class: "line" }, input, sweep)),
-      update,
-    };
+    this.output = h("output", { for: id, "aria-hidden": "true" });
+
+    const heading = h("div", { class: "heading" }, h("label", { for: id }, bdi(name)), this.output);
+    this.element = h("div", { class: "control" }, heading, this.input);
+  }
+
+  /** A slider that `isAhead` of the scenario stays where the hand has it. */
+  update(control, isAhead) {
+    this.control = control;
+    this.input.max = control.choices.length - 1;
+    if (isAhead) return;
+
+    this.input.value = control.at;
+    this.showValue();
+  }
+
+  showValue() {
+    const { label } = this.control.choices[Number(this.input.value)];
+    this.output.textContent = label;
+    this.input.setAttribute("aria-valuetext", label);
   }
 }
 
-/** The list of scenarios. */
-function fillScenarios(select, { lessons, examples, systems }, onChoose) {
-  const solved = solvedLessons();
-  const mark = (name) => (solved.has(name) ? " ✓" : "");
-  const option = ({ name, title }) =>
-    h("option", { value: name }, `${cut(title || name, 90)}${mark(name)}`);
-  select.replaceChildren(
-    h("option", { value: "", disabled: true }, "Your scenario"),
-    h(
-      "optgroup",
-      { label: "Lessons" },
-      ...lessons.map((it, at) => option({ ...it, title: `${at + 1}. ${it.title}` })),
-    ),
-    h("optgroup", { label: "Examples" }, ...examples.map(option)),
-    h("optgroup", { label: "Systems" }, ...systems.map(option)),
-  );
-  select.addEventListener("change", () => onChoose(select.value));
+class Controls {
+  /** By path, each `Slider` and `Switch`. */
+  rows = new Map();
+
+  /** `onMove(control, at, isFinal)` receives each new position, also while a slider moves. */
+  constructor(host, { onMove }) {
+    this.host = host;
+    this.onMove = onMove;
+  }
+
+  clear() {
+    this.rows.clear();
+    this.host.replaceChildren();
+  }
+
+  /**
+   * Shows the controls of a checked text, and returns them with the choices of earlier texts.
+   * `movingPath` is that of a slider which is ahead of the text.
+   */
+  show(found, movingPath) {
+    const controls = found.map((control) => {
+      const earlier = this.rows.get(control.path)?.control.choices ?? [];
+      return withEarlierChoices(control, earlier);
+    });
+
+    // If only values have changed, the rows stay, so that a slider keeps the focus.
+    const hasSameRows =
+      controls.length === this.rows.size && controls.every(({ path }) => this.rows.has(path));
+    if (!hasSameRows) this.createRows(controls);
+
+    for (const control of controls) {
+      this.rows.get(control.path).update(control, control.path === movingPath);
+    }
+    return controls;
+  }
+
+  createRows(controls) {
+    this.clear();
+    for (const control of controls) {
+      const Row = isSwitch(control) ? Switch : Slider;
+      this.rows.set(control.path, new Row(control, nameOfControl(control, controls), this.onMove));
+    }
+
+    const elements = [...this.rows.values()].map((row) => row.element);
+    const count = controls.filter((control) => control.is_named).length || FIRST_CONTROLS;
+    const others = elements.slice(count);
+
+    if (!controls.slice(0, count).every(isSwitch)) {
+      const which = count === 1 ? "the" : "a";
+      this.host.append(
+        h("p", { id: "invitation" }, `Move ${which} slider, and the answer changes.`),
+      );
+    }
+    this.host.append(...elements.slice(0, count));
+    if (others.length > 0) {
+      // On a phone, the answer would cover the opened sliders.
+      const ontoggle = (event) => event.target.scrollIntoView({ block: "nearest" });
+      const summary = h("summary", {}, counted(others.length, "more setting"));
+      this.host.append(h("details", { ontoggle }, summary, ...others));
+    }
+  }
 }

@@ -1,122 +1,129 @@
-// The editor: a text field over coloured text, with line numbers, and errors at their places.
+// The editor: a transparent text field over a coloured copy of its text, and a copy with the errors.
 
-/** The parts of a line of TOML that have a colour. */
-const TOKENS =
-  /(#.*)|(^\s*\[.*?\]+)|("(?:[^"\\]|\\.)*"|'[^']*')|((?:[\w-]+\.)*[\w-]+)(?=\s*=)|\b(true|false|[+-]?\d[\d_.eE]*)\b/gm;
-const CLASSES = ["comment", "header", "string", "key", "number"];
+/** The parts of a line of TOML that have a colour, by their class. The first that matches counts. */
+const TOKEN_PATTERNS = {
+  comment: /#.*/,
+  header: /^\s*\[.*?\]+/,
+  string: /"(?:[^"\\]|\\.)*"|'[^']*'/,
+  key: /(?:[\w-]+\.)*[\w-]+(?=\s*=)/,
+  number: /\b(?:true|false|[+-]?\d[\d_.eE]*)\b/,
+};
+const TOKENS = new RegExp(
+  Object.entries(TOKEN_PATTERNS)
+    .map(([name, pattern]) => `(?<${name}>${pattern.source})`)
+    .join("|"),
+  "g",
+);
 
-/** A text as coloured elements. */
-function coloured(text) {
+/** A line as coloured elements. */
+function coloured(line) {
   const parts = [];
   let end = 0;
-  for (const match of text.matchAll(TOKENS)) {
-    parts.push(text.slice(end, match.index));
-    parts.push(
-      h(
-        "span",
-        { class: CLASSES[match.slice(1).findIndex((group) => group !== undefined)] },
-        match[0],
-      ),
-    );
+  for (const match of line.matchAll(TOKENS)) {
+    const kind = Object.keys(match.groups).find((name) => match.groups[name] !== undefined);
+    parts.push(line.slice(end, match.index), h("span", { class: kind }, match[0]));
     end = match.index + match[0].length;
   }
-  return [...parts, text.slice(end), "\n"];
+  return [...parts, line.slice(end)];
 }
 
-/** An invisible copy of the text in which errors are underlined, each with its message after its line. */
-function marked(text, errors) {
+/** A text in which the places of errors are marked, each up to the end of its first line. */
+function marked(text, places) {
   const parts = [];
   let end = 0;
-  for (const { place, message } of errors) {
-    if (!place || place[0] < end) continue;
-    const lineEnd = text.indexOf("\n", place[0]) < 0 ? text.length : text.indexOf("\n", place[0]);
-    const stop = Math.min(Math.max(place[1], place[0] + 1), Math.max(lineEnd, place[0] + 1));
-    parts.push(
-      text.slice(end, place[0]),
-      h("mark", {}, text.slice(place[0], stop).replace("\n", " \n")),
-    );
-    parts.push(text.slice(stop, lineEnd), h("span", { class: "message" }, `  ${cut(message, 90)}`));
-    end = Math.max(stop, lineEnd);
+  for (const [from, to] of places) {
+    if (from < end) continue;
+
+    const [piece] = text.slice(from, Math.max(to, from + 1)).split("\n");
+    parts.push(text.slice(end, from), h("mark", {}, piece));
+    end = from + piece.length;
   }
-  return [...parts, text.slice(end), "\n"];
+  return [...parts, text.slice(end)];
+}
+
+/** The number of the line of a position, from 1. */
+function lineNumberAt(text, position) {
+  return text.slice(0, position).split("\n").length;
 }
 
 class Editor {
   /** Calls `onEdit(text)` after each edit by the user. */
   constructor(host, { onEdit }) {
     this.onEdit = onEdit;
-    this.lines = h("pre", { class: "lines", "aria-hidden": "true" });
     this.colours = h("pre", { "aria-hidden": "true" });
     this.marks = h("pre", { class: "marks", "aria-hidden": "true" });
-    const help = {
-      "aria-label": "Scenario text",
-      "aria-describedby": "errors",
-      spellcheck: "false",
-      wrap: "off",
-    };
     this.field = h("textarea", {
       id: "editor",
+      "aria-label": "Scenario text",
+      "aria-describedby": "errors",
       autocapitalize: "off",
       autocomplete: "off",
-      ...help,
+      spellcheck: "false",
+      oninput: () => this.edited(),
     });
-    this.field.addEventListener("input", () => {
-      this.draw([]);
-      this.onEdit(this.text);
-    });
+
     this.layers = h("div", { class: "layers" }, this.colours, this.marks, this.field);
-    host.append(this.lines, this.layers);
+    host.append(this.layers);
   }
 
   get text() {
     return this.field.value;
   }
 
-  /** Replaces the text; the cursor stays in its line. */
+  /** Replaces the text; the cursor stays where it is. */
   set text(text) {
-    if (text !== this.text) {
-      const { selectionStart, scrollTop } = this.field;
-      this.field.value = text;
-      this.field.setSelectionRange(selectionStart, selectionStart);
-      this.field.scrollTop = scrollTop;
-    }
+    const { selectionStart } = this.field;
+    this.field.value = text;
+    this.field.setSelectionRange(selectionStart, selectionStart);
     this.draw([]);
+  }
+
+  edited() {
+    this.draw([]);
+    this.onEdit(this.text);
   }
 
   draw(errors) {
     const { text } = this;
-    const wrong = new Set(
-      errors.filter((e) => e.place).map((e) => text.slice(0, e.place[0]).split("\n").length),
-    );
-    const numbers = text
-      .split("\n")
-      .map((_, at) => (wrong.has(at + 1) ? h("b", {}, `${at + 1}\n`) : `${at + 1}\n`));
-    this.lines.replaceChildren(...numbers);
-    this.colours.replaceChildren(...coloured(text));
-    this.marks.replaceChildren(...marked(text, errors));
+    const places = errors.map((error) => error.place).filter(Boolean);
+    const wrongLines = new Set(places.map(([from]) => lineNumberAt(text, from)));
+
+    // Each line is a block, so that its number stays beside it when long lines wrap.
+    const lines = document.createDocumentFragment();
+    for (const [position, line] of text.split("\n").entries()) {
+      const kind = wrongLines.has(position + 1) ? "line wrong" : "line";
+      lines.append(h("div", { class: kind }, coloured(line)));
+    }
+
+    this.colours.replaceChildren(lines);
+    this.marks.replaceChildren(...marked(text, places));
+  }
+
+  /** The element that shows the line of a position. */
+  lineAt(position) {
+    return this.colours.children[lineNumberAt(this.text, position) - 1];
   }
 
   /** Selects a place and scrolls to it. */
-  select([start, end]) {
-    this.field.focus();
-    this.field.setSelectionRange(start, end);
+  select([from, to]) {
+    this.field.focus({ preventScroll: true });
+    this.field.setSelectionRange(from, to);
+    this.lineAt(from).scrollIntoView({ block: "nearest" });
   }
 }
 
-/** The errors below the editor. */
-function errorList(errors, editor) {
-  const item = ({ message, label, help, place }) => {
-    const line = place && editor.text.slice(0, place[0]).split("\n").length;
-    const go = () => editor.select(place);
-    return h(
-      "li",
-      {},
-      place && h("button", { type: "button", class: "as-link", onclick: go }, `Line ${line}`),
-      place ? ": " : "",
-      message,
-      label && !message.includes(label) && h("span", { class: "fine" }, ` (${label})`),
-      ...help.map((text) => h("p", { class: "fine" }, text)),
-    );
-  };
-  return errors.map(item);
+/** The items of the list of errors. The link to a line of the text calls `goTo(place)`. */
+function errorList(errors, text, goTo) {
+  return errors.map(({ message, label = "", help = [], place = null }) => {
+    const item = h("li");
+    if (place) {
+      const link = { type: "button", class: "as-link", onclick: () => goTo(place) };
+      item.append(h("button", link, `Line ${lineNumberAt(text, place[0])}`), ": ");
+    }
+
+    item.append(message);
+    if (!message.includes(label)) item.append(h("span", { class: "fine" }, ` (${label})`));
+    item.append(...help.map((advice) => h("p", { class: "fine" }, advice)));
+    return item;
+  });
 }

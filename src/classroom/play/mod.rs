@@ -7,13 +7,12 @@ mod page;
 mod server;
 
 use std::collections::BTreeMap;
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use serde_json::json;
 
 pub use args::PlayArgs;
 use edgelag_command::failure::CliError;
@@ -21,10 +20,12 @@ use edgelag_command::input;
 use edgelag_command::output::{display_path, print_message};
 use edgelag_command::source::Source;
 use edgelag_core::base::SourceFile;
+use edgelag_playground::ScenarioText;
 use edgelag_scenario::text::escape;
 
 use crate::catch;
 use crate::engine::Engine;
+use server::Pages;
 
 /// Maximum size of a file that the page contains.
 const INPUT_BYTES: u64 = 16 << 20;
@@ -43,79 +44,100 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     }
 
     let source = args.scenario.as_deref().map(Source::read).transpose()?;
-    let start = source.as_ref().map(|source| {
-        let (name, text) = source.name_and_text();
-        json!({ "name": name, "text": text, "inputs": inputs(source) })
-    });
+    let start = source.as_ref().map(with_inputs);
     let packed = args.engine.as_deref().map(read_engine).transpose()?;
-    let out = args.force.claim_if_given(args.out.as_deref())?;
-    let engine = packed
-        .as_deref()
-        .map(Engine::Packed)
-        .or(args.out.is_none().then_some(Engine::Server));
-    let playground = engine.map(|engine| page::page(&start.unwrap_or_default(), engine));
-    let address = args
-        .playground
-        .as_deref()
-        .or(args.out.is_none().then_some("playground"));
-    let first = if source.is_some() || args.only_playground {
-        playground
-            .clone()
-            .ok_or_else(|| CliError::user("the playground as a file needs --engine"))?
+    let packed = packed.as_deref().map(Engine::Packed);
+    let starts_with_playground = start.is_some() || args.only_playground;
+
+    let Some(out) = args.force.claim_if_given(args.out.as_deref())? else {
+        let engine = packed.unwrap_or(Engine::Server);
+        let playground = page::page(start.as_ref(), engine);
+        let first = if starts_with_playground {
+            playground.clone()
+        } else {
+            catch::page(Some(server::PLAYGROUND), Some(engine))
+        };
+
+        let pages = Pages {
+            first: first.into(),
+            playground: playground.into(),
+        };
+        return server::serve(args.address, args.hosts.clone(), pages);
+    };
+
+    let page = if starts_with_playground {
+        let Some(engine) = packed else {
+            return Err(CliError::user("the playground as a file needs --engine"));
+        };
+        page::page(start.as_ref(), engine)
     } else {
-        catch::page(address, engine)
+        catch::page(args.playground.as_deref(), packed)
     };
-    let Some(out) = out else {
-        return server::serve(
-            args.address,
-            args.hosts.clone(),
-            [first, playground.unwrap_or_default()],
-        );
-    };
-    out.write(&first)?;
-    print_message(&format!(
-        "created {0}; open it in a browser",
-        display_path(out.path())
-    ));
+    out.write(&page)?;
+
+    let path = display_path(out.path());
+    print_message(&format!("created {path}; open it in a browser"));
     Ok(ExitCode::SUCCESS)
 }
 
 /// Reads the engine for browsers and packs it.
 fn read_engine(path: &Path) -> Result<Vec<u8>, CliError> {
-    let engine = input::read(path, ENGINE_BYTES);
-    let engine = engine
-        .map_err(|error| CliError::user(format!("cannot read {}: {error}", display_path(path))))?;
+    let name = display_path(path);
+    let engine = input::read(path, ENGINE_BYTES)
+        .map_err(|error| CliError::user(format!("cannot read {name}: {error}")))?;
     if !engine.starts_with(b"\0asm") {
-        let problem = format!("{} is not WebAssembly", display_path(path));
         return Err(CliError::user(format!(
-            "{problem}\n  = help: `tools/wasm/build.sh` builds the engine"
+            "{name} is not WebAssembly\n  = help: `tools/wasm/build.sh` builds the engine"
         )));
     }
-    let mut packed = GzEncoder::new(Vec::new(), Compression::best());
-    let packed = packed.write_all(&engine).and_then(|()| packed.finish());
-    packed.map_err(|error| CliError::io("packing the engine", &error))
+
+    gzip(&engine).map_err(|error| CliError::io("packing the engine", &error))
 }
 
-/// The texts of the files that the scenario names. They are listed, because the page may be
-/// published.
-fn inputs(source: &Source) -> BTreeMap<String, String> {
-    let text = |(name, file): (String, SourceFile)| {
-        let problem = match file.read_up_to(INPUT_BYTES) {
-            Ok(Some(bytes)) => match String::from_utf8(bytes) {
-                Ok(text) => {
-                    print_message(&format!("note: the page contains {}", escape(&name)));
-                    return Some((name, text));
-                }
-                Err(_) => "it is not UTF-8 text".to_owned(),
-            },
-            Ok(None) => format!("it exceeds {} MiB", INPUT_BYTES >> 20),
-            Err(error) => error.to_string(),
-        };
-        print_message(&format!(
-            "warning: the page does not contain {}: {problem}",
-            escape(&name)
-        ));
-        None
-    };
-    source.named_files().into_iter().filter_map(text).collect()
+fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(bytes)?;
+    encoder.finish()
+}
+
+/// The scenario with the files that it names. Each is announced, because the page may be published.
+fn with_inputs(source: &Source) -> ScenarioText {
+    let mut inputs = BTreeMap::new();
+    for (name, file) in source.named_files() {
+        let shown = escape(&name);
+        match read_input(&file) {
+            Ok(text) => {
+                print_message(&format!("note: the page contains {shown}"));
+                inputs.insert(name, text);
+            }
+            Err(error) => {
+                print_message(&format!(
+                    "warning: the page does not contain {shown}: {error}"
+                ));
+            }
+        }
+    }
+
+    let (name, text) = source.name_and_text();
+    ScenarioText {
+        name: name.to_owned(),
+        text,
+        inputs,
+    }
+}
+
+/// Why the page cannot contain a file.
+#[derive(Debug, thiserror::Error)]
+enum InputError {
+    #[error("it exceeds {} MiB", INPUT_BYTES >> 20)]
+    TooLarge,
+    #[error("it is not UTF-8 text")]
+    NotText,
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+fn read_input(file: &SourceFile) -> Result<String, InputError> {
+    let bytes = file.read_up_to(INPUT_BYTES)?.ok_or(InputError::TooLarge)?;
+    String::from_utf8(bytes).map_err(|_| InputError::NotText)
 }

@@ -2,59 +2,64 @@
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::engine::{self, Engine, data};
-use edgelag_playground::library;
-use edgelag_report::charts;
+use edgelag_playground::{ScenarioText, library};
 use edgelag_report::{
-    COMMON_SCRIPTS, THEME, WORLD_STYLE, csp_hash, embedded, head, page_sources, world_script,
+    COMMON_SCRIPTS, Excerpt, THEME, WORLD_STYLE, csp_hash, embedded, head, world_script,
 };
 use edgelag_scenario::SCHEMA;
 
-const STYLE: &str = concat!(include_str!("play.css"), include_str!("presentation.css"));
+const STYLE: &str = concat!(
+    include_str!("play.css"),
+    include_str!("library.css"),
+    include_str!("editor.css"),
+    include_str!("presentation.css"),
+);
 
-/// The script files of this page.
-const SCRIPTS: [&str; 13] = [
-    engine::SCRIPT,
-    include_str!("runs.js"),
+/// The scripts share one scope. Only the last one does anything when it loads.
+const SCRIPT: &str = concat!(
     include_str!("address.js"),
+    include_str!("library.js"),
+    include_str!("runs.js"),
     include_str!("editor.js"),
     include_str!("completion.js"),
     include_str!("controls.js"),
-    include_str!("figures.js"),
-    include_str!("curves.js"),
+    include_str!("answer.js"),
+    include_str!("goals.js"),
+    include_str!("comparison.js"),
+    include_str!("playback.js"),
     include_str!("panels.js"),
     include_str!("lessons.js"),
     include_str!("presentation.js"),
-    include_str!("picture.js"),
+    include_str!("sharing.js"),
+    include_str!("playground.js"),
     include_str!("main.js"),
-];
+);
 
-/// The page. It starts with the given scenario, `{"name": …, "text": …, "inputs": …}`, or with an
-/// example if it is null. `inputs` are the texts of the files that the scenario names.
-pub(super) fn page(start: &Value, engine: Engine) -> String {
-    let scripts = [&world_script(), COMMON_SCRIPTS, &SCRIPTS.concat()].concat();
+/// The page. It opens with the scenario `start`, or else with the first one of the library.
+pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
+    let scripts = [&world_script(), COMMON_SCRIPTS, engine::SCRIPT, SCRIPT].concat();
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
-    let style = [THEME, STYLE, WORLD_STYLE, &charts::style_sheet()].concat();
-    // The report is shown in a frame, which inherits this policy.
-    let report_style = page_sources();
+    let style = [THEME, &Excerpt::style_sheet(), STYLE, WORLD_STYLE].concat();
+
     let (compiled, sources) = engine.permissions();
     let policy = format!(
-        "default-src 'none'; script-src {} {compiled}; style-src {} \
-         {report_style}; img-src data: blob:; {sources} frame-src blob:; base-uri 'none'; \
-         form-action 'none'",
+        "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data: blob:; \
+         {sources} base-uri 'none'; form-action 'none'",
         csp_hash(&script),
         csp_hash(&style),
     );
+
     let document = html! {
         (DOCTYPE)
         html lang="en" {
             (head("edgelag playground", &policy, &style))
             body {
                 (body())
-                (data("start", &start.to_string().replace('<', "\\u003c")))
-                (embedded("library.json", &json(&library())))
+                // Without `<`, no scenario can end the element.
+                (data("start", &json(&start).replace('<', "\\u003c")))
+                (embedded("library.json", json(&library()).as_bytes()))
                 (embedded("schema.json", SCHEMA.as_bytes()))
                 (engine.elements())
                 script { (PreEscaped(script)) }
@@ -64,64 +69,128 @@ pub(super) fn page(start: &Value, engine: Engine) -> String {
     document.into_string()
 }
 
-fn json(value: &impl Serialize) -> Vec<u8> {
-    serde_json::to_vec(value).expect("all keys are strings")
+fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("all keys are strings")
 }
 
 fn body() -> Markup {
     html! {
-        a .skip href="#results" { "Skip to the results" }
-        header #top {
-            p .brand { b { "edgelag" } " playground" }
-            label .unseen for="scenario" { "Scenario" }
-            select #scenario {}
-            div .buttons {
-                button #present type="button"
-                    title="For a projector; arrow keys turn the pages" hidden { "Present" }
-                button #share type="button" { "Copy link" }
-                button #csv type="button" title="Download the table of all estimates" { "CSV" }
-                button #svg type="button" title="Download a picture of the figures" { "SVG" }
-                button #png type="button" title="Download a picture of the figures" { "PNG" }
-                button #theme type="button" hidden { "Dark" }
-            }
-        }
+        a .skip href="#results" { "Skip to the answer" }
+        (header())
         noscript { p .notice { "The playground needs JavaScript." } }
-        div #app {
-            section #setup aria-label="Scenario" {
-                h1 #title dir="auto" { "edgelag" }
-                p #question dir="auto" {}
-                div #lesson hidden {}
-                div #controls {}
-                div #solved role="status" {}
-                details #text open {
-                    summary { "Scenario text" }
-                    div #code {}
-                    ul #errors role="status" {}
-                    p .fine {
-                        "Ctrl + Space completes. "
-                        button #toml .as-link type="button" { "Download" }
-                    }
-                }
-            }
-            main #results tabindex="-1" {
-                div #status {
-                    p #state role="status" { "Starting" }
-                    p #groups hidden { label for="group" { "Show " } select #group {} }
-                }
-                p #veil { "Your prediction comes first. Then the results appear here." }
-                div #figures {}
-                p #effect .unseen role="status" {}
-                ul #goals {}
-                ul #warnings {}
-                div #curves hidden {}
-                div #panels {}
-            }
-        }
+        div #app { (setup()) (results()) }
+        (library_dialog())
         nav #steps aria-label="Presentation" hidden {
             button #leave type="button" title="Escape" { "End" }
             span #position role="status" {}
             button #back type="button" aria-label="Previous step" { "←" }
             button #forward type="button" aria-label="Next step" { "→" }
+        }
+    }
+}
+
+fn header() -> Markup {
+    html! {
+        header #top {
+            p .brand { b { "edgelag" } " playground" }
+            div .buttons {
+                button #present type="button"
+                    title="For a projector; arrow keys turn the pages" hidden { "Present" }
+                button #share type="button" { "Copy link" }
+                button #theme type="button" hidden { "Dark" }
+            }
+            nav #starters aria-label="Scenarios" {
+                button #browse type="button" aria-haspopup="dialog" { "Lessons and all scenarios…" }
+            }
+            p #shared .fine role="status" {}
+        }
+    }
+}
+
+/// The question, and what the reader can change.
+fn setup() -> Markup {
+    html! {
+        section #setup aria-label="Scenario" {
+            h1 #title dir="auto" { "edgelag" }
+            p #question dir="auto" {}
+            div #lesson hidden {}
+            div #controls {}
+            div #solved role="status" {}
+        }
+    }
+}
+
+/// The answer, and below it one panel at a time.
+fn results() -> Markup {
+    html! {
+        main #results tabindex="-1" {
+            p #veil { "Your prediction comes first. Then the results appear here." }
+            div #status { p #state { "Starting…" } }
+            div #outcome {
+                div #answer .report aria-live="polite" aria-atomic="true" {}
+                ul #errors role="status" {}
+            }
+            p #before dir="auto" {}
+            ul #goals {}
+            ul #warnings {}
+            div #panels {
+                div .tabs role="tablist" aria-label="Details" {
+                    (tab("charts", "Charts"))
+                    (tab("values", "All values"))
+                    (tab("world", "Playback"))
+                    (tab("text", "Scenario file"))
+                }
+                (panel("charts", &charts()))
+                (panel("values", &html! {}))
+                (panel("world", &html! {}))
+                (panel("text", &editor()))
+            }
+        }
+    }
+}
+
+fn tab(id: &str, title: &str) -> Markup {
+    html! { button id={ (id) "-tab" } type="button" role="tab" aria-controls=(id) { (title) } }
+}
+
+fn panel(id: &str, content: &Markup) -> Markup {
+    html! { div id=(id) .panel role="tabpanel" aria-labelledby={ (id) "-tab" } hidden { (content) } }
+}
+
+fn charts() -> Markup {
+    html! {
+        div #evidence .report {}
+        p #downloads .fine {
+            "Download the "
+            button #html .as-link type="button" { "report" }
+            " or the "
+            button #csv .as-link type="button" { "table of all estimates" }
+            "."
+        }
+    }
+}
+
+fn editor() -> Markup {
+    html! {
+        p .fine {
+            "The answer follows your edits. Ctrl + Space lists the possible keys and values. "
+            button #toml .as-link type="button" { "Download the file" }
+            " for " code { "edgelag run" } "."
+        }
+        div #code {}
+    }
+}
+
+fn library_dialog() -> Markup {
+    html! {
+        dialog #library aria-label="Lessons and all scenarios" {
+            div .search {
+                input #search type="search" aria-label="Search" autocomplete="off" autofocus
+                    placeholder="Search: Redis, CDN…";
+                button #close type="button" { "Close" }
+            }
+            p #found .fine role="status" {}
+            div #groups {}
         }
     }
 }

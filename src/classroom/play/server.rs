@@ -15,7 +15,6 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use serde_json::json;
 use tokio::net::{TcpListener, TcpStream};
 
 use edgelag_command::Hosts;
@@ -29,61 +28,91 @@ use super::engine_process::{self, EngineError};
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// Maximum time for the head of a request, and for the next request of a connection.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
-/// Requests answered at the same time. A page asks for a check, a run and a sweep.
+/// Requests answered at the same time. A page asks for a check, a run, a comparison and a playback.
 const ENGINES: usize = 4;
 /// Maximum size of a request: a scenario with the files that it names.
 const REQUEST_BYTES: usize = 64 << 20;
 
-/// Serves the first page and the playground until a signal arrives.
-pub(super) fn serve(
-    address: SocketAddr,
-    hosts: Hosts,
-    pages: [String; 2],
-) -> Result<ExitCode, CliError> {
-    let signals = Signals::listen()?;
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .max_blocking_threads(ENGINES)
-        .enable_all()
-        .build();
-    let runtime = runtime.map_err(|error| CliError::io("starting the server", &error))?;
-    let served = runtime.block_on(async {
-        let listener = TcpListener::bind(address).await;
-        let listener =
-            listener.map_err(|error| CliError::io(format!("listening on {address}"), &error))?;
-        if !address.ip().is_loopback() {
-            print_message("note: other machines can open this page and run simulations here");
+const HTML: &str = "text/html; charset=utf-8";
+const JSON: &str = "application/json";
+const TEXT: &str = "text/plain";
+
+/// The address of the playground, relative to the first page.
+pub(super) const PLAYGROUND: &str = "playground";
+
+/// The documents of the server, in HTML.
+pub(super) struct Pages {
+    /// What the printed address shows: the game, or the playground.
+    pub(super) first: Bytes,
+    pub(super) playground: Bytes,
+}
+
+impl Pages {
+    fn at(&self, path: &str) -> Option<&Bytes> {
+        match path.strip_prefix('/')? {
+            "" => Some(&self.first),
+            PLAYGROUND => Some(&self.playground),
+            _ => None,
         }
-        print_document(&format!(
-            "open http://{}\n",
-            listener.local_addr().unwrap_or(address)
-        ))?;
-        let served = Served {
-            pages: pages.map(Bytes::from),
-            hosts,
-        };
-        tokio::spawn(accept(listener, Arc::new(served)));
-        loop {
-            match signals.exit_code() {
-                Some(code) => return Ok(ExitCode::from(code)),
-                None => tokio::time::sleep(CHECK_INTERVAL).await,
-            }
-        }
-    });
-    // Engines that still work end with this process.
-    runtime.shutdown_background();
-    served
+    }
 }
 
 /// What the server needs to answer.
 struct Served {
-    pages: [Bytes; 2],
+    pages: Pages,
     hosts: Hosts,
+}
+
+/// Serves the pages until a signal arrives.
+pub(super) fn serve(address: SocketAddr, hosts: Hosts, pages: Pages) -> Result<ExitCode, CliError> {
+    let signals = Signals::listen()?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .max_blocking_threads(ENGINES)
+        .enable_all()
+        .build()
+        .map_err(|error| CliError::io("starting the server", &error))?;
+
+    let outcome = runtime.block_on(async {
+        let listener = listen(address).await?;
+        tokio::spawn(accept(listener, Arc::new(Served { pages, hosts })));
+        Ok(wait_for(&signals).await)
+    });
+
+    // Engines that still work end with this process.
+    runtime.shutdown_background();
+    outcome
+}
+
+/// Opens the port, and prints the address for the browser.
+async fn listen(address: SocketAddr) -> Result<TcpListener, CliError> {
+    let listener = TcpListener::bind(address)
+        .await
+        .map_err(|error| CliError::io(format!("listening on {address}"), &error))?;
+    if !address.ip().is_loopback() {
+        print_message("note: other machines can open this page and run simulations here");
+    }
+
+    // For port 0, the system has chosen one.
+    let address = listener.local_addr().unwrap_or(address);
+    print_document(&format!("open http://{address}\n"))?;
+    Ok(listener)
+}
+
+async fn wait_for(signals: &Signals) -> ExitCode {
+    loop {
+        if let Some(code) = signals.exit_code() {
+            return ExitCode::from(code);
+        }
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
 }
 
 async fn accept(listener: TcpListener, served: Arc<Served>) {
     loop {
         match listener.accept().await {
-            Ok((stream, _)) => drop(tokio::spawn(serve_connection(stream, Arc::clone(&served)))),
+            Ok((stream, _)) => {
+                tokio::spawn(serve_connection(stream, Arc::clone(&served)));
+            }
             // The process has too many open files, or the client has gone.
             Err(_) => tokio::time::sleep(CHECK_INTERVAL).await,
         }
@@ -96,57 +125,53 @@ async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
     server
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_TIMEOUT);
+
     // A connection that ends with an error has no client to report it to.
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
 /// The pages at `/` and `/playground`, and answers of the engine at `/answer`.
 async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
-    // Browsers let pages of other sites send requests, but not with this type.
-    let is_json = request
-        .headers()
-        .get(CONTENT_TYPE)
-        .is_some_and(|kind| kind == "application/json");
+    let page = served.pages.at(request.uri().path());
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
-    let page = ["/", "/playground"]
-        .iter()
-        .position(|path| *path == request.uri().path());
-    let allowed = served.hosts.check(header, page.is_some());
-    let (status, kind, body) = match (request.method(), request.uri().path()) {
-        _ if let Err(refusal) = allowed => (StatusCode::FORBIDDEN, "text/plain", refusal.into()),
-        (&Method::GET, _) if let Some(page) = page => (
-            StatusCode::OK,
-            "text/html; charset=utf-8",
-            served.pages[page].clone(),
-        ),
-        (&Method::POST, "/answer") if is_json => {
-            match Limited::new(request, REQUEST_BYTES).collect().await {
-                Ok(request) => (
-                    StatusCode::OK,
-                    "application/json",
-                    ask(request.to_bytes()).await,
-                ),
-                Err(_) => (
-                    StatusCode::PAYLOAD_TOO_LARGE,
-                    "text/plain",
-                    Bytes::from_static(b"too large\n"),
-                ),
-            }
-        }
-        _ => (
-            StatusCode::NOT_FOUND,
-            "text/plain",
-            Bytes::from_static(b"not found\n"),
-        ),
-    };
-    let mut response = Response::new(Full::new(body));
+    if let Err(refusal) = served.hosts.check(header, page.is_some()) {
+        return response(StatusCode::FORBIDDEN, TEXT, refusal);
+    }
+
+    if request.method() == Method::GET
+        && let Some(page) = page
+    {
+        return response(StatusCode::OK, HTML, page.clone());
+    }
+    if !is_for_engine(&request) {
+        return response(StatusCode::NOT_FOUND, TEXT, "not found\n");
+    }
+
+    match Limited::new(request, REQUEST_BYTES).collect().await {
+        Ok(body) => response(StatusCode::OK, JSON, ask(body.to_bytes()).await),
+        Err(_) => response(StatusCode::PAYLOAD_TOO_LARGE, TEXT, "too large\n"),
+    }
+}
+
+fn is_for_engine(request: &Request<Incoming>) -> bool {
+    // Browsers let pages of other sites send requests, but not with this type.
+    let media_type = request.headers().get(CONTENT_TYPE);
+    let is_json = media_type.is_some_and(|media_type| media_type == JSON);
+
+    is_json && request.method() == Method::POST && request.uri().path() == "/answer"
+}
+
+fn response(
+    status: StatusCode,
+    media_type: &'static str,
+    body: impl Into<Bytes>,
+) -> Response<Full<Bytes>> {
+    let mut response = Response::new(Full::new(body.into()));
     *response.status_mut() = status;
-    response
-        .headers_mut()
-        .insert(CONTENT_TYPE, HeaderValue::from_static(kind));
-    response
-        .headers_mut()
-        .insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response
 }
 
@@ -168,6 +193,6 @@ async fn ask(request: Bytes) -> Bytes {
     });
     match engine.await.unwrap_or(Err(EngineError::Crashed)) {
         Ok(answer) => answer.into(),
-        Err(error) => json!({ "failure": error.to_string() }).to_string().into(),
+        Err(error) => edgelag_playground::failure(&error).into(),
     }
 }

@@ -69,13 +69,7 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
             summary { "Data and charts to download" }
             @if !charts.is_empty() {
                 p .soft { "The charts are part of this page." }
-                dl .files {
-                    @for chart in charts.iter().filter(|chart| is_plain(&chart.name)) {
-                        @let file = format!("{}.svg", chart.name);
-                        dt { a download=(file) href=(data_url(chart)) { (file) } }
-                        dd { (chart.title) }
-                    }
-                }
+                (chart_links(charts))
             }
             p .soft {
                 "The tables and other files are beside this page, in the results folder. "
@@ -90,6 +84,27 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
                 }
                 dt { a href="run.json" { "run.json" } }
                 dd { "The data of this page, and everything that is needed to repeat the run." }
+            }
+        }
+    }
+}
+
+/// The same for a page that has no results folder beside it.
+pub(super) fn chart_downloads(charts: &[&Chart]) -> Markup {
+    html! {
+        @if !charts.is_empty() {
+            details { summary { "Charts to download" } (chart_links(charts)) }
+        }
+    }
+}
+
+fn chart_links(charts: &[&Chart]) -> Markup {
+    html! {
+        dl .files {
+            @for chart in charts.iter().filter(|chart| is_plain(&chart.name)) {
+                @let file = format!("{}.svg", chart.name);
+                dt { a download=(file) href=(data_url(chart)) { (file) } }
+                dd { (chart.title) }
             }
         }
     }

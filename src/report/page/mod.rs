@@ -14,7 +14,7 @@ mod verdict;
 mod world;
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::answer::Answer;
@@ -35,14 +35,29 @@ pub use world::{WORLD_STYLE, world_script};
 /// The file name of the page.
 pub const PAGE: &str = "report.html";
 
+const STYLE: &str = include_str!("style.css");
+
 fn style() -> String {
-    [THEME, include_str!("style.css"), &charts::style_sheet()].concat()
+    [THEME, STYLE, &charts::style_sheet()].concat()
 }
 
-/// The source expression that the Content Security Policy of the page permits for its style. A page
-/// that shows it in a frame must permit it, too.
-pub fn page_sources() -> String {
-    csp_hash(&style())
+/// Parts of the page as HTML, for another page that has the [`THEME`] and [`Excerpt::style_sheet`].
+/// Each belongs into an element of the class `report`.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct Excerpt {
+    /// The verdict with its warnings, in the words of the terminal.
+    pub verdict: String,
+    /// The charts, the tables, and what was simulated.
+    pub evidence: String,
+    /// The warnings about the scenario, which neither of the two has. These are plain text.
+    pub notes: Vec<String>,
+}
+
+impl Excerpt {
+    /// The style of all charts, and that of the page within elements of the class `report`.
+    pub fn style_sheet() -> String {
+        format!(".report {{\n{STYLE}}}\n{}", charts::style_sheet())
+    }
 }
 
 /// An error in `run.json` that prevents the page from being generated.
@@ -93,7 +108,7 @@ impl PageContent {
     pub fn to_html(&self) -> Vec<u8> {
         let policy = format!(
             "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
-            page_sources()
+            csp_hash(&style())
         );
 
         let document = html! {
@@ -104,6 +119,29 @@ impl PageContent {
             }
         };
         document.into_string().into_bytes()
+    }
+
+    /// The answer and its evidence. It is empty for a folder that only `why` has written.
+    pub fn excerpt(&self) -> Excerpt {
+        let Some(answer) = &self.answer else {
+            return Excerpt::default();
+        };
+
+        let charts: Vec<&Chart> = self.illustrations.charts.iter().collect();
+        let evidence = html! {
+            (self.evidence(answer, &[]))
+            div .folds {
+                (folds::flows(&self.details.flows))
+                (folds::all_figures(&self.details.all_figures))
+                (folds::chart_downloads(&charts))
+            }
+        };
+
+        Excerpt {
+            verdict: verdict::verdict(answer, &self.name(), "").into_string(),
+            evidence: evidence.into_string(),
+            notes: self.warnings.clone(),
+        }
     }
 
     fn name(&self) -> String {
@@ -136,7 +174,7 @@ impl PageContent {
                         @for note in &self.warnings { p .warning { (with_code(note)) } }
                     }
                 }
-                @if let Some(answer) = &self.answer { (self.evidence(answer)) }
+                @if let Some(answer) = &self.answer { (self.evidence(answer, &self.warnings)) }
                 @for section in &self.parts { (part(section)) }
                 div .folds {
                     (folds::flows(&self.details.flows))
@@ -155,8 +193,8 @@ impl PageContent {
         }
     }
 
-    /// The charts, the table, and what was simulated, in two columns.
-    fn evidence(&self, answer: &Answer) -> Markup {
+    /// The charts, the table, and what was simulated, in two columns. `notes` end the last of these.
+    fn evidence(&self, answer: &Answer, notes: &[String]) -> Markup {
         let details = &self.details;
         let Illustrations { charts, sentences } = &self.illustrations;
         let blocks = tables::joined(&answer.tables);
@@ -192,7 +230,7 @@ impl PageContent {
                     }
                 }
                 section .wide[!is_narrow || fills_gap] {
-                    (simulated::simulated(answer, details, &self.warnings))
+                    (simulated::simulated(answer, details, notes))
                 }
             }
         }

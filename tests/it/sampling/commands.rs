@@ -127,7 +127,7 @@ fn the_playground_shows_and_explains_a_stale_read() {
     };
 
     let results = ask(&json!({ "request": "run", "name": "s", "text": CACHED }));
-    assert!(results["estimates"].is_array(), "{results}");
+    assert!(results["report"]["verdict"].is_string(), "{results}");
 
     let recording = ask(&json!({ "request": "record", "name": "s", "text": CACHED }));
     let seconds = |name: &str| recording[name].as_f64().expect("it is a time") / 1e9;

@@ -1,0 +1,74 @@
+// The panel "Playback": one key of one trial on a map, with explanations of its stale reads.
+
+/** Records a trial of a run's scenario, and shows it. `ask(request)` asks the engine. */
+async function showPlayback(panel, run, ask) {
+  const { name, text } = run.scenario;
+  const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
+  panel.replaceChildren(waiting);
+
+  // After each wait, a newer run may have taken the panel.
+  const recording = await ask({ request: "record", name, text });
+  if (!waiting.isConnected) return;
+  if (!recording || recording.failure) {
+    const reason = recording?.failure ?? "the recording was stopped";
+    panel.replaceChildren(h("p", { class: "notice" }, `No playback: ${reason}`));
+    return;
+  }
+
+  const world = h("div");
+  const why = h("div", { id: "why", "aria-live": "polite" });
+  panel.replaceChildren(world, why);
+
+  // The map needs the width of its place.
+  await untilVisible(panel);
+  if (!world.isConnected) return;
+
+  const explain = (read) => ask({ request: "explain", name, text, ...read });
+  createWorld(world, recording, { onSelect: explainer(why, explain) });
+
+  // In a presentation, the space bar plays.
+  if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();
+}
+
+function untilVisible(element) {
+  return new Promise((resolve) => {
+    const observer = new ResizeObserver(() => {
+      if (element.clientWidth === 0) return;
+      observer.disconnect();
+      resolve();
+    });
+    observer.observe(element);
+  });
+}
+
+/** The function that explains a selected read in an element, or empties that for `null`. */
+function explainer(element, explain) {
+  let latest = null;
+
+  return async (read) => {
+    latest = read;
+    element.replaceChildren();
+    if (!read) return;
+
+    // First what happened, then the remedies, which takes longer.
+    for (const withRemedies of [false, true]) {
+      const answer = await explain({ ...read, with_remedies: withRemedies });
+      if (latest !== read) return;
+
+      if (answer && !answer.failure) element.replaceChildren(...explained(answer));
+      if (!withRemedies) element.scrollIntoView({ block: "nearest" });
+    }
+  };
+}
+
+/** The explanation of a stale read: the chart with its title, what happened, and the remedies. */
+function explained({ heading, sentences, svg, verdict, remedies }) {
+  const url = URL.createObjectURL(new Blob([svg], { type: "image/svg+xml" }));
+  const image = h("img", { src: url, alt: heading, onload: () => URL.revokeObjectURL(url) });
+  const story = sentences.map((text) => h("p", {}, text));
+  if (!verdict) return [image, ...story];
+
+  const remedy = ({ text, is_recommended }) =>
+    h("p", { class: is_recommended ? "recommended" : "" }, text);
+  return [h("h3", {}, verdict), ...remedies.map(remedy), image, ...story];
+}

@@ -1,0 +1,26 @@
+//! Why a request of the page has no answer.
+
+use edgelag_experiment::recording::RecordingError;
+use edgelag_scenario::text::LoadError;
+use edgelag_world::TrialError;
+
+/// The page shows the message in place of the answer.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RequestError {
+    #[error("invalid request: {0}")]
+    Invalid(#[from] serde_json::Error),
+    #[error("`{path}` cannot be changed in this text; edit the text instead")]
+    Unchangeable { path: String },
+    #[error("no read is stale")]
+    NoStaleRead,
+    #[error("the scenario has no such read")]
+    UnknownRead,
+    #[error(transparent)]
+    Scenario(#[from] LoadError),
+    #[error(transparent)]
+    Run(#[from] edgelag_api::Error),
+    #[error(transparent)]
+    Trial(#[from] TrialError),
+    #[error(transparent)]
+    Recording(#[from] RecordingError),
+}
