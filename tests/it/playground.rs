@@ -145,7 +145,12 @@ fn names_do_not_become_markup() {
         .replace("namespace.preferences", "namespace.\"<img>\"")
         .replace("\"preferences\"", "\"<img>\"")
         .replace("title = \"", "title = \"<img>");
-    let text = format!("{text}[variant.\"<img>\"]\n[variant.other]\n");
+    let variants = r#"
+        [variant."<img>"]
+        "client.users.mix" = { read = 0.5, write = 0.5 }
+        [variant.other]
+    "#;
+    let text = text + variants;
     let answer = ask(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
 
     let report = &answer["report"];

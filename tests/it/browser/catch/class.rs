@@ -73,7 +73,7 @@ fn scenes_lead_to_all_lessons_and_old_links_to_the_playground() {
     page.browser.click("#deeper summary");
     page.browser.click("#lessons a");
     page.browser
-        .wait_for("document.getElementById('scenario')?.value.startsWith('02-')");
+        .wait_for(&format!("location.hash.startsWith('#02-') && {FINISHED}"));
 
     page.browser
         .open_address(&format!("{}#quickstart", served.address), DESK);
