@@ -10,15 +10,21 @@ class CityCache {
   }
 
   /**
-   * Answers a read `time` seconds after the change. `policy` is null if the city can reach Paris. Otherwise it decides
-   * about a copy that has expired: "answer" (`stale_if_error`) or "refuse".
+   * Answers a read `time` seconds after the change, with `{ time, picture, source, copy }`.
+   *
+   * `policy` is null if the city can reach Paris. Otherwise it decides about a copy that has
+   * expired: "answer" (`stale_if_error`) or "refuse".
    */
   read(time, policy = null) {
-    const answer = (picture, source) => ({ time, picture, source, copy: this.copy });
-    if (this.copy && time < this.copy.storedAt + this.ttl) return answer(this.copy.picture, "memory");
-    if (policy) return answer(policy === "answer" ? this.copy.picture : "none", "cut");
+    const { copy } = this;
+    if (copy && time < copy.storedAt + this.ttl) {
+      return { time, picture: copy.picture, source: "memory", copy };
+    }
+    if (policy === "answer") return { time, picture: copy.picture, source: "cut", copy };
+    if (policy === "refuse") return { time, picture: "none", source: "cut", copy };
+
     this.copy = { picture: pictureInParis(time), storedAt: time };
-    return answer(this.copy.picture, "paris");
+    return { time, picture: this.copy.picture, source: "paris", copy: this.copy };
   }
 }
 

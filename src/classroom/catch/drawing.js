@@ -1,27 +1,33 @@
-// A drawing: the share of dogs that the player expects, for each second of the chart. A link carries it.
+// A drawing: the share of dogs that the player expects, for each second of the chart. A link
+// carries it as a code.
 
 /** Seconds on the chart. */
 const SPAN = 120;
 
 /** A code has a digit for every fourth second, with 64 levels. */
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-const CODE_LENGTH = 31;
+const HIGHEST_DIGIT = DIGITS.length - 1;
+const SECONDS_PER_DIGIT = 4;
+const CODE_LENGTH = SPAN / SECONDS_PER_DIGIT + 1;
 
-function clamp(value, low, high) {
-  return Math.min(Math.max(value, low), high);
-}
+/** What a percentage point of mean distance from the true line costs. */
+const POINTS_PER_PERCENT = 3;
 
 /** The values of a function of time, for each second. */
 function eachSecond(share) {
   return Array.from({ length: SPAN + 1 }, (_, time) => share(time));
 }
 
+/** The drawing without any error. */
+function trueLine(ttl) {
+  return eachSecond((time) => shareOfDogs(time, ttl));
+}
+
 /** The drawing that joins shares at equal distances. */
 function drawingThrough(shares) {
   return eachSecond((time) => {
-    const place = (time / SPAN) * (shares.length - 1);
-    const before = Math.min(Math.floor(place), shares.length - 2);
-    return shares[before] + (shares[before + 1] - shares[before]) * (place - before);
+    const index = (time / SPAN) * (shares.length - 1);
+    return interpolate(shares[Math.floor(index)], shares[Math.ceil(index)], index % 1);
   });
 }
 
@@ -29,26 +35,36 @@ function drawingThrough(shares) {
 function withoutGaps(drawing) {
   return drawing.map((share, time) => {
     if (share !== null) return share;
+
     const before = drawing.findLastIndex((other, at) => at < time && other !== null);
     const after = drawing.findIndex((other, at) => at > time && other !== null);
-    if (before < 0 || after < 0) return drawing[Math.max(before, after)];
-    return drawing[before] + ((drawing[after] - drawing[before]) * (time - before)) / (after - before);
+    if (before < 0) return drawing[after];
+    if (after < 0) return drawing[before];
+    return interpolate(drawing[before], drawing[after], (time - before) / (after - before));
   });
 }
 
 function codeOf(drawing) {
-  const step = SPAN / (CODE_LENGTH - 1);
-  return Array.from({ length: CODE_LENGTH }, (_, at) => DIGITS[Math.round(drawing[at * step] * 63)]).join("");
+  let code = "";
+  for (let time = 0; time <= SPAN; time += SECONDS_PER_DIGIT) {
+    code += DIGITS[Math.round(drawing[time] * HIGHEST_DIGIT)];
+  }
+  return code;
 }
 
 /** The drawing of a code; null if it is damaged. */
-function drawingOf(code = "") {
-  const shares = [...code].map((digit) => DIGITS.indexOf(digit) / 63);
-  return shares.length === CODE_LENGTH && shares.every((share) => share >= 0) ? drawingThrough(shares) : null;
+function drawingOf(code) {
+  const levels = [...code].map((digit) => DIGITS.indexOf(digit));
+  if (levels.length !== CODE_LENGTH || levels.includes(-1)) return null;
+  return drawingThrough(levels.map((level) => level / HIGHEST_DIGIT));
 }
 
-/** 100 for the true line. Each percentage point of mean distance costs three points. */
+/** From 0 to 100, for the true line. */
 function pointsOf(drawing) {
-  const distance = drawing.reduce((sum, share, time) => sum + Math.abs(share - shareOfDogs(time, MINUTE)), 0);
-  return Math.round(clamp(100 - (300 * distance) / drawing.length, 0, 100));
+  let distance = 0;
+  for (const [time, share] of drawing.entries()) {
+    distance += Math.abs(share - shareOfDogs(time, MINUTE));
+  }
+  const meanInPercent = (100 * distance) / drawing.length;
+  return Math.round(Math.max(0, 100 - POINTS_PER_PERCENT * meanInPercent));
 }

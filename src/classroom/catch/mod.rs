@@ -1,5 +1,7 @@
 //! "Catch the old value": the first page of `edgelag play`, as one HTML file.
 
+use std::collections::BTreeMap;
+
 use maud::{DOCTYPE, PreEscaped, html};
 use serde_json::json;
 
@@ -7,16 +9,52 @@ use crate::engine::{self, Engine};
 use edgelag_playground::lessons;
 use edgelag_report::{COMMON_SCRIPTS, GLOBE_SCRIPT, csp_hash, head};
 
-macro_rules! joined {
-    ($($file:literal)*) => { concat!($(include_str!($file)),*) };
-}
+/// `screens.css` is last, because it overrides the others.
+const STYLE: &str = concat!(
+    include_str!("page.css"),
+    include_str!("glyphs.css"),
+    include_str!("controls.css"),
+    include_str!("map.css"),
+    include_str!("charts.css"),
+    include_str!("ending.css"),
+    include_str!("screens.css"),
+);
 
-const STYLE: &str = joined!("page.css" "map.css" "charts.css" "screens.css");
-const SCRIPT: &str = joined!(
-    "cache.js" "trial.js" "formulas.js" "drawing.js" "stage.js" "motion.js" "map.js" "chart.js"
-    "readers.js" "share.js" "simulation.js" "scenes/ask.js" "scenes/draw.js" "scenes/rain.js"
-    "scenes/keep.js" "scenes/why.js" "scenes/cable.js" "scenes/mend.js" "scenes/you.js"
-    "scenes/class.js" "main.js"
+/// The files share one scope. A constant can use only the constants of earlier files.
+const SCRIPT: &str = concat!(
+    // What is true.
+    include_str!("cache.js"),
+    include_str!("trial.js"),
+    include_str!("formulas.js"),
+    include_str!("simulation.js"),
+    include_str!("systems.js"),
+    // How it is shown.
+    include_str!("geometry.js"),
+    include_str!("drawing.js"),
+    include_str!("stage.js"),
+    include_str!("slider.js"),
+    include_str!("motion.js"),
+    include_str!("projection.js"),
+    include_str!("map.js"),
+    include_str!("sprites.js"),
+    include_str!("chart.js"),
+    include_str!("readers.js"),
+    include_str!("systems-chart.js"),
+    include_str!("share.js"),
+    include_str!("links.js"),
+    // The story.
+    include_str!("scenes/ask.js"),
+    include_str!("scenes/draw.js"),
+    include_str!("scenes/class.js"),
+    include_str!("scenes/rain.js"),
+    include_str!("scenes/keep.js"),
+    include_str!("scenes/why.js"),
+    include_str!("scenes/cable.js"),
+    include_str!("scenes/choice.js"),
+    include_str!("scenes/mend.js"),
+    include_str!("scenes/you.js"),
+    include_str!("scenes/end.js"),
+    include_str!("main.js"),
 );
 
 /// The page. With the address of a playground, it links to that and to the lessons there. Without
@@ -30,29 +68,18 @@ pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
         SCRIPT,
     ]
     .concat();
-    let (compiled, sources) = engine.map_or(("", ""), Engine::permissions);
-    let policy = format!(
-        "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data:; {sources} \
-         base-uri 'none'; form-action 'none'",
-        csp_hash(&script),
-        csp_hash(STYLE),
-    );
-    let lessons: Vec<_> = lessons()
-        .iter()
-        .map(|lesson| (lesson.name, &lesson.title))
-        .collect();
-    let links =
-        json!({ "playground": playground, "lessons": lessons, "has_engine": engine.is_some() })
-            .to_string()
-            .replace('<', "\\u003c");
+    let policy = content_security_policy(&script, engine);
+    let links = links_as_json(playground, engine.is_some());
+
     let document = html! {
         (DOCTYPE)
         html lang="en" {
             (head("Catch the old value", &policy, STYLE))
             body {
+                (PreEscaped(include_str!("glyphs.html")))
                 (PreEscaped(include_str!("page.html")))
                 script #stored type="application/json" { (PreEscaped(include_str!("stored.json"))) }
-                script #deeper-links type="application/json" { (PreEscaped(links)) }
+                script #links-out type="application/json" { (PreEscaped(links)) }
                 script { (PreEscaped(script)) }
                 // After the script, so that the first scene does not wait for these megabytes.
                 @if let Some(engine) = engine { (engine.elements()) }
@@ -60,4 +87,27 @@ pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
         }
     };
     document.into_string()
+}
+
+/// Allows the page's own script and style, and what its engine needs.
+fn content_security_policy(script: &str, engine: Option<Engine>) -> String {
+    let (compiled, sources) = engine.map_or(("", ""), Engine::permissions);
+    let script_hash = csp_hash(script);
+    let style_hash = csp_hash(STYLE);
+    format!(
+        "default-src 'none'; script-src {script_hash} {compiled}; style-src {style_hash}; img-src \
+         data:; {sources} base-uri 'none'; form-action 'none'"
+    )
+}
+
+/// `LINKS` of `links.js`.
+fn links_as_json(playground: Option<&str>, has_engine: bool) -> String {
+    let titles: BTreeMap<_, _> = lessons()
+        .iter()
+        .map(|lesson| (lesson.name, &lesson.title))
+        .collect();
+    let links = json!({ "playground": playground, "lessons": titles, "has_engine": has_engine });
+
+    // A `</script>` in the address would end the element.
+    links.to_string().replace('<', "\\u003c")
 }

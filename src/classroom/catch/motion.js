@@ -1,44 +1,109 @@
-// Time on the screen. With reduced motion, each movement ends at once.
+// Time on the screen. Whatever the player would have to wait for runs in `animate`, and can be
+// skipped. With reduced motion, each movement ends at once.
 
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** Counts calls of `stopMotion`; a movement belongs to one value. */
-let motionNumber = 0;
+/** A tab in the background gets no frames; it continues where it was. */
+const LONGEST_FRAME_SECONDS = 0.1;
 
-/** Ends all movements. Their promises never resolve, so the story that awaits them ends, too. */
+const motion = {
+  /** Counts calls of `stopMotion`; a movement belongs to one value. */
+  number: 0,
+  isSkipped: false,
+};
+
+/** Ends all movements. Their promises never resolve, so the animation that awaits them ends too. */
 function stopMotion() {
-  motionNumber += 1;
+  motion.number += 1;
+  endAnimation();
   for (const flying of document.querySelectorAll(".flying")) flying.remove();
+}
+
+/** Runs an asynchronous function that awaits movements, in place of the previous one. */
+async function animate(movements) {
+  stopMotion();
+  byId("skip").hidden = false;
+  leadIfIdle(byId("skip"));
+  await movements();
+  endAnimation();
+}
+
+function endAnimation() {
+  motion.isSkipped = false;
+  byId("skip").blur();
+  byId("skip").hidden = true;
+}
+
+function isAnimating() {
+  return !byId("skip").hidden;
+}
+
+/** Lets the remaining movements of the animation end at once, so that its result is the same. */
+function skipAnimation() {
+  if (isAnimating()) motion.isSkipped = true;
+}
+
+/** The button, Escape, and a tap on the picture all skip. */
+function listenForSkips() {
+  byId("skip").addEventListener("click", skipAnimation);
+  addEventListener("keydown", (event) => {
+    if (event.key === "Escape") skipAnimation();
+  });
+
+  const skipInsteadOfTap = (event) => {
+    if (!isAnimating()) return;
+    event.stopPropagation();
+    skipAnimation();
+  };
+  byId("stage").addEventListener("click", skipInsteadOfTap, { capture: true });
+}
+
+function isMotionWanted() {
+  return !reducedMotion.matches && !motion.isSkipped;
 }
 
 /** Calls `step` with the seconds since the last frame, for as long as it returns true. */
 function eachFrame(step) {
-  const number = motionNumber;
+  const { number } = motion;
   let last = performance.now();
-  const frame = (now) => {
-    // A tab in the background gets no frames; it continues where it was.
-    const elapsed = clamp((now - last) / 1000, 0, 0.1);
+
+  function frame(now) {
+    if (number !== motion.number) return;
+    const elapsed = clamp((now - last) / 1000, 0, LONGEST_FRAME_SECONDS);
     last = now;
-    if (number === motionNumber && step(elapsed)) requestAnimationFrame(frame);
-  };
+    if (step(elapsed)) requestAnimationFrame(frame);
+  }
   requestAnimationFrame(frame);
 }
 
-/** Calls `show` with values that move from `from` to exactly `to` within `duration` seconds. */
-async function glide(from, to, duration, show) {
-  let part = 0;
-  if (!reducedMotion.matches)
-    await new Promise((resolve) =>
+/** Calls `show` in each frame with the seconds that have passed, and last with `duration`. */
+async function elapse(duration, show) {
+  if (isMotionWanted()) {
+    let passed = 0;
+    await new Promise((resolve) => {
       eachFrame((elapsed) => {
-        part += elapsed / duration;
-        if (part < 1) show(from + (to - from) * part * part * (3 - 2 * part));
-        else resolve();
-        return part < 1;
-      }),
-    );
-  show(to);
+        passed += elapsed;
+        if (passed >= duration || !isMotionWanted()) {
+          resolve();
+          return false;
+        }
+        show(passed);
+        return true;
+      });
+    });
+  }
+  show(duration);
+}
+
+/** Calls `show` with values that move from `from` to exactly `to`, slowly at both ends. */
+async function glide(from, to, duration, show) {
+  await elapse(duration, (passed) => {
+    const part = passed / duration;
+    const eased = part * part * (3 - 2 * part);
+    show(part < 1 ? interpolate(from, to, eased) : to);
+  });
 }
 
 function pause(duration) {
-  return glide(0, 1, duration, () => {});
+  return elapse(duration, () => {});
 }

@@ -1,17 +1,38 @@
 // What all scenes have: two lines of words, buttons, and the choices of the player.
 
-/** What the player takes from scene to scene. `mended` is the outage that the scene `mend` continues. */
-const player = { ttl: MINUTE, drawing: null, friend: null, mended: null, usesKeys: false };
-addEventListener("keydown", () => (player.usesKeys = true), true);
-addEventListener("pointerdown", () => (player.usesKeys = false), true);
+/** What the player takes from scene to scene. */
+const player = {
+  ttl: MINUTE,
+  drawing: null,
+  /** The drawing in the link that the player has followed. */
+  friend: null,
+  /** `{ city, policy }` of the latest cut, which the scene `mend` continues. */
+  outage: null,
+  usesKeys: false,
+};
+
+function watchInputDevice() {
+  for (const type of ["keydown", "pointerdown"]) {
+    const remember = () => {
+      player.usesKeys = type === "keydown";
+    };
+    addEventListener(type, remember, { capture: true });
+  }
+}
 
 function byId(id) {
   return document.getElementById(id);
 }
 
-/** One of the symbols in page.html. */
+/** The size of the page's text, in pixels. */
+function remInPixels() {
+  return parseFloat(getComputedStyle(document.documentElement).fontSize);
+}
+
+/** One of the symbols in glyphs.html. */
 function glyph(name) {
-  return s("svg", { viewBox: "0 0 100 100", "aria-hidden": "true" }, s("use", { href: `#glyph-${name}` }));
+  const symbol = s("use", { href: `#glyph-${name}` });
+  return s("svg", { viewBox: "0 0 100 100", "aria-hidden": "true" }, symbol);
 }
 
 function say(headline, ...below) {
@@ -25,41 +46,26 @@ function lead(element) {
   if (player.usesKeys) element?.focus();
 }
 
-function button(label, onclick, attributes = {}) {
-  return h("button", { class: "act", onclick, ...attributes }, label);
+/** Like `lead`, unless the player has the focus somewhere else. */
+function leadIfIdle(element) {
+  if (document.activeElement === document.body) lead(element);
 }
 
-function quietButton(label, onclick, attributes = {}) {
-  return button(label, onclick, { class: "act quiet", ...attributes });
+function button(id, label, onclick) {
+  return h("button", { class: "act", id, onclick }, label);
+}
+
+function quietButton(id, label, onclick) {
+  return h("button", { class: "act quiet", id, onclick }, label);
 }
 
 /** The button that leads to another scene. */
 function nextButton(label, scene) {
-  return button(label, () => go(scene), { id: "next" });
+  return button("next", label, () => go(scene));
 }
 
 /** Replaces the buttons. */
 function offer(...buttons) {
-  byId("acts").replaceChildren(...buttons.filter(Boolean));
-  if (document.activeElement === document.body) lead(byId("acts").firstChild);
-}
-
-/** Shows the slider for the TTL, and calls `show` now and after each move. It returns the value in words. */
-function ttlSlider(show) {
-  const slider = h("input", {
-    type: "range",
-    class: "big",
-    id: "ttl",
-    max: TTLS.length - 1,
-    value: TTLS.indexOf(player.ttl),
-    "aria-label": "How long cities remember the picture",
-  });
-  const moved = () => {
-    player.ttl = TTLS[slider.value];
-    slider.setAttribute("aria-valuetext", show(player.ttl));
-  };
-  slider.addEventListener("input", moved);
-  byId("extra").append(h("div", { class: "range" }, glyph("wait"), slider, glyph("cat")));
-  lead(slider);
-  moved();
+  byId("acts").replaceChildren(...buttons);
+  leadIfIdle(buttons[0]);
 }

@@ -1,67 +1,92 @@
-// The world of the maps: one trial of the engine, at any time, with the reads and the cut of the player.
+// The world of the maps: one trial of the engine, at any time, with the reads and the cut of the
+// player. Times are seconds after the change.
 
 /** Results of the engine. tests/it/browser/catch/stored.rs writes them. */
 const STORED = JSON.parse(document.getElementById("stored").textContent);
 
 /** The time to live in the trial, in seconds. */
 const MINUTE = 60;
+
+/** How long a cable stays cut, from the change on, in seconds. */
+const CUT_SECONDS = 10;
+
 const PARIS = "CDG";
 const TOKYO = "NRT";
 
-/** Name, longitude and latitude. */
+/** `bend` curves the city's cable around other cities: a part of its length, clockwise. */
 const PLACES = {
-  CDG: ["Paris", 2.35, 48.9],
-  JFK: ["New York", -74, 40.7],
-  SFO: ["San Francisco", -122.4, 37.8],
-  GRU: ["São Paulo", -46.6, -23.5],
-  LOS: ["Lagos", 3.4, 6.5],
-  JNB: ["Johannesburg", 28, -26.2],
-  BOM: ["Mumbai", 72.9, 19.1],
-  SIN: ["Singapore", 103.8, 1.4],
-  NRT: ["Tokyo", 139.7, 35.7],
-  SYD: ["Sydney", 151.2, -33.9],
+  CDG: { name: "Paris", longitude: 2.35, latitude: 48.9 },
+  JFK: { name: "New York", longitude: -74, latitude: 40.7, bend: 0.04 },
+  SFO: { name: "San Francisco", longitude: -122.4, latitude: 37.8, bend: -0.47 },
+  GRU: { name: "São Paulo", longitude: -46.6, latitude: -23.5, bend: -0.15 },
+  LOS: { name: "Lagos", longitude: 3.4, latitude: 6.5, bend: -0.1 },
+  JNB: { name: "Johannesburg", longitude: 28, latitude: -26.2, bend: 0.2 },
+  BOM: { name: "Mumbai", longitude: 72.9, latitude: 19.1, bend: 0.04 },
+  SIN: { name: "Singapore", longitude: 103.8, latitude: 1.4, bend: 0.56 },
+  NRT: { name: "Tokyo", longitude: 139.7, latitude: 35.7, bend: 0.3 },
+  SYD: { name: "Sydney", longitude: 151.2, latitude: -33.9, bend: -0.22 },
 };
+
+/** The cities with a cache. Each asks Paris directly, so a city also names its cable. */
 const CACHES = Object.keys(PLACES).filter((city) => city !== PARIS);
 
-/** For each city, the next one on its way to Paris. The cables form a tree, so a city also names its cable. */
-const UPSTREAM = {
-  JFK: "CDG",
-  SFO: "JFK",
-  GRU: "JFK",
-  LOS: "CDG",
-  JNB: "LOS",
-  BOM: "CDG",
-  SIN: "BOM",
-  NRT: "SIN",
-  SYD: "SIN",
-};
-
 function cityName(city) {
-  return PLACES[city][0];
+  return PLACES[city].name;
 }
 
-/** The cities that lose Paris without this cable. */
-function citiesBeyond(cable) {
-  return [cable, ...CACHES.filter((city) => UPSTREAM[city] === cable).flatMap(citiesBeyond)];
+/** The times of the reads of a city in the trial. */
+function readTimes(city) {
+  return STORED.reads[city].map((ms) => ms / 1000);
 }
 
-/**
- * The answers of a city up to `time`, in seconds after the change. `asked` are the times of additional reads.
- * `outage` is `{ cable, policy, until }`; it begins with the change.
- */
-function answersUntil(city, time, { asked = [], outage = null } = {}) {
+/** The answers of a city that remembers for a minute. `asked` are the times of additional reads. */
+function answersUntil(city, time, asked = []) {
   const cache = new CityCache(MINUTE);
-  const cutUntil = outage && citiesBeyond(outage.cable).includes(city) ? outage.until : 0;
-  const reads = [...STORED.reads[city].map((ms) => ms / 1000), ...asked].filter((at) => at <= time);
-  return reads.sort((a, b) => a - b).map((at) => cache.read(at, at >= 0 && at < cutUntil ? outage.policy : null));
+  const reads = [...readTimes(city), ...asked].filter((at) => at <= time);
+  reads.sort((a, b) => a - b);
+  return reads.map((at) => cache.read(at));
 }
 
 /** The latest answer of a city: what its people see. */
-function answerAt(city, time, options) {
-  return answersUntil(city, time, options).at(-1);
+function answerAt(city, time, asked = []) {
+  return answersUntil(city, time, asked).at(-1);
 }
 
 /** Seconds until the copy behind an answer expires. */
 function secondsLeft({ copy }, time) {
   return Math.max(0, copy.storedAt + MINUTE - time);
+}
+
+/**
+ * All answers of a city in the scenes with a cut. `outage` is `{ city, policy }`.
+ *
+ * Here the time to live is 0. With any other, cities would give old answers whatever the cable
+ * does, and refusing would not prevent them.
+ */
+function answersWithCut(city, outage) {
+  const cache = new CityCache(0);
+  return readTimes(city).map((time) => {
+    const isCutOff = city === outage.city && isDuringCut(time);
+    return cache.read(time, isCutOff ? outage.policy : null);
+  });
+}
+
+function isDuringCut(time) {
+  return time >= 0 && time < CUT_SECONDS;
+}
+
+/** The first answer of a city at or after `time`, in the scenes with a cut. */
+function nextAnswer(city, outage, time) {
+  return answersWithCut(city, outage).find((answer) => answer.time >= time);
+}
+
+/** How many reads of all cities got each picture, from the cut until `time`. */
+function countAnswers(outage, time = CUT_SECONDS) {
+  const counts = { dog: 0, cat: 0, none: 0 };
+  for (const city of CACHES) {
+    for (const answer of answersWithCut(city, outage)) {
+      if (isDuringCut(answer.time) && answer.time <= time) counts[answer.picture] += 1;
+    }
+  }
+  return counts;
 }

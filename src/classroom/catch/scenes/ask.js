@@ -1,45 +1,72 @@
 // The first surprise: the player changes their picture, and Tokyo still has the old one.
 
+/** The time of the player's first question, in seconds after the change. */
+const FIRST_QUESTION = 1;
+
 function playChange() {
-  for (const city of CACHES) showPicture(city, null);
-  showPicture(PARIS, "cat");
-  say("This is your picture, in Paris.", player.friend ? "Your friend drew a curve. First, look." : "");
-  map.onCity = (city) => city === PARIS && go("ask");
+  showOnlyParis("cat");
+  const invitation = player.friend ? "Your friend drew a curve. First, look." : "";
+  say("This is your picture, in Paris.", invitation);
+
+  map.onCity = (city) => {
+    if (city === PARIS) go("ask");
+  };
   offer(nextButton("Change it", "ask"));
 }
 
-function playAsk() {
+function showOnlyParis(picture) {
   for (const city of CACHES) showPicture(city, null);
-  showPicture(PARIS, "dog");
+  showPicture(PARIS, picture);
+}
+
+function playAsk() {
+  showOnlyParis("dog");
   say("Now you are a dog.", "What does Tokyo see? Tap it.");
   markCities("call", [TOKYO]);
   markCities("named", [TOKYO]);
   lead(map.cities[TOKYO]);
-  const asked = Object.fromEntries(CACHES.map((city) => [city, []]));
-  // The clock waits for the first question, so that a class can discuss it. Then it runs in real seconds.
-  let start = null;
+
+  // By city, the times of the player's questions.
+  const asked = new Map();
+  // The clock waits for the first question, so that a class can discuss it. Then it runs in real
+  // seconds.
+  let startMs = null;
+
   map.onCity = async (city) => {
-    if (city === PARIS) return say("You see the dog.");
-    const isFirst = start === null;
-    start ??= performance.now();
-    const time = 1 + (performance.now() - start) / 1000;
-    asked[city].push(time);
-    const { picture, source } = answerAt(city, time, { asked: asked[city] });
-    if (source === "paris") await fly(city, picture, 0.65);
-    showPicture(city, picture);
-    markCities("named", []);
-    const headline = picture === "cat" ? `${cityName(city)} still sees the cat!` : `${cityName(city)} sees the dog.`;
-    say(headline, isFirst ? "And the others?" : `${counted(Math.round(time), "second")} later`);
-    markCities(
-      "call",
-      [TOKYO, ...oldestCopies(2)].filter((other) => asked[other].length === 0),
-    );
+    if (city === PARIS) {
+      say("You see the dog.");
+      return;
+    }
+
+    const isFirst = startMs === null;
+    startMs ??= performance.now();
+    const time = FIRST_QUESTION + (performance.now() - startMs) / 1000;
+    if (!asked.has(city)) asked.set(city, []);
+    asked.get(city).push(time);
+
+    const { picture, source } = answerAt(city, time, asked.get(city));
+    if (source === "paris") await animate(() => askParis(city, picture, 1));
+
+    showAskedCities(asked, time);
+    markCities("named", [city]);
+    const sees = picture === "cat" ? "still sees the cat!" : "sees the dog.";
+    const when = `${counted(Math.round(time), "second")} later`;
+    say(`${cityName(city)} ${sees}`, isFirst ? "And the others?" : when);
     if (isFirst) offer(nextButton("When do all see the dog?", "draw"));
   };
 }
 
+/** Cities that were asked earlier move on too, so that the map shows one moment. */
+function showAskedCities(asked, time) {
+  for (const [city, times] of asked) showPicture(city, answerAt(city, time, times).picture);
+
+  const suggested = [TOKYO, ...citiesWithOldestCopies(2)];
+  const notAsked = suggested.filter((city) => !asked.has(city));
+  markCities("call", notAsked);
+}
+
 /** The cities that get the dog first. With them the player finds both pictures. */
-function oldestCopies(count) {
+function citiesWithOldestCopies(count) {
   const storedAt = (city) => answerAt(city, 0).copy.storedAt;
   return CACHES.toSorted((a, b) => storedAt(a) - storedAt(b)).slice(0, count);
 }

@@ -1,151 +1,119 @@
-// The player cuts a cable, and must choose between an old answer and none.
+// The player cuts a cable, and changes the picture.
+//
+// Cities ask Paris for every read here, so the cut is the only cause of an old answer.
 
-/** The cable of the hint. Three cities are behind it. */
-const SUGGESTED_CABLE = "SIN";
+/** The city whose cable the hint crosses. */
+const SUGGESTED_CUT = TOKYO;
 
-/** Seconds of the trial that each choice plays. Both play the same ones, so neither looks better by luck. */
-const CHOICE_SECONDS = 8;
+/** From the middle of the hint to its ends, in pixels. */
+const HINT_REACH = { x: 12, y: 24 };
 
-/** Just before the change. */
-const BEFORE = -0.001;
+/** The trail of a finger shows this many of its latest positions. */
+const TRAIL_POINTS = 12;
+
+/** Seconds on the screen for a second of the trial, while cities ask for the first time. */
+const ASKING_PACE = 0.6;
 
 function playCable(scene) {
-  showWorld(BEFORE);
-  say("Swipe across a cable.", "You are a cat again.");
-  let isCut = false;
-  const cutCable = (cable) => {
-    isCut = true;
+  for (const city of Object.keys(PLACES)) showPicture(city, "cat");
+  say("Now cities ask Paris every time.", "You are a cat again. Swipe across a cable to cut it.");
+
+  function cutCable(city) {
     byId("cutters").replaceChildren();
     showSwipe([]);
-    showCut(cable);
-    say("Cut!", "Now change your picture.");
-    map.onCity = (city) => city === PARIS && runOut(cable);
-    offer(button("Change it", () => runOut(cable), { id: "next" }));
-  };
-  const cutters = CACHES.map((cable) => {
-    const label = `Cut the cable between ${cityName(UPSTREAM[cable])} and ${cityName(cable)}`;
-    return h("button", { class: "cutter", id: `cut-${cable}`, "aria-label": label, onclick: () => cutCable(cable) });
-  });
-  byId("cutters").append(...cutters);
-  scene.onLayout(() => {
-    for (const [index, cable] of CACHES.entries()) place(cutters[index], map.cables[cable].middle);
-    const [x, y] = map.cables[SUGGESTED_CABLE].middle;
-    if (!isCut)
-      showSwipe(
-        [
-          [x + 26, y - 34],
-          [x - 26, y + 34],
-        ],
-        true,
-      );
-  });
-  lead(byId(`cut-${SUGGESTED_CABLE}`));
+    showCut(city);
+    markCities("named", [city]);
+    say(`${cityName(city)} is cut off!`, "Now change your picture.");
 
-  let trail = null;
-  const spot = ({ clientX, clientY }) => {
-    const stage = byId("stage").getBoundingClientRect();
-    return [clientX - stage.left, clientY - stage.top];
-  };
-  scene.listen(byId("stage"), "pointerdown", (event) => (trail = [spot(event)]));
-  scene.listen(window, "pointermove", (event) => {
-    if (!trail || isCut) return;
-    trail.push(spot(event));
-    showSwipe(trail.slice(-12));
-    const crossed = CACHES.find((cable) => crosses(trail.slice(-2), map.cables[cable].points));
+    const change = () => changeDuringCut(scene, city);
+    map.onCity = (tapped) => {
+      if (tapped === PARIS) change();
+    };
+    offer(button("next", "Change it", change));
+  }
+
+  for (const city of CACHES) byId("cutters").append(cutterButton(city, cutCable));
+  scene.onLayout(layOutCutters);
+  listenForSwipes(scene, cutCable);
+  lead(byId(`cut-${SUGGESTED_CUT}`));
+}
+
+/** An invisible button on a cable, for keyboards and for those who tap. */
+function cutterButton(city, cutCable) {
+  return h("button", {
+    class: "cutter",
+    id: `cut-${city}`,
+    "aria-label": `Cut the cable between Paris and ${cityName(city)}`,
+    onclick: () => cutCable(city),
+  });
+}
+
+function layOutCutters() {
+  if (map.cut !== null) return;
+  for (const city of CACHES) place(byId(`cut-${city}`), cutPoint(city));
+
+  const [x, y] = cutPoint(SUGGESTED_CUT);
+  const hint = [
+    [x + HINT_REACH.x, y - 2 * HINT_REACH.y],
+    [x - HINT_REACH.x / 2, y + HINT_REACH.y],
+  ];
+  showSwipe(hint, { isHint: true });
+}
+
+function listenForSwipes(scene, cutCable) {
+  // The positions of the pointer while it is down.
+  let trail = [];
+
+  function extendTrail(event) {
+    if (trail.length === 0 || map.cut !== null) return;
+    const from = trail.at(-1);
+    const to = pointInStage(event);
+    trail.push(to);
+    showSwipe(trail.slice(-TRAIL_POINTS));
+
+    const crossed = CACHES.find((city) => crossesLine(from, to, map.cables[city].points));
     if (crossed) cutCable(crossed);
+  }
+
+  function endTrail() {
+    if (trail.length > 1) showSwipe([]);
+    trail = [];
+  }
+
+  scene.listen(byId("stage"), "pointerdown", (event) => {
+    trail = [pointInStage(event)];
   });
-  for (const event of ["pointerup", "pointercancel"])
-    scene.listen(window, event, () => {
-      if (trail?.length > 1) showSwipe([]);
-      trail = null;
-    });
+  scene.listen(window, "pointermove", extendTrail);
+  scene.listen(window, "pointerup", endTrail);
+  scene.listen(window, "pointercancel", endTrail);
 }
 
-/** Whether a segment crosses a line through points. */
-function crosses([a, b], points) {
-  const side = (p, q, r) => Math.sign((q[0] - p[0]) * (r[1] - p[1]) - (q[1] - p[1]) * (r[0] - p[0]));
-  return points.slice(1).some((d, index) => {
-    const c = points[index];
-    return side(a, b, c) !== side(a, b, d) && side(c, d, a) !== side(c, d, b);
-  });
+function pointInStage({ clientX, clientY }) {
+  const stage = byId("stage").getBoundingClientRect();
+  return [clientX - stage.left, clientY - stage.top];
 }
 
-/** The reads up to `time` that found no valid copy and no way to Paris, in their order. */
-function strandedReads(outage, time) {
-  const ofCity = (city) => answersUntil(city, time, { outage }).map((answer) => ({ ...answer, city }));
-  const all = citiesBeyond(outage.cable).flatMap(ofCity);
-  return all.filter(({ source }) => source === "cut").sort((a, b) => a.time - b.time);
-}
-
-/** The first stranded read. Up to it, the policy makes no difference. */
-function firstStranded(cable) {
-  return strandedReads({ cable, policy: "answer", until: Infinity }, Infinity)[0];
-}
-
-async function runOut(cable) {
+async function changeDuringCut(scene, cutCity) {
   map.onCity = null;
   offer();
-  say("Copies run out. Cities ask Paris again.");
-  const { city, time } = firstStranded(cable);
-  await glide(0, time, 3.2, (at) => showWorld(at, { cable, policy: "answer", until: Infinity }));
-  markCities("named", [city]);
-  say(`${cityName(city)} cannot reach Paris.`, "Its copy has run out. Answer with it, or refuse?");
-  offerChoice(cable, time);
+  showPicture(PARIS, "dog");
+  say("Readers come. Each city asks Paris.");
+
+  // No city may answer before Paris has, so none shows its cat any longer.
+  for (const city of CACHES) showPicture(city, "wait");
+  await animate(() => Promise.all(CACHES.map((city) => showFirstRead(city, cutCity))));
+
+  say(
+    `${cityName(cutCity)} cannot reach Paris.`,
+    "Its last copy may be old. Answer with it, or refuse?",
+  );
+  offerChoice(scene, cutCity);
 }
 
-function offerChoice(cable, start) {
-  const tried = new Set();
-  const choose = async (policy) => {
-    stopMotion();
-    // A choice that was interrupted would seem to anger fewer people.
-    if (player.mended) showAnger(player.mended.policy, strandedReads(player.mended, player.mended.until));
-    tried.add(policy);
-    markCities("named", []);
-    for (const choice of choices) choice.setAttribute("aria-pressed", choice.id === policy);
-    say(
-      policy === "answer" ? "“That is the old picture!”" : "“It is down!”",
-      tried.size === 2 ? "While it is cut, somebody is angry." : "Now try the other.",
-    );
-    const outage = { cable, policy, until: start + CHOICE_SECONDS };
-    player.mended = outage;
-    byId("crowd").replaceChildren();
-    await glide(start, outage.until, 3, (time) => {
-      showWorld(time, outage);
-      showAnger(policy, strandedReads(outage, time));
-    });
-    if (tried.size < 2) return;
-    say("Old, or silent. There is no third way.", "Engineers call this the CAP theorem.");
-    if (!byId("next")) byId("acts").append(nextButton("Mend it", "mend"));
-  };
-  const choices = [
-    ["answer", "Answer", "cat"],
-    ["refuse", "Refuse", "none"],
-  ].map(([policy, label, picture]) => {
-    const count = h(
-      "b",
-      { hidden: true },
-      glyph("angry"),
-      h("span", { class: "unseen" }, ", angry people: "),
-      h("span"),
-    );
-    return quietButton([glyph(picture), label, count], () => choose(policy), { id: policy, "aria-pressed": "false" });
-  });
-  offer(...choices);
-}
-
-/** One angry face for each stranded read, in rings around its city, and their number on the button. */
-function showAnger(policy, reads) {
-  const count = byId(policy).querySelector("b");
-  count.hidden = false;
-  count.lastChild.textContent = reads.length;
-  for (let index = byId("crowd").children.length; index < reads.length; index += 1) {
-    const { city } = reads[index];
-    const before = reads.slice(0, index).filter((read) => read.city === city).length;
-    const ring = Math.floor(before / 7);
-    const radius = map.cities[city].offsetWidth * (0.85 + 0.35 * ring);
-    const angle = (before % 7) * 0.9 + ring * 0.45 - 1.2;
-    const [x, y] = map.at[city];
-    const face = h("span", { class: `angry ${policy}` }, glyph("angry"));
-    byId("crowd").append(place(face, [x + radius * Math.cos(angle), y + radius * Math.sin(angle)]));
-  }
+async function showFirstRead(city, cutCity) {
+  // The policy changes neither the time of a read nor the answers of other cities.
+  const { time, picture } = nextAnswer(city, { city: cutCity, policy: "refuse" }, 0);
+  await pause(time * ASKING_PACE);
+  await askParis(city, picture, 1.8);
+  if (city !== cutCity) showPicture(city, picture);
 }

@@ -1,86 +1,153 @@
-// The player draws a prediction, with a pointer or with seven sliders.
+// The player draws a prediction, with a pointer or with seven sliders, the knots.
 
-/** Seconds between two sliders. */
+/** Seconds between two knots. */
 const KNOT_DISTANCE = 20;
 
 /** A stroke over fewer seconds is a slip of the finger. */
 const SHORTEST_STROKE = 12;
 
+/** The hint: how long one repetition takes, and how many seconds of the chart it covers. */
+const HINT_PERIOD_MS = 2800;
+const HINT_SECONDS = 36;
+
 function playDraw(scene) {
-  let chart;
-  let drawing = null;
-  const knots = Array.from({ length: SPAN / KNOT_DISTANCE + 1 }, (_, index) => {
-    const label = `Percent who see the dog ${index * KNOT_DISTANCE} seconds after the change`;
-    return h("input", { type: "range", step: 5, value: 0, "aria-orientation": "vertical", "aria-label": label });
-  });
-  const paint = () => {
-    chart.clear();
-    chart.seats(drawing, 0.35);
-    if (drawing) chart.line(drawing);
-    const knot = knots.indexOf(document.activeElement);
-    if (knot >= 0) paintKnot(chart, knot * KNOT_DISTANCE, knots[knot].value);
-    else if (!drawing) paintHand(chart);
-  };
-  const accept = (complete) => {
-    player.drawing = drawing = complete;
-    for (const [index, knot] of knots.entries()) knot.value = 100 * drawing[index * KNOT_DISTANCE];
-    if (!byId("next")) offer(nextButton("Ask everyone", "rain"), quietButton("Share", sendDrawing, { id: "send" }));
-    paint();
-  };
-  for (const knot of knots) {
-    knot.addEventListener("input", () => accept(drawingThrough(knots.map(({ value }) => value / 100))));
-    for (const event of ["focus", "blur"]) scene.listen(knot, event, paint);
+  say("Draw how many see the dog.", player.friend ? "Your turn." : "");
+  describeChart(
+    "Time since the change across, share of dogs up. " +
+      "Draw with a pointer, or use the seven sliders.",
+  );
+
+  const pad = new DrawingPad();
+  byId("knots").append(...pad.knots);
+  for (const knot of pad.knots) {
+    scene.listen(knot, "input", () => pad.followKnots());
+    scene.listen(knot, "focus", () => pad.paint());
+    scene.listen(knot, "blur", () => pad.paint());
   }
 
-  let last = null;
-  const extend = (event) => {
-    const [time, share] = chart.valuesAt(event);
-    const [lastTime, lastShare] = last ?? [time, share];
-    drawing ??= eachSecond(() => null);
-    for (let at = Math.min(time, lastTime); at <= Math.max(time, lastTime); at += 1)
-      drawing[at] = at === time ? share : lastShare + ((share - lastShare) * (at - lastTime)) / (time - lastTime);
-    last = [time, share];
-    paint();
-  };
-  const lift = () => {
-    if (!last) return;
-    last = null;
-    if (drawing.filter((share) => share !== null).length >= SHORTEST_STROKE) return accept(withoutGaps(drawing));
-    drawing = null;
-    paint();
-  };
-  scene.listen(byId("plot"), "pointerdown", extend);
-  scene.listen(window, "pointermove", (event) => last && extend(event));
-  for (const event of ["pointerup", "pointercancel"]) scene.listen(window, event, lift);
-
-  say("Draw how many see the dog.", player.friend ? "Your turn." : "");
-  describeChart("Time since the change across, share of dogs up. Draw with a pointer, or use the seven sliders.");
-  byId("knots").append(...knots);
-  scene.onLayout(() => {
-    chart = new Chart();
-    paint();
+  scene.listen(byId("plot"), "pointerdown", (event) => pad.drawTo(event));
+  scene.listen(window, "pointermove", (event) => {
+    if (pad.pen) pad.drawTo(event);
   });
-  lead(knots[0]);
+  scene.listen(window, "pointerup", () => pad.liftPen());
+  scene.listen(window, "pointercancel", () => pad.liftPen());
+
+  scene.onLayout(() => {
+    pad.chart = new Chart();
+    pad.paint();
+  });
+  lead(pad.knots[0]);
+
+  // The hint moves until there is a drawing.
   eachFrame(() => {
-    if (!drawing) paint();
-    return !reducedMotion.matches && !byId("next");
+    if (!pad.drawing) pad.paint();
+    return isMotionWanted() && !pad.isComplete;
   });
 }
 
-/** The sliders are invisible; this shows the slider that has the focus. */
+class DrawingPad {
+  constructor() {
+    this.chart = null;
+    /** During the first stroke, some seconds are null. */
+    this.drawing = null;
+    this.isComplete = false;
+    /** `{ time, share }` of the pointer while it is down. */
+    this.pen = null;
+
+    this.knots = [];
+    for (let time = 0; time <= SPAN; time += KNOT_DISTANCE) this.knots.push(knotSlider(time));
+  }
+
+  paint() {
+    const { chart, drawing } = this;
+    chart.clear();
+    chart.seats(drawing, 0.35);
+    if (drawing) chart.line(drawing);
+
+    const focused = this.knots.indexOf(document.activeElement);
+    if (focused >= 0) paintKnot(chart, focused * KNOT_DISTANCE, this.knots[focused].value);
+    else if (!drawing) paintHint(chart);
+  }
+
+  followKnots() {
+    this.accept(drawingThrough(this.knots.map((knot) => knot.value / 100)));
+  }
+
+  /** A fast pointer skips seconds, so this draws a straight line from its last position. */
+  drawTo(event) {
+    const to = this.chart.valuesAt(event);
+    const from = this.pen ?? to;
+    this.pen = to;
+    this.drawing ??= eachSecond(() => null);
+
+    const direction = Math.sign(to.time - from.time);
+    for (let time = from.time; time !== to.time; time += direction) {
+      const part = (time - from.time) / (to.time - from.time);
+      this.drawing[time] = interpolate(from.share, to.share, part);
+    }
+    this.drawing[to.time] = to.share;
+    this.paint();
+  }
+
+  liftPen() {
+    if (!this.pen) return;
+    this.pen = null;
+
+    const drawnSeconds = this.drawing.filter((share) => share !== null).length;
+    if (drawnSeconds >= SHORTEST_STROKE) {
+      this.accept(withoutGaps(this.drawing));
+      return;
+    }
+    this.drawing = null;
+    this.paint();
+  }
+
+  accept(drawing) {
+    this.drawing = drawing;
+    player.drawing = drawing;
+    for (const [index, knot] of this.knots.entries()) {
+      knot.value = 100 * drawing[index * KNOT_DISTANCE];
+    }
+
+    if (!this.isComplete) {
+      this.isComplete = true;
+      offer(nextButton("Ask everyone", "rain"), quietButton("send", "Share", sendDrawing));
+    }
+    this.paint();
+  }
+}
+
+function knotSlider(time) {
+  return h("input", {
+    type: "range",
+    step: 5,
+    value: 0,
+    "aria-orientation": "vertical",
+    "aria-label": `Percent who see the dog ${time} seconds after the change`,
+  });
+}
+
+/** The knots are invisible; this shows the knot that has the focus, with its label. */
 function paintKnot(chart, time, percentage) {
   const share = percentage / 100;
   chart.dot(time, share, 14, "ink");
   chart.dot(time, share, 10, "sea");
-  const isRight = time > SPAN / 2;
+
+  // The label points to the middle of the chart, where it has room.
+  const words = `${percentage} % after ${time} s ↑↓`;
   const y = chart.y(share) + (share > 0.9 ? 22 : -18);
-  chart.text(`${percentage} %`, chart.x(time) + (isRight ? -20 : 20), y, isRight ? "right" : "left", "ink");
+  if (time >= SPAN / 2) chart.text(words, chart.x(time) - 20, y, "right", "ink");
+  else chart.text(words, chart.x(time) + 20, y, "left", "ink");
 }
 
 /** A stroke that shows how to draw. It is a wave, so that it suggests no answer. */
-function paintHand(chart) {
-  const part = reducedMotion.matches ? 0.7 : Math.min(1, ((performance.now() / 2800) % 1) * 1.3);
-  const shares = Array.from({ length: 1 + 36 * part }, (_, time) => 0.18 + 0.1 * Math.sin(time / 7.5));
+function paintHint(chart) {
+  // The stroke rests for a moment at its end.
+  const phase = (performance.now() / HINT_PERIOD_MS) % 1;
+  const part = isMotionWanted() ? Math.min(1, 1.3 * phase) : 0.7;
+
+  const wave = eachSecond((time) => 0.18 + 0.1 * Math.sin(time / 7.5));
+  const shares = wave.slice(0, 1 + HINT_SECONDS * part);
   chart.line(shares, { width: 4, opacity: 0.75 });
   chart.dot(shares.length - 1, shares.at(-1), 12, "ink");
 }

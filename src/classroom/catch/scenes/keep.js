@@ -1,41 +1,72 @@
 // The player moves the TTL: fewer cats, more readers who wait.
 
+/** Each goal excludes one end of the slider. */
+const GOAL_SECONDS = 20;
+const GOAL_READS_PER_FETCH = 10;
+
+const KEEP_GOALS = [
+  {
+    words: `all see the dog within ${GOAL_SECONDS} s`,
+    isMetBy: (ttl) => shareOfDogs(GOAL_SECONDS, ttl) === 1,
+  },
+  {
+    words: `at most 1 reader in ${GOAL_READS_PER_FETCH} waits`,
+    isMetBy: (ttl) => readsPerFetch(ttl) >= GOAL_READS_PER_FETCH,
+  },
+];
+
 function playKeep(scene) {
-  let [chart, readers] = [];
-  const paint = () => {
-    chart.clear();
-    readers.paint({ showsWaiting: true });
-    chart.line(eachSecond((time) => shareOfDogs(time, player.ttl)));
-  };
-  scene.onLayout(() => {
-    chart = new Chart();
-    readers = new Readers(chart, player.ttl);
-    readers.seat();
-    paint();
-  });
-  const ask = () => {
+  let readers = null;
+
+  function askAgain() {
     readers.ask(player.ttl);
     readers.seat();
     stopMotion();
     eachFrame((elapsed) => {
       const isMoving = readers.move(elapsed);
-      paint();
+      paintKeep(readers);
       return isMoving;
     });
-  };
-  scene.listen(window, "simulated", ask);
-  ttlSlider((ttl) => {
-    const price =
-      ttl === 0 ? "Everybody waits for Paris." : `1 reader in ${Math.round(1 / shareWaiting(ttl))} waits for Paris.`;
-    say(
-      ttl === 0 ? "Cities remember nothing." : `Cities remember for ${counted(ttl, "second")}.`,
-      glyph("wait"),
-      ` ${price}`,
-    );
-    describeChart(`Everybody sees the dog after ${counted(ttl, "second")}.`);
-    ask();
-    simulation.follow();
-    return `${counted(ttl, "second")}. ${price}`;
+  }
+
+  scene.onLayout(() => {
+    readers = new Readers(new Chart(), player.ttl);
+    readers.seat();
+    paintKeep(readers);
   });
+  scene.listen(window, "simulated", askAgain);
+
   offer(nextButton("Why the cats?", "why"));
+  addTtlSlider(KEEP_GOALS, (ttl) => {
+    sayEffectOf(ttl);
+    askAgain();
+    simulation.follow();
+  });
+}
+
+function paintKeep(readers) {
+  const { chart } = readers;
+  chart.clear();
+  readers.paint({ showsWaiting: true });
+
+  const goalLine = [
+    [GOAL_SECONDS, 0],
+    [GOAL_SECONDS, 1],
+  ];
+  chart.stroke(goalLine, { colour: "sea", width: 6 });
+  chart.stroke(goalLine, { width: 2, dashes: [6, 7] });
+  chart.timeLabel(`${GOAL_SECONDS} s`, GOAL_SECONDS, "left");
+
+  chart.line(trueLine(player.ttl));
+}
+
+function sayEffectOf(ttl) {
+  let headline = `All see the dog after ${counted(ttl, "second")}.`;
+  let price = `About 1 reader in ${readsPerFetch(ttl)} waits for Paris.`;
+  if (ttl === 0) {
+    headline = "All see the dog at once.";
+    price = "Everybody waits for Paris.";
+  }
+  say(headline, glyph("wait"), ` ${price}`);
+  describeChart(`${headline} ${price}`);
 }

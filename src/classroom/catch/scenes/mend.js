@@ -1,52 +1,50 @@
-// The cable works again, and cats stay until their copies expire.
+// The cable works again. The city gets the dog with its next read, and both policies get a name.
 
 function playMend() {
-  const outage = player.mended;
-  player.mended = null;
-  if (outage) return recover(outage);
-  // Opened by its address: there is no cut yet.
-  const until = firstStranded(SUGGESTED_CABLE).time + CHOICE_SECONDS;
-  const suggested = { cable: SUGGESTED_CABLE, policy: "answer", until };
-  showWorld(until, suggested);
-  showCut(SUGGESTED_CABLE);
-  say(`${cityName(SUGGESTED_CABLE)} is cut off.`);
-  offer(button("Mend it", () => recover(suggested), { id: "next" }));
+  // Opened by its address, the scene has no cut to continue.
+  const outage = player.outage ?? { city: SUGGESTED_CUT, policy: "answer" };
+  const name = cityName(outage.city);
+
+  showOutage(outage);
+  markCities("named", [outage.city]);
+  say("The cable works again.", `Paris sends nothing by itself. ${name} must ask.`);
+
+  const askAgain = () => recover(outage);
+  map.onCity = (city) => {
+    if (city === outage.city) askAgain();
+  };
+  offer(button("again", `Let ${name} ask`, askAgain));
 }
 
 async function recover(outage) {
-  const answerOf = (city, time) => answerAt(city, time, { outage });
-  const catsAt = (time) => CACHES.filter((city) => answerOf(city, time).picture === "cat");
-  const show = (time) => showWorld(time, outage);
-  showCut(null);
+  map.onCity = null;
   offer();
-  say("Mended.");
-  // The story continues when each stranded city has asked Paris again.
-  const stranded = CACHES.filter((city) => answerOf(city, outage.until).source === "cut");
-  const nextRead = (city) => answersUntil(city, Infinity, { outage }).find(({ time }) => time >= outage.until).time;
-  const now = Math.max(outage.until, ...stranded.map(nextRead));
-  show(outage.until);
-  await Promise.all(stranded.map((city) => fly(city, "dog", 0.9)));
-  await glide(outage.until, now, 1.2, show);
 
-  const finish = async () => {
-    map.onCity = null;
-    markCities("named", []);
-    offer();
-    const firstDog = (city) => answersUntil(city, Infinity, { outage }).find(({ picture }) => picture === "dog").time;
-    if (catsAt(now).length > 0) await glide(now, Math.max(...CACHES.map(firstDog)), 4, show);
-    say("In the end, everyone sees the dog.", "Engineers say: eventually consistent.");
-    offer(nextButton("What have I built?", "you"));
-  };
-  if (catsAt(now).length === 0) return finish();
-  say("Some still see the cat. Why?", "Tap one.");
-  lead(map.cities[catsAt(now)[0]]);
-  offer(quietButton("Let time run", finish, { id: "run" }));
-  map.onCity = (city) => {
-    if (!catsAt(now).includes(city)) return;
-    markCities("named", [city]);
-    const left = Math.max(1, Math.round(secondsLeft(answerOf(city, now), now)));
-    say(`${cityName(city)} trusts its copy.`, `It asks nobody for ${counted(left, "more second")}.`);
-    byId("run").classList.remove("quiet");
-    lead(byId("run"));
-  };
+  const { picture } = nextAnswer(outage.city, outage, CUT_SECONDS);
+  await animate(() => askParis(outage.city, picture, 1.8));
+  showPicture(outage.city, picture);
+  markCities("named", []);
+
+  say(
+    "In the end, everyone sees the dog.",
+    "Both choices end here. Engineers have names for them.",
+  );
+  byId("extra").append(policyNames(outage.city));
+  offer(nextButton("What have I built?", "you"));
+}
+
+function policyNames(city) {
+  const old = countAnswers({ city, policy: "answer" }).cat;
+  const refused = countAnswers({ city, policy: "refuse" }).none;
+  return h(
+    "ul",
+    { id: "names" },
+    policyName("answer", `${old} old, none refused.`, "Eventually consistent"),
+    policyName("refuse", `none old, ${refused} refused.`, "Strongly consistent"),
+  );
+}
+
+function policyName(policy, result, term) {
+  const { picture, label } = POLICIES[policy];
+  return h("li", {}, glyph(picture), h("span", {}, `${label}: ${result} `, h("b", {}, term)));
 }

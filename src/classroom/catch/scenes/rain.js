@@ -1,67 +1,128 @@
 // A thousand readers fall on the drawing, and sort themselves into the true line.
 
 /** Seconds: until the last reader starts, of one fall, and for drawing the true line. */
-const [SHOWER, FALL, REVEAL] = [6.5, 0.42, 1.1];
+const SHOWER_SECONDS = 6.5;
+const FALL_SECONDS = 0.42;
+const REVEAL_SECONDS = 1.1;
+const ALL_LANDED = SHOWER_SECONDS + FALL_SECONDS;
 
-function playRain(scene) {
-  const { drawing, friend } = player;
-  const landing = ({ time }) => drawing?.[Math.round(time)] ?? 0.5;
-  // Slow at first, so that the player can follow single readers.
-  const startedBy = (time) => Math.floor(READERS * clamp(time / SHOWER, 0, 1) ** 2);
-  const end = SHOWER + FALL;
-  let clock = reducedMotion.matches ? end + REVEAL : 0;
-  let [chart, readers] = [];
+/** Seconds in which the cats and dogs of the drawing fade. */
+const FADE_SECONDS = 1.2;
 
-  const paint = () => {
-    chart.clear();
-    if (clock < 1.2) chart.seats(drawing, 0.3 - clock / 4);
-    for (let index = startedBy(clock - FALL); index < startedBy(clock); index += 1) {
-      const reader = readers.all[index];
-      const part = clamp((clock - SHOWER * Math.sqrt((index + 1) / READERS)) / FALL, 0, 1);
-      chart.dot(chart.timeOf(reader.column), 1 - (1 - landing(reader)) * part ** 2, chart.seat * 0.22, "soft");
-    }
-    readers.paint();
-    const shown = clamp((clock - end) / REVEAL, 0, 1) * (SPAN + 1);
-    chart.line(eachSecond((time) => shareOfDogs(time, MINUTE)).slice(0, shown), TRUE_LINE);
-    if (friend && clock >= end) chart.line(friend, { colour: "soft", width: 4, dashes: [12, 9] });
-    if (drawing) chart.line(drawing);
-    if (friend && clock >= end) nameLine(chart, friend, "friend", 50, 100);
-    if (drawing && clock >= end) nameLine(chart, drawing, "you", 12, 50);
-  };
-
+async function playRain(scene) {
   say("1,000 people look.");
-  describeChart("Result: half of the people see the dog after 30 seconds, all after 60. It is a straight line.");
-  scene.onLayout(() => {
-    chart = new Chart();
-    readers = new Readers(chart, MINUTE);
-    readers.seat(startedBy(clock - FALL));
-    paint();
-  });
-  scene.listen(byId("plot"), "click", () => (clock = Math.max(clock, end)));
-  eachFrame((elapsed) => {
-    clock += elapsed;
-    readers.seat(startedBy(clock - FALL), landing);
-    const isMoving = readers.move(elapsed);
-    paint();
-    if (clock >= end && !byId("next")) showPoints();
-    return isMoving || clock < end + REVEAL;
-  });
+  describeChart(
+    "Result: half of the people see the dog after 30 seconds, all after 60. " +
+      "It is a straight line.",
+  );
+
+  const rain = new Rain();
+  scene.onLayout(() => rain.layOut());
+  await animate(() => elapse(ALL_LANDED + REVEAL_SECONDS, (clock) => rain.advanceTo(clock)));
+  showPoints();
+}
+
+class Rain {
+  constructor() {
+    /** Seconds since the scene began. */
+    this.clock = 0;
+    this.chart = null;
+    this.readers = null;
+  }
+
+  layOut() {
+    this.chart = new Chart();
+    this.readers = new Readers(this.chart, MINUTE);
+    this.readers.seat(this.landedCount());
+    this.paint();
+  }
+
+  advanceTo(clock) {
+    const elapsed = clock - this.clock;
+    this.clock = clock;
+    this.readers.seat(this.landedCount(), landingShare);
+    this.readers.move(elapsed);
+    this.paint();
+  }
+
+  landedCount() {
+    if (this.clock >= ALL_LANDED) return READERS;
+    return readersStartedBy(this.clock - FALL_SECONDS);
+  }
+
+  paint() {
+    const { chart, clock } = this;
+    chart.clear();
+    if (clock < FADE_SECONDS) chart.seats(player.drawing, 0.3 * (1 - clock / FADE_SECONDS));
+    this.paintFalling();
+    this.readers.paint();
+    this.paintLines();
+  }
+
+  /** Readers are grey dots until they land: nobody knows yet what they see. */
+  paintFalling() {
+    const { chart, clock } = this;
+    for (let index = this.landedCount(); index < readersStartedBy(clock); index += 1) {
+      const reader = this.readers.all[index];
+      const start = SHOWER_SECONDS * Math.sqrt((index + 1) / READERS);
+      const part = clamp((clock - start) / FALL_SECONDS, 0, 1);
+      const share = interpolate(1, landingShare(reader), part ** 2);
+      chart.dot(chart.timeOf(reader.column), share, 0.22 * chart.seatSize, "soft");
+    }
+  }
+
+  paintLines() {
+    const { chart, clock } = this;
+    const { drawing, friend } = player;
+    if (clock < ALL_LANDED) {
+      if (drawing) chart.line(drawing);
+      return;
+    }
+
+    const revealedSeconds = Math.ceil((SPAN * (clock - ALL_LANDED)) / REVEAL_SECONDS);
+    chart.line(trueLine(MINUTE).slice(0, revealedSeconds + 1), TRUE_LINE_STYLE);
+    if (friend) chart.line(friend, { colour: "soft", width: 4, dashes: [12, 9] });
+    if (drawing) chart.line(drawing);
+    if (friend) nameLine(chart, friend, "friend", { from: 50, to: 100 });
+    if (drawing) nameLine(chart, drawing, "you", { from: 12, to: 50 });
+  }
+}
+
+/** Few at first, so that the player can follow single readers. */
+function readersStartedBy(clock) {
+  return Math.floor(READERS * clamp(clock / SHOWER_SECONDS, 0, 1) ** 2);
+}
+
+/** Readers land on the drawing, and move to their seats from there. */
+function landingShare(reader) {
+  return player.drawing ? player.drawing[Math.round(reader.time)] : 0.5;
 }
 
 function showPoints() {
   const { drawing, friend } = player;
-  if (!drawing) say("A straight line!");
-  else if (friend) say(`You ${pointsOf(drawing)}, your friend ${pointsOf(friend)}.`, "The truth is a straight line!");
-  else say(`${pointsOf(drawing)} of 100 points`, "The truth is a straight line!");
-  offer(nextButton("Make it faster", "keep"), drawing && quietButton("Share", sendDrawing, { id: "send" }));
+  const next = nextButton("Make it faster", "keep");
+  if (!drawing) {
+    say("A straight line!");
+    offer(next);
+    return;
+  }
+
+  const truth = "The truth is a straight line!";
+  if (friend) say(`You ${pointsOf(drawing)}, your friend ${pointsOf(friend)}.`, truth);
+  else say(`${pointsOf(drawing)} of 100 points`, truth);
+  offer(next, quietButton("send", "Share", sendDrawing));
 }
 
-/** Writes a name where a drawing is farthest from the true line between two times, on the side away from that. */
-function nameLine(chart, drawing, name, from, to) {
-  const error = (time) => drawing[time] - shareOfDogs(time, MINUTE);
-  let time = from;
-  for (let at = from; at <= to; at += 1) if (Math.abs(error(at)) > Math.abs(error(time))) time = at;
-  const isBelow = error(time) < 0;
-  const y = clamp(chart.y(drawing[time]) + (isBelow ? 18 : -18), chart.y(1), chart.y(0));
-  chart.text(name, chart.x(time) + (isBelow ? 10 : -10), y, isBelow ? "left" : "right", "ink");
+/** Writes a name where a drawing is farthest from the true line, on the side away from that. */
+function nameLine(chart, drawing, name, { from, to }) {
+  const errors = eachSecond((time) => drawing[time] - shareOfDogs(time, MINUTE));
+  let farthest = from;
+  for (let time = from; time <= to; time += 1) {
+    if (Math.abs(errors[time]) > Math.abs(errors[farthest])) farthest = time;
+  }
+
+  const x = chart.x(farthest);
+  const y = chart.y(drawing[farthest]);
+  if (errors[farthest] < 0) chart.text(name, x + 10, Math.min(y + 18, chart.y(0)), "left", "ink");
+  else chart.text(name, x - 10, Math.max(y - 18, chart.y(1)), "right", "ink");
 }

@@ -3,60 +3,104 @@
 /** Seconds after the change: the map has both cats and dogs. */
 const LATER = 20;
 
+/** Less than the time between two reads, in seconds. */
+const INSTANT = 0.001;
+
+/** The time of the trial that the map shows. */
+class MapClock {
+  constructor(time) {
+    this.set(time);
+  }
+
+  set(time) {
+    this.time = time;
+    showWorld(time);
+  }
+
+  moveTo(time, duration) {
+    return glide(this.time, time, duration, (at) => this.set(at));
+  }
+}
+
 function playWhy() {
-  let now = LATER;
-  const moveTo = (time, duration) => glide(now, time, duration, (at) => showWorld((now = at)));
-  showWorld(now);
+  const clock = new MapClock(LATER);
   // The trial has only this time to live.
-  say(`${LATER} seconds later.`, player.ttl === MINUTE ? "Tap any cat." : "Cities remember for a minute again. Tap any cat.");
+  const reminder = player.ttl === MINUTE ? "" : "Cities remember for a minute again. ";
+  say(`${LATER} seconds later.`, `${reminder}Tap any cat.`);
   lead(map.cities[TOKYO]);
+
   map.onCity = (city) => {
-    if (city !== PARIS && answerAt(city, LATER).picture === "cat") return explainCat(city, moveTo);
-    say(`After ${LATER} seconds, ${cityName(city)} has the dog.`, "Tap another cat.");
+    if (city !== PARIS && answerAt(city, LATER).picture === "cat") {
+      explainCat(city, clock);
+      return;
+    }
+    // The player may have turned the clock back.
+    clock.set(LATER);
+    markCities("named", [city]);
+    say(`After ${LATER} seconds, ${cityName(city)} has the dog.`, "Tap a cat.");
   };
 }
 
-async function explainCat(city, moveTo) {
-  stopMotion();
+async function explainCat(city, clock) {
+  const headline = `Why ${cityName(city)}?`;
+  const moments = momentsOfCat(city);
+  const [stored, changed, later] = moments;
+
+  const story = h("ol", { class: "story", "aria-live": "polite" });
+  byId("extra").replaceChildren(story);
+  say(headline);
+  offer();
+  const others = CACHES.filter((other) => other !== city);
+  markCities("named", [city]);
+  markCities("dim", others);
+
+  await animate(async () => {
+    await clock.moveTo(stored.time - INSTANT, 1.3);
+    story.append(momentItem(stored, clock));
+    await askParis(city, "cat", 1.6);
+    clock.set(stored.time);
+    await pause(0.9);
+
+    await clock.moveTo(changed.time, 0.7);
+    story.append(momentItem(changed, clock));
+    await pause(1.7);
+
+    await clock.moveTo(later.time, 0.9);
+    story.append(momentItem(later, clock));
+  });
+
+  markCities("dim", []);
+  for (const moment of story.querySelectorAll("button")) moment.disabled = false;
+  say(headline, "Every copy has another age. Its ring shows the time left.");
+  offer(nextButton("What if they always ask?", "cable"));
+  lead(byId("next"));
+}
+
+/** The life of the cat that a city has at `LATER`. */
+function momentsOfCat(city) {
   const name = cityName(city);
   const answer = answerAt(city, LATER);
   const { storedAt } = answer.copy;
-  const moments = [
-    [storedAt, `−${Math.round(-storedAt)} s`, `${name} asks Paris, and remembers the cat.`],
-    [0, "0 s", `You change. ${name} gets no message.`],
-    [LATER, `+${LATER} s`, `${name} still remembers it, for ${Math.round(secondsLeft(answer, LATER))}\u00a0s more.`],
-  ].map(([time, when, what]) => {
-    const onclick = () => {
-      stopMotion();
-      moveTo(time, 0.8);
-    };
-    return h("button", { disabled: true, onclick }, h("b", {}, when), h("span", {}, what));
-  });
-  const story = h("ol", { class: "story", "aria-live": "polite" });
-  const reveal = (index) => story.append(h("li", {}, moments[index]));
-  byId("extra").replaceChildren(story);
-  say(`Why ${name}?`);
-  offer();
-  markCities("named", [city]);
-  markCities(
-    "dim",
-    CACHES.filter((other) => other !== city),
-  );
+  const left = Math.round(secondsLeft(answer, LATER));
 
-  await moveTo(storedAt - 0.001, 1.3);
-  reveal(0);
-  await fly(city, "cat", 0.9);
-  await moveTo(storedAt, 0.1);
-  await pause(1.2);
-  await moveTo(0, 0.7);
-  reveal(1);
-  await pause(1.7);
-  await moveTo(LATER, 0.9);
-  reveal(2);
+  return [
+    {
+      time: storedAt,
+      when: `−${Math.round(-storedAt)} s`,
+      what: `${name} asks Paris, and remembers the cat.`,
+    },
+    { time: 0, when: "0 s", what: `You change. ${name} gets no message.` },
+    {
+      time: LATER,
+      when: `+${LATER} s`,
+      what: `${name} still remembers the cat, for ${left}\u00a0s more.`,
+    },
+  ];
+}
 
-  markCities("dim", []);
-  for (const moment of moments) moment.disabled = false;
-  say(`Why ${name}?`, "Every copy has another age. Its ring shows the time left.");
-  offer(nextButton("Cut a cable", "cable"));
-  lead(byId("next"));
+/** After the story, a tap on a moment returns to it. */
+function momentItem({ time, when, what }, clock) {
+  const onclick = () => animate(() => clock.moveTo(time, 0.8));
+  const moment = h("button", { disabled: true, onclick }, h("b", {}, when), h("span", {}, what));
+  return h("li", {}, moment);
 }

@@ -22,11 +22,11 @@ const ASK_ALL: &str = "
     performance.now = () => now;
     await map.onCity(TOKYO);
 
-    const hasCat = (city, time) => answerAt(city, time, { asked: [time] }).picture === 'cat';
+    const hasCat = (city, time) => answerAt(city, time, [time]).picture === 'cat';
     const seconds = [...Array(SPAN).keys()];
     const time = seconds.findLast((time) => CACHES.some((city) => hasCat(city, time)));
     const last = CACHES.find((city) => hasCat(city, time));
-    now = 1000 * (time - 1);
+    now = 1000 * (time - FIRST_QUESTION);
     for (const city of [...CACHES, last]) await map.onCity(city);
 
     markCities('named', [last, PARIS]);
@@ -39,16 +39,12 @@ const ASK_ALL: &str = "
 fn the_picture_shows_old_and_new_at_once() {
     let page = Page::open("#ask", SCREEN);
     page.says("What does Tokyo see?");
-    page.value(&format!("(async () => {{ {ASK_ALL} }})()"));
+    page.run(ASK_ALL);
     page.says("still sees the cat!");
+    assert!(page.count(".city[data-picture=dog]") > 1);
+    assert_eq!(page.count(".city[data-picture=cat]"), 1);
 
-    let count = |picture: &str| {
-        let cities = format!("document.querySelectorAll('.city[data-picture={picture}]').length");
-        page.value(&cities).as_u64().unwrap()
-    };
-    assert!(count("dog") > 1 && count("cat") == 1);
-
-    page.value("document.querySelectorAll('footer, #more').forEach((it) => it.remove())");
+    page.run("for (const part of document.querySelectorAll('footer, #more')) part.remove()");
     page.says("seconds later");
     let picture = page.browser.picture();
     assert!(picture.len() < MAX_BYTES, "{} bytes", picture.len());

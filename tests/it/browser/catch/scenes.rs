@@ -1,205 +1,137 @@
 //! The whole story with each kind of input. Expected: the words of the design, and the trial that
-//! `truth.rs` checks.
+//! `truth.rs` and `cut.rs` check.
 
-use serde_json::json;
+use super::player::{Input, Player, Skip};
+use super::{DESK, Motion, PHONE, Page};
 
-use super::{DESK, Page, Screen};
+/// The true line begins at 1/61 instead of 0, and the sliders have steps of 5 %.
+const POINTS_OF_A_GOOD_DRAWING: u32 = 95;
 
-const PHONE: Screen = Screen {
-    width: 390,
-    height: 844,
-    is_dark: true,
-};
-
-// Keys of WebDriver.
-const TAB: &str = "\u{E004}";
-const ENTER: &str = "\u{E007}";
-const END: &str = "\u{E010}";
-const HOME: &str = "\u{E011}";
-const UP: &str = "\u{E013}";
-
-/// A player with "mouse", "touch" or "keys".
-struct Player {
-    page: Page,
-    input: &'static str,
-}
-
-impl Player {
-    /// Moves the pointer through points, each an expression for `[x, y]` in the stage.
-    fn swipe(&self, points: &[&str]) {
-        let top = "byId('stage').getBoundingClientRect().top";
-        let points = format!(
-            "[{}].map(([x, y]) => [Math.round(x), Math.round(y + {top})])",
-            points.join(",")
-        );
-        let points: Vec<[i32; 2]> = serde_json::from_value(self.page.value(&points)).unwrap();
-        self.page.browser.swipe(self.input, &points);
-    }
-
-    /// Taps an element, or reaches it with Tab and presses Enter.
-    #[track_caller]
-    fn choose(&self, id: &str) {
-        if self.input != "keys" {
-            return self.swipe(&[&along(id, 0.5)]);
-        }
-        let is_reached = (0..40).any(|_| {
-            let is_there = self.page.value("document.activeElement.id") == id;
-            self.page.browser.press(if is_there { ENTER } else { TAB });
-            is_there
-        });
-        assert!(is_reached, "Tab does not reach {id}");
-    }
-
-    /// Chooses an element and waits for words. Nothing may then be wider than the screen.
-    #[track_caller]
-    fn step(&self, id: &str, words: &str) {
-        self.choose(id);
-        self.page.says(words);
-        assert_eq!(
-            self.page.value("document.documentElement.scrollWidth"),
-            self.page.screen.width,
-            "{words}"
-        );
-    }
-
-    /// Draws a straight line from none now to all after a minute. The page continues it.
-    fn draw(&self) {
-        if self.input == "keys" {
-            let sliders = [
-                String::new(),
-                UP.repeat(7),
-                UP.repeat(13),
-                END.into(),
-                END.into(),
-                END.into(),
-                END.into(),
-            ];
-            return self.page.browser.press(&sliders.join(TAB));
-        }
-        let at =
-            |time, share| format!("((chart) => [chart.x({time}), chart.y({share})])(new Chart())");
-        self.swipe(&[&at(0, 0.0), &at(30, 0.5), &at(60, 1.0)]);
-    }
-
-    /// Moves the slider to its left end. The keyboard expects the focus there.
-    fn forget_everything(&self) {
-        match self.input {
-            "keys" => self.page.browser.press(HOME),
-            _ => self.swipe(&[&along("ttl", 0.7), &along("ttl", 0.01)]),
-        }
-    }
-
-    fn cut_singapore_off(&self) {
-        let beside =
-            |by: i32| format!("[map.cables.SIN.middle[0] + {by}, map.cables.SIN.middle[1] - {by}]");
-        match self.input {
-            "keys" => self.page.browser.press(ENTER),
-            _ => self.swipe(&[&beside(25), &beside(-25)]),
-        }
-    }
-}
-
-/// A point in the stage, at a part of the width of an element.
-fn along(id: &str, part: f64) -> String {
-    let point = format!(
-        "[it.x + it.width * {part}, it.y + it.height / 2 - \
-         byId('stage').getBoundingClientRect().top]"
-    );
-    format!("((it) => {point})(byId({id:?}).getBoundingClientRect())")
-}
-
-fn play_with(input: &'static str, screen: Screen) {
-    let page = Page::open("", screen);
+/// With [`Motion::Endless`], the story ends only if each animation can be skipped.
+fn play(page: Page, input: Input, skip: Skip) {
     let player = Player { page, input };
+    guess_and_tune(&player, skip);
+    rewind_and_cut(&player, skip);
+    finish_and_share(&player);
+    player.page.assert_quiet();
+}
+
+fn guess_and_tune(player: &Player, skip: Skip) {
     let page = &player.page;
-    let pictures = |cities: &str| {
-        page.value(&format!(
-            "{cities}.map((city) => byId(city).dataset.picture)"
-        ))
-    };
     player.step("next", "What does Tokyo see?");
     player.step("NRT", "Tokyo still sees the cat!");
+    assert_eq!(page.picture_in("NRT"), "cat");
+
     player.step("next", "Draw how many");
-    player.draw();
-    player.step("next", "a straight line!");
-    // The true line begins at 1/61 instead of 0, and the sliders have steps of 5 %.
-    let points = page.value("parseInt(byId('say').textContent)");
-    assert!(
-        points.as_u64().is_some_and(|points| points >= 95),
-        "{points}"
-    );
+    player.draw_the_true_line();
+    player.step_and_skip("next", skip, "a straight line!");
+    let points: u32 = page.value("parseInt(byId('say').textContent)");
+    assert!(points >= POINTS_OF_A_GOOD_DRAWING, "{points}");
+
     player.step("next", "1 reader in 61 waits");
     player.forget_everything();
     page.says("Everybody waits");
+}
+
+fn rewind_and_cut(player: &Player, skip: Skip) {
+    let page = &player.page;
     player.step("next", "Tap any cat.");
-    player.step("NRT", "Every copy has another age.");
-    player.step("next", "Swipe across a cable.");
-    player.cut_singapore_off();
-    page.says("Cut!");
-    player.step("next", "Singapore cannot reach Paris.");
-    player.step("answer", "old picture");
-    assert_eq!(pictures("['CDG', 'SIN']"), json!(["dog", "cat"]));
-    player.step("refuse", "CAP");
-    assert_eq!(pictures("['SIN', 'NRT']"), json!(["none", "cat"]));
-    player.step("next", "Some still see the cat.");
-    assert_eq!(pictures("['SIN', 'NRT']"), json!(["dog", "cat"]));
-    player.step("NRT", "Tokyo trusts its copy.");
-    player.step("run", "eventually consistent");
-    assert_eq!(pictures("CACHES"), json!(vec!["dog"; 9]));
-    player.step("next", "0\u{a0}% of answers are old");
-    player.step("send", "You built");
+    player.step_and_skip("NRT", skip, "Why Tokyo? Every copy has another age.");
+    assert_eq!(page.count(".story li"), 3);
+
+    player.step("next", "Swipe across a cable");
+    player.cut_the_suggested_cable();
+    page.says("Tokyo is cut off!");
+    player.step_and_skip("next", skip, "Tokyo cannot reach Paris.");
+    player.step_and_skip("answer", skip, "Now try the other.");
+    assert_eq!(page.picture_in("NRT"), "cat");
+    player.step_and_skip("refuse", skip, "CAP");
+    assert_eq!(page.picture_in("NRT"), "none");
+
+    player.step("next", "The cable works again.");
+    player.step_and_skip("again", skip, "everyone sees the dog");
+    assert_eq!(page.count(".city:not([data-picture=dog]), .flying"), 0);
+}
+
+fn finish_and_share(player: &Player) {
+    let page = &player.page;
+    player.step("next", " 0 % of answers are old");
+    player.step("next", "You caught the old value.");
+    player.step("send", "You caught the old value.");
 
     // The friend starts at the beginning, and the link has kept the drawing.
-    let link = page.value("byId('link').value");
-    page.load(link.as_str().unwrap().split_once("catch.html").unwrap().1);
+    let link: String = page.value("byId('link').value");
+    let (_, ending) = link.split_once("catch.html").unwrap();
+    page.load(ending);
     page.says("Your friend drew a curve.");
-    assert!(
-        page.value("pointsOf(player.friend)")
-            .as_u64()
-            .is_some_and(|points| points >= 95)
-    );
-    page.assert_quiet();
+    let points: u32 = page.value("pointsOf(player.friend)");
+    assert!(points >= POINTS_OF_A_GOOD_DRAWING, "{points}");
 }
 
 #[test]
 #[ignore = "needs Chromium"]
-fn a_mouse_plays_all_scenes() {
-    play_with("mouse", DESK);
+fn a_mouse_plays_all_scenes_and_skips_with_the_button() {
+    let page = Page::open_with(Motion::Endless, "", DESK);
+    play(page, Input::Mouse, Skip::Button);
 }
 
 #[test]
 #[ignore = "needs Chromium"]
-fn a_finger_plays_all_scenes() {
-    play_with("touch", PHONE);
+fn a_finger_plays_all_scenes_and_skips_with_a_tap() {
+    let page = Page::open_with(Motion::Endless, "", PHONE);
+    play(page, Input::Touch, Skip::TapOnPicture);
 }
 
 #[test]
 #[ignore = "needs Chromium"]
-fn a_keyboard_plays_all_scenes() {
-    play_with("keys", DESK);
+fn a_keyboard_plays_all_scenes_and_skips_with_escape() {
+    let page = Page::open_with(Motion::Endless, "", DESK);
+    play(page, Input::Keys, Skip::Escape);
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn with_reduced_motion_there_is_nothing_to_skip() {
+    play(Page::open("", PHONE), Input::Keys, Skip::Button);
 }
 
 #[test]
 #[ignore = "needs Chromium"]
 fn each_scene_has_an_address() {
     let page = Page::open("#constructor/damaged", DESK);
-    page.says("This is you");
+    page.says("This is your picture");
+
     let scenes = [
         ("ask", "What does Tokyo see?"),
         ("draw", "Draw how many"),
+        ("class", "your class"),
         ("rain", "A straight line!"),
         ("keep", "60 seconds"),
         ("why", "Tap any cat."),
         ("cable", "Swipe"),
-        ("mend", "Singapore is cut off."),
-        ("class", "your class"),
+        ("mend", "Tokyo must ask."),
         ("you", "like Workers KV"),
+        ("end", "You caught"),
     ];
     for (scene, words) in scenes {
         page.load(&format!("#{scene}"));
         page.says(words);
+        // This file has no playground beside it.
+        assert_eq!(page.count("#more a"), 0);
     }
-    // This file has no playground beside it.
-    assert_eq!(page.value("document.querySelectorAll('#more a').length"), 0);
     page.assert_quiet();
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn each_slider_shows_its_label_and_a_goal() {
+    for screen in [DESK, PHONE] {
+        let page = Page::open("", screen);
+        for scene in ["#keep", "#you"] {
+            page.load(scene);
+            page.set_ttl(45);
+            page.shows("label[for=ttl]", "Cities remember for 45 seconds");
+            page.shows("#goals", "Goal: ");
+        }
+    }
 }

@@ -4,122 +4,96 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use serde_json::{Value, json};
+use edgelag_core::case::Case;
+use serde::Serialize;
 
+use super::engine::{self, COMPARISON, Cost};
 use crate::edgelag::Folder;
 use crate::repository::{assert_generated, root};
 
-pub(super) const CITIES: &str = include_str!("cities.toml");
-
-/// The time of the dog in change.csv, and the versions.
-pub(super) const CHANGE_S: i64 = 130;
-const PICTURES: [&str; 3] = ["before the cat", "cat", "dog"];
-
 /// The positions of the page's sliders, in seconds.
-const TTLS: [u32; 11] = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
+pub(super) const TTLS: [u32; 11] = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 
-pub(super) type Row = BTreeMap<String, String>;
+/// The store of the game: one copy in Paris, and a cache in each city.
+const YOUR_NAMESPACE: &str = r#"[namespace.kv]
+replicas = ["CDG"]
+replication.single = {}
+cache.edge.ttl = "60s""#;
 
-pub(super) fn rows(text: &str) -> Vec<Row> {
-    csv::Reader::from_reader(text.as_bytes())
-        .deserialize()
-        .map(Result::unwrap)
-        .collect()
+/// A point of the last chart.
+#[derive(Debug, Serialize)]
+struct Store {
+    /// In seconds; `None` unless the store is a cache whose copies only expire.
+    ttl: Option<f64>,
+    #[serde(flatten)]
+    cost: Cost,
 }
 
-/// The reads of each city in a trial, from its first fetch of the cat: milliseconds since the
-/// change, and the picture. `trace` is the file reads.csv.
-pub(super) fn reads(scenario: &str, trace: &str) -> BTreeMap<String, Vec<(i64, &'static str)>> {
-    let folder = Folder::empty()
-        .file("cities.toml", scenario)
-        .file("change.csv", include_str!("change.csv"));
-    let folder = folder.file("reads.csv", trace);
-    let history = folder
-        .edgelag("history export cities.toml")
-        .run()
-        .exits(0)
-        .stdout();
-    let mut cities: BTreeMap<String, Vec<_>> = BTreeMap::new();
-    for row in rows(&history).iter().filter(|row| row["op"] == "read") {
-        let picture = if row["ok"] == "ok" {
-            PICTURES[row["version"].parse::<usize>().unwrap()]
-        } else {
-            "none"
-        };
-        let ms = row["start_ns"].parse::<i64>().unwrap() / 1_000_000 - CHANGE_S * 1000;
-        if picture != PICTURES[0] {
-            cities
-                .entry(row["client"].split('/').nth(1).unwrap().to_owned())
-                .or_default()
-                .push((ms, picture));
-        }
-    }
-    for reads in cities.values_mut() {
-        reads.sort_unstable();
-    }
-    cities
-}
-
-/// Mean latency of reads and share of stale reads, for each case of a summary, in its order.
-fn costs(summary: &str) -> Vec<(String, Value)> {
-    let rows = rows(summary);
-    let values = |metric: &'static str, stat: &'static str| {
-        let wanted = [
-            ("location", "*"),
-            ("op", "read"),
-            ("metric", metric),
-            ("stat", stat),
-        ];
-        let found = rows
-            .iter()
-            .filter(move |row| wanted.iter().all(|(column, value)| row[*column] == *value));
-        found.map(|row| (row["case"].clone(), row["value"].parse::<f64>().unwrap()))
-    };
-    let stale: BTreeMap<String, f64> = values("stale_rate", "rate").collect();
-    let cost = |(case, seconds): (String, f64)| {
-        let cost = json!({ "ms": (seconds * 1e4).round() / 10.0, "stale": (stale[&case] * 1e4).round() / 1e4 });
-        (case, cost)
-    };
-    values("latency", "mean").map(cost).collect()
-}
-
-/// The player's store, with the users, the network and the fault of the published comparison.
-fn yours(published: &str) -> Vec<Value> {
-    let (workload, _) = published.split_once("[compare]").unwrap();
-    let store =
-        "[namespace.kv]\nreplicas = [\"CDG\"]\nreplication.single = {}\ncache.edge.ttl = \"60s\"";
-    let ttls = TTLS.map(|ttl| format!("{ttl}s"));
-    let sweep = format!("[sweep]\n\"namespace.kv.cache.edge.ttl\" = {ttls:?}\n");
-    let folder = Folder::empty().file(
-        "yours.toml",
-        workload.replace("[namespace.kv]", store) + &sweep,
-    );
-    folder
-        .edgelag("run yours.toml --trials 2 -o out -q")
-        .run()
-        .exits(0);
-    let costs = costs(&folder.text("out/summary.csv"));
-    assert_eq!(costs.len(), TTLS.len());
-    let with_ttl = |((_, cost), ttl): (&(_, Value), _)| json!({ "ttl": ttl, "ms": cost["ms"], "stale": cost["stale"] });
-    costs.iter().zip(TTLS).map(with_ttl).collect()
-}
-
-/// Expected: the engine, and for real systems the published results.
+/// Expected: the engine, and for real systems their presets and the published results.
 #[test]
 fn the_page_contains_what_the_engine_gives() {
-    let text = |name: &str| fs::read_to_string(root().join(name)).unwrap();
-    let times =
-        |(city, reads): (String, Vec<(i64, _)>)| (city, reads.iter().map(|read| read.0).collect());
-    let reads: BTreeMap<String, Value> = reads(CITIES, "").into_iter().map(times).collect();
-    let systems = BTreeMap::from_iter(costs(&text(
-        "results/published/policies-side-by-side/summary.csv",
-    )));
-    let yours = yours(&text("scenarios/policies-side-by-side.toml"));
-    let now = format!(
-        "{{\n\"reads\": {},\n\"systems\": {},\n\"yours\": {}\n}}\n",
-        json!(reads),
-        json!(systems),
-        json!(yours)
-    );
-    assert_generated("src/classroom/catch/stored.json", &now);
+    let comparison = fs::read_to_string(root().join(COMPARISON)).unwrap();
+    let reads = serde_json::to_string(&read_times()).unwrap();
+    let systems = serde_json::to_string(&real_systems(&comparison)).unwrap();
+    let yours = serde_json::to_string(&your_stores(&comparison)).unwrap();
+
+    let stored =
+        format!("{{\n\"reads\": {reads},\n\"systems\": {systems},\n\"yours\": {yours}\n}}\n");
+    assert_generated("src/classroom/catch/stored.json", &stored);
+}
+
+/// By city, in milliseconds since the change.
+fn read_times() -> BTreeMap<String, Vec<i64>> {
+    let mut times = BTreeMap::new();
+    for (city, reads) in engine::trial() {
+        times.insert(city, reads.iter().map(|read| read.ms).collect());
+    }
+    times
+}
+
+fn real_systems(comparison: &str) -> BTreeMap<String, Store> {
+    let no_files = |_: &str| Ok("".into());
+    let scenario = edgelag_scenario::load(COMPARISON, comparison.as_bytes(), &[], &no_files);
+    let scenario = scenario.unwrap_or_else(|error| panic!("{error}"));
+    let costs = engine::published_costs();
+
+    let mut systems = BTreeMap::new();
+    for case in &scenario.cases {
+        let store = Store {
+            ttl: ttl_without_purges(case),
+            cost: costs[&case.label],
+        };
+        systems.insert(case.label.clone(), store);
+    }
+    systems
+}
+
+/// Where writes purge copies, the TTL says little about how long an old one stays.
+fn ttl_without_purges(case: &Case) -> Option<f64> {
+    let cache = case.namespaces[0].edge.as_ref()?;
+    if cache.purge.is_some() {
+        return None;
+    }
+    Some(cache.ttl.mean.as_secs_f64())
+}
+
+/// The player's store at each TTL, with the users and the network of the comparison.
+fn your_stores(comparison: &str) -> Vec<Store> {
+    let (workload, _systems) = comparison.split_once("[compare]").unwrap();
+    let scenario = workload.replace("[namespace.kv]", YOUR_NAMESPACE);
+    let ttls = TTLS.map(|ttl| format!("{ttl}s"));
+    let sweep = format!("[sweep]\n\"namespace.kv.cache.edge.ttl\" = {ttls:?}\n");
+
+    let folder = Folder::empty().file("yours.toml", scenario + &sweep);
+    let command = folder.edgelag("run yours.toml --trials 2 -o out -q");
+    command.run().exits(0);
+    let costs = engine::costs(&folder.text("out/summary.csv"));
+    assert_eq!(costs.len(), TTLS.len());
+
+    let mut stores = Vec::new();
+    for (ttl, (_label, cost)) in TTLS.into_iter().zip(costs) {
+        let ttl = Some(f64::from(ttl));
+        stores.push(Store { ttl, cost });
+    }
+    stores
 }

@@ -1,0 +1,18 @@
+// The last scene: the words of engineers, the lessons about caches, and edgelag.
+
+function playEnd() {
+  say("You caught the old value.", "Next: what does a cache cost, and how do you tune it?");
+  byId("next-lessons").replaceChildren(...CACHE_LESSONS.map(lessonItem));
+  byId("without-playground").hidden = HAS_PLAYGROUND;
+
+  const again = quietButton("again", "Start again", startAgain);
+  if (player.drawing) offer(quietButton("send", "Send my curve", sendDrawing), again);
+  else offer(again);
+}
+
+function startAgain() {
+  player.ttl = MINUTE;
+  player.drawing = null;
+  player.outage = null;
+  go("change");
+}

@@ -1,0 +1,48 @@
+// The slider for the time to live, with its label and the goals that the player can meet with it.
+
+/**
+ * Adds the slider to the page, and calls `show` with the TTL now and after each move.
+ *
+ * Each goal is `{ words, isMetBy(ttl) }`. The button `next` stands out when all are met.
+ */
+function addTtlSlider(goals, show) {
+  const label = h("label", { for: "ttl" });
+  const goalList = h("ul", { id: "goals", "aria-label": "Goals" });
+  const slider = h("input", {
+    type: "range",
+    id: "ttl",
+    max: TTLS.length - 1,
+    value: TTLS.indexOf(player.ttl),
+    "aria-describedby": "goals",
+  });
+
+  function update() {
+    const ttl = TTLS[slider.value];
+    player.ttl = ttl;
+
+    const duration = counted(ttl, "second");
+    label.replaceChildren("Cities remember for ", h("b", {}, duration));
+    slider.setAttribute("aria-valuetext", duration);
+
+    goalList.replaceChildren(...goals.map((goal) => goalItem(goal, ttl)));
+    const areAllMet = goals.every((goal) => goal.isMetBy(ttl));
+    byId("next").classList.toggle("quiet", !areAllMet);
+    show(ttl);
+  }
+
+  const shortest = h("span", { "aria-hidden": "true" }, `${TTLS[0]} s`);
+  const longest = h("span", { "aria-hidden": "true" }, `${TTLS.at(-1)} s`);
+  const range = h("div", { class: "range" }, shortest, slider, longest);
+  byId("extra").append(goalList, h("div", { class: "slider" }, label, range));
+
+  slider.addEventListener("input", update);
+  lead(slider);
+  update();
+}
+
+function goalItem(goal, ttl) {
+  if (goal.isMetBy(ttl)) {
+    return h("li", { class: "met" }, glyph("met"), h("b", {}, "Done: "), goal.words);
+  }
+  return h("li", {}, glyph("open"), h("b", {}, "Goal: "), goal.words);
+}
