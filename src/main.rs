@@ -66,7 +66,7 @@ enum Command {
     ///
     /// The playground gives the same results as `edgelag run`, without a network connection. Its
     /// address contains the scenario, so a link shows the same results wherever the playground
-    /// runs. Its list of scenarios starts with twelve lessons.
+    /// runs. Its list of scenarios starts with the lessons.
     #[command(after_help = PlayArgs::EXAMPLES)]
     Play(PlayArgs),
     /// Print a JSON Schema, shell completions or manual pages

@@ -15,6 +15,12 @@ pub(crate) enum RequestError {
     NoStaleRead,
     #[error("the scenario has no such read")]
     UnknownRead,
+    #[error("there is no lesson `{name}`")]
+    UnknownLesson { name: String },
+    #[error("`{control}` has no such choice")]
+    UnknownChoice { control: String },
+    #[error("{prediction} is no answer to this question")]
+    ImpossiblePrediction { prediction: f64 },
     #[error(transparent)]
     Scenario(#[from] LoadError),
     #[error(transparent)]

@@ -21,7 +21,9 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_core::base::Bytes;
 use error::RequestError;
-pub use lessons::{Lesson, Prediction, lessons};
+pub use lessons::{
+    Choice, Control, Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit, lessons,
+};
 pub use library::{Library, library};
 pub use scenario_text::ScenarioText;
 
@@ -41,6 +43,10 @@ enum Request {
     Reads(reads::Readers),
     /// Explains a stale read of the moving world.
     Explain(explain::StaleRead),
+    /// Judges the prediction of a student.
+    Predict(lessons::Guess),
+    /// Runs a lesson with the settings that a student has chosen.
+    Try(lessons::Attempt),
 }
 
 /// Answers a request with a JSON object, which is a [`failure`] if the request fails. To stop it,
@@ -57,6 +63,8 @@ fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
         Request::Record(scenario) => to_json(&explain::record_world(&scenario)?),
         Request::Reads(readers) => to_json(&reads::simulate(readers)?),
         Request::Explain(read) => to_json(&explain::explain(&read)?),
+        Request::Predict(guess) => to_json(&lessons::feedback(&guess)?),
+        Request::Try(attempt) => to_json(&lessons::outcome(&attempt)?),
     };
     Ok(answer)
 }
@@ -80,7 +88,11 @@ pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
         Request::Run(request) => request.scenario,
         Request::Record(scenario) => scenario,
         Request::Explain(read) => read.scenario,
-        Request::Check(_) | Request::Set(_) | Request::Reads(_) => return None,
+        Request::Check(_)
+        | Request::Set(_)
+        | Request::Reads(_)
+        | Request::Predict(_)
+        | Request::Try(_) => return None,
     };
     Some(scenario.load().ok()?.max_memory)
 }

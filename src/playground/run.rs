@@ -7,8 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::RequestError;
 use crate::scenario_text::ScenarioText;
-use edgelag_api::{Estimate, GoalCheck, Options, Results};
-use edgelag_experiment::TheoryRow;
+use edgelag_api::{Estimate, Options, Results};
 use edgelag_report::{Excerpt, PageContent};
 use edgelag_scenario::Setting;
 
@@ -41,42 +40,7 @@ pub(super) struct RunResults {
     report: Excerpt,
     /// Without those of single locations.
     estimates: Vec<Estimate>,
-    goals: Vec<GoalCheck>,
     files: BTreeMap<String, String>,
-    /// Lessons show these beside their estimates.
-    formulas: Vec<FormulaValue>,
-}
-
-/// The value that a formula gives for a row of the summary.
-#[derive(Debug, Serialize)]
-struct FormulaValue {
-    namespace: String,
-    location: String,
-    op: &'static str,
-    metric: &'static str,
-    stat: &'static str,
-    unit: &'static str,
-    value: f64,
-    expression: &'static str,
-    /// The meaning of the symbols in the expression.
-    symbols: &'static str,
-}
-
-impl FormulaValue {
-    fn of(known: &TheoryRow) -> FormulaValue {
-        let row = &known.simulated;
-        FormulaValue {
-            namespace: row.scope().namespace_or_star().to_owned(),
-            location: row.scope().location_or_star().to_owned(),
-            op: row.op().name(),
-            metric: row.metric().name(),
-            stat: row.stat().name(),
-            unit: row.unit().name(),
-            value: known.theory,
-            expression: known.formula.expression,
-            symbols: known.formula.symbols,
-        }
-    }
 }
 
 /// Runs a scenario as `edgelag run` does.
@@ -97,9 +61,7 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
     Ok(RunResults {
         report: excerpt(&results),
         estimates: overall.map(Estimate::from).collect(),
-        goals: results.goals().collect(),
         files,
-        formulas: results.theory().iter().map(FormulaValue::of).collect(),
     })
 }
 

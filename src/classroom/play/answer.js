@@ -46,16 +46,11 @@ class AnswerView {
   lastFinished = null;
   earlier = null;
 
-  /** `isWithheld(text)` says whether a warning would give away the solution of a lesson. */
-  constructor({ isWithheld }) {
-    this.isWithheld = isWithheld;
-  }
-
   clear() {
     this.run = null;
     this.lastFinished = null;
     this.earlier = null;
-    for (const id of ["answer", "before", "goals", "warnings", "evidence"]) {
+    for (const id of ["answer", "before", "warnings", "evidence"]) {
       byId(id).replaceChildren();
     }
   }
@@ -93,12 +88,7 @@ class AnswerView {
   showReport({ verdict, evidence, notes }) {
     showExcerpt(byId("answer"), verdict);
     showExcerpt(byId("evidence"), evidence);
-    for (const warning of byId("answer").querySelectorAll(".warning")) {
-      if (this.isWithheld(warning.textContent)) warning.remove();
-    }
-
-    const shown = notes.filter((note) => !this.isWithheld(note));
-    byId("warnings").replaceChildren(...shown.map((note) => h("li", {}, `Note: ${note}`)));
+    byId("warnings").replaceChildren(...notes.map((note) => h("li", {}, `Note: ${note}`)));
   }
 
   /** The answer before the last change, so that the reader sees what the change did. */

@@ -1,11 +1,13 @@
-// Lessons: a story, a prediction, the result beside it, and a change that meets the goals.
+// Lessons: a story, a prediction, the answer with its reason, and a task. The engine words all
+// results (src/playground/lessons); this script lays them out.
 
-const SOLVED = "edgelag lessons";
+/** The key under which the browser stores the names of the solved lessons. */
+const SOLVED_KEY = "edgelag lessons";
 
 /** The names of the solved lessons. Browsers may refuse to store them. */
 function solvedLessons() {
   try {
-    return new Set(JSON.parse(localStorage.getItem(SOLVED) ?? "[]"));
+    return new Set(JSON.parse(localStorage.getItem(SOLVED_KEY) ?? "[]"));
   } catch {
     return new Set();
   }
@@ -13,326 +15,217 @@ function solvedLessons() {
 
 function markSolved(name) {
   try {
-    localStorage.setItem(SOLVED, JSON.stringify([...solvedLessons().add(name)]));
+    localStorage.setItem(SOLVED_KEY, JSON.stringify([...solvedLessons().add(name)]));
   } catch {
     // The lesson works without it.
   }
 }
 
-/** Paragraphs, with `code` between backticks. */
-function paragraphs(text, attributes = {}) {
-  const parts = (line) =>
-    line.split("`").map((part, at) => (at % 2 === 1 ? h("code", {}, part) : part));
-  return text
-    .trim()
-    .split(/\n\s*\n/)
-    .map((paragraph) => h("p", attributes, ...parts(paragraph.replace(/\s+/g, " "))));
+/** Keeps numbers and their units in one line. */
+function withUnbrokenUnits(text) {
+  return text.replace(/(\d) (%|(?:ms|s|min)\b)/g, "$1\u00a0$2");
 }
 
-/** Whether an answer is a common one: they differ by less than a tenth. */
-function isNear(known, answer) {
-  return Math.abs(answer - known) <= known / 10;
+/** The paragraphs of a text, which empty lines separate. */
+function paragraphs(text) {
+  const lines = text.trim().split(/\n\s*\n/);
+  return lines.map((line) => h("p", {}, withUnbrokenUnits(line.replace(/\s+/g, " "))));
 }
 
+/** A part of a lesson. A presentation shows one at a time. */
+function lessonPart(name, ...children) {
+  return h("section", { "data-part": name }, ...children);
+}
+
+/** A chart that the engine has drawn; nothing for `null`. */
+function lessonChart(drawing, { hasCaption = true } = {}) {
+  if (!drawing) return [];
+
+  const figure = h("figure");
+  // The engine escapes all texts in its drawings.
+  figure.innerHTML = drawing.svg;
+  if (hasCaption) {
+    const subtitle = h("span", { class: "fine" }, drawing.subtitle);
+    figure.prepend(h("figcaption", {}, h("b", {}, drawing.title), subtitle));
+  }
+  return [figure];
+}
+
+/** The page of the open lesson. It takes the place of the playground. */
 class Lessons {
+  /** The open lesson, as src/playground/lessons/lesson.rs defines it; null if none is open. */
+  lesson = null;
+  isRevealed = false;
+
   /**
-   * The summary appears in `end`, below the controls. `onReveal` is called when the results may be seen, and
-   * `onNext(name)` to open another lesson. `ask(request)` asks the engine.
+   * `simulator` and `checker` are engines; the second must be free for quick answers. Calls
+   * `onReveal()` when the answer appears, `onNext(name)` to open another lesson, and
+   * `onExplore(scenario)` to open the lesson's scenario in the playground.
    */
-  constructor(host, end, entries, { onReveal, onNext, ask }) {
-    Object.assign(this, {
-      host,
-      end,
-      entries,
-      onReveal,
-      onNext,
-      ask,
-      entry: null,
-      run: null,
-      prediction: null,
-      isRevealed: false,
-      isSolved: false,
-      isPresented: false,
-    });
+  constructor(host, lessons, { simulator, checker, onReveal, onNext, onExplore }) {
+    this.host = host;
+    this.lessons = lessons;
+    this.simulator = simulator;
+    this.checker = checker;
+    this.onReveal = onReveal;
+    this.onNext = onNext;
+    this.onExplore = onExplore;
   }
 
-  get isPredicting() {
-    return this.entry !== null && !this.isRevealed;
-  }
+  /** Opens the lesson that has this scenario, or else closes the open one. Returns if one is open. */
+  open({ name, text }) {
+    const lesson = this.lessons.find((other) => other.name === name && other.text === text) ?? null;
+    if (lesson === this.lesson) return lesson !== null;
 
-  /** Opens the lesson of a scenario; closes the lesson if the scenario has none. */
-  open(name) {
-    if (this.entry?.name === name) return;
-    const entry = this.entries.find((other) => other.name === name) ?? null;
-    Object.assign(this, { entry, run: null, first: null, own: null, prediction: null });
-    Object.assign(this, { isRevealed: false, isSolved: false, isAsked: false });
+    this.simulator.stop();
+    this.lesson = lesson;
+    this.isRevealed = false;
+    this.host.hidden = !lesson;
+    this.host.className = "";
+    this.host.replaceChildren();
+    if (!lesson) return false;
+
     this.draw();
+    this.host.scrollTo(0, 0);
+    scrollTo(0, 0);
+    return true;
   }
 
-  /** Shows the results, after the prediction or without one. */
-  reveal() {
-    if (!this.isPredicting) return;
-    this.isRevealed = true;
-    this.onReveal();
-    this.simulatePrediction();
-    if (this.run) this.show(this.run);
-    else this.draw();
+  /** The position of the open lesson, from 1. */
+  get number() {
+    return this.lessons.indexOf(this.lesson) + 1;
   }
 
-  /** Whether a text names the setting that solves the open task. */
-  isSolutionIn(text) {
-    const isNamed = (setting) => text.includes(`\`${setting.split("=")[0].split(".").at(-1)}\``);
-    return this.entry !== null && !this.isSolved && this.entry.lesson.solution.some(isNamed);
-  }
-
-  /** Runs a text of the open lesson, and keeps the result as `first` or `own`. */
-  async simulate(as, entry, text) {
-    const run = await this.ask({ request: "run", name: entry.name, text, files: [SUMMARY] });
-    if (this.entry !== entry) return;
-    this[as] ??= run;
-    if (!this.isPredicting) this.draw();
-  }
-
-  /** If the question asks for a setting, the answer is simulated. */
-  async simulatePrediction() {
-    const { entry, prediction } = this;
-    const { predicted_setting: path, prediction: asked } = entry.lesson;
-    if (!path || prediction === null) return;
-    const value = `"${prediction}${asked.number.unit}"`;
-    const { text } = await this.ask({ request: "set", text: entry.text, path, value });
-    await this.simulate("own", entry, text);
-  }
-
-  /** In a presentation, the summary is shown even if nobody has solved the task. */
-  setPresented(isPresented) {
-    if (this.isPresented === isPresented) return;
-    this.isPresented = isPresented;
-    this.draw();
-  }
-
-  /** Receives each finished run. */
-  show(run) {
-    if (!this.entry) return;
-    this.run = run;
-    const { goals } = run;
-    this.passes = goals.length > 0 && goals.every(({ status }) => status === "meets");
-    if (this.isRevealed && this.passes) {
-      this.isSolved = true;
-      markSolved(this.entry.name);
-    }
-    // The result of the story's own settings stays beside the prediction, even if a link or a slider was faster.
-    if (run.scenario.text === this.entry.text) this.first ??= run;
-    if (!this.first && !this.isAsked) this.simulate("first", this.entry, this.entry.text);
-    this.isAsked = true;
-    // A new form would lose what the learner is typing.
-    if (!this.isPredicting) this.draw();
-  }
-
+  /** Draws all parts at once. The style sheet hides those that would give the answer away. */
   draw() {
-    const { entry } = this;
-    this.host.hidden = !entry;
-    byId("present").hidden = !entry;
-    const hasSummary = this.isSolved || (this.isRevealed && this.isPresented);
-    this.end.replaceChildren(...(hasSummary ? this.summary(entry.lesson) : []));
-    document.documentElement.classList.toggle("predicting", this.isPredicting);
-    if (!entry) return;
-    const { lesson } = entry;
+    const { lesson } = this;
+    this.feedback = h("div", { id: "feedback", role: "status" });
+    this.playback = h("div");
+    const formula = h("div");
+    const chart = h("div");
+
+    // The first run of the task has the settings of the story. It ends while the student reads.
+    const task = new LessonTask(lesson, this.simulator, {
+      onSolved: () => {
+        this.host.classList.add("solved");
+        markSolved(lesson.name);
+      },
+    });
+    task.startOutcome.then((outcome) => {
+      chart.append(...lessonChart(outcome?.chart));
+      if (!outcome?.formula) return;
+      const text = h("p", { class: "fine" }, outcome.formula);
+      formula.append(h("details", {}, h("summary", {}, "The formula"), text));
+    });
+
+    const finding = h("div", {}, h("h2", {}, "Why"), paragraphs(lesson.finding), formula);
     this.host.replaceChildren(
-      part("story", paragraphs(lesson.story)),
-      part(
-        "question",
-        paragraphs(lesson.question, { class: "question" }),
-        this.isPredicting && this.form(lesson.prediction),
-      ),
-      ...(this.isPredicting ? [] : this.results(lesson)),
+      this.story(),
+      lessonPart("question", h("h2", {}, lesson.question.trim()), this.form()),
+      lessonPart("result", this.figure(), this.feedback),
+      lessonPart("finding", finding, chart),
+      lessonPart("world", this.playback),
+      task.element,
+      this.summary(),
     );
   }
 
-  form({ number, choice }) {
-    const submit = (event) => {
+  story() {
+    const { title, minutes, story } = this.lesson;
+    const place = `Lesson ${this.number} of ${this.lessons.length} · about ${minutes} minutes`;
+    const heading = [h("p", { class: "fine" }, place), h("h1", {}, title)];
+    return lessonPart("story", heading, paragraphs(story));
+  }
+
+  form() {
+    const { prediction, figure } = this.lesson;
+    const fields = prediction.choice
+      ? prediction.choice.map(predictionOption)
+      : predictionField(figure.unit);
+
+    const onsubmit = (event) => {
       event.preventDefault();
-      const given = new FormData(event.target).get("prediction");
-      if (given === null || given === "") return;
-      this.prediction = Number(given);
-      this.reveal();
+      this.predict(Number(new FormData(event.target).get("prediction")));
     };
-    const option = (text, at) =>
-      h(
-        "label",
-        {},
-        h("input", { type: "radio", name: "prediction", value: at + 1, required: true }),
-        h("span", {}, text),
-      );
-    const input = {
-      type: "number",
-      name: "prediction",
-      step: "any",
-      min: 0,
-      required: true,
-      "aria-label": "Prediction",
-    };
-    const fields = number
-      ? [h("label", {}, h("input", input), ` ${number.unit}`)]
-      : choice.options.map(option);
-    return h(
-      "form",
-      { id: "prediction", onsubmit: submit },
-      ...fields,
-      h("button", { type: "submit" }, "Predict"),
-    );
+    const button = h("button", { type: "submit" }, "Show the answer");
+    return h("form", { id: "prediction", onsubmit }, fields, button);
   }
 
-  results(lesson) {
-    return [
-      part(
-        "result",
-        this.verdict(lesson),
-        this.misunderstanding(lesson),
-        this.first?.files
-          ? [this.comparison(lesson), ...this.figures(lesson)]
-          : "The simulation is running.",
+  /** The one figure of the lesson, as the start of a sentence. */
+  figure() {
+    const { value, unit, label } = this.lesson.figure;
+    const text = withUnbrokenUnits(`${value} ${unit}`.trim());
+    return h("p", { id: "figure", tabindex: -1 }, h("b", {}, text), " ", label);
+  }
+
+  summary() {
+    const { name, text, summary, guarantee } = this.lesson;
+    const button = (id, label, onclick) => h("button", { type: "button", id, onclick }, label);
+
+    const next = this.lessons[this.number];
+    const buttons = [
+      next && button("next", `Next: ${next.title}`, () => this.onNext(next.name)),
+      button("explore", "Explore this scenario in the playground", () =>
+        this.onExplore({ name: `lesson-${name}`, text }),
       ),
-      this.first && part("finding", paragraphs(lesson.finding), this.formula(lesson)),
-      part(
-        "task",
-        h("h2", {}, "Your turn"),
-        paragraphs(lesson.change),
-        h("p", { class: "fine" }, "Use the sliders below."),
-        h("details", {}, h("summary", {}, "Hint"), paragraphs(lesson.hint)),
-      ),
-    ].filter(Boolean);
-  }
-
-  get isRight() {
-    const { number, choice } = this.entry.lesson.prediction;
-    if (choice) return this.prediction === choice.right;
-    return this.prediction >= number.accept[0] && this.prediction <= number.accept[1];
-  }
-
-  verdict({ prediction: { number, choice } }) {
-    if (this.prediction === null) return null;
-    const said = number
-      ? `${this.prediction} ${number.unit}`.trim()
-      : choice.options[this.prediction - 1];
-    return h(
-      "p",
-      { class: choice ? "said choice" : "said" },
-      "You predicted: ",
-      h("b", {}, said),
-      this.isRight ? " ✓" : " ✗",
-    );
-  }
-
-  /** The prediction and the answer as two bars. */
-  comparison({ prediction: { number }, figure, predicted_setting: isSetting }) {
-    if (!number || this.prediction === null) return null;
-    const simulated =
-      num(rowOf(this.first.files[SUMMARY], figure[0]).value) *
-      ({ "%": 100, ms: 1000 }[number.unit] ?? 1);
-    const answer = isSetting ? ["Answer", number.right] : ["Simulation", simulated];
-    const most = Math.max(this.prediction, answer[1]) || 1;
-    const row = ([name, value]) => {
-      const bar = h("i");
-      bar.style.width = `${Math.max((100 * value) / most, 0.5)}%`;
-      return [h("span", {}, name), bar, h("b", {}, `${short(value)} ${number.unit}`)];
-    };
-    return h("div", { class: "bars" }, [["You", this.prediction], answer].flatMap(row));
-  }
-
-  misunderstanding({ wrong }) {
-    if (this.prediction === null || this.isRight) return null;
-    const mistake = wrong.find(({ answer }) => isNear(parseFloat(answer), this.prediction));
-    return mistake && paragraphs(mistake.because, { class: "fine" });
-  }
-
-  /** The estimates that answer the question, each beside the value of its formula if one is known. */
-  figures({ figure, prediction, predicted_setting: isSetting }) {
-    const item = (run) => (wanted) => {
-      const { files } = run;
-      const [value, interval] = estimateOf(rowOf(files[SUMMARY], wanted));
-      const known = findRow(run.formulas, wanted);
-      return h(
-        "li",
-        {},
-        `${wanted.label}: `,
-        h("b", {}, value),
-        interval && h("span", { class: "fine" }, ` (${interval})`),
-        known &&
-          h(
-            "span",
-            { class: "theory" },
-            `Formula: ${writerOf(known.unit, known.stat)(known.value)}`,
-          ),
-      );
-    };
-    const heading = (text) => h("p", { class: "setting" }, text);
-    const { own } = this;
-    const missing = own ? "the scenario does not allow it." : "the simulation is running.";
-    const yours = `With your answer, ${this.prediction} ${prediction.number?.unit}: ${own?.files ? "" : missing}`;
-    const isChanged = isSetting || this.run?.scenario.text !== this.entry.text;
-    return [
-      isSetting && this.prediction !== null && heading(yours),
-      own?.files && h("ul", { class: "found own" }, figure.map(item(own))),
-      isChanged && heading("With the settings of the story:"),
-      h("ul", { class: "found" }, figure.map(item(this.first))),
     ];
+
+    return lessonPart(
+      "summary",
+      h("h2", {}, "Summary"),
+      paragraphs(summary),
+      h("p", {}, "Guarantee at stake: ", h("b", {}, guarantee)),
+      h("p", { class: "onward" }, buttons),
+    );
   }
 
-  /** The formula follows the explanation in words, and opens on request. */
-  formula({ figure }) {
-    const known = figure.map((wanted) => findRow(this.first.formulas ?? [], wanted)).find(Boolean);
-    const text =
-      known && h("p", { class: "fine formula" }, `${known.expression}; ${known.symbols}.`);
-    return known && h("details", {}, h("summary", {}, "The formula"), text);
+  /** Judges a number, or the position of an option, and shows the answer. */
+  async predict(prediction) {
+    const { lesson } = this;
+    const answer = await this.checker.ask({ request: "predict", lesson: lesson.name, prediction });
+    if (this.lesson !== lesson) return;
+
+    if (answer.failure) {
+      this.feedback.replaceChildren(h("p", { class: "notice" }, answer.failure));
+    } else {
+      this.feedback.replaceChildren(
+        h("p", { "data-grade": answer.grade }, withUnbrokenUnits(answer.heading)),
+        ...answer.remarks.flatMap(paragraphs),
+        ...lessonChart(answer.chart, { hasCaption: false }),
+      );
+    }
+
+    this.reveal();
+    // The form has gone, and the focus with it.
+    byId("figure").focus();
   }
 
-  summary(lesson) {
-    const next = this.entries[this.entries.indexOf(this.entry) + 1];
-    return [
-      h("h2", {}, this.isSolved && this.passes ? "Task solved ✓" : "Summary"),
-      ...paragraphs(lesson.summary),
-      h("p", {}, "Guarantee at stake: ", h("b", {}, lesson.guarantee)),
-      next &&
-        h(
-          "button",
-          { type: "button", id: "next", onclick: () => this.onNext(next.name) },
-          `Next: ${next.title}`,
-        ),
-    ].filter(Boolean);
+  /** Shows the answer, after a prediction or without one. */
+  reveal() {
+    if (this.isRevealed) return;
+    this.isRevealed = true;
+    this.host.classList.add("revealed");
+
+    // Remedies would solve the task.
+    const ask = (request) => this.simulator.ask(request);
+    showPlayback(this.playback, { scenario: this.lesson }, ask, { hasRemedies: false });
+    this.onReveal();
   }
 }
 
-/** A part of the lesson. A presentation shows one at a time. */
-function part(name, ...children) {
-  return h("section", { "data-part": name }, ...children.flat(2));
+function predictionOption({ text }, position) {
+  const radio = h("input", { type: "radio", name: "prediction", value: position, required: true });
+  return h("label", {}, radio, h("span", {}, text));
 }
 
-/** The row of a table for the estimate that a lesson asks for; undefined if there is none. */
-function rowOf(table, wanted) {
-  const [header, ...rows] = parseCsv(table);
-  const named = rows.map((cells) =>
-    Object.fromEntries(header.map((name, at) => [name, cells[at]])),
-  );
-  return findRow(named, wanted);
-}
-
-/** The same among rows with named cells. */
-function findRow(rows, { metric, op, stat, location = EVERYWHERE, namespace }) {
-  const isOurs = (row) => (namespace ? row.namespace === namespace : row.namespace !== EVERYWHERE);
-  const key = [metric, op, stat, location].join("\n");
-  return rows.find(
-    (row) => isOurs(row) && [row.metric, row.op, row.stat, row.location].join("\n") === key,
-  );
-}
-
-/** The value, and its interval if it has one. */
-function estimateOf(row) {
-  if (!row) return ["no data"];
-  const [value, lo, hi] = [row.value, row.ci_lo, row.ci_hi].map(num);
-  const write = writerOf(row.unit, row.stat);
-  if (value === null) return ["beyond the horizon"];
-  return [
-    write(value),
-    lo !== null && hi !== null && intervalText({ value, ci_lo: lo, ci_hi: hi }, write),
-  ];
+function predictionField(unit) {
+  const input = h("input", {
+    type: "number",
+    name: "prediction",
+    step: "any",
+    min: 0,
+    max: unit === "%" ? 100 : null,
+    required: true,
+  });
+  return h("label", {}, "Your prediction:", input, unit);
 }

@@ -5,7 +5,7 @@ class Library {
   /** The argument is the `Library` of src/playground/library.rs. */
   constructor({ starters, lessons, examples, systems }) {
     this.starters = starters;
-    this.lessons = lessons.map((lesson) => ({ ...lesson, text: lesson.scenario, lesson }));
+    this.lessons = lessons.map((lesson) => ({ ...lesson, text: lesson.scenario }));
     this.systems = systems.flatMap((family) => family.entries);
     this.groups = [
       { title: "Lessons", entries: this.lessons },
@@ -98,7 +98,7 @@ class Chooser {
 
   item(entry) {
     let { title } = entry;
-    if (entry.lesson) {
+    if (this.library.isLesson(entry.name)) {
       const mark = solvedLessons().has(entry.name) ? " ✓" : "";
       title = `${this.library.lessons.indexOf(entry) + 1}. ${title}${mark}`;
     }

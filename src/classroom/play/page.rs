@@ -14,6 +14,7 @@ const STYLE: &str = concat!(
     include_str!("play.css"),
     include_str!("library.css"),
     include_str!("editor.css"),
+    include_str!("lessons.css"),
     include_str!("presentation.css"),
 );
 
@@ -26,10 +27,10 @@ const SCRIPT: &str = concat!(
     include_str!("completion.js"),
     include_str!("controls.js"),
     include_str!("answer.js"),
-    include_str!("goals.js"),
     include_str!("comparison.js"),
     include_str!("playback.js"),
     include_str!("panels.js"),
+    include_str!("lesson_task.js"),
     include_str!("lessons.js"),
     include_str!("presentation.js"),
     include_str!("sharing.js"),
@@ -79,6 +80,7 @@ fn body() -> Markup {
         (header())
         noscript { p .notice { "The playground needs JavaScript." } }
         div #app { (setup()) (results()) }
+        main #lesson hidden {}
         (library_dialog())
         nav #steps aria-label="Presentation" hidden {
             button #leave type="button" title="Escape" { "End" }
@@ -113,9 +115,7 @@ fn setup() -> Markup {
         section #setup aria-label="Scenario" {
             h1 #title dir="auto" { "edgelag" }
             p #question dir="auto" {}
-            div #lesson hidden {}
             div #controls {}
-            div #solved role="status" {}
         }
     }
 }
@@ -124,14 +124,12 @@ fn setup() -> Markup {
 fn results() -> Markup {
     html! {
         main #results tabindex="-1" {
-            p #veil { "Your prediction comes first. Then the results appear here." }
             div #status { p #state { "Starting…" } }
             div #outcome {
                 div #answer .report aria-live="polite" aria-atomic="true" {}
                 ul #errors role="status" {}
             }
             p #before dir="auto" {}
-            ul #goals {}
             ul #warnings {}
             div #panels {
                 div .tabs role="tablist" aria-label="Details" {

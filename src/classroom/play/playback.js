@@ -1,7 +1,7 @@
 // The panel "Playback": one key of one trial on a map, with explanations of its stale reads.
 
 /** Records a trial of a run's scenario, and shows it. `ask(request)` asks the engine. */
-async function showPlayback(panel, run, ask) {
+async function showPlayback(panel, run, ask, { hasRemedies = true } = {}) {
   const { name, text } = run.scenario;
   const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
   panel.replaceChildren(waiting);
@@ -24,7 +24,7 @@ async function showPlayback(panel, run, ask) {
   if (!world.isConnected) return;
 
   const explain = (read) => ask({ request: "explain", name, text, ...read });
-  createWorld(world, recording, { onSelect: explainer(why, explain) });
+  createWorld(world, recording, { onSelect: explainer(why, explain, hasRemedies) });
 
   // In a presentation, the space bar plays.
   if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();
@@ -42,7 +42,7 @@ function untilVisible(element) {
 }
 
 /** The function that explains a selected read in an element, or empties that for `null`. */
-function explainer(element, explain) {
+function explainer(element, explain, hasRemedies) {
   let latest = null;
 
   return async (read) => {
@@ -51,7 +51,7 @@ function explainer(element, explain) {
     if (!read) return;
 
     // First what happened, then the remedies, which takes longer.
-    for (const withRemedies of [false, true]) {
+    for (const withRemedies of hasRemedies ? [false, true] : [false]) {
       const answer = await explain({ ...read, with_remedies: withRemedies });
       if (latest !== read) return;
 

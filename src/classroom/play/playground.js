@@ -28,23 +28,24 @@ class Playground {
       onMove: (control, at, isFinal) => this.move({ control, at, isFinal }),
     });
 
-    this.answer = new AnswerView({ isWithheld: (text) => this.lessons.isSolutionIn(text) });
+    this.answer = new AnswerView();
     this.comparison = new Comparison(byId("values"), createEngine(parts), this.checker);
     this.panels = new Panels(byId("panels"), {
       values: (run) => this.comparison.show(run),
       world: (run) => showPlayback(byId("world"), run, ask),
     });
 
-    this.lessons = new Lessons(byId("lesson"), byId("solved"), library.lessons, {
+    this.lessons = new Lessons(byId("lesson"), library.lessons, {
+      simulator: explainer,
+      checker: this.checker,
       onReveal: () => this.presentation.revealed(),
       onNext: (name) => this.choose(name),
-      ask,
+      onExplore: async (scenario) => {
+        await this.open(scenario);
+        this.saveAddress({ isNewEntry: true });
+      },
     });
-    this.presentation = new Presentation({
-      lessons: this.lessons,
-      panels: this.panels,
-      onStep: () => this.saveAddress(),
-    });
+    this.presentation = new Presentation(this.lessons, { onStep: () => this.saveAddress() });
   }
 
   /** Opens a scenario of the library. */
@@ -63,14 +64,17 @@ class Playground {
       this.answer.clear();
       this.controls.clear();
       this.comparison.clear();
-      this.panels.clear(this.library.isLesson(name) ? "world" : "charts");
+      this.panels.clear("charts");
       this.chooser.mark(name);
       byId("title").textContent = name;
       byId("question").textContent = "";
     }
 
-    this.lessons.open(name);
-    await this.change(scenario);
+    const isLesson = this.lessons.open(scenario);
+    byId("app").hidden = isLesson;
+    byId("present").hidden = !isLesson;
+    if (isLesson) this.scenario = { name, text: scenario.text };
+    else await this.change(scenario);
   }
 
   type(text) {
@@ -153,9 +157,7 @@ class Playground {
     this.answer.show(run, isPresent);
     if (!isPresent || !run.isFinal) return;
 
-    showGoals(byId("goals"), this.lessons.entry ? run.goals : []);
     this.panels.show(run);
-    this.lessons.show(run);
   }
 
   /** Shows errors in place of the answer, and marks them in the text. An empty list clears them. */
@@ -186,7 +188,8 @@ class Playground {
   /** Follows the address after Back, Forward or a pasted link. */
   async followAddress() {
     const scenario = await scenarioAt(location.hash, this.library);
-    if (scenario && scenario.text !== this.scenario.text) await this.open(scenario);
+    const isOpen = scenario?.name === this.scenario.name && scenario.text === this.scenario.text;
+    if (scenario && !isOpen) await this.open(scenario);
     this.presentation.follow(location.hash);
   }
 }

@@ -1,86 +1,105 @@
-// A lesson for a projector: large type, one step at a time. Each step shows some parts of the page; the style sheet
-// hides the others.
+// A lesson for a projector: large type, and one of its parts at a time.
 
+/** The parts of a lesson, in their order. */
 const STEPS = ["story", "question", "result", "finding", "world", "task", "summary"];
-/** The first step that shows the results. */
-const RESULT = STEPS.indexOf("result");
+/** The first step that shows the answer. */
+const RESULT_STEP = STEPS.indexOf("result");
 /** Marks a presentation in the address: `#05-what-a-ttl-costs&present=3`. */
 const PRESENT = "&present";
 
+/** Presenters send these keys. */
+const PAGE_KEYS = { PageDown: 1, PageUp: -1 };
+const ARROW_KEYS = { ArrowRight: 1, ArrowLeft: -1 };
+
 class Presentation {
+  /** The position in `STEPS`; null outside a presentation. */
+  step = null;
+
   /** Calls `onStep()` after each step and at the end. */
-  constructor({ lessons, panels, onStep }) {
-    Object.assign(this, { lessons, panels, onStep, at: null });
+  constructor(lessons, { onStep }) {
+    this.lessons = lessons;
+    this.onStep = onStep;
+
     byId("present").addEventListener("click", () => this.go(0));
     byId("leave").addEventListener("click", () => this.leave());
-    byId("back").addEventListener("click", () => this.go(this.at - 1));
-    byId("forward").addEventListener("click", () => this.go(this.at + 1));
+    byId("back").addEventListener("click", () => this.go(this.step - 1));
+    byId("forward").addEventListener("click", () => this.go(this.step + 1));
     addEventListener("keydown", (event) => this.key(event));
   }
 
   get isOn() {
-    return this.at !== null;
+    return this.step !== null;
   }
 
   /** The part of the address that names the present step. */
   get address() {
-    return this.isOn ? `${PRESENT}=${this.at + 1}` : "";
+    return this.isOn ? `${PRESENT}=${this.step + 1}` : "";
   }
 
-  /** Shows the step that an address names. */
+  /** Shows the step that an address names, or ends the presentation if it names none. */
   follow(address) {
-    const [, step] = address.split(PRESENT);
-    if (step !== undefined && this.lessons.entry) this.go((Number(step.slice(1)) || 1) - 1);
-    else if (this.isOn) this.leave();
+    const [, suffix] = address.split(PRESENT);
+    if (suffix !== undefined && this.lessons.lesson) {
+      const number = Number(suffix.slice("=".length)) || 1;
+      this.go(number - 1);
+    } else if (this.isOn) {
+      this.leave();
+    }
   }
 
-  /** Shows a step. */
   go(step) {
-    this.at = Math.min(Math.max(step, 0), STEPS.length - 1);
-    if (this.at >= RESULT) this.lessons.reveal();
+    this.step = Math.min(Math.max(Math.trunc(step), 0), STEPS.length - 1);
+    if (this.step >= RESULT_STEP) this.lessons.reveal();
     this.draw();
   }
 
-  /** The class has predicted, or does not want to. */
+  /** The class has predicted, so the answer follows. */
   revealed() {
-    if (this.isOn && this.at < RESULT) this.go(RESULT);
+    if (this.isOn && this.step < RESULT_STEP) this.go(RESULT_STEP);
   }
 
   leave() {
-    this.at = null;
+    this.step = null;
     this.draw();
   }
 
   draw() {
+    const name = STEPS[this.step] ?? "";
     const root = document.documentElement;
     root.classList.toggle("presenting", this.isOn);
-    root.dataset.step = STEPS[this.at] ?? "";
-    this.lessons.setPresented(this.isOn);
+    root.dataset.step = name;
+
+    const { host } = this.lessons;
+    for (const part of host.children) part.classList.toggle("present", part.dataset.part === name);
+    host.scrollTo(0, 0);
     byId("steps").hidden = !this.isOn;
-    byId("position").textContent = `${this.at + 1} / ${STEPS.length}`;
-    byId("app").scrollTo(0, 0);
-    // Arrow keys must not reach a slider that is no longer visible.
+    byId("position").textContent = `${this.step + 1} / ${STEPS.length}`;
+
+    // Arrow keys must not reach a control that is no longer visible.
     document.activeElement?.blur();
-    if (STEPS[this.at] === "world") this.showWorld();
+    // The space bar plays.
+    if (name === "world") host.querySelector(".play")?.focus();
+
     document.dispatchEvent(new Event("textsize"));
     this.onStep();
   }
 
-  /** The space bar plays. */
-  showWorld() {
-    this.panels.choose("world");
-    byId("world").querySelector(".play")?.focus();
-  }
-
-  /** Presenters send PageUp and PageDown. In fields, arrow keys keep their meaning. */
   key(event) {
-    if (!this.isOn || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey)
+    const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
+    if (!this.isOn || event.defaultPrevented || hasModifier) return;
+
+    if (event.key === "Escape") {
+      event.preventDefault();
+      this.leave();
       return;
+    }
+
+    // In fields, arrow keys keep their meaning.
     const isField = event.target.matches("input, select, textarea");
-    const steps = { PageDown: 1, PageUp: -1, ...(isField ? {} : { ArrowRight: 1, ArrowLeft: -1 }) };
-    if (event.key === "Escape") this.leave();
-    else if (steps[event.key]) this.go(this.at + steps[event.key]);
-    else return;
-    event.preventDefault();
+    const direction = PAGE_KEYS[event.key] ?? (isField ? undefined : ARROW_KEYS[event.key]);
+    if (direction) {
+      event.preventDefault();
+      this.go(this.step + direction);
+    }
   }
 }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::DESK;
 use super::driver::Browser;
-use super::playground::{FINISHED, Served};
+use super::playground::Served;
 use crate::edgelag::Folder;
 
 /// WebDriver, 17.4.2.
@@ -12,57 +12,59 @@ const PAGE_UP: &str = "\u{E00E}";
 const PAGE_DOWN: &str = "\u{E00F}";
 const RIGHT: &str = "\u{E014}";
 const ESCAPE: &str = "\u{E00C}";
+const ENTER: &str = "\u{E007}";
 
-/// The visible parts of the page, by their selectors.
+/// The names of the visible parts of the lesson, and `top` for the header of the page.
 fn visible(browser: &Browser) -> Value {
     browser.eval(
-        "const parts = ['#top', '#title', '#prediction', '.found li', '.world', '#controls', '#solved'];
-         return parts.filter((part) => document.querySelector(part)?.getClientRects().length > 0);",
+        "return [...document.querySelectorAll('#top, [data-part]')]
+            .filter((part) => part.checkVisibility())
+            .map((part) => part.dataset.part ?? part.id);",
     )
 }
 
-/// Each step shows its parts. The prediction of the class stands beside the result and the formula.
+/// Each step shows one part. The prediction of the class stands beside the answer.
 #[test]
 #[ignore = "needs Chromium"]
 fn a_lesson_is_presented_step_by_step() {
     let browser = Browser::start();
     let served = Served::start(Folder::empty().edgelag("play --address 127.0.0.1:0"));
-    browser.open_address(
-        &format!("{}#05-what-a-ttl-costs&present", served.address),
-        DESK,
-    );
-    browser.wait_for(FINISHED);
-    assert_eq!(visible(&browser), json!(["#title"]));
+    let address = format!("{}#05-what-a-ttl-costs&present", served.address);
+    browser.open_address(&address, DESK);
+    browser.wait_for("document.querySelector('.presenting .present')");
+    assert_eq!(visible(&browser), json!(["story"]));
+
     browser.press(PAGE_DOWN);
-    assert_eq!(visible(&browser), json!(["#prediction"]));
+    assert_eq!(visible(&browser), json!(["question"]));
     browser.click("#prediction input");
-    browser.press("20\u{E007}");
-    browser.wait_for("document.querySelector('.found b')");
-    assert_eq!(visible(&browser), json!([".found li"]));
-    let text = browser.eval("return document.querySelector('[data-part=result]').innerText");
-    let text = text.as_str().expect("it is text");
-    // The right answer of the lesson is 66 %, by simulation and by formula.
-    assert!(
-        text.contains("20 %") && text.matches("66.").count() == 2,
-        "{text}"
-    );
-    browser.press(&PAGE_DOWN.repeat(2));
+    browser.press(&format!("20{ENTER}"));
+    browser.wait_for("document.querySelector('[data-grade]')");
+    assert_eq!(visible(&browser), json!(["result"]));
+    let text = browser.eval("return document.querySelector('.present').innerText");
+    let text = text.as_str().expect("it is text").replace('\u{a0}', " ");
+    assert!(text.starts_with("66 %") && text.contains("20 %"), "{text}");
+
+    browser.press(PAGE_DOWN);
+    assert_eq!(visible(&browser), json!(["finding"]));
+    browser.press(PAGE_DOWN);
     browser.wait_for("document.querySelector('.world')");
-    assert_eq!(visible(&browser), json!([".world"]));
+    assert_eq!(visible(&browser), json!(["world"]));
     browser.press(RIGHT);
-    assert_eq!(visible(&browser), json!(["#controls"]));
+    assert_eq!(visible(&browser), json!(["task"]));
+
+    // The summary follows, although nobody has solved the task.
     browser.press(RIGHT);
-    assert_eq!(visible(&browser), json!(["#solved"]));
+    assert_eq!(visible(&browser), json!(["summary"]));
     browser.press(PAGE_UP);
-    assert_eq!(
-        browser.eval("return location.hash"),
-        "#05-what-a-ttl-costs&present=6"
-    );
+    browser.wait_for("location.hash === '#05-what-a-ttl-costs&present=6'");
+
     browser.press(ESCAPE);
     assert_eq!(
         visible(&browser),
-        json!(["#top", "#title", ".found li", ".world", "#controls"])
+        json!([
+            "top", "story", "question", "result", "finding", "world", "task"
+        ])
     );
-    assert_eq!(browser.eval("return location.hash"), "#05-what-a-ttl-costs");
+    browser.wait_for("location.hash === '#05-what-a-ttl-costs'");
     assert_eq!(browser.console(), Vec::<String>::new());
 }

@@ -105,42 +105,6 @@ fn every_choice_can_be_set() {
     assert!(valid > 100, "{valid}");
 }
 
-/// The lessons name the setting of their task. It comes first, and each of its values is valid.
-#[test]
-fn lessons_show_the_setting_of_their_task() {
-    for lesson in edgelag_playground::lessons() {
-        let answer = ask(&json!({ "request": "check", "name": "mine", "text": lesson.scenario }));
-        let named = answer["controls"]
-            .as_array()
-            .unwrap_or_else(|| panic!("{}: {answer}", lesson.name));
-        let named: Vec<&Value> = named
-            .iter()
-            .take_while(|control| control["is_named"] == true)
-            .collect();
-        let paths: Vec<&str> = named
-            .iter()
-            .filter_map(|control| control["path"].as_str())
-            .collect();
-        for setting in &lesson.solution {
-            let (path, _) = setting
-                .split_once('=')
-                .expect("a solution is an assignment");
-            assert!(paths.contains(&path), "{}: {paths:?}", lesson.name);
-        }
-        for (path, control) in paths.iter().zip(&named) {
-            for choice in control["choices"].as_array().expect("a list") {
-                let [label, value] =
-                    ["label", "value"].map(|key| choice[key].as_str().expect("it is text"));
-                let changed = set(lesson.scenario, path, value);
-                assert!(
-                    has(&controls(&changed), path, label),
-                    "{path} = {label}:\n{changed}"
-                );
-            }
-        }
-    }
-}
-
 const NAMED: &str =
     "[play]\n\"trials\" = [3, 4]\n\"namespace.preferences.cache.edge.ttl\" = [\"20s\", \"5s\"]\n";
 

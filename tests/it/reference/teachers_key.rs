@@ -17,54 +17,66 @@ pub(super) fn page() -> String {
 }
 
 fn section(number: usize, lesson: &Lesson) -> String {
-    let mut mistakes = String::new();
-    for wrong in &lesson.wrong_answers {
-        let answer = wrong_answer(&lesson.prediction, &wrong.answer);
-        mistakes += &format!("- *{answer}*: {}\n", wrong.because);
-    }
-
     format!(
         "\n## {number}. {title}\n\n\
          {minutes} minutes. Guarantee at stake: {guarantee}.\n\n\
          **Question:** {question}\n\n\
          **Answer:** {answer}\n\n\
          **Common wrong answers:**\n\n{mistakes}\n\
-         **An example from the first trial:**\n\n{example}\n\n\
-         **Solution of the task:** `{solution}`\n\n\
+         **On the map:**\n\n{moments}\n\n\
+         **A solution of the task:**\n\n{solution}\n\
          **For the discussion:** {discussion}\n",
         title = lesson.title,
         minutes = lesson.minutes,
         guarantee = lesson.guarantee,
         question = lesson.question.trim(),
-        answer = right_answer(&lesson.prediction),
-        example = lesson.why.trim(),
-        solution = lesson.solution.join("` and `"),
+        answer = answer(lesson),
+        mistakes = mistakes(&lesson.prediction),
+        moments = lesson.moments.trim(),
+        solution = solution(lesson),
         discussion = lesson.teacher.trim(),
     )
 }
 
-fn right_answer(prediction: &Prediction) -> String {
-    match prediction {
-        Prediction::Choice { options, right } => options[right - 1].clone(),
-        Prediction::Number {
-            unit,
-            right,
-            accept: [from, to],
-        } => {
-            let with_unit = |number: &f64| format!("{number} {unit}").trim_end().to_owned();
-            format!(
-                "{} (from {from} to {} counts as right)",
-                with_unit(right),
-                with_unit(to)
-            )
-        }
+/// The right option if there are any, and the figure.
+fn answer(lesson: &Lesson) -> String {
+    let figure = &lesson.figure;
+    let sentence = format!("{} {}", figure.text(), figure.label);
+    let Prediction::Choice(options) = &lesson.prediction else {
+        return sentence;
+    };
+
+    let right = options.iter().find(|it| it.wrong_because.is_none());
+    match right {
+        Some(option) if option.text != figure.text() => format!("{} {sentence}", option.text),
+        _ => sentence,
     }
 }
 
-/// A lesson names a wrong option by its number.
-fn wrong_answer<'a>(prediction: &'a Prediction, answer: &'a str) -> &'a str {
-    match (prediction, answer.parse::<usize>()) {
-        (Prediction::Choice { options, .. }, Ok(number)) => &options[number - 1],
-        _ => answer,
+fn mistakes(prediction: &Prediction) -> String {
+    let item = |answer: &str, reason: &str| {
+        format!("- *{answer}*: {}\n", reason.trim().replace('\n', " "))
+    };
+
+    match prediction {
+        Prediction::Number { mistakes } => mistakes
+            .iter()
+            .map(|mistake| item(&mistake.answer, &mistake.because))
+            .collect(),
+        Prediction::Choice(options) => options
+            .iter()
+            .filter_map(|option| Some(item(&option.text, option.wrong_because.as_ref()?)))
+            .collect(),
     }
+}
+
+/// The buttons to press.
+fn solution(lesson: &Lesson) -> String {
+    let mut list = String::new();
+    for control in &lesson.controls {
+        if control.solution != control.start {
+            list += &format!("- {}: **{}**\n", control.label, control.solution);
+        }
+    }
+    list
 }

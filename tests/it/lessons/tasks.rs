@@ -1,0 +1,130 @@
+//! Each task is solved with its controls.
+
+use edgelag_playground::{Control, Lesson, Reading, lessons};
+use edgelag_scenario::{Setting, load};
+use serde_json::{Value, json};
+
+use super::{ask, lesson, run};
+
+/// Presses one button of each control.
+fn attempt(lesson: &Lesson, choices: &[&str]) -> Value {
+    let outcome = ask(&json!({ "request": "try", "lesson": lesson.name, "choices": choices }));
+    assert!(outcome["failure"].is_null(), "{}: {outcome}", lesson.name);
+    outcome
+}
+
+fn labels(lesson: &Lesson, label: fn(&Control) -> &str) -> Vec<&str> {
+    lesson.controls.iter().map(label).collect()
+}
+
+#[test]
+#[ignore = "slow: 10 s"]
+fn the_controls_reach_a_solution_and_do_not_start_at_one() {
+    for lesson in lessons() {
+        let start = attempt(lesson, &labels(lesson, |control| &control.start));
+        assert_eq!(start["is_solved"], false, "{}", lesson.name);
+        let has_chart = start["chart"].is_object();
+        assert_eq!(has_chart, lesson.chart.is_some(), "{}", lesson.name);
+
+        let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
+        assert_eq!(solution["is_solved"], true, "{}: {solution}", lesson.name);
+
+        // Each goal is in the words of the story, and the first shows no second value of the figure.
+        let goals = start["goals"].as_array().unwrap();
+        assert_eq!(goals.len(), lesson.goals.len(), "{}", lesson.name);
+        for goal in goals {
+            let is_worded = lesson.goals.values().any(|label| goal["label"] == **label);
+            assert!(is_worded, "{}: {goal}", lesson.name);
+        }
+        let has_other_goal =
+            lesson.figure.reading == Reading::Setting || lesson.name.starts_with("01");
+        if !has_other_goal {
+            assert_eq!(goals[0]["value"], lesson.figure.text(), "{}", lesson.name);
+        }
+    }
+}
+
+/// Otherwise the texts would describe one run, and the task would begin with another.
+#[test]
+#[ignore = "slow: 8 s"]
+fn the_controls_start_at_the_settings_of_the_story() {
+    for lesson in lessons() {
+        let controls = lesson.controls.iter();
+        let settings: Vec<String> = controls.map(|it| it.setting(&it.start).unwrap()).collect();
+        let settings: Vec<&str> = settings.iter().map(String::as_str).collect();
+
+        let estimates =
+            |settings| format!("{:?}", Vec::from_iter(run(lesson, settings).estimates()));
+        assert!(estimates(&settings) == estimates(&[]), "{}", lesson.name);
+    }
+}
+
+#[test]
+fn every_button_gives_a_valid_scenario() {
+    let no_files = |_: &str| Err("a lesson names no files".to_owned());
+
+    for lesson in lessons() {
+        for control in &lesson.controls {
+            for choice in &control.choices {
+                let setting = control.setting(&choice.label).unwrap();
+                let settings = [Setting::from_set(&setting)];
+                let text = lesson.scenario.as_bytes();
+                if let Err(error) = load(lesson.name, text, &settings, &no_files) {
+                    panic!("{}: {setting}: {error}", lesson.name);
+                }
+            }
+        }
+    }
+}
+
+/// A student never sees a key of a scenario, let alone types one.
+#[test]
+fn no_text_for_students_has_a_key_or_code() {
+    for lesson in lessons() {
+        let texts = [
+            &lesson.story,
+            &lesson.finding,
+            &lesson.task,
+            &lesson.hint,
+            &lesson.summary,
+        ];
+        for text in texts {
+            let has_code = text.contains(['`', '{', '_']) || text.contains("namespace.");
+            assert!(!has_code, "{}: {text}", lesson.name);
+        }
+    }
+}
+
+/// Expected: what the hints and summaries say about these settings.
+#[test]
+#[ignore = "slow: 8 s"]
+fn shortcuts_miss_a_goal_and_second_ways_do_not() {
+    let attempts: [(usize, &[&str], bool); 13] = [
+        (1, &["2"], false),
+        (2, &["3", "1"], false),
+        (4, &["repairs it in the background"], false),
+        (7, &["5 s", "60 s", "it got the article"], false),
+        (7, &["60 s", "5 s", "it got the article"], false),
+        (7, &["30 s", "30 s", "it got the article"], false),
+        (8, &["60 s", "yes"], true),
+        (9, &["the phone, again if the counter has changed"], false),
+        (10, &["20 s", "none"], false),
+        (11, &["2", "yes"], false),
+        (13, &["2 s", "20 ms", "at once"], false),
+        (13, &["10 s", "200 ms", "when a standby has it"], false),
+        (14, &["30 s", "1 min"], false),
+    ];
+
+    for (number, choices, solves) in attempts {
+        let outcome = attempt(lesson(number), choices);
+        assert_eq!(outcome["is_solved"], solves, "{number}: {choices:?}");
+    }
+}
+
+#[test]
+fn unknown_buttons_are_refused() {
+    for choices in [json!([]), json!(["7 s"])] {
+        let request = json!({ "request": "try", "lesson": lesson(5).name, "choices": choices });
+        assert_eq!(ask(&request)["failure"], "`TTL` has no such choice");
+    }
+}
