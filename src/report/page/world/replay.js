@@ -146,11 +146,21 @@ class Replay {
       .map((message) => (message.arrives_ns - message.sent_ns) / 1e9)
       .sort((a, b) => a - b);
     const typical = durations[durations.length >> 1] ?? 0.1;
-    return messages.map((message) => {
-      const start = secondsOf(message.sent_ns);
-      const arrival = message.is_lost ? start + typical : this.until + typical;
-      return { ...message, start, end: secondsOf(message.arrives_ns) ?? arrival };
+
+    const timed = messages.map((message) => {
+      const sent = secondsOf(message.sent_ns);
+      const arrival = message.is_lost ? sent + typical : this.until + typical;
+      const end = secondsOf(message.arrives_ns) ?? arrival;
+      return { ...message, start: this.departure(message.from, sent, end), end };
     });
+    return timed.sort((a, b) => a.start - b.start);
+  }
+
+  /** A message that outlasts an outage of its sender has waited there, and leaves only after it. */
+  departure(sender, sent, end) {
+    const isOutlasted = ({ is_outage, locations, from, until }) =>
+      is_outage && locations.includes(sender) && sent <= from && until <= end;
+    return this.faults.findLast(isOutlasted)?.until ?? sent;
   }
 
   /** The stores of one type at one location are shown as one. */
