@@ -39,12 +39,10 @@ struct Queue {
 
 impl Queue {
     fn new(trial: u32, jobs: u64) -> Queue {
-        let rng = RngStream::of_trial(5, trial).rng();
-        let (pending, waiting) = (Pending::default(), VecDeque::new());
         let mut queue = Queue {
-            pending,
-            rng,
-            waiting,
+            pending: Pending::default(),
+            rng: RngStream::of_trial(5, trial).rng(),
+            waiting: VecDeque::new(),
             to_come: jobs,
             seconds_in_system: 0.0,
         };
@@ -52,35 +50,41 @@ impl Queue {
         queue
     }
 
+    /// Schedules an event after an exponential time with this rate per second.
     fn schedule(&mut self, rate: f64, event: Event) {
-        let unit = standard_exponential(&mut self.rng);
-        self.pending
-            .schedule_after(Span::from_nanos_f64(1e9 * unit / rate), Priority(0), event);
+        let delay = Span::from_nanos_f64(1e9 * standard_exponential(&mut self.rng) / rate);
+        self.pending.schedule_after(delay, Priority(0), event);
     }
 
     fn run(mut self) -> Queue {
         while let Some(&event) = self.pending.pop() {
             match event {
-                Event::Arrives => {
-                    self.waiting.push_back(self.pending.now());
-                    self.to_come -= 1;
-                    if self.to_come > 0 {
-                        self.schedule(ARRIVALS, Event::Arrives);
-                    }
-                    if self.waiting.len() == 1 {
-                        self.schedule(SERVICES, Event::Leaves);
-                    }
-                }
-                Event::Leaves => {
-                    let came = self.waiting.pop_front().expect("only who came leaves");
-                    self.seconds_in_system += self.pending.now().since(came).as_secs_f64();
-                    if !self.waiting.is_empty() {
-                        self.schedule(SERVICES, Event::Leaves);
-                    }
-                }
+                Event::Arrives => self.arrive(),
+                Event::Leaves => self.leave(),
             }
         }
         self
+    }
+
+    fn arrive(&mut self) {
+        self.waiting.push_back(self.pending.now());
+        self.to_come -= 1;
+
+        if self.to_come > 0 {
+            self.schedule(ARRIVALS, Event::Arrives);
+        }
+        if self.waiting.len() == 1 {
+            self.schedule(SERVICES, Event::Leaves);
+        }
+    }
+
+    fn leave(&mut self) {
+        let arrival = self.waiting.pop_front().expect("a job is in service");
+        self.seconds_in_system += self.pending.now().since(arrival).as_secs_f64();
+
+        if !self.waiting.is_empty() {
+            self.schedule(SERVICES, Event::Leaves);
+        }
     }
 }
 

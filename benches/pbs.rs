@@ -23,9 +23,11 @@ fn trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
         format!("namespace.pbs.replication.quorum.w={w}"),
     ];
     let settings = settings.map(|setting| Setting::new("bench", setting));
+
     let no_files = |_: &str| Err("there are no files here".to_owned());
     let scenario = scenario::load("bench", text.as_bytes(), &settings, &no_files)
         .expect("it is checked by tests");
+
     let trial = || {
         run_trial(
             black_box(&scenario.cases[0]),

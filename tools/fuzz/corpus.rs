@@ -1,8 +1,9 @@
 //! Fuzzer inputs: a scenario, its settings, and the files that it names.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use edgelag_scenario::presets;
 
@@ -37,78 +38,83 @@ pub(crate) fn read_corpus() -> Vec<Input> {
     inputs
 }
 
+/// The scenarios of a folder, in the order of their names.
 fn read_folder(folder: &Path) -> Vec<Input> {
-    let entries =
-        fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let mut paths: Vec<PathBuf> = entries
-        .filter_map(|entry| Some(entry.ok()?.path()))
-        .collect();
-    paths.sort();
-    let is_scenario = |path: &Path| {
-        path.extension()
-            .is_some_and(|extension| extension == "toml")
-    };
-    let name = |path: &Path| {
-        path.file_name()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .into_owned()
-    };
-    let read =
-        |path: &Path| fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    let files: BTreeMap<String, Vec<u8>> = paths
-        .iter()
-        .filter(|path| path.is_file())
-        .map(|path| (name(path), read(path)))
-        .collect();
-    let scenarios = paths.iter().filter(|path| is_scenario(path));
-    let input = |path: &PathBuf| {
-        let text = read(path);
-        let lines = String::from_utf8_lossy(&text).into_owned();
-        let settings = lines
+    let files = read_files(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+
+    let mut inputs = Vec::new();
+    for (name, text) in &files {
+        if Path::new(name).extension() == Some("toml".as_ref()) {
+            inputs.push(Input::of_scenario(name, text, &files));
+        }
+    }
+    inputs
+}
+
+/// The contents of the files in a folder, by name.
+pub(crate) fn read_files(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+    let mut files = BTreeMap::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if entry.path().is_file() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            files.insert(name, fs::read(entry.path())?);
+        }
+    }
+    Ok(files)
+}
+
+impl Input {
+    /// A scenario with the settings in its comments, and with those files of its folder that it
+    /// names.
+    fn of_scenario(name: &str, bytes: &[u8], folder: &BTreeMap<String, Vec<u8>>) -> Input {
+        let text = String::from_utf8_lossy(bytes);
+        let settings = text
             .lines()
             .filter_map(|line| line.strip_prefix(SETTING))
             .map(str::to_owned)
             .collect();
-        // Include only files that the scenario names.
-        let named = files
-            .iter()
-            .filter(|(name, _)| lines.contains(&format!("\"{name}\"")));
-        let files = named
-            .map(|(name, bytes)| (name.clone(), bytes.clone()))
-            .collect();
+
+        let mut files = BTreeMap::new();
+        for (file, content) in folder {
+            if text.contains(&format!("\"{file}\"")) {
+                files.insert(file.clone(), content.clone());
+            }
+        }
+
         Input {
-            name: name(path),
-            text,
+            name: name.to_owned(),
+            text: bytes.to_vec(),
             settings,
             files,
         }
-    };
-    scenarios.map(input).collect()
-}
+    }
 
-impl Input {
     /// Writes the input to a folder for inspection, or for copying into the corpus. Returns the
-    /// folder.
+    /// folder, or why it is not saved.
     pub(crate) fn save(&self) -> String {
-        let mut text = self.text.clone();
-        for setting in &self.settings {
-            text.extend_from_slice(format!("\n{SETTING}{}", setting.replace('\n', " ")).as_bytes());
-        }
-        let mut hash = std::hash::DefaultHasher::new();
-        std::hash::Hash::hash(&text, &mut hash);
-        let name = format!("{:016x}", std::hash::Hasher::finish(&hash));
-        let folder = Path::new(ROOT).join("target/fuzz").join(name);
-        let written = fs::create_dir_all(&folder)
-            .and_then(|()| fs::write(folder.join("scenario.toml"), text))
-            .and_then(|()| {
-                self.files
-                    .iter()
-                    .try_for_each(|(name, bytes)| fs::write(folder.join(name), bytes))
-            });
-        match written {
-            Ok(()) => folder.display().to_string(),
+        match self.write() {
+            Ok(folder) => folder.display().to_string(),
             Err(error) => format!("not saved: {error}"),
         }
+    }
+
+    fn write(&self) -> io::Result<PathBuf> {
+        let mut text = self.text.clone();
+        for setting in &self.settings {
+            let comment = format!("\n{SETTING}{}", setting.replace('\n', " "));
+            text.extend_from_slice(comment.as_bytes());
+        }
+
+        let mut hasher = DefaultHasher::new();
+        text.hash(&mut hasher);
+        let folder = Path::new(ROOT).join(format!("target/fuzz/{:016x}", hasher.finish()));
+
+        fs::create_dir_all(&folder)?;
+        fs::write(folder.join("scenario.toml"), text)?;
+        for (name, bytes) in &self.files {
+            fs::write(folder.join(name), bytes)?;
+        }
+        Ok(folder)
     }
 }

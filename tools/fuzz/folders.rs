@@ -1,6 +1,7 @@
 //! Damages results folders and the stored trials of sweeps, then runs the commands that read them.
 //! Each command is a process of its own.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -9,8 +10,10 @@ use edgelag_core::base::Rng;
 use rand::RngExt;
 use sha2::{Digest, Sha256};
 
-use crate::corpus::ROOT;
+use crate::corpus::{ROOT, read_files};
 use crate::judge::Finding;
+use crate::process::edgelag;
+use crate::random::{damage_binary, one_of};
 
 /// CPU time limit of a command in seconds. Each one reads a few small files and runs a few short
 /// trials.
@@ -50,10 +53,38 @@ const COMMANDS: [&str; 5] = [
     "run @/plan.toml --quiet --out @/results",
 ];
 
+/// Commands that write the valid folders.
+const PREPARATIONS: [&str; 3] = [
+    "run @/plan.toml --quiet --out @/results",
+    "run @/plan.toml --quiet --shard 1/2 --out @/shares/1",
+    "run @/plan.toml --quiet --shard 2/2 --out @/shares/2",
+];
+
+/// All that the folder may contain after a command.
+const EXPECTED_ENTRIES: [&str; 5] = ["plan.toml", "secret", "results", "shares", "merged"];
+
+/// The highest exit code that is no crash: `report` has left out damaged trials, and says so.
+const LAST_EXIT_CODE: i32 = 5;
+
+/// A file as edgelag wrote it.
+struct ValidFile {
+    /// From the root of the folders, such as `shares/1/run.json`.
+    name: String,
+    bytes: Vec<u8>,
+}
+
+impl ValidFile {
+    /// Whether a command names the topmost folder of this file.
+    fn is_read_by(&self, command: &str) -> bool {
+        let folder = self.name.split('/').next().unwrap_or_default();
+        command.contains(folder)
+    }
+}
+
 /// Valid results and shares, which are copied and damaged repeatedly.
 pub(crate) struct Folders {
     root: PathBuf,
-    sound: Vec<(PathBuf, Vec<u8>)>,
+    files: Vec<ValidFile>,
     tried: u64,
 }
 
@@ -62,32 +93,25 @@ impl Folders {
         let root = Path::new(ROOT).join(format!("target/fuzz/folders-{}", std::process::id()));
         let mut folders = Folders {
             root,
-            sound: Vec::new(),
+            files: Vec::new(),
             tried: 0,
         };
+
         folders.clear();
         folders.write("plan.toml", SCENARIO.as_bytes());
-        for command in [
-            "run @/plan.toml --quiet --out @/results",
-            "run @/plan.toml --quiet --shard 1/2 --out @/shares/1",
-            "run @/plan.toml --quiet --shard 2/2 --out @/shares/2",
-        ] {
+        for command in PREPARATIONS {
             let output = folders.carry_out(command);
-            assert!(
-                output.status.success(),
-                "{command}: {}",
-                String::from_utf8_lossy(&output.stderr)
-            );
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            assert!(output.status.success(), "{command}: {stderr}");
         }
+
         for folder in ["results", "shares/1", "shares/2"] {
-            for entry in fs::read_dir(folders.root.join(folder)).expect("it was written") {
-                let path = entry.expect("it can be read").path();
-                folders
-                    .sound
-                    .push((path.clone(), fs::read(path).expect("it was written")));
+            let files = read_files(&folders.root.join(folder)).expect("edgelag has written it");
+            for (name, bytes) in files {
+                let name = format!("{folder}/{name}");
+                folders.files.push(ValidFile { name, bytes });
             }
         }
-        folders.sound.sort();
         folders
     }
 
@@ -101,83 +125,86 @@ impl Folders {
         self.clear();
         self.write("plan.toml", SCENARIO.as_bytes());
         self.write("secret", OUTSIDE.as_bytes());
-        let command = COMMANDS[rng.random_range(0..COMMANDS.len())];
-        let is_read = |path: &Path| {
-            let name = path
-                .strip_prefix(&self.root)
-                .unwrap_or(path)
-                .to_string_lossy();
-            command.contains(name.split('/').next().unwrap_or_default())
-        };
-        let read: Vec<usize> = (0..self.sound.len())
-            .filter(|&at| is_read(&self.sound[at].0))
+
+        let command = *one_of(&COMMANDS, rng);
+        let read: Vec<&ValidFile> = self
+            .files
+            .iter()
+            .filter(|file| file.is_read_by(command))
             .collect();
-        let damaged = [0; 2].map(|_| read[rng.random_range(0..read.len())]);
-        for (at, (path, bytes)) in self.sound.iter().enumerate() {
-            let mut bytes = bytes.clone();
-            if damaged.contains(&at) {
-                damage(path, &mut bytes, rng);
+        let damaged = [&one_of(&read, rng).name, &one_of(&read, rng).name];
+
+        for file in &self.files {
+            let mut bytes = file.bytes.clone();
+            if damaged.contains(&&file.name) {
+                damage(Path::new(&file.name), &mut bytes, rng);
             }
-            fs::create_dir_all(path.parent().expect("it is in a folder")).expect("there is room");
-            fs::write(path, bytes).expect("there is room");
+            self.write(&file.name, &bytes);
         }
-        let output = self.carry_out(command);
-        let what = self.wrong(&output)?;
+
+        let violation = self.violation(&self.carry_out(command))?;
         Some(Finding {
-            what: format!("{command}: {what}"),
+            what: format!("{command}: {violation}"),
         })
     }
 
-    /// Reports violations: a panic, a signal, which also ends commands at their time limit, or a
-    /// change outside the folder.
-    fn wrong(&self, output: &Output) -> Option<String> {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let top: Vec<String> = fs::read_dir(&self.root)
-            .expect("it is there")
-            .map(|entry| {
-                entry
-                    .expect("it can be read")
-                    .file_name()
-                    .to_string_lossy()
-                    .into_owned()
-            })
-            .filter(|name| {
-                !["plan.toml", "secret", "results", "shares", "merged"].contains(&name.as_str())
-            })
-            .collect();
-        match output.status.code() {
-            // 5: `report` has left out damaged trials, and says so.
-            None | Some(6..) => Some(format!("{}: {stderr}", output.status)),
-            _ if !top.is_empty() => Some(format!("it wrote {}", top.join(", "))),
-            _ if fs::read(self.root.join("secret")).is_ok_and(|is| is == OUTSIDE.as_bytes()) => {
-                None
-            }
-            _ => Some("it changed a file outside".to_owned()),
+    /// Describes a panic, a signal, which also ends commands at their time limit, or a change
+    /// outside the folder.
+    fn violation(&self, output: &Output) -> Option<String> {
+        let has_crashed = output
+            .status
+            .code()
+            .is_none_or(|code| code > LAST_EXIT_CODE);
+        if has_crashed {
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            return Some(format!("{}: {stderr}", output.status));
         }
+
+        let unexpected = self.unexpected_entries();
+        if !unexpected.is_empty() {
+            return Some(format!("it wrote {}", unexpected.join(", ")));
+        }
+
+        let secret = fs::read(self.root.join("secret"));
+        if !secret.is_ok_and(|bytes| bytes == OUTSIDE.as_bytes()) {
+            return Some("it changed a file outside".to_owned());
+        }
+        None
     }
 
+    fn unexpected_entries(&self) -> Vec<String> {
+        let mut unexpected = Vec::new();
+        for entry in fs::read_dir(&self.root).expect("the folder exists") {
+            let name = entry.expect("the folder can be read").file_name();
+            let name = name.to_string_lossy();
+            if !EXPECTED_ENTRIES.contains(&name.as_ref()) {
+                unexpected.push(name.into_owned());
+            }
+        }
+        unexpected
+    }
+
+    /// Runs edgelag with a limit of CPU time.
     fn carry_out(&self, command: &str) -> Output {
         let command = command.replace('@', &self.root.to_string_lossy());
-        let program = std::env::current_exe()
-            .expect("the system names it")
-            .with_file_name("edgelag");
-        let mut limited = Command::new("sh");
-        limited
+        Command::new("sh")
             .args(["-c", r#"ulimit -t "$0"; exec "$@""#, MOST_TIME])
-            .arg(program)
-            .args(command.split(' '));
-        limited
+            .arg(edgelag())
+            .args(command.split(' '))
             .stdin(Stdio::null())
             .output()
             .expect("there is a shell")
     }
 
     fn write(&self, name: &str, bytes: &[u8]) {
-        fs::create_dir_all(&self.root).expect("there is room");
-        fs::write(self.root.join(name), bytes).expect("there is room");
+        let path = self.root.join(name);
+        let folder = path.parent().expect("the file is in a folder");
+        fs::create_dir_all(folder).expect("the folder can be created");
+        fs::write(path, bytes).expect("the file can be written");
     }
 
     fn clear(&self) {
+        // At first it does not exist.
         let _ = fs::remove_dir_all(&self.root);
     }
 }
@@ -188,91 +215,74 @@ impl Drop for Folders {
     }
 }
 
+/// Damages a file, usually in a way that gets past the first checks of its format.
 fn damage(path: &Path, bytes: &mut Vec<u8>, rng: &mut Rng) {
-    if path
-        .extension()
-        .is_some_and(|extension| extension == "edgelag")
-        && rng.random_bool(0.8)
-    {
-        return damage_entry(bytes, rng);
+    match path.extension().and_then(OsStr::to_str) {
+        Some("edgelag") if rng.random_bool(0.8) => damage_entry(bytes, rng),
+        Some("json") if rng.random_bool(0.8) => damage_json(bytes, rng),
+        _ => damage_binary(bytes, rng),
     }
-    if path
-        .extension()
-        .is_some_and(|extension| extension == "json")
-        && rng.random_bool(0.8)
-    {
-        return damage_json(bytes, rng);
-    }
-    damage_bytes(bytes, rng);
 }
 
 /// Changes the content of an entry and corrects its length and checksum, as an attacker would.
 fn damage_entry(bytes: &mut Vec<u8>, rng: &mut Rng) {
-    let marks: Vec<usize> = (0..bytes.len().saturating_sub(HEAD))
-        .filter(|&at| bytes[at..].starts_with(MARK))
+    let starts: Vec<usize> = (0..bytes.len().saturating_sub(HEAD))
+        .filter(|&start| bytes[start..].starts_with(MARK))
         .collect();
-    let Some(&at) = marks.get(rng.random_range(0..marks.len().max(1))) else {
+    if starts.is_empty() {
         return;
-    };
-    let length = u64::from_le_bytes(std::array::from_fn(|byte| bytes[at + 8 + byte])) as usize;
-    let end = (at + HEAD + length).min(bytes.len());
-    let mut held = bytes[at + HEAD..end].to_vec();
-    damage_bytes(&mut held, rng);
-    let length = (held.len() as u64).to_le_bytes();
+    }
+
+    let start = *one_of(&starts, rng);
+    let length = std::array::from_fn(|byte| bytes[start + MARK.len() + byte]);
+    let end = (start + HEAD + u64::from_le_bytes(length) as usize).min(bytes.len());
+
+    let mut content = bytes[start + HEAD..end].to_vec();
+    damage_binary(&mut content, rng);
+    bytes.splice(start..end, entry(&content));
+}
+
+/// A valid entry with this content.
+fn entry(content: &[u8]) -> Vec<u8> {
+    let length = (content.len() as u64).to_le_bytes();
     let hash = Sha256::new()
         .chain_update(length)
-        .chain_update(&held)
+        .chain_update(content)
         .finalize();
-    let entry = [MARK, &length, &hash[..16], &held].concat();
-    bytes.splice(at..end, entry);
+    [MARK, &length, &hash[..16], content].concat()
 }
 
-/// Replaces a value.
+const JSON_VALUES: [&str; 12] = [
+    "null",
+    "-1",
+    "1e308",
+    "18446744073709551616",
+    "\"\"",
+    "\"../secret\"",
+    "\"/dev/zero\"",
+    "\"\\u001b[31m\"",
+    "[]",
+    "{}",
+    "[\"../secret\", \"secret\"]",
+    "\"NaN\"",
+];
+
+/// Replaces a value. edgelag writes each on a line of its own.
 fn damage_json(bytes: &mut Vec<u8>, rng: &mut Rng) {
-    const VALUES: [&str; 12] = [
-        "null",
-        "-1",
-        "1e308",
-        "18446744073709551616",
-        "\"\"",
-        "\"../secret\"",
-        "\"/dev/zero\"",
-        "\"\\u001b[31m\"",
-        "[]",
-        "{}",
-        "[\"../secret\", \"secret\"]",
-        "\"NaN\"",
-    ];
-    let text = String::from_utf8_lossy(bytes).into_owned();
-    let begins: Vec<usize> = text.match_indices(": ").map(|(at, _)| at + 2).collect();
-    let Some(&begin) = begins.get(rng.random_range(0..begins.len().max(1))) else {
+    let mut text = String::from_utf8_lossy(bytes).into_owned();
+    let starts: Vec<usize> = text
+        .match_indices(": ")
+        .map(|(position, separator)| position + separator.len())
+        .collect();
+    if starts.is_empty() {
         return;
-    };
-    let line = text[begin..]
-        .find('\n')
-        .map_or(text.len(), |length| begin + length);
-    let end = line - usize::from(text[..line].ends_with(','));
-    let value = VALUES[rng.random_range(0..VALUES.len())];
-    *bytes = format!("{}{value}{}", &text[..begin], &text[end..]).into_bytes();
-}
-
-fn damage_bytes(bytes: &mut Vec<u8>, rng: &mut Rng) {
-    for _ in 0..rng.random_range(1..4) {
-        let at = rng.random_range(0..=bytes.len());
-        match rng.random_range(0..4) {
-            0 => bytes.truncate(at),
-            1 => bytes.insert(at, rng.random()),
-            2 => {
-                let piece = bytes[at..(at + 64).min(bytes.len())].to_vec();
-                bytes.splice(at..at, piece);
-            }
-            _ => {
-                if let Some(byte) = bytes.get_mut(at) {
-                    *byte = *[0, 1, 0x7F, 0x80, 0xFF, rng.random()]
-                        .get(rng.random_range(0..6))
-                        .unwrap_or(&0);
-                }
-            }
-        }
     }
+
+    let start = *one_of(&starts, rng);
+    let line = text[start..].lines().next().unwrap_or_default();
+    let end = start + line.strip_suffix(',').unwrap_or(line).len();
+
+    let value = *one_of(&JSON_VALUES, rng);
+    text.replace_range(start..end, value);
+    *bytes = text.into_bytes();
 }

@@ -4,55 +4,54 @@ use edgelag_core::base::Rng;
 use edgelag_core::case::{Figure, METRICS};
 use rand::RngExt;
 
-use crate::mutate::one_of;
+use crate::random::one_of;
+
+const OPERATIONS: &[&str] = &["read", "write", "update", "delete", "*", "cost"];
+const LOCATIONS: &[&str] = &["FRA", "SIN", "*", "\\\"", ""];
+const NAMESPACES: &[&str] = &["kv", "settings", "*"];
+const INCIDENTS: &[&str] = &["outage", "users", "*", ""];
+const SIGNS: &[&str] = &["<", "<=", ">", ">=", "==", "!=", ""];
+const BOUNDS: &[&str] = &[
+    "0", "1", "0.5", "10ms", "1s", "5%", "100%", "1/s", "1kB", "1kB/s", "1 USD", "nan", "",
+];
 
 /// The text of a goal.
 pub(crate) fn goal(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
-    let mut labels = Vec::new();
-    if rng.random_bool(0.5) {
-        labels.push(format!(
-            "op=\"{}\"",
-            one_of(&["read", "write", "update", "delete", "*", "cost"], rng)
-        ));
-    }
-    if rng.random_bool(0.2) {
-        labels.push(format!(
-            "location=\"{}\"",
-            one_of(&["FRA", "SIN", "*", "\\\"", ""], rng)
-        ));
-    }
-    if rng.random_bool(0.2) {
-        labels.push(format!(
-            "namespace=\"{}\"",
-            one_of(&["kv", "settings", "*"], rng)
-        ));
-    }
-    if rng.random_bool(0.2) {
-        let incident = one_of(&["outage", "users", "*", ""], rng);
-        labels.push(format!("during=\"{incident}\""));
-    }
+    let labels = labels(rng);
     let name = if rng.random_bool(0.5) {
         one_of(&Figure::LISTED, rng).base_name()
     } else {
         metric.name
     };
-    let stat = match metric.stats {
-        [] => String::new(),
-        stats if rng.random_bool(0.7) => format!(".{}", one_of(stats, rng)),
-        _ => String::new(),
-    };
-    let labels = if labels.is_empty() {
-        String::new()
+
+    let stat = if !metric.stats.is_empty() && rng.random_bool(0.7) {
+        format!(".{}", one_of(metric.stats, rng))
     } else {
-        format!("{{{}}}", labels.join(", "))
+        String::new()
     };
-    let sign = one_of(&["<", "<=", ">", ">=", "==", "!=", ""], rng);
-    let bound = one_of(
-        &[
-            "0", "1", "0.5", "10ms", "1s", "5%", "100%", "1/s", "1kB", "1kB/s", "1 USD", "nan", "",
-        ],
-        rng,
-    );
+
+    let sign = one_of(SIGNS, rng);
+    let bound = one_of(BOUNDS, rng);
     format!("{name}{labels}{stat} {sign} {bound}")
+}
+
+/// Some labels in braces, or nothing.
+fn labels(rng: &mut Rng) -> String {
+    let mut labels = Vec::new();
+    for (name, probability, values) in [
+        ("op", 0.5, OPERATIONS),
+        ("location", 0.2, LOCATIONS),
+        ("namespace", 0.2, NAMESPACES),
+        ("during", 0.2, INCIDENTS),
+    ] {
+        if rng.random_bool(probability) {
+            labels.push(format!("{name}=\"{}\"", one_of(values, rng)));
+        }
+    }
+
+    if labels.is_empty() {
+        return String::new();
+    }
+    format!("{{{}}}", labels.join(", "))
 }

@@ -2,16 +2,17 @@
 
 use std::fmt;
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use edgelag_core::base::SourceFile;
-use edgelag_core::case::{Case, MetricName};
-use edgelag_experiment::{run, summarise};
+use edgelag_core::case::MetricName;
+use edgelag_experiment::{Summary, run, summarise};
 use edgelag_scenario::{Scenario, Setting, load};
 use edgelag_world::Execution;
 
 use crate::corpus::Input;
+use crate::process::{cpu_time, peak_memory_kib, reset_peak_memory};
 
 /// CPU time limit of a check.
 const MOST_TIME: Duration = Duration::from_secs(5);
@@ -31,56 +32,67 @@ pub(crate) struct Finding {
     pub(crate) what: String,
 }
 
+impl Finding {
+    /// Saves the input that caused it, and adds where.
+    pub(crate) fn with_input(self, input: &Input) -> Finding {
+        let what = format!("{}\n  input: {}", self.what, input.save());
+        Finding { what }
+    }
+}
+
+/// The outcome of loading an input.
+pub(crate) struct Checked {
+    /// `None` if the input is refused.
+    scenario: Option<Scenario>,
+    pub(crate) finding: Option<Finding>,
+}
+
+/// The input that is being judged.
+struct Current {
+    name: String,
+    input: Input,
+    /// The CPU time at its start.
+    begun: Duration,
+}
+
 /// The message of the last panic of any thread.
 static PANIC: Mutex<String> = Mutex::new(String::new());
 
 /// Checks inputs and records the worst measurements.
+#[derive(Default)]
 pub(crate) struct Judge {
     checks: u64,
     accepted: u64,
     runs: u64,
     longest_check: Duration,
-    most_memory: u64,
-    /// The current input and the CPU time at its start, for the thread that ends the process if it
-    /// hangs.
-    now: Arc<Mutex<Option<(Duration, String, Input)>>>,
+    most_memory_kib: u64,
+    /// Shared with the thread that watches for hangs.
+    current: Arc<Mutex<Option<Current>>>,
 }
 
 impl Judge {
+    /// Takes over the panics of this process, and starts to watch for hangs.
     pub(crate) fn new() -> Judge {
         panic::set_hook(Box::new(|info| {
-            if let Ok(mut told) = PANIC.lock() {
-                *told = info.to_string().replace('\n', " ");
+            if let Ok(mut message) = PANIC.lock() {
+                *message = info.to_string().replace('\n', " ");
             }
         }));
-        let now: Arc<Mutex<Option<(Duration, String, Input)>>> = Arc::default();
-        let seen = now.clone();
-        std::thread::spawn(move || {
-            loop {
-                std::thread::sleep(Duration::from_secs(1));
-                let Ok(now) = seen.lock() else { return };
-                if let Some((begun, name, input)) = &*now
-                    && cpu_time() > *begun + HANGS
-                {
-                    println!("FOUND {name}: hangs\n  input: {}", input.save());
-                    std::process::exit(1);
-                }
-            }
-        });
-        Judge {
-            checks: 0,
-            accepted: 0,
-            runs: 0,
-            longest_check: Duration::ZERO,
-            most_memory: 0,
-            now,
-        }
+
+        let judge = Judge::default();
+        let current = Arc::clone(&judge.current);
+        std::thread::spawn(move || exit_on_hang(&current));
+        judge
     }
 
     /// Records the next input so that a hang can be reported.
     pub(crate) fn begins(&self, name: &str, input: &Input) {
-        if let Ok(mut now) = self.now.lock() {
-            *now = Some((cpu_time(), name.to_owned(), input.clone()));
+        if let Ok(mut current) = self.current.lock() {
+            *current = Some(Current {
+                name: name.to_owned(),
+                input: input.clone(),
+                begun: cpu_time(),
+            });
         }
     }
 
@@ -88,140 +100,157 @@ impl Judge {
         self.runs
     }
 
-    /// Loads a scenario as `edgelag check` does.
-    pub(crate) fn check(&mut self, input: &Input) -> (Option<Scenario>, Option<Finding>) {
-        let settings: Vec<_> = input.settings.iter().map(Setting::from_set).collect();
-        let files = |name: &str| match input.files.get(name) {
-            Some(bytes) => Ok(SourceFile::from(bytes.clone())),
-            None => Err("there is no such file".to_owned()),
-        };
-        self.checks += 1;
-        let before = start_memory();
+    /// Loads a scenario, and measures the time and the memory that this takes.
+    pub(crate) fn check(&mut self, input: &Input) -> Checked {
+        reset_peak_memory();
+        let memory_before = peak_memory_kib();
         let begun = cpu_time();
-        let loaded = caught(|| match load("fuzzed", &input.text, &settings, &files) {
-            Ok(scenario) => {
-                scenario.warnings();
-                Some(scenario)
-            }
-            Err(failure) => {
-                failure.render_for_terminal(None);
-                None
-            }
-        });
+        let loaded = caught(|| load_input(input));
         let time = cpu_time().saturating_sub(begun);
-        self.longest_check = self.longest_check.max(time);
-        let taken = memory("VmHWM:").saturating_sub(before);
-        self.most_memory = self.most_memory.max(taken);
-        let found = match &loaded {
-            Err(panic) => Some(format!("panic in check: {panic}")),
-            _ if time > MOST_TIME => Some(format!("check took {:.1} s", time.as_secs_f64())),
-            _ if taken > MOST_MEMORY => Some(format!("check took {} MiB", taken >> 10)),
-            _ => None,
+        let memory_kib = peak_memory_kib().saturating_sub(memory_before);
+
+        let what = if let Err(panic) = &loaded {
+            Some(format!("panic in check: {panic}"))
+        } else if time > MOST_TIME {
+            Some(format!("check took {:.1} s", time.as_secs_f64()))
+        } else if memory_kib > MOST_MEMORY {
+            Some(format!("check took {} MiB", memory_kib >> 10))
+        } else {
+            None
         };
         let scenario = loaded.ok().flatten();
+
+        self.checks += 1;
         self.accepted += u64::from(scenario.is_some());
-        (scenario, found.map(|what| Finding { what }))
+        self.longest_check = self.longest_check.max(time);
+        self.most_memory_kib = self.most_memory_kib.max(memory_kib);
+        Checked {
+            scenario,
+            finding: what.map(|what| Finding { what }),
+        }
     }
 
     /// Loads a scenario, and runs it if it is valid and small.
     pub(crate) fn check_and_run(&mut self, input: &Input) -> Option<Finding> {
-        let (scenario, found) = self.check(input);
-        let small = |scenario: &Scenario| {
-            let operations = |case: &Case| case.operations() * f64::from(case.trials);
-            let mut keys = scenario.cases.iter().flat_map(|case| &case.namespaces);
-            scenario.cases.iter().map(operations).sum::<f64>() <= MOST_OPERATIONS
-                && keys.all(|namespace| namespace.catalogue.count() <= MOST_KEYS)
+        let Checked { scenario, finding } = self.check(input);
+        let Some(scenario) = scenario.filter(is_small) else {
+            return finding;
         };
-        let Some(scenario) = scenario.filter(small) else {
-            return found;
-        };
+
         self.runs += 1;
-        let begun = cpu_time();
-        let ran = caught(|| {
-            let outcomes = run(&scenario.cases, 1, Execution::Direct, &|_| {
-                cpu_time().saturating_sub(begun) < TIME_OF_A_RUN
-            })
-            .map_err(|error| error.to_string());
-            outcomes.map_or(None, |outcomes| outside(&summarise(&outcomes)))
-        });
-        let time = cpu_time().saturating_sub(begun);
-        let what = match ran {
-            Err(panic) => Some(format!("panic in run: {panic}")),
-            Ok(Some(row)) => Some(row),
-            Ok(None) if time > 2 * TIME_OF_A_RUN => Some(format!(
-                "the run stopped only after {:.1} s",
-                time.as_secs_f64()
-            )),
-            Ok(None) => None,
-        };
-        found.or(what.map(|what| Finding { what }))
+        let finding_of_run = violation_in_run(&scenario).map(|what| Finding { what });
+        finding.or(finding_of_run)
     }
 }
 
-/// Finds an estimate that is outside its interval or not a number.
-fn outside(summary: &edgelag_experiment::Summary) -> Option<String> {
-    let wrong = summary.rows().find(|row| {
-        let within = row.estimate.interval.is_none_or(|(low, high)| {
-            // Allow for rounding.
-            let slack = 1e-9 * (1.0 + row.estimate.value.abs());
-            low <= row.estimate.value + slack && row.estimate.value <= high + slack
+/// Ends the process as soon as an input takes too long.
+fn exit_on_hang(current: &Mutex<Option<Current>>) {
+    loop {
+        std::thread::sleep(Duration::from_secs(1));
+        let Ok(current) = current.lock() else { return };
+
+        if let Some(Current { name, input, begun }) = &*current
+            && cpu_time() > *begun + HANGS
+        {
+            println!("FOUND {name}: hangs\n  input: {}", input.save());
+            std::process::exit(1);
+        }
+    }
+}
+
+/// Does what `edgelag check` does, also with warnings and errors.
+fn load_input(input: &Input) -> Option<Scenario> {
+    let settings: Vec<_> = input.settings.iter().map(Setting::from_set).collect();
+    let files = |name: &str| match input.files.get(name) {
+        Some(bytes) => Ok(SourceFile::from(bytes.clone())),
+        None => Err("there is no such file".to_owned()),
+    };
+
+    match load("fuzzed", &input.text, &settings, &files) {
+        Ok(scenario) => {
+            scenario.warnings();
+            Some(scenario)
+        }
+        Err(failure) => {
+            failure.render_for_terminal(None);
+            None
+        }
+    }
+}
+
+fn is_small(scenario: &Scenario) -> bool {
+    let cases = &scenario.cases;
+    let operations: f64 = cases
+        .iter()
+        .map(|case| case.operations() * f64::from(case.trials))
+        .sum();
+    let has_few_keys = cases
+        .iter()
+        .flat_map(|case| &case.namespaces)
+        .all(|namespace| namespace.catalogue.count() <= MOST_KEYS);
+
+    operations <= MOST_OPERATIONS && has_few_keys
+}
+
+/// Runs a scenario, and describes what went wrong. A run that ends with an error is no violation.
+fn violation_in_run(scenario: &Scenario) -> Option<String> {
+    let begun = cpu_time();
+    let ran = caught(|| {
+        let outcomes = run(&scenario.cases, 1, Execution::Direct, &|_| {
+            cpu_time().saturating_sub(begun) < TIME_OF_A_RUN
         });
+        match outcomes {
+            Ok(outcomes) => impossible_estimate(&summarise(&outcomes)),
+            Err(error) => {
+                // Its message must not panic either.
+                error.to_string();
+                None
+            }
+        }
+    });
+    let time = cpu_time().saturating_sub(begun);
+
+    match ran {
+        Err(panic) => Some(format!("panic in run: {panic}")),
+        Ok(Some(estimate)) => Some(estimate),
+        Ok(None) if time > 2 * TIME_OF_A_RUN => Some(format!(
+            "the run stopped only after {:.1} s",
+            time.as_secs_f64()
+        )),
+        Ok(None) => None,
+    }
+}
+
+/// Describes the first estimate that is outside its interval or not a number.
+fn impossible_estimate(summary: &Summary) -> Option<String> {
+    for row in summary.rows() {
+        let value = row.estimate.value;
+        let interval = row.estimate.interval;
+
         // Times to recovery may be infinite.
-        let may_be_endless =
-            row.metric() == MetricName::Recovery && row.estimate.value == f64::INFINITY;
-        !(row.estimate.value.is_finite() || may_be_endless) || !within
-    })?;
-    Some(format!(
-        "{}{{op={}}}.{} is {} in {:?}",
-        wrong.metric(),
-        wrong.op(),
-        wrong.stat(),
-        wrong.estimate.value,
-        wrong.estimate.interval
-    ))
+        let is_endless_recovery = row.metric() == MetricName::Recovery && value == f64::INFINITY;
+        let is_number = value.is_finite() || is_endless_recovery;
+
+        // Allow for rounding.
+        let slack = 1e-9 * (1.0 + value.abs());
+        let is_within =
+            interval.is_none_or(|(low, high)| low <= value + slack && value <= high + slack);
+
+        if !(is_number && is_within) {
+            let name = format!("{}{{op={}}}.{}", row.metric(), row.op(), row.stat());
+            return Some(format!("{name} is {value} in {interval:?}"));
+        }
+    }
+    None
 }
 
 /// Returns the result of a function, or the message of its panic.
 fn caught<T>(act: impl FnOnce() -> T) -> Result<T, String> {
-    panic::catch_unwind(AssertUnwindSafe(act)).map_err(|_| {
-        PANIC
-            .lock()
-            .map_or_else(|_| String::new(), |told| told.clone())
-    })
-}
-
-/// CPU time of all threads of this process, which excludes other programs; 0 if the system does not
-/// report it.
-fn cpu_time() -> Duration {
-    let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // Hundredths of a second in user and in kernel mode, the 12th and 13th field after the name of
-    // the program.
-    let fields = stat
-        .rsplit(')')
-        .next()
-        .unwrap_or_default()
-        .split_whitespace();
-    let ticks: u64 = fields
-        .skip(11)
-        .take(2)
-        .filter_map(|field| field.parse::<u64>().ok())
-        .sum();
-    Duration::from_millis(10 * ticks)
-}
-
-/// Resets the peak memory of this process and returns its current memory.
-fn start_memory() -> u64 {
-    // If the reset fails, only new peaks are measured.
-    let _ = std::fs::write("/proc/self/clear_refs", "5");
-    memory("VmHWM:")
-}
-
-/// A memory statistic of this process in KiB; 0 if the system does not report it.
-fn memory(name: &str) -> u64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let peak = status.lines().find_map(|line| line.strip_prefix(name));
-    peak.and_then(|peak| peak.trim().strip_suffix(" kB")?.parse().ok())
-        .unwrap_or(0)
+    if let Ok(result) = panic::catch_unwind(AssertUnwindSafe(act)) {
+        return Ok(result);
+    }
+    let message = PANIC.lock().unwrap_or_else(PoisonError::into_inner);
+    Err(message.clone())
 }
 
 impl fmt::Display for Judge {
@@ -233,7 +262,7 @@ impl fmt::Display for Judge {
             self.accepted,
             self.runs,
             self.longest_check.as_secs_f64(),
-            self.most_memory >> 10
+            self.most_memory_kib >> 10
         )
     }
 }

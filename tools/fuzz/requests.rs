@@ -1,6 +1,6 @@
 //! Sends damaged HTTP requests to an `edgelag serve` of its own, on the loopback interface.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -9,7 +9,8 @@ use edgelag_core::base::Rng;
 use rand::RngExt;
 
 use crate::judge::Finding;
-use crate::mutate::damage_bytes;
+use crate::process::edgelag;
+use crate::random::{damage_text, one_of};
 
 /// Valid requests with their bodies. `@` stands for a value, `#` for the path of a namespace in the
 /// REST API.
@@ -60,66 +61,57 @@ const VALUES: [&str; 14] = [
 ];
 const LOCATIONS: [&str; 3] = ["FRA", "NRT", "Sydney"];
 
+/// How long to wait for an answer that must come.
+const PATIENCE: Duration = Duration::from_mins(1);
+/// How long to wait for other answers. The server waits for the rest of a request that was cut off.
+const SHORT_WAIT: Duration = Duration::from_millis(200);
+
 /// A running server.
 pub(crate) struct Requests {
     server: Child,
     address: String,
-    pub(crate) tried: u64,
+    tried: u64,
 }
 
 impl Requests {
     pub(crate) fn new() -> Requests {
-        let program = std::env::current_exe()
-            .expect("the fuzzer has a path")
-            .with_file_name("edgelag");
         let arguments = "serve preset:workers-kv --clock manual --no-traffic --address 127.0.0.1:0";
-        let mut command = Command::new(program);
-        command
+        let mut server = Command::new(edgelag())
             .args(arguments.split(' '))
             .stdout(Stdio::piped())
-            .stderr(Stdio::null());
-        let mut server = command
+            .stderr(Stdio::null())
             .spawn()
             .expect("edgelag was built beside the fuzzer");
+
+        let stdout = server.stdout.take().expect("the output is a pipe");
         let mut line = String::new();
-        BufReader::new(server.stdout.take().expect("it is a pipe"))
+        BufReader::new(stdout)
             .read_line(&mut line)
-            .expect("it is text");
+            .expect("the output is text");
+        let address = line.trim().trim_start_matches("listening on http://");
+
         Requests {
-            address: line
-                .trim()
-                .trim_start_matches("listening on http://")
-                .to_owned(),
             server,
+            address: address.to_owned(),
             tried: 0,
         }
+    }
+
+    pub(crate) fn tried(&self) -> u64 {
+        self.tried
     }
 
     /// Sends up to twenty requests to a new session. None may cause an internal error or end the
     /// session.
     pub(crate) fn try_session(&mut self, rng: &mut Rng) -> Option<Finding> {
-        self.send(&request("POST /edgelag/reset", "", "FRA"));
+        self.send(&request("POST /edgelag/reset", "", "FRA"), SHORT_WAIT);
+
         for _ in 0..rng.random_range(1..=20) {
-            let (line, body) = REQUESTS[rng.random_range(0..REQUESTS.len())];
-            let [line, body] = [line, body].map(|text| {
-                let parts = text.split('@').map(str::to_owned);
-                parts
-                    .reduce(|all, part| all + VALUES[rng.random_range(0..VALUES.len())] + &part)
-                    .unwrap_or_default()
-            });
-            let mut bytes = request(
-                &line,
-                &body,
-                LOCATIONS[rng.random_range(0..LOCATIONS.len())],
-            );
-            if rng.random_bool(0.3) {
-                damage_bytes(&mut bytes, rng);
-            }
             self.tried += 1;
-            let (answer, clock) = (
-                self.send(&bytes),
-                self.send(&request("GET /edgelag/clock", "", "FRA")),
-            );
+            let bytes = random_request(rng);
+            let answer = self.send(&bytes, SHORT_WAIT);
+            let clock = self.send(&request("GET /edgelag/clock", "", "FRA"), PATIENCE);
+
             if answer.starts_with("HTTP/1.1 500") || !clock.starts_with("HTTP/1.1 200") {
                 let what = format!(
                     "{}\n  answer: {answer:?}\n  then: {clock:?}",
@@ -131,34 +123,59 @@ impl Requests {
         None
     }
 
-    /// The answer; empty if there is none.
-    fn send(&self, request: &[u8]) -> String {
+    /// As much of the answer as arrives in time; empty if there is none.
+    fn send(&self, request: &[u8], timeout: Duration) -> String {
         let mut answer = Vec::new();
-        let _ = TcpStream::connect(&self.address).and_then(|mut stream| {
-            // The server waits for the rest of a request that was cut off.
-            let is_clock = request.starts_with(b"GET /edgelag/clock HTTP/1.1\r\n")
-                && request.ends_with(b"\r\n\r\n");
-            stream.set_read_timeout(Some(Duration::from_millis(if is_clock {
-                60_000
-            } else {
-                200
-            })))?;
-            stream.write_all(request)?;
-            stream.read_to_end(&mut answer)?;
-            stream.shutdown(Shutdown::Both)
-        });
+        // The caller judges a failure by the missing answer.
+        let _ = self.exchange(request, timeout, &mut answer);
         String::from_utf8_lossy(&answer).into_owned()
     }
+
+    fn exchange(&self, request: &[u8], timeout: Duration, answer: &mut Vec<u8>) -> io::Result<()> {
+        let mut stream = TcpStream::connect(&self.address)?;
+        stream.set_read_timeout(Some(timeout))?;
+        stream.write_all(request)?;
+        stream.read_to_end(answer)?;
+        stream.shutdown(Shutdown::Both)
+    }
+}
+
+/// One of `REQUESTS` with random values, and sometimes with damaged bytes.
+fn random_request(rng: &mut Rng) -> Vec<u8> {
+    let (line, body) = *one_of(&REQUESTS, rng);
+    let line = with_values(line, rng);
+    let body = with_values(body, rng);
+    let location = *one_of(&LOCATIONS, rng);
+
+    let mut bytes = request(&line, &body, location);
+    if rng.random_bool(0.3) {
+        damage_text(&mut bytes, rng);
+    }
+    bytes
+}
+
+/// Replaces each `@` by one of `VALUES`.
+fn with_values(template: &str, rng: &mut Rng) -> String {
+    let mut text = template.to_owned();
+    while text.contains('@') {
+        let value = *one_of(&VALUES, rng);
+        text = text.replacen('@', value, 1);
+    }
+    text
 }
 
 fn request(line: &str, body: &str, location: &str) -> Vec<u8> {
     let line = line.replace('#', "/client/v4/accounts/a/storage/kv/namespaces/kv");
-    let headers =
-        "Connection: close\r\nCF-KV-Metadata: {}\r\nContent-Type: multipart/form-data; boundary=b";
+    let length = body.len();
     format!(
-        "{line} HTTP/1.1\r\n{headers}\r\nEL-Location: {location}\r\nContent-Length: {}\r\n\r\n\
-         {body}",
-        body.len()
+        "{line} HTTP/1.1\r\n\
+         Connection: close\r\n\
+         CF-KV-Metadata: {{}}\r\n\
+         Content-Type: multipart/form-data; boundary=b\r\n\
+         EL-Location: {location}\r\n\
+         Content-Length: {length}\r\n\
+         \r\n\
+         {body}"
     )
     .into_bytes()
 }

@@ -3,7 +3,7 @@
 use edgelag_core::base::Rng;
 use rand::RngExt;
 
-use crate::mutate::{damage_bytes, one_of};
+use crate::random::{damage_text, one_of};
 
 const FIELDS: [&str; 16] = [
     "",
@@ -30,34 +30,39 @@ pub(crate) fn damage(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
         file.clone_from(*one_of(others, rng));
     }
     if rng.random_bool(0.2) {
-        return damage_bytes(file, rng);
+        damage_text(file, rng);
+        return;
     }
+
     let text = String::from_utf8_lossy(file).into_owned();
-    let mut lines: Vec<Vec<&str>> = text.lines().map(|line| line.split(',').collect()).collect();
+    let mut rows: Vec<Vec<&str>> = text.lines().map(|line| line.split(',').collect()).collect();
     for _ in 0..rng.random_range(1..=3) {
-        if lines.is_empty() {
-            break;
-        }
-        let line = if rng.random_bool(0.3) {
-            0
-        } else {
-            rng.random_range(0..lines.len())
-        };
-        match rng.random_range(0..5) {
-            0 => {
-                lines.remove(line);
-            }
-            1 => {
-                let same = lines[line].clone();
-                lines.push(same);
-            }
-            2 => lines[line].push("more"),
-            _ => {
-                let at = rng.random_range(0..lines[line].len());
-                lines[line][at] = *one_of(&FIELDS, rng);
-            }
+        if !rows.is_empty() {
+            change_row(&mut rows, rng);
         }
     }
-    let lines: Vec<String> = lines.iter().map(|fields| fields.join(",")).collect();
+
+    let lines: Vec<String> = rows.iter().map(|fields| fields.join(",")).collect();
     *file = (lines.join("\n") + "\n").into_bytes();
+}
+
+/// Removes, repeats or extends a row, or replaces one of its fields. It is often the header.
+fn change_row(rows: &mut Vec<Vec<&str>>, rng: &mut Rng) {
+    let row = if rng.random_bool(0.3) {
+        0
+    } else {
+        rng.random_range(0..rows.len())
+    };
+
+    match rng.random_range(0..5) {
+        0 => {
+            rows.remove(row);
+        }
+        1 => rows.push(rows[row].clone()),
+        2 => rows[row].push("more"),
+        _ => {
+            let column = rng.random_range(0..rows[row].len());
+            rows[row][column] = *one_of(&FIELDS, rng);
+        }
+    }
 }

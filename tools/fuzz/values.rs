@@ -4,7 +4,7 @@ use edgelag_core::base::Rng;
 use rand::RngExt;
 use toml::Value;
 
-use crate::mutate::one_of;
+use crate::random::one_of;
 
 const NUMBERS: [f64; 20] = [
     0.0,
@@ -96,6 +96,7 @@ pub(crate) fn change(value: &mut Value, rng: &mut Rng) {
     };
 }
 
+/// A value of any type.
 fn any(rng: &mut Rng) -> Value {
     match rng.random_range(0..8) {
         0 => Value::Integer(*one_of(&INTEGERS, rng)),
@@ -119,6 +120,7 @@ fn changed_text(text: &str, rng: &mut Rng) -> String {
         .find(|c: char| !c.is_ascii_digit() && c != '.')
         .unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
+
     match rng.random_range(0..6) {
         0..=2 if !number.is_empty() => format!("{}{unit}", one_of(&NUMBERS, rng)),
         3 if !number.is_empty() => format!("{number}{}", one_of(&UNITS, rng)),

@@ -1,0 +1,145 @@
+//! Finds, sets, removes and repeats values in a TOML tree, by their paths.
+
+use toml::{Table, Value};
+
+/// Path to a value: keys of tables, and positions in lists from 1.
+pub(crate) type Path = Vec<String>;
+
+/// Later items of a list get no paths, so that long lists do not get most of the changes.
+const ITEMS_WITH_PATHS: usize = 20;
+
+/// The paths of all values, also of tables and lists.
+pub(crate) fn paths(tree: &Table) -> Vec<Path> {
+    let mut found = Vec::new();
+    for (key, value) in tree {
+        gather(value, &[], key.clone(), &mut found);
+    }
+    found
+}
+
+/// Adds the path of the value at `key` of `parent`, and the paths below it.
+fn gather(value: &Value, parent: &[String], key: String, found: &mut Vec<Path>) {
+    let mut path = parent.to_vec();
+    path.push(key);
+    found.push(path.clone());
+
+    match value {
+        Value::Table(table) => {
+            for (key, value) in table {
+                gather(value, &path, key.clone(), found);
+            }
+        }
+        Value::Array(items) => {
+            for (position, item) in (1..=ITEMS_WITH_PATHS).zip(items) {
+                gather(item, &path, position.to_string(), found);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The index for a position in a list.
+fn index(position: &str) -> Option<usize> {
+    position.parse::<usize>().ok()?.checked_sub(1)
+}
+
+pub(crate) fn get<'t>(tree: &'t Table, path: &[String]) -> Option<&'t Value> {
+    let (first, rest) = path.split_first()?;
+    let mut value = tree.get(first)?;
+    for key in rest {
+        value = match value {
+            Value::Array(items) => items.get(index(key)?)?,
+            other => other.get(key)?,
+        };
+    }
+    Some(value)
+}
+
+pub(crate) fn get_mut<'t>(tree: &'t mut Table, path: &[String]) -> Option<&'t mut Value> {
+    let (first, rest) = path.split_first()?;
+    let mut value = tree.get_mut(first)?;
+    for key in rest {
+        value = match value {
+            Value::Array(items) => items.get_mut(index(key)?)?,
+            other => other.get_mut(key)?,
+        };
+    }
+    Some(value)
+}
+
+/// Sets the value at a path. Adds missing tables, and replaces anything else that is in the way.
+pub(crate) fn put(tree: &mut Table, path: &[String], value: Value) {
+    match path {
+        [] => {}
+        [key] => {
+            tree.insert(key.clone(), value);
+        }
+        [key, rest @ ..] => {
+            let below = tree
+                .entry(key.clone())
+                .or_insert_with(|| Value::Table(Table::new()));
+            match below {
+                Value::Table(table) => put(table, rest, value),
+                other => *other = value,
+            }
+        }
+    }
+}
+
+/// What contains a value.
+enum Container<'t> {
+    Table(&'t mut Table),
+    List(&'t mut Vec<Value>),
+}
+
+/// The table or list at a path. The empty path is the tree itself.
+fn container<'t>(tree: &'t mut Table, path: &[String]) -> Option<Container<'t>> {
+    if path.is_empty() {
+        return Some(Container::Table(tree));
+    }
+    match get_mut(tree, path)? {
+        Value::Table(table) => Some(Container::Table(table)),
+        Value::Array(items) => Some(Container::List(items)),
+        _ => None,
+    }
+}
+
+pub(crate) fn remove(tree: &mut Table, path: &[String]) {
+    let Some((last, above)) = path.split_last() else {
+        return;
+    };
+
+    match container(tree, above) {
+        Some(Container::Table(table)) => {
+            table.remove(last);
+        }
+        Some(Container::List(items)) => {
+            if let Some(index) = index(last)
+                && index < items.len()
+            {
+                items.remove(index);
+            }
+        }
+        None => {}
+    }
+}
+
+/// Adds copies of a value: at the end of its list, or under new keys of its table.
+pub(crate) fn repeat(tree: &mut Table, path: &[String], copies: usize) {
+    let Some(value) = get(tree, path).cloned() else {
+        return;
+    };
+    let Some((last, above)) = path.split_last() else {
+        return;
+    };
+
+    match container(tree, above) {
+        Some(Container::Table(table)) => {
+            for number in 0..copies {
+                table.insert(format!("{last}-{number}"), value.clone());
+            }
+        }
+        Some(Container::List(items)) => items.extend(std::iter::repeat_n(value, copies)),
+        None => {}
+    }
+}
