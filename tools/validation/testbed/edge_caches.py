@@ -93,10 +93,11 @@ class EdgeCaches(Arrangement):
         if self.origin_fails():
             return http.Response(500, b"error")
 
-        path_of_key, _, version = path.partition(".")
-        is_missing = path in self.deleted or int(version or 0) > self.versions[path_of_key]
-        body = str(version or self.versions[path]).encode()
-        return http.Response(404 if is_missing else 200, body)
+        path_of_key, _, named = path.partition(".")
+        # Only a named version must be a number: `as_user.py` stores the texts of a probe.
+        is_unwritten = named and int(named) > self.versions[path_of_key]
+        status = 404 if is_unwritten or path in self.deleted else 200
+        return http.Response(status, str(named or self.versions[path]).encode())
 
     def origin_fails(self):
         """Whether the origin answers a request that arrives now with an error."""

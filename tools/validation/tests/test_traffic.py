@@ -8,6 +8,7 @@ import unittest
 
 import validate
 from testbed.comparison import traffic_rows
+from testbed.http import Response
 from testbed.report import cells
 from testbed.traffic import Figure, Traffic
 
@@ -65,6 +66,13 @@ class Arrangements(unittest.TestCase):
         for time, fails in [(63.9, False), (64, True), (93.9, True), (94, False)]:
             nginx.now = lambda: time
             self.assertEqual(nginx.origin_fails(), fails)
+
+    def test_the_origin_serves_any_text_that_a_probe_has_written(self):
+        nginx = arrangement("nginx-ttl")
+        nginx.traffic = Traffic()
+        nginx.deleted = set()
+        nginx.versions = {"/probe": "first"}
+        self.assertEqual(nginx.page("/probe"), Response(200, b"first"))
 
     def test_caffeine_counts_refreshes_from_the_load(self):
         rules = arrangement("caffeine-refresh").rules({"ttl": "1min", "refresh_ahead": "5s"})
