@@ -30,14 +30,19 @@ npm install -D --prefer-offline --no-audit --no-fund \
 example=$here/../../examples/preferences
 cp "$example"/{worker.js,wrangler.toml,preferences.test.js} "$here"/*.[jt]s "$here/../calls.js" .
 
+# On a busy machine, an explanation takes longer than Vitest's default limits.
+vitest() {
+  npx vitest run --testTimeout 300000 --hookTimeout 300000 "$@"
+}
+
 echo "Vitest in Node.js"
 for kind in forks threads; do
-  npx vitest run --pool "$kind" preferences.test.js lifetime.test.js
+  vitest --pool "$kind" preferences.test.js lifetime.test.js
 done
 
 echo "Vitest in workerd"
 sed "s|@cloudflare/vitest-plugin|$pool|" "$example/vitest.config.js" >vitest.config.js
-npx vitest run preferences.test.js lifetime.test.js bindings.test.js
+vitest preferences.test.js lifetime.test.js bindings.test.js
 
 echo "Types"
 npx wrangler types >/dev/null
