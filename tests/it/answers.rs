@@ -46,7 +46,7 @@ pub(crate) fn assert_one_answer(folder: &Folder, ran: &Ran) {
         texts.extend(row.cells.iter().map(TableCell::marked_text));
     }
 
-    let page = crate::page::words(&folder.text("out/report.html"));
+    let page = crate::report::page::words(&folder.text("out/report.html"));
     let mut rest = page.as_str();
     for text in texts {
         let Some((_, after)) = rest.split_once(text.trim_end_matches('.')) else {

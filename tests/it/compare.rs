@@ -4,6 +4,7 @@
 mod equal_workloads;
 mod mistakes;
 mod one_answer;
+mod systems;
 
 use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;

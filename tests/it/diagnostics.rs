@@ -10,6 +10,7 @@ mod limits;
 mod policies;
 mod sites;
 mod together;
+mod warnings;
 
 use snapbox::{IntoData, str};
 

@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 
 use crate::answers::{assert_one_answer, stored_answer, verdict};
 use crate::edgelag::{Folder, Ran};
-use crate::pictures;
+use crate::report::pictures;
 use crate::repository::{assert_generated, root};
 
 /// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.

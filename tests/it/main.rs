@@ -33,8 +33,9 @@ mod snapshot;
 
 /// Agreement of independent measurements.
 mod agreement;
-/// Arrival times of operations.
+/// The answer with which a command begins.
 mod answers;
+/// Arrival times of operations.
 mod arrivals;
 /// The report page in a browser.
 mod browser;
@@ -44,14 +45,6 @@ mod by_hand;
 mod cache;
 /// Measurements as a part of a scenario.
 mod calibrate;
-/// Presets against published figures.
-mod cards;
-/// Stores that return after a fault.
-mod catch_up;
-/// Charts hold for any data.
-mod charts;
-/// Names and populations of cities.
-mod cities;
 /// Scenarios with exact results.
 mod closed_forms;
 /// Exit codes, streams and the results folder, tested with the built program.
@@ -72,6 +65,8 @@ mod docs;
 mod executions;
 /// Values that expire.
 mod expiry;
+/// What happens during and after faults.
+mod faults;
 /// Steps that follow one another.
 mod flows;
 /// Goals, their checks, and the search.
@@ -82,8 +77,6 @@ mod goldens;
 mod histories;
 /// Untrusted folders and files.
 mod hostile;
-/// The charts that a run gets, and their numbers.
-mod illustrations;
 /// Isolated writes.
 mod isolated;
 /// Invariants of every scenario.
@@ -92,28 +85,18 @@ mod laws;
 mod lessons;
 /// The public interface of the library.
 mod library;
-/// Groups and regions in lists of locations.
-mod location_groups;
 /// Predicted memory.
 mod memory;
 /// Replicas that merge writes.
 mod merging;
-/// Descriptions of metrics.
+/// Descriptions of metrics, and those in the terms of users.
 mod metrics;
-/// Outages of replicas.
-mod outages;
 /// Policies that a program defines.
 mod own_policy;
-/// Content and security of `report.html`.
-mod page;
 /// The published fits of the PBS paper.
 mod pbs;
 /// Percentiles over all trials, and the network that these share.
 mod percentiles;
-/// Results before, during and after faults and peaks.
-mod phases;
-/// Texts in the published pictures.
-mod pictures;
 /// Results of single locations, the map, and the propagation of single writes.
 mod places;
 /// What planners write: total rates, peaks, choices of replicas, own writes, and `edgelag new`.
@@ -134,57 +117,36 @@ mod recording;
 mod reference;
 /// Comparison with an independent simulator.
 mod refsim;
-/// Writes rejected by a full queue.
-mod refused;
 /// Replayed traces.
 mod replay;
-/// Logs of CDNs as traces.
-mod replay_cdn_logs;
-/// Trace formats of other tools.
-mod replay_files;
-mod replay_layers;
-mod replay_seconds;
-mod replay_ttl;
+/// The report page and its charts.
+mod report;
 /// Weighted samples of large traffic.
 mod sampling;
 /// `serve`: Workers and wrangler on the simulated store.
 mod serve;
 /// Shares lie between 0 and 1.
 mod shares;
-/// Slow and failed sites.
-mod slow_and_down;
-/// The steady state of caches at the start.
-mod start;
-#[cfg(test)]
+/// Replicated stores: failover, lag, positions in the log and routing.
 mod stores;
 /// Sweeps: stored trials, shares and resuming.
 mod sweep;
 /// The value `"off"`.
 mod switched_off;
-/// Published limits of systems.
-mod system_limits;
-/// One workload on several systems.
-mod systems;
 /// Output for people and for CI services.
 mod terminal;
 /// Formulas beside the results.
 mod theory;
 /// Rules for the source tree.
 mod tidy;
-/// TTLs of two cache tiers.
-mod tier_ttls;
 /// The values of single trials.
 mod trials;
 /// Uncertain numbers.
 mod uncertainty;
 /// Trials that run too long.
 mod unending;
-/// Metrics in the terms of users, counted again from the history of a trial.
-mod user_metrics;
 /// Predictions beside measurements.
 mod validate;
-/// Warnings about scenarios whose results would mislead.
-mod warnings;
 /// Estimates during a run, and runs that end when these are precise enough.
 mod watch;
 /// `why`: explanations of stale reads.

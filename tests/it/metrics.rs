@@ -1,5 +1,7 @@
 //! The table of metrics, and the texts generated from it.
 
+mod users;
+
 use std::fs;
 
 use edgelag_core::case::{METRICS, Metric};

@@ -1,6 +1,8 @@
 //! Tables of single locations: they add up to the total, distances match the scenario, and writes
 //! propagate as the caches allow.
 
+mod cities;
+mod groups;
 pub(crate) mod tables;
 
 use std::collections::BTreeMap;

@@ -1,9 +1,11 @@
 //! The presets: each can be combined with any workload, names its sources, and reproduces published
 //! figures.
 
+mod cards;
 mod consistency;
 mod databases;
 mod edge_stores;
+mod limits;
 mod objects_and_tables;
 mod own_servers;
 mod sources;

@@ -1,5 +1,7 @@
 //! Queues, timeouts and retries: invariants over many random scenarios, and worked examples.
 
+mod refused;
+
 use edgelag_core::case::{MetricName, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;

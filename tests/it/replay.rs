@@ -1,5 +1,11 @@
 //! Replay of traces.
 
+mod cdn_logs;
+mod formats;
+mod layers;
+mod seconds;
+mod ttl;
+
 use std::fmt::Write;
 use std::io::Write as _;
 use std::process::Command;

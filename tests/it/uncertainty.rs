@@ -253,7 +253,7 @@ fn invalid_uncertain_numbers_are_errors() {
         let error = try_load(&text.replace("'RATE'", value), "").unwrap_err();
         messages.add(value, error);
     }
-    messages.assert_eq(stored("futures/invalid_uncertain_numbers_are_errors"));
+    messages.assert_eq(stored("uncertainty/invalid_uncertain_numbers_are_errors"));
 
     let error = try_load(
         &text.replace("trials = 100", "trials = { low = 1, mid = 2, high = 3 }"),

@@ -12,6 +12,8 @@ mod recorded;
 mod renewal;
 mod rules;
 mod scenarios;
+mod start;
+mod tier_ttls;
 mod traces;
 
 use edgelag_core::base::{Bytes, KeyId, NamespaceIx};

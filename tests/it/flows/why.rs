@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::edgelag::Folder;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};
 use crate::lab::{load, load_with};
-use crate::pictures::{assert_clear_texts, words};
+use crate::report::pictures::{assert_clear_texts, words};
 
 /// A page stays in the cache for 60 s, but its assets are kept for only 10 s.
 const DEPLOYMENT: &str = r#"

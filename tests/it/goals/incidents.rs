@@ -5,8 +5,8 @@ use edgelag_experiment::{Check, Status};
 
 use super::assessed::{EXACT, assess, check, requiring, value_of};
 use crate::edgelag::Folder;
+use crate::faults::phases::{BURST, OUTAGE};
 use crate::lab;
-use crate::phases::{BURST, OUTAGE};
 
 #[track_caller]
 fn assert_between(check: &Check, least: f64, most: f64) {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::edgelag::Folder;
-use crate::pictures::words;
+use crate::report::pictures::words;
 
 /// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
 /// 4 s through caches with a TTL of 11.5 s. Round trips between any two locations take 100 ms, and

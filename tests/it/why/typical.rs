@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::with_outages_and_caches;
 use crate::edgelag::Folder;
-use crate::pictures::assert_clear_texts;
+use crate::report::pictures::assert_clear_texts;
 
 /// Explains reads of random scenarios of all policies with faults. Each is in the history as a
 /// stale read, and has a chart whose texts can be read.

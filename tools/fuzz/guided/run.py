@@ -34,7 +34,12 @@ SEEDS = {
         "tools/fuzz/corpus/*.toml",
         "tests/it/**/*.rs",
     ],
-    "trace": ["tools/fuzz/corpus/*.csv", "tests/it/replay*.rs", "tools/fuzz/guided/seeds/trace/*"],
+    "trace": [
+        "tools/fuzz/corpus/*.csv",
+        "tests/it/replay.rs",
+        "tests/it/replay/*.rs",
+        "tools/fuzz/guided/seeds/trace/*",
+    ],
     "measurements": [
         "scenarios/measured/*",
         "src/measurements/**/*.rs",

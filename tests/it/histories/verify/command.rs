@@ -5,7 +5,7 @@ use snapbox::str;
 
 use super::csv;
 use crate::edgelag::Folder;
-use crate::pictures::{assert_clear_texts, words};
+use crate::report::pictures::{assert_clear_texts, words};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 const STALE: &str = "A w x a 0 1000000; A w x b 2000000 3000000; B r x a 4000000 5000000";

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::answers::{stored_answer, verdict};
 use crate::edgelag::Folder;
-use crate::pictures;
+use crate::report::pictures;
 
 /// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
 const EXPONENTIAL: &str = r#"

@@ -88,7 +88,7 @@ fn joint_keys_must_be_names() {
         let error = try_load(&format!("{TEXT}sweep = {{ {entry} }}\n"), "").unwrap_err();
         messages.add(entry, error);
     }
-    messages.assert_eq(stored("tier_ttls/joint_keys_must_be_names"));
+    messages.assert_eq(stored("cache/tier_ttls/joint_keys_must_be_names"));
 }
 
 /// The preset refreshes entries 10 s before they expire. The error must point at the TTL that the

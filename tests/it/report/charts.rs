@@ -7,7 +7,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use crate::pictures;
+use crate::report::pictures;
 
 /// Numbers at which scales, ticks and divisions tend to break.
 const AWKWARD_NUMBERS: [f64; 12] = [

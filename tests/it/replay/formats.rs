@@ -289,7 +289,7 @@ fn keys_are_counted_in_the_trace() {
             load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
         assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
     }
-    messages.assert_eq(stored("replay_files/keys_are_counted_in_the_trace"));
+    messages.assert_eq(stored("replay/formats/keys_are_counted_in_the_trace"));
 }
 
 /// All trials replay the same rows. Other clients would arrive at random times.

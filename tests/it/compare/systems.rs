@@ -375,7 +375,7 @@ fn wrong_systems_are_reported() {
         let error = load(WORKLOAD, &[&format!("compare.systems={systems}")]).unwrap_err();
         messages.add(systems, error.to_string());
     }
-    messages.assert_eq(stored("systems/wrong_systems_are_reported"));
+    messages.assert_eq(stored("compare/systems/wrong_systems_are_reported"));
 }
 
 /// A law: a variant that extends a preset is the scenario on this system. The presets have clients

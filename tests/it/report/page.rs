@@ -8,7 +8,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
-use super::edgelag::{Folder, SMALL};
+use crate::edgelag::{Folder, SMALL};
 use crate::repository::root;
 use crate::snapshot::{Transcript, stored};
 
@@ -359,5 +359,5 @@ error: nowhere is not a results folder of edgelag: it is not a folder
             .exits(2)
             .add_stderr_to(&mut messages, manifest);
     }
-    messages.assert_eq(stored("page/folders_without_results_are_refused"));
+    messages.assert_eq(stored("report/page/folders_without_results_are_refused"));
 }

@@ -178,7 +178,7 @@ fn results_contain_the_warnings() {
     let document: serde_json::Value = serde_json::from_str(&ran("--format json").stdout()).unwrap();
     assert!(document["notes"][0].as_str().unwrap().contains(words));
     assert!(folder.text("results/s/run.json").contains(words));
-    let page = crate::page::words(&folder.text("results/s/report.html"));
+    let page = crate::report::page::words(&folder.text("results/s/report.html"));
     assert!(
         page.contains("One trial gives no confidence intervals"),
         "{page}"

@@ -1,0 +1,6 @@
+//! The report page and its charts. `browser/report/` tests the page in a browser.
+
+mod charts;
+mod illustrations;
+pub(crate) mod page;
+pub(crate) mod pictures;
