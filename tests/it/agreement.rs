@@ -42,10 +42,8 @@ fn thresholds_agree_with_probes() {
     ] {
         let found = store(replication);
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
-            let (drawn, probed) = (
-                found.fresh_at("threshold", "*", seconds),
-                found.fresh_at("probe", "elsewhere", seconds),
-            );
+            let drawn = found.fresh_at("threshold", "*", seconds);
+            let probed = found.fresh_at("probe", "elsewhere", seconds);
             let error = standard_error(&drawn).hypot(standard_error(&probed));
             let apart = (drawn.value - probed.value).abs();
             assert!(
@@ -99,10 +97,8 @@ fn the_spread_of_writes_agrees_with_probes() {
     ] {
         let found = edge(rules);
         for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
-            let (spread, probed) = (
-                spread_by(&found, seconds),
-                found.fresh_at("probe", "elsewhere", seconds),
-            );
+            let spread = spread_by(&found, seconds);
+            let probed = found.fresh_at("probe", "elsewhere", seconds);
             let error = standard_error(&spread).hypot(standard_error(&probed));
             let apart = (spread.value - probed.value).abs();
             assert!(
@@ -121,10 +117,8 @@ fn the_spread_of_writes_agrees_with_probes() {
 fn without_coalescing_propagation_is_no_faster_than_probes() {
     let found = edge("coalesce = false");
     for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
-        let (spread, probed) = (
-            spread_by(&found, seconds),
-            found.fresh_at("probe", "elsewhere", seconds),
-        );
+        let spread = spread_by(&found, seconds);
+        let probed = found.fresh_at("probe", "elsewhere", seconds);
         let error = standard_error(&spread).hypot(standard_error(&probed));
         assert!(
             spread.value <= probed.value + 4.0 * error + RESOLUTION,

@@ -36,7 +36,8 @@ fn law_quantile(share: f64) -> f64 {
                 0.0
             }
     };
-    let (mut low, mut high) = (0.0, 1e6);
+    let mut low = 0.0;
+    let mut high = 1e6;
     for _ in 0..100 {
         let middle = f64::midpoint(low, high);
         *(if below(middle) < share {
@@ -247,7 +248,8 @@ fn no_tail_is_invented() {
         let moments = quantiles
             .windows(2)
             .fold((0.0, 0.0), |(mean, squares), ends| {
-                let ((from, a), (to, b)) = (ends[0], ends[1]);
+                let (from, a) = ends[0];
+                let (to, b) = ends[1];
                 (
                     mean + (to - from) * (a + b) / 2.0,
                     squares + (to - from) * (a * a + a * b + b * b) / 3.0,

@@ -124,7 +124,8 @@ fn variants_have_the_same_arrivals_and_links() {
     for other in &outcomes[1..] {
         assert_eq!(other.numbers, [0, 1, 2, 3]);
         for (a, b) in outcomes[0].trials.iter().zip(&other.trials) {
-            let (a, b) = (arrivals(&a.namespaces[0]), arrivals(&b.namespaces[0]));
+            let a = arrivals(&a.namespaces[0]);
+            let b = arrivals(&b.namespaces[0]);
             assert_eq!(a.1, b.1, "{}", other.case.label);
             // Locations without clients have no counts. The others are in the order of the case.
             assert_eq!(a.0, b.0, "{}", other.case.label);
@@ -257,7 +258,8 @@ fn comparisons_do_not_depend_on_threads() {
         .run()
         .exits(0)
         .prints_nothing();
-    let (one, two) = (folder.results("one"), folder.results("two"));
+    let one = folder.results("one");
+    let two = folder.results("two");
     assert!(one.iter().any(|(name, _)| name == "comparison.csv"));
     for ((name, a), (other, b)) in one.iter().zip(&two) {
         assert!(name == other && a == b, "{name} differs from {other}");

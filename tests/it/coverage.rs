@@ -130,7 +130,9 @@ fn intervals_of_differences_contain_the_true_value() {
         ("plain", "latency", "mean", 0.002),
         ("plain", "latency", "p50", 0.002 * std::f64::consts::LN_2),
     ];
-    let (mut held, mut paired, mut unpaired) = ([0; 3], [0.0; 3], [0.0; 3]);
+    let mut held = [0; 3];
+    let mut paired = [0.0; 3];
+    let mut unpaired = [0.0; 3];
     for seed in 1..=SEEDS {
         let scenario = load_with(text, &[format!("seed={seed}")]);
         let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
@@ -201,7 +203,8 @@ fn intervals_of_percentiles_contain_the_true_value() {
 #[test]
 #[ignore = "slow: 60 s"]
 fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run() {
-    let (mut held, mut trials) = (0, 0);
+    let mut held = 0;
+    let mut trials = 0;
     for seed in 1..=MANY_SEEDS {
         let text = behind_a_ttl("3600s", "0.05/s").trials(4).text();
         let scenario = load_with(&text, &[format!("seed={seed}")]);

@@ -47,7 +47,8 @@ fn normal(z: f64) -> f64 {
 
 /// Compares a distribution of times with its distribution function, whose unit is [`units`].
 fn times_follow(spec: DistSpec<Span>, share: impl Fn(f64) -> f64) {
-    let (name, dist) = (format!("{spec:?}"), Dist::new(spec).unwrap());
+    let name = format!("{spec:?}");
+    let dist = Dist::new(spec).unwrap();
     let mut rng = RngStream::of_trial(2, 0).named(&name).rng();
     let unit = units(1.0).as_nanos() as f64;
     follows(&name, share, || {
@@ -174,7 +175,9 @@ fn keys_follow_the_law_of_zipf() {
 
         let weight = |rank: u32| f64::from(rank).powf(-exponent);
         let total: f64 = (1..=count).map(weight).sum();
-        let (mut chi_square, mut parts, mut pool) = (0.0, 0.0, (0.0, 0.0));
+        let mut chi_square = 0.0;
+        let mut parts = 0.0;
+        let mut pool = (0.0, 0.0);
         for (rank, drawn) in (1..).zip(counts) {
             pool = (
                 pool.0 + f64::from(drawn),

@@ -72,7 +72,8 @@ fn anchors(text: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_link_leads_somewhere() {
-    let (mut broken, mut count) = (Vec::new(), 0);
+    let mut broken = Vec::new();
+    let mut count = 0;
     for page in pages() {
         let text = fs::read_to_string(&page).unwrap();
         for link in links(&prose(&text))
@@ -127,7 +128,8 @@ fn architecture_names_existing_files() {
         is_plain && name.contains('/') && !name.contains("//")
     });
     let bases = ["", "src", "src/world", "tests/it"].map(|base| root().join(base));
-    let (mut missing, mut count) = (Vec::new(), 0);
+    let mut missing = Vec::new();
+    let mut count = 0;
     for name in named {
         count += 1;
         if !bases.iter().any(|base| base.join(name).exists()) {

@@ -209,7 +209,8 @@ pub(crate) struct Ran {
 impl Ran {
     /// Waits until a command ends.
     pub(crate) fn of(child: Child) -> Ran {
-        let (id, (running, end)) = (child.id(), mpsc::channel::<()>());
+        let id = child.id();
+        let (running, end) = mpsc::channel::<()>();
         std::thread::spawn(move || {
             if end.recv_timeout(HANGS) == Err(RecvTimeoutError::Timeout) {
                 signal(id, "-KILL");

@@ -225,7 +225,9 @@ fn users_move_with_the_configured_probability() {
              sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}\n"
         ));
         let (_, history) = record_trial(&case, 0).expect("nothing waits");
-        let (mut at, mut of_user, mut moves) = (BTreeMap::new(), BTreeMap::new(), [0u32; 3]);
+        let mut at = BTreeMap::new();
+        let mut of_user = BTreeMap::new();
+        let mut moves = [0u32; 3];
         for record in &history.records {
             let was = if sticky {
                 at.insert(record.client, record.location)

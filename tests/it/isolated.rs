@@ -83,10 +83,8 @@ fn isolated_writes_show_what_writes_of_the_traffic_show() {
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
             let [a, b] =
                 [&followed, &isolated].map(|found| found.fresh_at("threshold", "*", seconds));
-            let (apart, error) = (
-                (a.value - b.value).abs(),
-                standard_error(&a).hypot(standard_error(&b)),
-            );
+            let apart = (a.value - b.value).abs();
+            let error = standard_error(&a).hypot(standard_error(&b));
             println!(
                 "{replication} at {seconds} s: {} and {}, z = {:.2}",
                 a.value,

@@ -171,10 +171,8 @@ impl Run<'_> {
 
     /// The ratio of estimated to used memory, and a line with both.
     fn compare(&self) -> (f64, String) {
-        let (estimated, peak) = (
-            self.estimated().bytes / 1_048_576.0,
-            self.taken().bytes / 1_048_576.0,
-        );
+        let estimated = self.estimated().bytes / 1_048_576.0;
+        let peak = self.taken().bytes / 1_048_576.0;
         let Run {
             settings,
             execution,
@@ -281,7 +279,8 @@ fn the_estimates_of_large_runs_are_within_a_factor_of_three() {
             execution: "direct",
             threads: 1,
         };
-        let (estimated, taken) = (run.estimated(), run.taken());
+        let estimated = run.estimated();
+        let taken = run.taken();
         println!("{settings:?}: estimated {estimated:?}, taken {taken:?}");
 
         let tolerated = 1.0 / 3.0..=3.0;

@@ -297,7 +297,8 @@ fn links_have_the_delay_of_the_geographic_model() {
         let place = case.locations[location(case, name)].coordinates.unwrap();
         [place.latitude_deg(), place.longitude_deg()].map(f64::to_radians)
     };
-    let ([lat_a, lon_a], [lat_b, lon_b]) = (radians("LHR"), radians("FRA"));
+    let [lat_a, lon_a] = radians("LHR");
+    let [lat_b, lon_b] = radians("FRA");
     let cosine = lat_a.sin() * lat_b.sin() + lat_a.cos() * lat_b.cos() * (lon_a - lon_b).cos();
     let hundreds_of_km = 63.71 * cosine.acos();
     assert!(

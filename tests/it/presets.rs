@@ -275,7 +275,8 @@ fn most_writes_are_visible_within_typical_times() {
     ];
     for (name, after, least) in usual {
         let found = show(name, &["trials=1"]);
-        let (early, then) = (seen(&found, 0.01 * after), seen(&found, after));
+        let early = seen(&found, 0.01 * after);
+        let then = seen(&found, after);
         assert!(
             then >= least && early < least,
             "{name}: {early}, and {then} after {after} s"

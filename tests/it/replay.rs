@@ -470,7 +470,9 @@ fn long_traces_are_replayed_from_their_file() {
     for columns in ["time,key,op", "time,key,op,ttl", "time,key,op,ttl,location"] {
         let mut trace = format!("{columns}\n");
         for row in 0..3_000 {
-            let (time, key, op) = (row / 20, row * 7 % 31, ["get", "get", "set"][row % 3]);
+            let time = row / 20;
+            let key = row * 7 % 31;
+            let op = ["get", "get", "set"][row % 3];
             let fields = [
                 time.to_string(),
                 key.to_string(),

@@ -355,7 +355,8 @@ fn long_random_generation_can_be_interrupted() {
              visibility.writes = 0\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
              {clients}\n"
         ));
-        let (questions, refusals) = (AtomicU32::new(0), AtomicU32::new(0));
+        let questions = AtomicU32::new(0);
+        let refusals = AtomicU32::new(0);
         let on_progress = |_| {
             let continues = questions.fetch_add(1, Ordering::Relaxed) < 10;
             refusals.fetch_add(u32::from(!continues), Ordering::Relaxed);

@@ -306,11 +306,9 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
         );
     folder.edgelag("validate s.toml good.csv").run().exits(0);
     let line = |at: u32| {
-        let (minute, second, status) = (
-            at / 600,
-            at / 10 % 60,
-            if at.is_multiple_of(11) { "MISS" } else { "HIT" },
-        );
+        let minute = at / 600;
+        let second = at / 10 % 60;
+        let status = if at.is_multiple_of(11) { "MISS" } else { "HIT" };
         format!(
             "10.0.0.1 - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"GET /1 HTTP/1.1\" 200 \
              9 \"-\" \"-\" {status} -\n"
@@ -549,7 +547,8 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
             trials: 1,
             n: 0,
         };
-        let (location, stat) = ("IAD".to_owned(), "p99".to_owned());
+        let location = "IAD".to_owned();
+        let stat = "p99".to_owned();
         let measured = Observation {
             location,
             operation: "write",
@@ -570,7 +569,8 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
 /// √((exp(σ²) − 1) / n) of its value.
 #[test]
 fn percentiles_and_means_have_intervals() {
-    let (sigma, scores) = (0.5f64, [-1.281_552, 0.0, 1.281_552, 2.326_348]);
+    let sigma = 0.5f64;
+    let scores = [-1.281_552, 0.0, 1.281_552, 2.326_348];
     let [p10, p50, p90, p99] = scores.map(|score| 10.0 * (sigma * score).exp());
     let mean = 10.0 * (sigma * sigma / 2.0).exp();
     let text = format!(

@@ -57,7 +57,9 @@ fn values_and_not_found_have_caps_of_their_own() {
 /// both act as one cache with a TTL T: λ(T − (1 − e^(−μT))/μ) / (1 + λT) of the reads are stale.
 #[test]
 fn a_cap_follows_a_sliding_ttl() {
-    let (reads, writes, ttl) = (0.5, 0.05, 10.0);
+    let reads = 0.5;
+    let writes = 0.05;
+    let ttl = 10.0;
     let expected = reads * (ttl - (1.0 - f64::exp(-writes * ttl)) / writes) / (1.0 + reads * ttl);
 
     for caches in [

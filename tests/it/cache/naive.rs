@@ -165,8 +165,12 @@ pub(super) fn simulate(tiers: &[Rules], reads_per_second: f64, writes_per_second
     }
 
     let rate = reads_per_second + writes_per_second;
-    let (mut now, mut current) = (0.0, 0);
-    let (mut reads, mut stale, mut hits, mut stale_by_second) = (0, 0, 0, 0);
+    let mut now = 0.0;
+    let mut current = 0;
+    let mut reads = 0;
+    let mut stale = 0;
+    let mut hits = 0;
+    let mut stale_by_second = 0;
     for _ in 0..2_000_000 {
         now -= f64::ln(1.0 - rng.random::<f64>()) / rate;
         poll_until(&mut caches, now, current);

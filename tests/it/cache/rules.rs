@@ -73,7 +73,8 @@ fn each_hit_restarts_a_sliding_ttl() {
 /// Without a TTL, a read misses only if a write has purged the entry since the previous read.
 #[test]
 fn only_purges_end_entries_without_a_ttl() {
-    let (reads, writes) = (0.5, 0.1);
+    let reads = 0.5;
+    let writes = 0.1;
     for caches in in_each_tier("ttl = 'never', purge = {}") {
         let found = run(&twenty_keys(&caches, reads, writes, 1_000).text());
         let misses = writes / (reads + writes);

@@ -112,7 +112,9 @@ fn replica_lag_starts_in_steady_state() {
 fn closed_forms_hold_from_the_start() {
     for ttl in [1, 5, 20, 60, 300] {
         let found = run(&one_tier(ttl).times("0s", "600s"));
-        let (t, l, m) = (f64::from(ttl), 0.5, 0.05);
+        let t = f64::from(ttl);
+        let l = 0.5;
+        let m = 0.05;
         let hits = found.share(|tally| {
             let edge = tally.all.timeline[0].first;
             (edge.hits, edge.of)
@@ -257,7 +259,8 @@ fn only_plain_reads_through_lru_caches_start_later() {
             .since(load(&text).cases[0].namespaces[0].begins)
             .as_secs_f64()
     };
-    let (poisson, small) = ("arrivals.poisson = '200/s'", "entries = 100");
+    let poisson = "arrivals.poisson = '200/s'";
+    let small = "entries = 100";
     let large = "[namespace.large]\nkeys = { count = 5_000, size = '100kB' }\n\
                  replicas = ['IAD']\nreplication.single = {}\ncache.edge.ttl = '60s'\n\
                  [client.few]\nat = 'edges'\nnamespace = 'large'\narrivals.poisson = '0.05/s'";

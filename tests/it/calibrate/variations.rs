@@ -124,10 +124,8 @@ fn a_warm_up_is_left_out() {
 #[test]
 fn times_of_a_saturated_server_are_refused() {
     let text = (0..400).fold("response-time,offset\n".to_owned(), |text, at: usize| {
-        let (waiting, start) = (
-            if at == 399 { 1 } else { at.min(9) + 1 },
-            at.saturating_sub(9),
-        );
+        let waiting = if at == 399 { 1 } else { at.min(9) + 1 };
+        let start = at.saturating_sub(9);
         format!(
             "{text}{:.3},{:.3}\n",
             waiting as f64 * 0.01,
@@ -301,11 +299,10 @@ fn a_client_time_is_reduced_by_the_round_trip() {
 #[test]
 fn logs_have_traffic_by_place_and_keys() {
     let text = (0..400).fold(String::new(), |text, at| {
-        let (place, word) = (
-            if at % 4 == 0 { 2 } else { 1 },
-            if at % 4 == 1 { "PUT" } else { "GET" },
-        );
-        let (minute, second) = (at / 4 / 60, at / 4 % 60);
+        let place = if at % 4 == 0 { 2 } else { 1 };
+        let word = if at % 4 == 1 { "PUT" } else { "GET" };
+        let minute = at / 4 / 60;
+        let second = at / 4 % 60;
         format!(
             "{text}10.0.0.{place} - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"{word} \
              /{} HTTP/1.1\" 200 512\n",

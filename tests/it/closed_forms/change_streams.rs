@@ -61,7 +61,8 @@ fn a_cache_adds_its_age_to_the_lag() {
         "namespace = 'db', lag.constant = '1s'",
         "[namespace.kv.cache.edge]\nttl = '5s'\n",
     );
-    let (lag, ttl) = (1.0, 5.0);
+    let lag = 1.0;
+    let ttl = 5.0;
     let fresh_after = |seconds: f64| (-WRITES * seconds).exp();
     let hits = READS * (ttl - fresh_after(lag) * (1.0 - fresh_after(ttl)) / WRITES);
     is_stale(
@@ -149,7 +150,8 @@ fn causes_tell_the_stream_from_the_cache() {
             .filter(|read| read.cause == Some(cause))
             .count()
     };
-    let (stream, cache) = (count(Cause::ChangeStream), count(Cause::EdgeCache));
+    let stream = count(Cause::ChangeStream);
+    let cache = count(Cause::EdgeCache);
     assert!(stream > 1_000 && cache > 1_000, "{stream} {cache}");
     assert_eq!(
         history

@@ -85,10 +85,8 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
             .filter(|read| !read.writes() && read.begun > from && read.ended < until);
         reads.map(|read| read.version.number()).collect::<Vec<_>>()
     };
-    let (meanwhile, later) = (
-        versions(at(2_200), at(5_000)),
-        versions(at(5_200), at(5_600)),
-    );
+    let meanwhile = versions(at(2_200), at(5_000));
+    let later = versions(at(5_200), at(5_600));
     assert!(
         meanwhile.len() > 200 && meanwhile.iter().all(|&version| version == meanwhile[0]),
         "{meanwhile:?}"
@@ -114,7 +112,8 @@ fn reads_that_miss_a_lost_write_have_their_own_cause() {
             .filter(|read| (read.ended > destroyed) == is_later);
         reads.filter_map(|read| read.cause).collect::<Vec<_>>()
     };
-    let (before, after) = (causes(false), causes(true));
+    let before = causes(false);
+    let after = causes(true);
     assert!(
         before.len() > 50 && after.len() > 50,
         "{} {}",

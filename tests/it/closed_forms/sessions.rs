@@ -95,7 +95,9 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
     let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
     let broken = history.violations();
     let History { records, .. } = history;
-    let (mut newest, mut knows, mut counts) = (0, false, (0, 0));
+    let mut newest = 0;
+    let mut knows = false;
+    let mut counts = (0, 0);
     for (record, broken) in records.iter().zip(broken) {
         if record.writes() {
             newest = record.version.number();

@@ -130,7 +130,9 @@ fn intervals_of_failures_by_lost_messages() {
 /// Of the 1 + l T reads of a cycle, l (T − (1 − e^(−m T)) / m) are stale.
 #[test]
 fn intervals_of_staleness_with_few_writes() {
-    let (ttl, reads, writes) = (60.0, 0.5, 0.00025f64);
+    let ttl = 60.0;
+    let reads = 0.5;
+    let writes = 0.00025f64;
     let truth = reads * (ttl - (1.0 - (-writes * ttl).exp()) / writes) / (1.0 + reads * ttl);
     let stale = |summary: &Summary| [summary.find("kv", "read", "stale_rate", "rate").unwrap()];
     let [held] = held(&behind_a_ttl("1200s", "0.00025/s").text(), stale, [truth]);

@@ -267,7 +267,8 @@ fn visit(
         }
     }
     for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
-        let (has_it, name) = (value.map(|value| value.get(key)), format!("{name}.{key}"));
+        let has_it = value.map(|value| value.get(key));
+        let name = format!("{name}.{key}");
         if has_it != Some(None) && !NOT_COMPARED.contains(&name.as_str()) && found(name.clone()) {
             visit(inner, &name, has_it.flatten(), found, all);
         }

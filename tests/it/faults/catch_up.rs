@@ -131,7 +131,8 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
                     old.extend((behind >= 1_000).then_some(record.begun.as_nanos() / 1_000_000));
                 }
             }
-            let (first, last) = (old.first().copied(), old.last().copied());
+            let first = old.first().copied();
+            let last = old.last().copied();
             if serves {
                 assert!(
                     first.is_some_and(|at| (20_000..20_010).contains(&at))

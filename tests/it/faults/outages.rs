@@ -312,10 +312,8 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
         let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
         let mut seen = Vec::new();
         for record in history.records {
-            let (begun, waited) = (
-                record.begun.as_nanos() as f64 / 1e9,
-                record.ended.since(record.begun),
-            );
+            let begun = record.begun.as_nanos() as f64 / 1e9;
+            let waited = record.ended.since(record.begun);
             let expected = match begun {
                 _ if record.kind != rejected => None,
                 10.0..12.0 => Some((Failure::TimedOut, Span::from_nanos(500_000_000))),

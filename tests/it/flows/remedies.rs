@@ -240,7 +240,8 @@ fn a_cached_asset_needs_its_version_in_the_key_or_a_delay() {
 /// changes removes one of these causes.
 #[test]
 fn mixed_pages_need_three_changes_together() {
-    let (pages, assets) = ("cache.edge.ttl = '7s'", "cache.edge.ttl = '4s'");
+    let pages = "cache.edge.ttl = '7s'";
+    let assets = "cache.edge.ttl = '4s'";
     let remedies = Remedies::of(&site(pages, assets, PAGE_FIRST, "read = 'assets'"));
 
     let with_version = "write assets before pages + version in the key + keep old versions for # s";

@@ -155,7 +155,8 @@ fn assert_says(text: &str, phrases: &[&str]) {
 fn an_old_page_needs_assets_that_are_gone() {
     let Explained { flow, text, chart } = typical(DEPLOYMENT, &[]);
     let page = flow.earlier.as_ref().unwrap();
-    let (page_write, asset_write) = (page.write.unwrap(), flow.last.write.unwrap());
+    let page_write = page.write.unwrap();
+    let asset_write = flow.last.write.unwrap();
 
     let between = page_write.committed.since(asset_write.committed);
     assert!((5.0..5.1).contains(&between.as_secs_f64()), "{between:?}");

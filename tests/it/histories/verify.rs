@@ -209,9 +209,11 @@ fn random_history(index: u64, repeats: bool, has_versions: bool) -> String {
 /// them.
 #[test]
 fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
-    let (mut violated, mut searched) = ([0; 5], 0);
+    let mut violated = [0; 5];
+    let mut searched = 0;
     for index in 0..1_500 {
-        let (repeats, has_versions) = (index % 3 > 0, index % 3 < 2);
+        let repeats = index % 3 > 0;
+        let has_versions = index % 3 < 2;
         let history = random_history(index, repeats, has_versions);
         let all = ops(&history);
         let every: Vec<usize> = (0..all.len()).collect();
@@ -220,7 +222,8 @@ fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
             .enumerate()
             .take(if has_versions { 5 } else { 1 })
         {
-            let (name, witness) = (finding.name(), positions(finding));
+            let name = finding.name();
+            let witness = positions(finding);
             assert_eq!(finding.undecided, None, "{name}: {history}");
             assert_eq!(
                 finding.violations > 0,
@@ -284,7 +287,8 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
     let mut verdicts = [0; 3];
     for index in 0..600 {
         let history = random_history(index, false, false);
-        let (all, mut possible) = (ops(&history), Vec::new());
+        let all = ops(&history);
+        let mut possible = Vec::new();
         orders(&mut Vec::new(), &all, &mut possible);
         let findings = findings(&csv(&history));
         let judged: Vec<_> = possible.iter().map(|ops| broken(ops)).collect();

@@ -157,7 +157,8 @@ mix = { write = 1 }
 fn probes_do_not_trigger_read_repair() {
     let quorum =
         "quorum = { r = 1, w = 1, coordinator = \"local\", read_repair = \"asynchronous\" }";
-    let (mut reads, mut stale) = (0, 0);
+    let mut reads = 0;
+    let mut stale = 0;
     for trial in trials(REPAIRED, "POLICY", quorum) {
         let judged = trial.namespaces[0].all.op(OpKind::Read).judged;
         (reads, stale) = (reads + judged.reads, stale + judged.stale);
@@ -193,7 +194,8 @@ fn probes_do_not_use_quotas() {
                 replicas = [\"IAD\"]\nreplication.single = {}\nquota.requests = \"4/s\"\n\
                 visibility.from = \"FRA\"\n[client.writers]\nat = \"FRA\"\n\
                 namespace = \"kv\"\narrivals.poisson = \"2/s\"\nmix = { write = 1 }\n";
-    let (mut answered, mut failed) = (0, 0);
+    let mut answered = 0;
+    let mut failed = 0;
     for trial in trials(text, "", "") {
         let writes = trial.namespaces[0].all.op(OpKind::Write);
         answered += writes.latency.count();

@@ -174,7 +174,8 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
         let scenario = load_with_file(&text.text(), round_trips);
         let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
         for record in history.records.iter().filter(|record| !record.writes()) {
-            let (begun, waited) = (seconds(record.begun), record.ended.since(record.begun));
+            let begun = seconds(record.begun);
+            let waited = record.ended.since(record.begun);
             let by_leader = begun > 15.0 && waited.as_nanos() == 79_000_000;
             let by_follower = begun < 15.3 && waited.as_nanos() == 1_000_000;
             assert!(

@@ -71,9 +71,11 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
     let tiers = "cache.edge = { ttl = \"7s\", refresh_ahead = \"1s\", write_through = 0.3 }, \
                  cache.upper = { ttl = \"7s\", at = [\"IAD\"] }";
     let text = WORLD.replace("cache.edge.ttl = \"10s\"", tiers);
-    let (mut with, mut without) = ("time,key,op,ttl\n".to_owned(), "time,key,op\n".to_owned());
+    let mut with = "time,key,op,ttl\n".to_owned();
+    let mut without = "time,key,op\n".to_owned();
     for row in 0..8_000u32 {
-        let (mixed, at) = (row.wrapping_mul(2_654_435_761) >> 16, f64::from(row) / 80.0);
+        let mixed = row.wrapping_mul(2_654_435_761) >> 16;
+        let at = f64::from(row) / 80.0;
         let op = ["get", "get", "get", "get", "get", "get", "set", "incr"][(mixed % 8) as usize];
         let key = mixed / 8 % 40;
         writeln!(with, "{at},k{key},{op},7").expect("a text");

@@ -85,10 +85,13 @@ fn intervals_contain_the_values_of_the_formula() {
     "#;
 
     let harmonic: f64 = (1..=KEYS).map(|rank| 1.0 / f64::from(rank)).sum();
-    let (mut stale, mut waiting, mut fetches) = (0.0, 0.0, 0.0);
+    let mut stale = 0.0;
+    let mut waiting = 0.0;
+    let mut fetches = 0.0;
     for rank in 1..=KEYS {
         let share = 1.0 / (f64::from(rank) * harmonic);
-        let (reads, writes) = (share * READS_OF_A_CITY, share * WRITES);
+        let reads = share * READS_OF_A_CITY;
+        let writes = share * WRITES;
         let cycles = 1.0 / (1.0 / reads + FETCH + TTL);
 
         stale += cycles * reads * (TTL + (-writes * TTL).exp_m1() / writes);

@@ -186,7 +186,8 @@ fn a_trial_that_has_freed_too_early_is_repeated() {
 /// The reference is a trial that frees nothing. Without a margin for messages, some trials free too
 /// early and others do not; the law needs both.
 fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_each: usize) {
-    let (mut in_time, mut too_early) = (0, 0);
+    let mut in_time = 0;
+    let mut too_early = 0;
     scenarios.check(cases, |sample| {
         // Some of these send hints again every few nanoseconds, until a timeout of seconds.
         let case = sample.case();

@@ -88,7 +88,8 @@ steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
 "#;
     assert!(lab::load(text).cases[0].sample.is_some());
     let trial = lab::trial(text);
-    let (flows, step) = (trial.flows[0].outcomes(), &trial.flows[0].steps[1]);
+    let flows = trial.flows[0].outcomes();
+    let step = &trial.flows[0].steps[1];
 
     // At least 1,000 flows are simulated, so the standard error is at most 3.2 %.
     assert!((87_000..113_000).contains(&flows.count()), "{flows:?}");

@@ -109,7 +109,8 @@ fn a_full_queue_refuses_as_in_m_m_c_k() {
         let queue = format!("queue = {places}");
         let found = run(&with_servers(20, &format!("{micros}us"), &queue));
 
-        let (b, load) = (erlang_b(20, micros), micros / 20.0);
+        let b = erlang_b(20, micros);
+        let load = micros / 20.0;
         let queued: f64 = (1..=places).map(|place| load.powi(place)).sum();
         let refused = b * load.powi(places) / (1.0 + b * queued);
         agrees(

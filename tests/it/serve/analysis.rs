@@ -55,7 +55,8 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     server.advance(35.0);
     server.get("NRT", "k");
     let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
-    let (changes, advice) = (why["changes"].to_string(), why["advice"].to_string());
+    let changes = why["changes"].to_string();
+    let advice = why["advice"].to_string();
     assert!(
         changes.contains("ttl=30s") && !changes.contains("purge") && !changes.contains("ttl=6s"),
         "{changes}"

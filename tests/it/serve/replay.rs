@@ -51,10 +51,8 @@ fn a_replayed_session_returns_the_same_versions_and_verdicts() {
 /// The reads of simulated clients keep caches warm, so the recording contains them, too.
 #[test]
 fn simulated_clients_are_replayed_with_the_session() {
-    let (with, without) = (
-        assert_replay_is_equal(""),
-        assert_replay_is_equal("--no-traffic"),
-    );
+    let with = assert_replay_is_equal("");
+    let without = assert_replay_is_equal("--no-traffic");
     assert_ne!(with, without, "the clients change what others read");
 }
 

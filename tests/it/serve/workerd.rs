@@ -28,8 +28,9 @@ impl Workers {
         let mut text =
             "using Workerd = import \"/workerd/workerd.capnp\";\nconst config :Workerd.Config = (\n"
                 .to_owned();
-        let (mut services, mut sockets, mut workers) =
-            (String::new(), String::new(), String::new());
+        let mut services = String::new();
+        let mut sockets = String::new();
+        let mut workers = String::new();
         for (at, store) in server.ports[..2].iter().enumerate() {
             services += &format!(
                 "(name = \"w{at}\", worker = .worker{at}), (name = \"kv{at}\", external = \
@@ -101,7 +102,8 @@ fn workers_read_old_preferences_elsewhere() {
                 .unwrap();
         let server = Server::start("--clock manual --no-traffic --port-per-location");
         let workers = Workers::start(&server, &script, embed);
-        let (paris, tokyo) = (0, 1);
+        let paris = 0;
+        let tokyo = 1;
         assert_eq!(workers.get(tokyo, "nobody").status_code, 404);
         server.put("CDG", "user123", r#"{"theme":"light","language":"fr"}"#);
         assert_eq!(

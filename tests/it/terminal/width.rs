@@ -76,7 +76,8 @@ fn is_too_wide(line: &str) -> bool {
 fn every_command_fits_80_columns() {
     for command in COMMANDS {
         let ran = run(&Folder::empty(), command);
-        let (output, messages) = (ran.stdout(), ran.stderr());
+        let output = ran.stdout();
+        let messages = ran.stderr();
         assert_ne!(ran.code(), PANIC, "{command}: {messages}");
         assert!(!output.is_empty() || !messages.is_empty(), "{command}");
         let wide: Vec<&str> = output

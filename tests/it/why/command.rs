@@ -138,7 +138,8 @@ fn a_read_can_be_selected_by_its_properties() {
     let read = &all["reads"][0];
     assert_eq!(read["pick"], read["cause"]);
     let nanos = read["begun_ns"].as_u64().unwrap();
-    let (location, key) = (read["location"].as_str().unwrap(), &read["key"]);
+    let location = read["location"].as_str().unwrap();
+    let key = &read["key"];
     let same = json(&format!(
         "--location {location} --key {key} --at {}us",
         nanos / 1_000

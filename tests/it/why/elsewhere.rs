@@ -137,7 +137,8 @@ fn a_redirected_read_is_explained() {
             "SIN, served in FRA, at {t}, key 0: version 0 instead of version 1, 1 version behind"
         ),
     );
-    let (since, until) = (instant(filled), instant(filled + 11_500 * MILLIS));
+    let since = instant(filled);
+    let until = instant(filled + 11_500 * MILLIS);
     says(
         &lines,
         &format!("The edge cache in FRA stored version 0 at {since}, valid until {until}."),

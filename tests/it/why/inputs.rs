@@ -78,7 +78,8 @@ fn compared_scenarios_have_their_own_files() {
 #[test]
 fn large_files_are_found_again() {
     let rows = (0..4_000).map(|row| {
-        let (second, location) = (f64::from(row) / 200.0, ["FRA", "SIN"][row as usize % 2]);
+        let second = f64::from(row) / 200.0;
+        let location = ["FRA", "SIN"][row as usize % 2];
         format!(
             "{second},{location},k{},{}\n",
             row % 5,

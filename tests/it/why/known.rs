@@ -55,12 +55,15 @@ fn the_explanation_matches_the_calculation_by_hand() {
     let folder = Folder::empty().file("hand.toml", BY_HAND);
     let begin = |seed, client: &str| begin(&folder, seed, client);
     let fits = |&seed: &u64| {
-        let (w, p) = (begin(seed, "writer/IAD/0"), begin(seed, "reader/SIN/0"));
+        let w = begin(seed, "writer/IAD/0");
+        let p = begin(seed, "reader/SIN/0");
         w > p + 4_050_000_000 && w < p + 8_000_000_000
     };
     let seed = (1..60).find(fits).expect("one in five fits");
-    let (w, p) = (begin(seed, "writer/IAD/0"), begin(seed, "reader/SIN/0"));
-    let (read, millis) = (p + 8_000_000_000, 1_000_000);
+    let w = begin(seed, "writer/IAD/0");
+    let p = begin(seed, "reader/SIN/0");
+    let read = p + 8_000_000_000;
+    let millis = 1_000_000;
     folder
         .edgelag(&format!("why hand.toml --seed {seed}"))
         .run()
@@ -86,7 +89,8 @@ fn the_explanation_matches_the_calculation_by_hand() {
         };
         format!("{digits} {unit}")
     };
-    let (t, overdue) = (instant(read), span(read - w));
+    let t = instant(read);
+    let overdue = span(read - w);
     let expected = [
         format!(
             "The only stale read: SIN at {t}, key 0: version 0 instead of version 1, 1 version \

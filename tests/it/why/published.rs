@@ -81,7 +81,8 @@ fn number(text: &str) -> u64 {
 /// Parses a time in a sentence.
 fn instant(nanos: u64) -> String {
     let millis = (nanos.wrapping_sub(ZERO).cast_signed() + 500_000).div_euclid(1_000_000);
-    let (sign, millis) = (if millis < 0 { "−" } else { "" }, millis.abs());
+    let sign = if millis < 0 { "−" } else { "" };
+    let millis = millis.abs();
     format!("{sign}{}.{:03}", millis / 1_000, millis % 1_000)
 }
 
@@ -232,10 +233,8 @@ fn check_writer(sentence: &str, write: &Row) {
 /// The first read that returned the missed version.
 #[track_caller]
 fn check_seen(why: &Why, seen: &str, (row, missed): (&Row, u64), rows: &[&Row]) {
-    let (here, began) = (
-        between(seen, " in ", " that"),
-        between(seen, "newer began at ", " s,"),
-    );
+    let here = between(seen, " in ", " that");
+    let began = between(seen, "newer began at ", " s,");
     let has_it = |row: &Row| row.reads() && row.ok && row.version.is_some_and(|it| it >= missed);
     let is_it = |it: &&&Row| has_it(it) && instant(it.start) == began;
     let found = rows.iter().find(is_it).unwrap_or_else(|| panic!("{seen}"));
