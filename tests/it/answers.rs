@@ -4,6 +4,7 @@ mod assumed;
 mod examples;
 
 use edgelag_report::{Answer, Statement, TableCell, TableRow};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::edgelag::{Folder, Ran, SMALL};
@@ -287,12 +288,23 @@ fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
 /// 200,000 reads a second of 1 ms keep 200 servers busy: 95 % of 210, and 83 % of 240.
 #[test]
 fn the_numbers_of_servers_that_suffice_are_named() {
-    let scenario = "horizon = '1min'\ntrials = 3\nsample = 50_000\n\
-                    [namespace.kv]\nkeys.count = 1_000_000\nreplicas = ['IAD']\n\
-                    replication.single = {}\n\
-                    [site.store]\nat = 'IAD'\nservers = 1\nservice.replica_read = '1ms'\n\
-                    [client.users]\nnamespace = 'kv'\nat = 'ORD'\nreads = '200000/s'\n\
-                    writes = '0/s'";
+    let scenario = indoc! {"
+        horizon = '1min'
+        trials = 3
+        sample = 50_000
+        [namespace.kv]
+        keys.count = 1_000_000
+        replicas = ['IAD']
+        replication.single = {}
+        [site.store]
+        at = 'IAD'
+        servers = 1
+        service.replica_read = '1ms'
+        [client.users]
+        namespace = 'kv'
+        at = 'ORD'
+        reads = '200000/s'
+        writes = '0/s'"};
     let options = "--vary servers=210,240,300 --require read.p99<50ms";
     assert_eq!(
         verdict(&answer_to(scenario, options, 0))[0],
@@ -354,7 +366,11 @@ fn failures_of_users_who_wait_come_with_a_warning() {
         r#"arrivals.poisson = "20/s""#,
         r#"arrivals.closed = { clients = 2, think = "100ms" }"#,
     );
-    let fault = "[fault.down]\nwhat.site-down = { at = 'FRA' }\nat = '5s'\nfor = '10s'";
+    let fault = indoc! {"
+        [fault.down]
+        what.site-down = { at = 'FRA' }
+        at = '5s'
+        for = '10s'"};
     let has_warning = |scenario: &str| {
         let warnings = answer_to(scenario, "", 0).warnings;
         warnings.iter().any(|text| text.contains("waiting users"))
@@ -367,8 +383,14 @@ fn failures_of_users_who_wait_come_with_a_warning() {
 
 #[test]
 fn stale_lists_are_not_hidden_behind_the_reads() {
-    let scenario = "extends = 'preset:workers-kv'\nhorizon = '3min'\ntrials = 2\n\
-                    [client.users]\nreads = '10/s'\nwrites = '1/s'\nlists = '1/s'";
+    let scenario = indoc! {"
+        extends = 'preset:workers-kv'
+        horizon = '3min'
+        trials = 2
+        [client.users]
+        reads = '10/s'
+        writes = '1/s'
+        lists = '1/s'"};
     let warnings = answer_to(scenario, "", 0).warnings;
 
     let is_about_lists = |text: &String| text.ends_with("% of the keys in lists are stale.");
@@ -379,7 +401,11 @@ fn stale_lists_are_not_hidden_behind_the_reads() {
 fn a_command_without_an_answer_warns_of_what_the_answer_would_say() {
     let folder = Folder::with_small().file(
         "s.toml",
-        format!("{SMALL}[site.slow]\nat = 'IAD'\nservers = 1\nservice.replica_write = '1s'"),
+        formatdoc! {"
+            {SMALL}[site.slow]
+            at = 'IAD'
+            servers = 1
+            service.replica_write = '1s'"},
     );
     let warnings = |command: &str| -> Vec<String> {
         let messages = folder.edgelag(command).run().exits(0).stderr();

@@ -6,6 +6,7 @@ use edgelag_core::case::Case;
 use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::record_trial;
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -21,13 +22,24 @@ fn seconds(seconds: u64) -> Time {
 
 /// Three cities at longitudes 8.5, 104 and -122 degrees.
 fn three(clients: &str) -> String {
-    format!(
-        "seed = 11\ntrials = 1\nstart = \"cold\"\nhorizon = \"48h\"\n\
-         locations.edges = [\"FRA\", \"SIN\", \"SJC\"]\nnetwork.rtt.constant = \"20ms\"\n\
-         [namespace.kv]\nkeys = {{ count = 50, popularity.zipf = 0.9 }}\nreplicas = [\"FRA\"]\n\
-         replication.quorum = {{ r = 1, w = 1 }}\ncache.edge.ttl = \"60s\"\n\
-         visibility.writes = 0\n[client.users]\nat = \"edges\"\nnamespace = \"kv\"\n{clients}\n"
-    )
+    formatdoc! {r#"
+        seed = 11
+        trials = 1
+        start = "cold"
+        horizon = "48h"
+        locations.edges = ["FRA", "SIN", "SJC"]
+        network.rtt.constant = "20ms"
+        [namespace.kv]
+        keys = {{ count = 50, popularity.zipf = 0.9 }}
+        replicas = ["FRA"]
+        replication.quorum = {{ r = 1, w = 1 }}
+        cache.edge.ttl = "60s"
+        visibility.writes = 0
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        {clients}
+    "#}
 }
 
 /// All arrival times before the horizon.
@@ -391,9 +403,16 @@ fn expected_operations_follow_the_mean_rate() {
     }
     let weighted =
         operations("arrivals.poisson = \"33.6/s\"\nweights.each = { FRA = 2, SIN = 1, SJC = 7 }");
-    let own = "arrivals.poisson = \"6.72/s\"\n\
-               [client.b]\nat = \"SIN\"\nnamespace = \"kv\"\narrivals.poisson = \"3.36/s\"\n\
-               [client.c]\nat = \"SJC\"\nnamespace = \"kv\"\narrivals.poisson = \"23.52/s\"";
+    let own = indoc! {r#"
+        arrivals.poisson = "6.72/s"
+        [client.b]
+        at = "SIN"
+        namespace = "kv"
+        arrivals.poisson = "3.36/s"
+        [client.c]
+        at = "SJC"
+        namespace = "kv"
+        arrivals.poisson = "23.52/s""#};
     let own = expected(&three(own).replace("at = \"edges\"", "at = \"FRA\""));
     assert!(
         (weighted / own - 1.0).abs() < 1e-9,

@@ -4,17 +4,27 @@ use edgelag_core::base::{Failure, Span};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
 use edgelag_world::{Outcome, Record, record_trial};
+use indoc::{formatdoc, indoc};
 
 use crate::lab::load_with_file;
 
 /// Two locations without randomness. `more` continues the namespace table.
 fn world(rtt: &str, replicas: &str, more: &str) -> String {
-    format!(
-        "trials = 1\nhorizon = '400s'\nlocations.own = {{ a = {{}}, b = {{}}, c = {{}} }}\n\
-         network.rtt.constant = '{rtt}'\n[namespace.kv]\nkeys.count = 3\nreplicas = {replicas}\n\
-         visibility = {{ delays = [], writes = 0 }}\n{more}\n[client.users]\nat = ['a', 'b']\n\
-         namespace = 'kv'\ntrace = {{ file = 't.csv', start = '0' }}\n"
-    )
+    formatdoc! {"
+        trials = 1
+        horizon = '400s'
+        locations.own = {{ a = {{}}, b = {{}}, c = {{}} }}
+        network.rtt.constant = '{rtt}'
+        [namespace.kv]
+        keys.count = 3
+        replicas = {replicas}
+        visibility = {{ delays = [], writes = 0 }}
+        {more}
+        [client.users]
+        at = ['a', 'b']
+        namespace = 'kv'
+        trace = {{ file = 't.csv', start = '0' }}
+    "}
 }
 
 /// All measurements of a trial with these operations (seconds, location, `get` or `set`, key), and
@@ -84,8 +94,11 @@ fn a_late_outdated_answer_triggers_read_repair() {
 /// waits for the one sent at 10.5 s, until 15.5 s. Without a log it arrives immediately.
 #[test]
 fn an_entry_of_a_log_waits_for_those_before_it() {
-    let slow = "[fault.slow]\nwhat.link-slow = { from = 'a', to = 'b', added = '5s' }\n\
-                at = '10s'\nfor = '1s'";
+    let slow = indoc! {"
+        [fault.slow]
+        what.link-slow = { from = 'a', to = 'b', added = '5s' }
+        at = '10s'
+        for = '1s'"};
     let operations = [
         (10.5, "a", "set", "x"),
         (12.0, "a", "set", "y"),
@@ -107,10 +120,12 @@ fn an_entry_of_a_log_waits_for_those_before_it() {
 #[test]
 fn connections_resume_at_their_first_retry_after_a_link_failure() {
     for (seconds, resume) in [(10.0, 22.6), (14.0, 35.4), (55.0, 70.0)] {
-        let policy = format!(
-            "replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}\n[fault.cut]\n\
-             what.link-down = {{ from = 'a', to = 'b' }}\nat = '10s'\nfor = '{seconds}s'"
-        );
+        let policy = formatdoc! {"
+            replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}
+            [fault.cut]
+            what.link-down = {{ from = 'a', to = 'b' }}
+            at = '10s'
+            for = '{seconds}s'"};
         let operations = [
             (11.0, "a", "set", "x"),
             (10.1 + seconds, "b", "set", "y"),
@@ -133,8 +148,12 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
 /// requests sent at 10.3 s and 10.9 s arrive at 11.75 s and 11.15 s.
 #[test]
 fn requests_during_a_short_link_failure_are_answered_late() {
-    let policy =
-        "replication.single = {}\n[fault.cut]\nwhat.link-down = {}\nat = '10s'\nfor = '1s'";
+    let policy = indoc! {"
+        replication.single = {}
+        [fault.cut]
+        what.link-down = {}
+        at = '10s'
+        for = '1s'"};
     let operations = [
         (9.98, "b", "get", "x"),
         (10.3, "b", "set", "x"),
@@ -163,9 +182,12 @@ fn writes_during_a_short_link_failure_are_acknowledged_late() {
             1_200,
         ),
     ] {
-        let policy = format!(
-            "replication.{replication}\n[fault.cut]\nwhat.link-down = {{}}\nat = '10s'\nfor = '1s'"
-        );
+        let policy = formatdoc! {"
+            replication.{replication}
+            [fault.cut]
+            what.link-down = {{}}
+            at = '10s'
+            for = '1s'"};
         let (_, records) = replay(
             &world("100ms", "['a', 'b', 'c']", &policy),
             &[(10.3, "a", "set", "x")],
@@ -182,11 +204,10 @@ fn writes_during_a_short_link_failure_are_acknowledged_late() {
 #[test]
 fn a_restarted_replica_catches_up_over_a_new_connection() {
     for (serves, expected, latency) in [(true, 1, 0), (false, 0, 100_000_000)] {
-        let policy = format!(
-            "replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}\n\
-             catch_up.serves = {serves}\n\
-             outages = [{{ replicas = ['b'], at = '10s', for = '10s' }}]"
-        );
+        let policy = formatdoc! {"
+            replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}
+            catch_up.serves = {serves}
+            outages = [{{ replicas = ['b'], at = '10s', for = '10s' }}]"};
         let operations = [
             (11.0, "a", "set", "x"),
             (20.49, "b", "get", "x"),
@@ -205,8 +226,12 @@ fn a_restarted_replica_catches_up_over_a_new_connection() {
 /// 100 ms.
 #[test]
 fn members_of_a_consensus_group_catch_up_at_once() {
-    let policy = "replication.consensus = { leader = 'a', reads = 'local' }\n\
-                  [fault.cut]\nwhat.cut-off.at = 'b'\nat = '10s'\nfor = '10s'";
+    let policy = indoc! {"
+        replication.consensus = { leader = 'a', reads = 'local' }
+        [fault.cut]
+        what.cut-off.at = 'b'
+        at = '10s'
+        for = '10s'"};
     let operations = [
         (11.0, "a", "set", "x"),
         (20.09, "b", "get", "x"),
@@ -221,8 +246,12 @@ fn members_of_a_consensus_group_catch_up_at_once() {
 /// 10.5 s, until 15.5 s.
 #[test]
 fn a_write_in_a_chain_of_replicas_waits_for_those_before_it() {
-    let chain = "replication.primary-backup = { primary = 'a', fan_out.tree = 1 }\n[fault.slow]\n\
-                 what.link-slow = { from = 'b', to = 'c', added = '5s' }\nat = '10s'\nfor = '1s'";
+    let chain = indoc! {"
+        replication.primary-backup = { primary = 'a', fan_out.tree = 1 }
+        [fault.slow]
+        what.link-slow = { from = 'b', to = 'c', added = '5s' }
+        at = '10s'
+        for = '1s'"};
     let text =
         world("0s", "['a', 'b', 'c']", chain).replace("at = ['a', 'b']", "at = ['a', 'b', 'c']");
     let operations = [
@@ -242,9 +271,11 @@ fn a_write_in_a_chain_of_replicas_waits_for_those_before_it() {
 /// served for 20 s more after a timeout of 100 ms, until 130 s.
 #[test]
 fn stale_if_error_counts_from_the_expiry() {
-    let cache = "replication.single = {}\ntimeout = '100ms'\n\
-                 cache.edge = { ttl = '10s', stale_if_error = '20s' }\n\
-                 outages = [{ replicas = ['c'], at = '105s', for = '1h' }]";
+    let cache = indoc! {"
+        replication.single = {}
+        timeout = '100ms'
+        cache.edge = { ttl = '10s', stale_if_error = '20s' }
+        outages = [{ replicas = ['c'], at = '105s', for = '1h' }]"};
     let reads = [100.0, 109.0, 111.0, 121.0, 129.0, 131.0].map(|at| (at, "a", "get", "x"));
     let (_, records) = replay(&world("0s", "['c']", cache), &reads);
     let failed: Vec<bool> = records
@@ -259,9 +290,13 @@ fn stale_if_error_counts_from_the_expiry() {
 /// newer.
 #[test]
 fn a_fast_clock_gives_newer_timestamps() {
-    let clock = "replication.multi-primary = {}\nconflicts.clock.skew.uniform = '0s'\n\
-                 [fault.fast]\nwhat.clock = { at = 'a', drift_ppm = 100_000 }\nat = '10s'\n\
-                 for = '100s'";
+    let clock = indoc! {"
+        replication.multi-primary = {}
+        conflicts.clock.skew.uniform = '0s'
+        [fault.fast]
+        what.clock = { at = 'a', drift_ppm = 100_000 }
+        at = '10s'
+        for = '100s'"};
     let (trial, records) = replay(
         &world("0s", "['a', 'b']", clock),
         &[
@@ -360,8 +395,13 @@ fn a_retry_budget_saves_ten() {
 /// its read to b, whose cache asks c. Both round trips take 100 ms each, so the read takes 400 ms.
 #[test]
 fn a_hedge_goes_to_another_location() {
-    let slow = "replication.single = {}\ncache.edge.ttl = '1s'\n[fault.slow]\n\
-                what.link-slow = { from = 'a', to = 'c', added = '1s' }\nat = '5s'\nfor = '100s'";
+    let slow = indoc! {"
+        replication.single = {}
+        cache.edge.ttl = '1s'
+        [fault.slow]
+        what.link-slow = { from = 'a', to = 'c', added = '1s' }
+        at = '5s'
+        for = '100s'"};
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
     let (_, records) = replay(&text, &[(50.0, "a", "get", "x")]);
     assert_eq!(
@@ -373,7 +413,11 @@ fn a_hedge_goes_to_another_location() {
 /// Answers to reads take 70 ms from c to a, and no time to b.
 #[test]
 fn a_link_has_its_own_delay_for_answers() {
-    let link = "[[network.link]]\nfrom = 'a'\nto = 'c'\nlegs.response = '70ms'";
+    let link = indoc! {"
+        [[network.link]]
+        from = 'a'
+        to = 'c'
+        legs.response = '70ms'"};
     let text = world("0s", "['c']", &format!("replication.single = {{}}\n{link}"));
     let (_, records) = replay(&text, &[(1.0, "a", "get", "x"), (2.0, "b", "get", "x")]);
     let durations: Vec<u64> = records
@@ -387,7 +431,10 @@ fn a_link_has_its_own_delay_for_answers() {
 /// 100 ms, not just for b.
 #[test]
 fn half_of_the_voters_are_no_majority() {
-    let far = "[[network.link]]\nto = ['c', 'd']\nlegs.write_request = '100ms'";
+    let far = indoc! {"
+        [[network.link]]
+        to = ['c', 'd']
+        legs.write_request = '100ms'"};
     let consensus = format!("replication.consensus = {{ leader = 'a' }}\n{far}");
     let text =
         world("0s", "['a', 'b', 'c', 'd']", &consensus).replace("c = {} }", "c = {}, d = {} }");
@@ -402,8 +449,10 @@ fn half_of_the_voters_are_no_majority() {
 /// until 11 s only.
 #[test]
 fn a_ttl_from_the_origin_includes_the_time_in_the_upper_cache() {
-    let caches = "replication.single = {}\ncache.upper = { at = ['c'], ttl = '10s' }\n\
-                  cache.edge = { ttl = '10s', ttl_from = 'origin' }";
+    let caches = indoc! {"
+        replication.single = {}
+        cache.upper = { at = ['c'], ttl = '10s' }
+        cache.edge = { ttl = '10s', ttl_from = 'origin' }"};
     let operations = [
         (1.0, "a", "get", "x"),
         (6.0, "b", "get", "x"),

@@ -11,6 +11,7 @@ mod variations;
 use edgelag_core::base::{RngStream, Span, math};
 use edgelag_core::dist::{Dist, DistSpec, WeightedSpec};
 use edgelag_measurements::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
+use indoc::formatdoc;
 use rand::RngExt;
 use rand::seq::SliceRandom;
 use snapbox::str;
@@ -304,12 +305,20 @@ fn calibrated(name: &str, text: &str) -> String {
         .collect();
     replicas.sort_unstable();
     replicas.dedup();
-    let scenario = format!(
-        "extends = 'measured.toml'\nhorizon = '20s'\nlocations.edges = ['FRA']\n\
-         network.rtt.constant = '10ms'\n[namespace.store]\nkeys.count = 10\n\
-         replicas = {replicas:?}\nreplication.quorum = {{ r = 1, w = 1 }}\n[client.more]\n\
-         at = 'FRA'\nnamespace = 'store'\narrivals.poisson = '1/s'\n"
-    );
+    let scenario = formatdoc! {"
+        extends = 'measured.toml'
+        horizon = '20s'
+        locations.edges = ['FRA']
+        network.rtt.constant = '10ms'
+        [namespace.store]
+        keys.count = 10
+        replicas = {replicas:?}
+        replication.quorum = {{ r = 1, w = 1 }}
+        [client.more]
+        at = 'FRA'
+        namespace = 'store'
+        arrivals.poisson = '1/s'
+    "};
     let folder = Folder::empty()
         .file("measured.toml", &text)
         .file("s.toml", scenario);

@@ -10,6 +10,7 @@ use std::fs;
 use std::io::Cursor;
 use std::process::Command;
 
+use indoc::indoc;
 use serde_json::Value;
 use snapbox::str;
 
@@ -606,7 +607,12 @@ fn the_quickstart_is_quick() {
 /// `check` estimates the needs of a run from short trials, which end before a late fault begins.
 #[test]
 fn a_scenario_with_a_late_fault_can_be_checked() {
-    let fault = "[fault.late]\nwhat.site-down.at = 'SIN'\nat = '900s'\nfor = '10s'\n";
+    let fault = indoc! {"
+        [fault.late]
+        what.site-down.at = 'SIN'
+        at = '900s'
+        for = '10s'
+    "};
     let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}"));
     let check = folder.edgelag("check s.toml --set horizon=1000s");
     check.run().exits(0);

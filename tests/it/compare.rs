@@ -12,6 +12,7 @@ use edgelag_core::observe::{LocationTally, NamespaceTally};
 use edgelag_experiment::{self as experiment, CaseTrials};
 use edgelag_scenario::{self as scenario, Scenario, Workloads};
 use edgelag_world::Execution;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 use snapbox::str;
 
@@ -134,10 +135,13 @@ fn variants_have_the_same_arrivals_and_links() {
     }
     // The same operations take the same time between two locations without a cache.
     let quorum = |w: u32| {
-        let text = with(&format!(
-            "[variant.one]\n\"namespace.kv.replication.quorum.w\" = {w}\n[variant.two]\n\
-             \"namespace.kv.replication.quorum.w\" = {w}\n\"namespace.kv.cache\" = {{}}\n"
-        ));
+        let text = with(&formatdoc! {r#"
+            [variant.one]
+            "namespace.kv.replication.quorum.w" = {w}
+            [variant.two]
+            "namespace.kv.replication.quorum.w" = {w}
+            "namespace.kv.cache" = {{}}
+        "#});
         lab::load_with(&text, &["network.rtt.geo.profile=backbone".to_owned()])
     };
     let scenario = quorum(2);
@@ -223,10 +227,13 @@ fn verdicts_appear_in_text_tables_and_json() {
 /// Differences that are not significant show the number of additional trials needed.
 #[test]
 fn differences_have_a_direction_or_need_more_trials() {
-    let text = with(
-        "[variant.usual]\n[variant.busy]\n\"client.users.arrivals\" = { poisson = \"60/s\" }\n\
-         [variant.alike]\nnamespace.kv.cache.edge.ttl = \"2001ms\"\n",
-    );
+    let text = with(indoc! {r#"
+        [variant.usual]
+        [variant.busy]
+        "client.users.arrivals" = { poisson = "60/s" }
+        [variant.alike]
+        namespace.kv.cache.edge.ttl = "2001ms"
+    "#});
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml").run().exits(0).says_nothing();
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
@@ -270,10 +277,12 @@ fn comparisons_do_not_depend_on_threads() {
 /// Each variant can be rerun alone with the settings in `run.json`.
 #[test]
 fn the_manifest_lists_each_variant() {
-    let text = with(
-        "[variant.own]\n[variant.preset]\nextends = \"preset:workers-kv\"\n\
-         \"namespace.kv.cache.edge.ttl\" = \"20s\"\n",
-    );
+    let text = with(indoc! {r#"
+        [variant.own]
+        [variant.preset]
+        extends = "preset:workers-kv"
+        "namespace.kv.cache.edge.ttl" = "20s"
+    "#});
     let folder = Folder::empty().file("s.toml", text);
     folder
         .edgelag("run s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone")
@@ -387,11 +396,22 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
 /// 20 % is worth a line.
 #[test]
 fn small_differences_are_left_to_the_table() {
-    let text = "trials = 2\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 5\n\
-                replicas = [\"IAD\"]\nreplication.single = {}\n[client.users]\nat = \"FRA\"\n\
-                namespace = \"kv\"\narrivals.poisson = \"50/s\"\n[variant.near]\n\
-                \"network.rtt\" = { constant = \"100ms\" }\n[variant.far]\n\
-                \"network.rtt\" = { constant = \"FAR\" }\n";
+    let text = indoc! {r#"
+        trials = 2
+        horizon = "20s"
+        [namespace.kv]
+        keys.count = 5
+        replicas = ["IAD"]
+        replication.single = {}
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "50/s"
+        [variant.near]
+        "network.rtt" = { constant = "100ms" }
+        [variant.far]
+        "network.rtt" = { constant = "FAR" }
+    "#};
     for (far, answer) in [
         ("119ms", "The 2 variants show no clear difference."),
         (
@@ -454,8 +474,12 @@ error: `swept` cannot be one side of a comparison: it has a `sweep` table
 /// Compares namespaces of the same name and lists the others as not compared.
 #[test]
 fn namespaces_of_a_single_variant_are_listed() {
-    let second = "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\n\
-                  replication.quorum = { r = 1, w = 1 }\n";
+    let second = indoc! {r#"
+        [namespace.log]
+        keys.count = 5
+        replicas = ["IAD"]
+        replication.quorum = { r = 1, w = 1 }
+    "#};
     let folder = Folder::with_small().file("two.toml", with(second));
     let ran = folder.edgelag("run small.toml two.toml").run().exits(0);
     assert_text(
@@ -527,9 +551,12 @@ fn the_library_compares_scenarios_without_files() {
 #[test]
 fn settings_override_variants() {
     let ttl = "namespace.kv.cache.edge.ttl";
-    let text = with(&format!(
-        "[variant.a]\n{ttl} = '1s'\n[variant.b]\n{ttl} = '5s'\n"
-    ));
+    let text = with(&formatdoc! {"
+        [variant.a]
+        {ttl} = '1s'
+        [variant.b]
+        {ttl} = '5s'
+    "});
     let scenario = lab::load_with(&text, &[format!("{ttl}=30s")]);
     let ttl_of = |case: &Case| {
         case.namespaces[0]

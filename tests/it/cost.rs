@@ -11,6 +11,7 @@ use edgelag_core::model::price::{CostItem, ItemPrice, PriceSpec};
 use edgelag_experiment::{self as experiment, CaseTrials, Summary};
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
+use indoc::{formatdoc, indoc};
 use rand::RngExt;
 
 use crate::edgelag::Folder;
@@ -33,14 +34,21 @@ fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
 /// seconds, measured for 1,000 s.
 fn in_step(namespaces: &str) -> String {
     let clients = |name: &str, namespace: &str, every: &str, op: &str| {
-        format!(
-            "[client.{name}]\nat = 'here'\nnamespace = '{namespace}'\narrivals.every = '{every}'\nmix = {{ {op} = 1 }}\n"
-        )
+        formatdoc! {"
+            [client.{name}]
+            at = 'here'
+            namespace = '{namespace}'
+            arrivals.every = '{every}'
+            mix = {{ {op} = 1 }}
+        "}
     };
-    let mut text = format!(
-        "trials = 3\nwarmup = '10s'\nhorizon = '1010s'\nlocations.own = {{ here = {{}}, there = {{}}, yonder = {{}} }}\n\
-         network.rtt.constant = '0s'\n{namespaces}"
-    );
+    let mut text = formatdoc! {"
+        trials = 3
+        warmup = '10s'
+        horizon = '1010s'
+        locations.own = {{ here = {{}}, there = {{}}, yonder = {{}} }}
+        network.rtt.constant = '0s'
+        {namespaces}"};
     for namespace in ["listed", "own"] {
         if text.contains(&format!("[namespace.{namespace}]")) {
             text += &clients(&format!("{namespace}-readers"), namespace, "100ms", "read");
@@ -53,18 +61,30 @@ fn in_step(namespaces: &str) -> String {
     text
 }
 
-const LISTED: &str = "[namespace.listed]\nkeys = { count = 3_000, size.constant = '1MB' }\nreplicas = ['here']\n\
-                      replication.quorum = { r = 1, w = 1 }\nvisibility = { delays = [], writes = 0 }\n\
-                      price.list = 'workers-kv-paid'\n";
+const LISTED: &str = indoc! {"
+    [namespace.listed]
+    keys = { count = 3_000, size.constant = '1MB' }
+    replicas = ['here']
+    replication.quorum = { r = 1, w = 1 }
+    visibility = { delays = [], writes = 0 }
+    price.list = 'workers-kv-paid'
+"};
 
-const OWN: &str = "[namespace.own]\nkeys = { count = 3_000, size.constant = '1MB' }\n\
-                   replicas = ['here', 'there', 'yonder']\nreplication.quorum = { r = 1, w = 2 }\n\
-                   visibility = { delays = [], writes = 0 }\n[namespace.own.price]\nbase_per_month = 5\n\
-                   reads = { each_million = 0.40, included = 5_000_000 }\n\
-                   writes = { each_million = 0.50, each_replica = true }\n\
-                   origin_requests = { each_million = 1, unit = '300kB' }\norigin_bytes = { each_gb = 0.01 }\n\
-                   egress = { each_gb = 0.09, included = '920GB' }\n\
-                   storage = { each_gb = 0.02, each_replica = true }\n";
+const OWN: &str = indoc! {"
+    [namespace.own]
+    keys = { count = 3_000, size.constant = '1MB' }
+    replicas = ['here', 'there', 'yonder']
+    replication.quorum = { r = 1, w = 2 }
+    visibility = { delays = [], writes = 0 }
+    [namespace.own.price]
+    base_per_month = 5
+    reads = { each_million = 0.40, included = 5_000_000 }
+    writes = { each_million = 0.50, each_replica = true }
+    origin_requests = { each_million = 1, unit = '300kB' }
+    origin_bytes = { each_gb = 0.01 }
+    egress = { each_gb = 0.09, included = '920GB' }
+    storage = { each_gb = 0.02, each_replica = true }
+"};
 
 /// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and
 /// 259,200 deletions. The price list includes 10 million reads, then 0.50 per million; 1 million
@@ -120,7 +140,12 @@ fn sums_of_huge_sizes_do_not_overflow() {
         let own = OWN
             .replace("size.constant = '1MB'", size)
             .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
-        let site = "[site.all]\nat = 'here'\nservice.replica_read = '1ms'\ncache.bytes = '1MB'\n";
+        let site = indoc! {"
+            [site.all]
+            at = 'here'
+            service.replica_read = '1ms'
+            cache.bytes = '1MB'
+        "};
         let scenario = load(&in_step(&format!("{own}{site}")));
         experiment::summarise(&run(&scenario, Execution::General))
     };
@@ -326,16 +351,21 @@ fn with_sizes_and_prices(sample: &Sample) -> Sample {
 fn costs_are_reported_and_compared() {
     let priced = LISTED.replace(
         "price.list = 'workers-kv-paid'",
-        "cache.edge.ttl = '10s'\nprice.origin_requests.each_million = 1_000\nprice.base_per_month = 1",
+        indoc! {"
+            cache.edge.ttl = '10s'
+            price.origin_requests.each_million = 1_000
+            price.base_per_month = 1"},
     );
     let text = in_step(&priced).replace("'listed'", "'<script>alert(1)</script>'");
     let text = text.replace(
         "[namespace.listed]",
         "[namespace.'<script>alert(1)</script>']",
     );
-    let text = format!(
-        "{text}[variant.'=as it is']\n[variant.longer.namespace.'<script>alert(1)</script>'.cache.edge]\nttl = '5min'\n"
-    );
+    let text = formatdoc! {"
+        {text}[variant.'=as it is']
+        [variant.longer.namespace.'<script>alert(1)</script>'.cache.edge]
+        ttl = '5min'
+    "};
     let folder = Folder::empty().file("s.toml", text);
     let told = folder
         .edgelag("run s.toml -o out -v")

@@ -10,6 +10,7 @@ use edgelag_report::{Bundle, Extent};
 use edgelag_scenario::Scenario;
 use edgelag_world::inspect::run_by_location;
 use edgelag_world::{Execution, run_trial};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
@@ -60,25 +61,51 @@ fn assert_same(a: &Left, b: &Left, what: &str) {
 fn trials_with_waiting_requests_are_repeated() {
     let without_events = |of: Observations| format!("{:?}", Observations { events: 0, ..of });
     let repeated = [80, 36, 32, 28, 24].map(|servers| {
-        let text = format!(
-            "trials = 8\nseed = 5\nhorizon = \"20s\"\nnetwork.rtt.constant = \"10ms\"\n[namespace.kv]\n\
-             keys.count = 10\nreplicas = [\"FRA\"]\nreplication.single = {{}}\n[client.users]\nat = \"FRA\"\n\
-             namespace = \"kv\"\narrivals.poisson = \"50/s\"\nmix = {{ read = 0.9, write = 0.1 }}\n\
-             flash.crowd = {{ key = 0, at = \"10s\", for = \"2s\", ramp = \"0s\", extra = \"400/s\" }}\n\
-             [site.all]\nat = \"replicas\"\nservers = {servers}\nservice.replica_read.exponential.mean = \"40ms\"\n\
-             service.replica_write.exponential.mean = \"40ms\"\n"
-        );
+        let text = formatdoc! {r#"
+            trials = 8
+            seed = 5
+            horizon = "20s"
+            network.rtt.constant = "10ms"
+            [namespace.kv]
+            keys.count = 10
+            replicas = ["FRA"]
+            replication.single = {{}}
+            [client.users]
+            at = "FRA"
+            namespace = "kv"
+            arrivals.poisson = "50/s"
+            mix = {{ read = 0.9, write = 0.1 }}
+            flash.crowd = {{ key = 0, at = "10s", for = "2s", ramp = "0s", extra = "400/s" }}
+            [site.all]
+            at = "replicas"
+            servers = {servers}
+            service.replica_read.exponential.mean = "40ms"
+            service.replica_write.exponential.mean = "40ms"
+        "#};
         let scenario = load(&text);
         let case = &scenario.cases[0];
         assert_eq!(Obstacle::of_case(case), []);
         let is_repeated = |&trial: &u32| {
-            let [general, direct] = [Execution::General, Execution::Direct]
-                .map(|execution| run_trial(case, trial, execution, 1, &|_| true).expect("it exceeds no limit"));
+            let [general, direct] = [Execution::General, Execution::Direct].map(|execution| {
+                run_trial(case, trial, execution, 1, &|_| true).expect("it exceeds no limit")
+            });
             // Computed reads have fewer events.
             let is_repeated = general.events == direct.events;
-            let site = general.sites.iter().flatten().next().expect("it has servers");
-            assert!(is_repeated || site.most_queued == 0, "{servers} servers, trial {trial}");
-            assert_eq!(without_events(general), without_events(direct), "{servers} servers, trial {trial}");
+            let site = general
+                .sites
+                .iter()
+                .flatten()
+                .next()
+                .expect("it has servers");
+            assert!(
+                is_repeated || site.most_queued == 0,
+                "{servers} servers, trial {trial}"
+            );
+            assert_eq!(
+                without_events(general),
+                without_events(direct),
+                "{servers} servers, trial {trial}"
+            );
             is_repeated
         };
         (0..8).filter(is_repeated).count()
@@ -93,12 +120,18 @@ fn trials_with_waiting_requests_are_repeated() {
 /// which neither of the threads that simulate their keys can see.
 #[test]
 fn groups_of_keys_share_the_servers() {
-    let text = "trials = 1\nhorizon = \"100s\"\n\
-                namespace.kv = { keys.count = 2, replicas = [\"FRA\"], replication.single = {} }\n\
-                site.all = { at = \"replicas\", servers = 44, service.replica_read = \"40ms\" }\n\
-                [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"5/s\"\n\
-                flash.one = { key = 0, at = \"10s\", for = \"500ms\", ramp = \"0s\", extra = \"600/s\" }\n\
-                flash.two = { key = 1, at = \"10s\", for = \"500ms\", ramp = \"0s\", extra = \"600/s\" }\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "100s"
+        namespace.kv = { keys.count = 2, replicas = ["FRA"], replication.single = {} }
+        site.all = { at = "replicas", servers = 44, service.replica_read = "40ms" }
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "5/s"
+        flash.one = { key = 0, at = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
+        flash.two = { key = 1, at = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
+    "#};
     let scenario = load(text);
     assert_eq!(scenario.cases[0].key_groups(2), 2);
     assert_same(
@@ -112,11 +145,25 @@ fn groups_of_keys_share_the_servers() {
 /// budget allows ten retries, so their order decides which reads are retried.
 #[test]
 fn executions_agree_on_who_may_retry() {
-    let text = "trials = 10\nseed = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 15\nreplicas = [\"FRA\"]\n\
-                replication.single = {}\n[client.users]\nat = [\"FRA\", \"SIN\", \"SJC\"]\nnamespace = \"kv\"\n\
-                arrivals.poisson = \"60/s\"\nretries = { backoff = \"100ms\", budget = \"10%\" }\n[fault.some]\n\
-                what.site-down = { at = \"SJC\", clients = \"next-nearest\" }\nrate = \"600/h\"\nfor = \"2s\"\n\
-                noticed_after = \"0s\"\n";
+    let text = indoc! {r#"
+        trials = 10
+        seed = 1
+        horizon = "20s"
+        [namespace.kv]
+        keys.count = 15
+        replicas = ["FRA"]
+        replication.single = {}
+        [client.users]
+        at = ["FRA", "SIN", "SJC"]
+        namespace = "kv"
+        arrivals.poisson = "60/s"
+        retries = { backoff = "100ms", budget = "10%" }
+        [fault.some]
+        what.site-down = { at = "SJC", clients = "next-nearest" }
+        rate = "600/h"
+        for = "2s"
+        noticed_after = "0s"
+    "#};
     let scenario = load(text);
     let general = run(&scenario, Execution::General, 1);
     assert_same(&general, &run(&scenario, Execution::Direct, 1), text);
@@ -127,12 +174,24 @@ fn executions_agree_on_who_may_retry() {
 #[test]
 fn executions_agree_on_operations_of_one_instant() {
     for seed in 1..=8 {
-        let text = format!(
-            "trials = 1\nseed = {seed}\nstart = \"cold\"\nhorizon = \"500ms\"\nnetwork.rtt.constant = \"10ms\"\n\
-             [namespace.kv]\nkeys.count = 1\nreplicas = [\"FRA\"]\nreplication.single = {{}}\n\
-             cache.edge.ttl = \"20us\"\nvisibility.writes = 0\n[client.users]\nat = \"FRA\"\n\
-             namespace = \"kv\"\narrivals.poisson = \"400000/s\"\nmix = {{ read = 0.5, write = 0.5 }}\n"
-        );
+        let text = formatdoc! {r#"
+            trials = 1
+            seed = {seed}
+            start = "cold"
+            horizon = "500ms"
+            network.rtt.constant = "10ms"
+            [namespace.kv]
+            keys.count = 1
+            replicas = ["FRA"]
+            replication.single = {{}}
+            cache.edge.ttl = "20us"
+            visibility.writes = 0
+            [client.users]
+            at = "FRA"
+            namespace = "kv"
+            arrivals.poisson = "400000/s"
+            mix = {{ read = 0.5, write = 0.5 }}
+        "#};
         let scenario = load(&text);
         let general = run(&scenario, Execution::General, 1);
         assert_same(&general, &run(&scenario, Execution::Direct, 1), &text);

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use edgelag_world::{Outcome, Record, record_trial};
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -135,10 +136,12 @@ fn no_policy_returns_an_expired_value() {
 #[test]
 fn times_to_live_without_effect_are_refused() {
     let failed = |clients: &str, more: &str| {
-        let text = format!(
-            "horizon = '10s'\nnamespace.kv = {{ keys.count = 1, replicas = ['FRA'], replication.multi-primary = {{}}{more} }}\n\
-             client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {clients} }}\n"
-        );
+        let text = formatdoc! {"
+            horizon = '10s'
+            namespace.kv = {{ keys.count = 1, replicas = ['FRA'], \
+            replication.multi-primary = {{}}{more} }}
+            client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {clients} }}
+        "};
         try_load(&text, "").expect_err("it is invalid")
     };
     let no_writes = failed("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
@@ -189,7 +192,13 @@ error: values cannot expire where replicas merge them (`conflicts`)
 /// stored it at 2.1 s.
 #[test]
 fn why_explains_a_value_that_was_served_after_its_expiry() {
-    let trace = "time,location,operation,key,expires\n1,SIN,set,a,5\n2,FRA,get,a,\n8,FRA,get,a,\n13,FRA,get,a,\n";
+    let trace = indoc! {"
+        time,location,operation,key,expires
+        1,SIN,set,a,5
+        2,FRA,get,a,
+        8,FRA,get,a,
+        13,FRA,get,a,
+    "};
     let text = WORLD.replace("cache.edge", "cache.serves_expired = true, cache.edge");
     let folder = Folder::empty().file("case.toml", text).file("t.csv", trace);
     let explained = folder.edgelag("why case.toml").run().exits(0);

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use edgelag_core::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_world::{Execution, record_trial, run_trial};
+use indoc::formatdoc;
 
 use crate::generator::part::{Part, fields, maybe, one_of, set};
 use crate::generator::{ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy};
@@ -218,12 +219,20 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
 #[test]
 fn users_move_with_the_configured_probability() {
     for sticky in [true, false] {
-        let case = case(&format!(
-            "trials = 1\nhorizon = \"1000s\"\nnetwork.rtt.constant = \"0s\"\n[namespace.kv]\nkeys.count = 1\n\
-             replicas = [\"FRA\"]\nreplication.quorum = {{ r = 1, w = 1 }}\n\
-             [client.users]\nat = [\"FRA\", \"SIN\", \"IAD\"]\nnamespace = \"kv\"\narrivals.poisson = \"30/s\"\n\
-             sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}\n"
-        ));
+        let case = case(&formatdoc! {r#"
+            trials = 1
+            horizon = "1000s"
+            network.rtt.constant = "0s"
+            [namespace.kv]
+            keys.count = 1
+            replicas = ["FRA"]
+            replication.quorum = {{ r = 1, w = 1 }}
+            [client.users]
+            at = ["FRA", "SIN", "IAD"]
+            namespace = "kv"
+            arrivals.poisson = "30/s"
+            sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}
+        "#});
         let (_, history) = record_trial(&case, 0).expect("nothing waits");
         let mut at = BTreeMap::new();
         let mut of_user = BTreeMap::new();

@@ -8,6 +8,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
 
+use indoc::indoc;
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -246,10 +247,18 @@ error: `secret` is not a scenario file
 
 "#]]);
     assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
-    let replays = "horizon = \"1s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\n\
-                   keys.count = 1\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
-                   [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
-                   trace.file = \"secret.csv\"\n";
+    let replays = indoc! {r#"
+        horizon = "1s"
+        locations.edges = ["FRA"]
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA"]
+        replication.single = {}
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        trace.file = "secret.csv"
+    "#};
     let folder = folder
         .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
         .file("replays.toml", replays);

@@ -4,6 +4,7 @@
 use std::sync::Mutex;
 
 use edgelag_world::{Execution, run_trial};
+use indoc::formatdoc;
 
 use crate::lab::{Finding, TRIALS, load, run, standard_error};
 
@@ -187,16 +188,23 @@ fn counts_are_exact_at_the_configured_delays() {
 #[test]
 fn isolated_writes_take_measured_round_trips() {
     let round_trip = "{ exponential.mean = '80ms' }";
-    let found = run(&format!(
-        "seed = 3\ntrials = {TRIALS}\nhorizon = '1s'\n\
-         locations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}\n\
-         network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' \
-         }}\n[namespace.kv]\nkeys.count = 1\nreplicas = ['a', 'b']\n\
-         replication.quorum = {{ r = 1, w = 1, coordinator = 'local' }}\n\
-         visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}\n\
-         [client.users]\nat = 'hub'\nnamespace = 'kv'\narrivals.every = '1s'\n\
-         mix = {{ read = 1, write = 1 }}\n"
-    ));
+    let found = run(&formatdoc! {"
+        seed = 3
+        trials = {TRIALS}
+        horizon = '1s'
+        locations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}
+        network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' }}
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['a', 'b']
+        replication.quorum = {{ r = 1, w = 1, coordinator = 'local' }}
+        visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}
+        [client.users]
+        at = 'hub'
+        namespace = 'kv'
+        arrivals.every = '1s'
+        mix = {{ read = 1, write = 1 }}
+    "});
     crate::lab::agrees(
         "fresh at the commit",
         found.fresh_at("threshold", "*", 0.0),

@@ -8,6 +8,7 @@ use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
 use edgelag_scenario::{self as scenario, Scenario, Setting};
 use edgelag_world::Execution;
+use indoc::indoc;
 
 /// Number of trials for comparisons with expected values.
 pub(crate) const TRIALS: u32 = 20;
@@ -60,8 +61,20 @@ pub(crate) fn try_load(text: &str, file: &str) -> Result<Scenario, String> {
 }
 
 /// Round trips in milliseconds from a leader to five locations, including its own (entry E8).
-const RTT_CSV: &str = "from,to,rtt_ms\nr1,r1,0\nr1,r2,11\nr1,r3,69\nr1,r4,78\nr1,r5,139\n\
-                       r2,r3,1\nr2,r4,1\nr2,r5,1\nr3,r4,1\nr3,r5,1\nr4,r5,1\n";
+const RTT_CSV: &str = indoc! {"
+    from,to,rtt_ms
+    r1,r1,0
+    r1,r2,11
+    r1,r3,69
+    r1,r4,78
+    r1,r5,139
+    r2,r3,1
+    r2,r4,1
+    r2,r5,1
+    r3,r4,1
+    r3,r5,1
+    r4,r5,1
+"};
 
 /// The measurements of the trials of a scenario of one case.
 #[track_caller]

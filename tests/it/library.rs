@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag::{Error, Metric, Op, Options, Results, Stage, Stat, Status, run};
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -68,14 +69,23 @@ fn same_as_command(text: &str) {
 #[test]
 fn files_are_those_of_the_command() {
     same_as_command(SCENARIO);
-    same_as_command(&format!(
-        "{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"
-    ));
-    let variants = "[variant.one]\n\"namespace.settings.keys.count\" = 1\n[variant.ten]\n";
+    same_as_command(&formatdoc! {r#"
+        {SCENARIO}
+        [sweep]
+        "namespace.settings.keys.count" = [1, 10]
+    "#});
+    let variants = indoc! {r#"
+        [variant.one]
+        "namespace.settings.keys.count" = 1
+        [variant.ten]
+    "#};
     same_as_command(&format!("{SCENARIO}\n{variants}"));
-    same_as_command(&format!(
-        "minimise = \"stale\"\n{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"
-    ));
+    same_as_command(&formatdoc! {r#"
+        minimise = "stale"
+        {SCENARIO}
+        [sweep]
+        "namespace.settings.keys.count" = [1, 10]
+    "#});
 }
 
 #[test]
@@ -125,7 +135,12 @@ fn a_query_selects_one_estimate_or_says_why_not() {
 #[test]
 fn a_query_selects_a_phase() {
     let fault = |name: &str, at: &str| {
-        format!("[fault.{name}]\nwhat.cut-off.at = [\"SIN\"]\nat = \"{at}\"\nfor = \"10s\"\n")
+        formatdoc! {r#"
+            [fault.{name}]
+            what.cut-off.at = ["SIN"]
+            at = "{at}"
+            for = "10s"
+        "#}
     };
     let one_fault = format!("{SCENARIO}{}", fault("first", "40s"));
     let two_faults = format!("{one_fault}{}", fault("second", "70s"));

@@ -2,6 +2,7 @@
 //! unsupported combinations.
 
 use edgelag_core::model::workload::OpKind;
+use indoc::formatdoc;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::generator::part::{fields, one_of};
@@ -266,7 +267,10 @@ fn tokens_without_an_order_of_versions() {
             "counter",
             MULTI_PRIMARY,
             "",
-            &format!("sessions.users = 5\ntoken.when_behind = \"wait\"\n{MIX}"),
+            &formatdoc! {r#"
+                sessions.users = 5
+                token.when_behind = "wait"
+                {MIX}"#},
         ),
         r#"
 error: a token names the newest version that a user has seen, but with `conflicts = "counter"` versions have no single order

@@ -14,6 +14,7 @@ use std::time::Duration;
 use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Stat, run};
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_world::{Execution, run_trial};
+use indoc::formatdoc;
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -69,12 +70,20 @@ impl ReplicationPolicy for AnyLiving {
 }
 
 fn scenario(network: &str, namespace: &str) -> String {
-    format!(
-        "horizon = \"20s\"\ntrials = 2\n{network}\n[namespace.kv]\nkeys.count = 3\n\
-         replicas = [\"FRA\", \"IAD\", \"SIN\"]\n{namespace}\n[client.users]\n\
-         at = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\narrivals.poisson = \"50/s\"\n\
-         mix = {{ read = 0.8, write = 0.2 }}\n"
-    )
+    formatdoc! {r#"
+        horizon = "20s"
+        trials = 2
+        {network}
+        [namespace.kv]
+        keys.count = 3
+        replicas = ["FRA", "IAD", "SIN"]
+        {namespace}
+        [client.users]
+        at = ["CDG", "NRT"]
+        namespace = "kv"
+        arrivals.poisson = "50/s"
+        mix = {{ read = 0.8, write = 0.2 }}
+    "#}
 }
 
 const OWN: &str = "replication.custom = \"own\"";

@@ -11,6 +11,7 @@ use edgelag_core::base::{LocationIx, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::network::Leg;
 use edgelag_core::observe::LogHistogram;
+use indoc::indoc;
 
 use crate::generator::Scenarios;
 use crate::lab::{load, load_with_file, trials};
@@ -339,8 +340,15 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
         namespace = "kv"
         arrivals.every = "1s"
     "#;
-    let matrix =
-        "from,to,rtt_ms\nLHR,FRA,10\nFRA,LHR,30\nFRA,FRA,0\nLHR,CDG,8\nCDG,LHR,40\nCDG,FRA,5\n";
+    let matrix = indoc! {"
+        from,to,rtt_ms
+        LHR,FRA,10
+        FRA,LHR,30
+        FRA,FRA,0
+        LHR,CDG,8
+        CDG,LHR,40
+        CDG,FRA,5
+    "};
     let case = &load_with_file(text, matrix).cases[0];
     assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.02);
 
@@ -373,7 +381,11 @@ fn published_matrices_are_read() {
         arrivals.every = "1s"
     "#;
     for matrix in [
-        "Source,East US,West Europe\nEast US,,82\nWest Europe,-,\n",
+        indoc! {"
+            Source,East US,West Europe
+            East US,,82
+            West Europe,-,
+        "},
         "RTT (ms);East US;West Europe\nEast US;0,4;\nWest Europe;82,0;0,4\n",
         "Region,Source region,Destination region,Median latency (ms)\nx,West Europe,East US,82.0\n",
         "to\tfrom\tp99_ms\tp50_ms\nWest Europe\tEast US\t82,0001\t82,0\n",

@@ -10,6 +10,7 @@ use edgelag_experiment::recording::{
 };
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Step, StepKind};
+use indoc::indoc;
 
 use crate::generator::part::set;
 use crate::generator::{Feature, Scenarios};
@@ -32,10 +33,22 @@ fn record_between(case: &Case, from: Time, until: Time) -> Recording {
 
 /// One replica in a. Clients in b read through a cache with a TTL of 10 s, a client in c writes. A
 /// round trip takes 100 ms, so a message takes 50 ms.
-const BY_HAND: &str = "trials = 1\nhorizon = '400s'\nstart = 'cold'\nlocations.own = { a = {}, b = {}, c = {} }\n\
-     network.rtt.constant = '100ms'\n[namespace.kv]\nkeys.count = 1\nreplicas = ['a']\n\
-     replication.quorum = { r = 1, w = 1 }\ncache.edge.ttl = '10s'\n\
-     [client.users]\nat = ['b', 'c']\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0' }\n";
+const BY_HAND: &str = indoc! {"
+    trials = 1
+    horizon = '400s'
+    start = 'cold'
+    locations.own = { a = {}, b = {}, c = {} }
+    network.rtt.constant = '100ms'
+    [namespace.kv]
+    keys.count = 1
+    replicas = ['a']
+    replication.quorum = { r = 1, w = 1 }
+    cache.edge.ttl = '10s'
+    [client.users]
+    at = ['b', 'c']
+    namespace = 'kv'
+    trace = { file = 't.csv', start = '0' }
+"};
 
 /// Purpose, sender, receiver, times of sending and arrival in milliseconds, and version of each
 /// message.
@@ -71,7 +84,13 @@ fn messages(recording: &Recording) -> Vec<MessageFacts<'_>> {
 /// version.
 #[test]
 fn a_recording_matches_the_calculation_by_hand() {
-    let trace = "time,location,op,key\n10,b,get,x\n12,c,set,x\n15,b,get,x\n21,b,get,x\n";
+    let trace = indoc! {"
+        time,location,op,key
+        10,b,get,x
+        12,c,set,x
+        15,b,get,x
+        21,b,get,x
+    "};
     let scenario = load_with_file(BY_HAND, trace);
     let recording = record_between(&scenario.cases[0], at(9_000), at(25_000));
     let [a, b, c] = ["a", "b", "c"];
@@ -148,9 +167,19 @@ fn a_recording_matches_the_calculation_by_hand() {
 /// entry.
 #[test]
 fn a_read_at_another_location_has_messages_there_and_back() {
-    let outage = "[fault.outage]\nwhat.site-down = { at = 'b', caches_only = true, clients = 'next-nearest' }\n\
-                  at = '12s'\nfor = '5s'\nnoticed_after = '0s'\n";
-    let trace = "time,location,op,key\n10,b,get,x\n11,c,get,x\n13,b,get,x\n";
+    let outage = indoc! {"
+        [fault.outage]
+        what.site-down = { at = 'b', caches_only = true, clients = 'next-nearest' }
+        at = '12s'
+        for = '5s'
+        noticed_after = '0s'
+    "};
+    let trace = indoc! {"
+        time,location,op,key
+        10,b,get,x
+        11,c,get,x
+        13,b,get,x
+    "};
     let scenario = load_with_file(&format!("{BY_HAND}{outage}"), trace);
     let recording = record_between(&scenario.cases[0], at(12_000), at(18_000));
     let expected = [
@@ -268,9 +297,19 @@ fn the_default_recording_has_an_instructive_stale_read() {
 
 #[test]
 fn merging_replicas_have_no_newest_version() {
-    let text = "horizon = '10s'\n[namespace.kv]\nkeys.count = 1\nreplicas = ['FRA', 'IAD']\n\
-                conflicts = 'siblings'\nreplication.multi-primary = {}\n\
-                [client.users]\nat = 'FRA'\nnamespace = 'kv'\narrivals.poisson = '1/s'\nmix = { read = 0.9, write = 0.1 }\n";
+    let text = indoc! {"
+        horizon = '10s'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['FRA', 'IAD']
+        conflicts = 'siblings'
+        replication.multi-primary = {}
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.poisson = '1/s'
+        mix = { read = 0.9, write = 0.1 }
+    "};
     let error = record(&load(text).cases[0], 0, &RecordingSelector::default());
     assert_eq!(
         error.err(),

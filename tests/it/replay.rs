@@ -17,6 +17,7 @@ use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::{History, Outcome, record_trial};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -27,14 +28,24 @@ use crate::snapshot::{Transcript, assert_text, stored};
 /// Three cities on a deterministic network, without clients. The two uneven delays prevent one from
 /// being a multiple of another.
 fn world(clients: &str) -> String {
-    format!(
-        "seed = 5\ntrials = 1\nstart = \"cold\"\nwarmup = \"10s\"\nhorizon = \"100s\"\n\
-         locations.edges = [\"FRA\", \"SIN\", \"SJC\"]\nnetwork.rtt.constant = \"43ms\"\n\
-         [namespace.kv]\nkeys = {{ count = 40, popularity.zipf = 0.9 }}\n\
-         replicas = [\"FRA\", \"IAD\"]\nreplication.quorum = {{ r = 1, w = 1 }}\n\
-         cache.edge.ttl = \"7s\"\n[client.users]\nat = \"edges\"\nnamespace = \"kv\"\n\
-         {clients}\n"
-    )
+    formatdoc! {r#"
+        seed = 5
+        trials = 1
+        start = "cold"
+        warmup = "10s"
+        horizon = "100s"
+        locations.edges = ["FRA", "SIN", "SJC"]
+        network.rtt.constant = "43ms"
+        [namespace.kv]
+        keys = {{ count = 40, popularity.zipf = 0.9 }}
+        replicas = ["FRA", "IAD"]
+        replication.quorum = {{ r = 1, w = 1 }}
+        cache.edge.ttl = "7s"
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        {clients}
+    "#}
 }
 
 fn history(scenario: &Scenario) -> History {
@@ -176,17 +187,32 @@ fn missing_columns_are_sampled() {
 /// replicas, because nothing is cached.
 #[test]
 fn keys_have_the_sizes_in_the_trace() {
-    let trace =
-        "time,location,key,size\n20,FRA,a,10\n21,FRA,b,7\n30,FRA,a,99\n40,FRA,b,\n50,FRA,a,10\n";
+    let trace = indoc! {"
+        time,location,key,size
+        20,FRA,a,10
+        21,FRA,b,7
+        30,FRA,a,99
+        40,FRA,b,
+        50,FRA,a,10
+    "};
     let text = world("trace = { file = \"t.csv\", start = \"0\" }")
         .replace("ttl = \"7s\"", "ttl = \"0s\"");
     let (observations, _) = record_trial(&load_with_file(&text, trace).cases[0], 0).unwrap();
     assert_eq!(observations.namespaces[0].all.origin_bytes, 44);
 }
 
-const BAD: &str = "time,location,operation,key,size\n1,FRA,get,a,1\nsoon,FRA,get,a,1\n\
-                   3,FRA,peek,a,1\n4,LHR,get,a,1\n5,FRA,get,,1\n2,FRA,get,a,1\n6,FRA,get,a\n\
-                   7,FRA,set,a,big\n8,FRA,set,a,8\n";
+const BAD: &str = indoc! {"
+    time,location,operation,key,size
+    1,FRA,get,a,1
+    soon,FRA,get,a,1
+    3,FRA,peek,a,1
+    4,LHR,get,a,1
+    5,FRA,get,,1
+    2,FRA,get,a,1
+    6,FRA,get,a
+    7,FRA,set,a,big
+    8,FRA,set,a,8
+"};
 
 /// Invalid rows are reported together with their line numbers. If skipped, they are counted.
 #[test]
@@ -290,7 +316,11 @@ fn refused(clients: &str, trace: &str) -> String {
 fn ignored_columns_are_reported() {
     let load =
         |trace: &str| load_with_file(&world("trace = { file = \"t.csv\", start = \"0\" }"), trace);
-    let scenario = load("time,location,key,op,city,age\n1e1,FRA,a,set,x,9\n20,FRA,a,get,x,9\n");
+    let scenario = load(indoc! {"
+        time,location,key,op,city,age
+        1e1,FRA,a,set,x,9
+        20,FRA,a,get,x,9
+    "});
     let kinds: Vec<_> = begun(&scenario)
         .into_iter()
         .map(|(at, _, kind, _)| (at, kind))
@@ -314,7 +344,16 @@ fn ignored_columns_are_reported() {
 /// An unbalanced quote affects only its own line.
 #[test]
 fn a_quote_ends_with_its_line() {
-    let trace = "time,location,key\n1,FRA,\"a\n2,FRA,b\n3,\"FRA,c\n4,FRA,\"d\"\n5,FRB,e\n6,,f\n7\n";
+    let trace = indoc! {r#"
+        time,location,key
+        1,FRA,"a
+        2,FRA,b
+        3,"FRA,c
+        4,FRA,"d"
+        5,FRB,e
+        6,,f
+        7
+    "#};
     let failure = refused("trace.file = \"t.csv\"", trace);
     assert_text(
         failure,
@@ -567,8 +606,12 @@ fn a_trace_can_be_compressed() {
 #[test]
 fn traces_of_a_namespace_share_its_keys() {
     let text = world("trace = { file = \"a.csv\", start = \"0\" }")
-        + "[client.others]\nat = \"IAD\"\nnamespace = \"kv\"\n\
-           trace = { file = \"b.csv\", start = \"0\" }\n";
+        + indoc! {r#"
+            [client.others]
+            at = "IAD"
+            namespace = "kv"
+            trace = { file = "b.csv", start = "0" }
+        "#};
     let files = |name: &str| match name {
         "a.csv" => Ok("time,location,key\n20,FRA,x\n40,FRA,y\n".into()),
         _ => Ok("time,location,key,operation\n30,IAD,y,put\n".into()),

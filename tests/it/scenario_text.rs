@@ -3,6 +3,8 @@
 //! Arguments called `fields` are TOML: `key = value` pairs, separated by commas. Locations are
 //! separated by blanks.
 
+use indoc::formatdoc;
+
 use crate::lab::TRIALS;
 
 /// Starts a scenario with these defaults: 20 trials without warm-up, messages that take no time, no
@@ -151,11 +153,12 @@ impl ScenarioText {
             .map(|name| format!("locations.own.{name} = {{}}\n"))
             .collect();
         let replicas = list(&self.replicas);
-        let mut text = format!(
-            "{head}trials = {trials}\n{own}network = {{ {network} }}\n\
-             namespace.{namespace} = {{ keys = {{ {keys} }}, replicas = {replicas}, visibility = \
-             {{ {visibility} }}{more} }}\n"
-        );
+        let mut text = formatdoc! {"
+            {head}trials = {trials}
+            {own}network = {{ {network} }}
+            namespace.{namespace} = {{ keys = {{ {keys} }}, replicas = {replicas}, \
+            visibility = {{ {visibility} }}{more} }}
+        "};
         for [name, locations, fields] in &self.clients {
             let at = list(locations);
             text +=

@@ -11,6 +11,7 @@ mod rest_api;
 mod server;
 mod workerd;
 
+use indoc::indoc;
 use server::{Server, json};
 
 /// One replica, in Paris. A message between the cities takes 50 ms, and edge caches keep values for
@@ -70,7 +71,11 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
 /// effect.
 #[test]
 fn errors_of_the_store_have_status_500() {
-    let fault = "[fault.errors]\nwhat.store-errors.namespaces = ['kv']\nat = '10s'\nfor = '10s'";
+    let fault = indoc! {"
+        [fault.errors]
+        what.store-errors.namespaces = ['kv']
+        at = '10s'
+        for = '10s'"};
     let text = format!("{SCENARIO}{fault}");
     let server = Server::of(&text, "--clock manual --no-traffic");
     server.put("CDG", "user123", "light");

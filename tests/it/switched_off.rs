@@ -1,5 +1,6 @@
 //! The value `"off"` counts as a missing key, wherever it stands.
 
+use indoc::indoc;
 use toml::{Table, Value};
 
 use crate::edgelag::Folder;
@@ -119,9 +120,11 @@ fn only_what_exists_can_be_switched_off() {
 /// A scenario that empties a collection of its base equals the base without that collection.
 #[test]
 fn an_empty_collection_removes_the_inherited_one() {
-    let plain = "horizon = '1s'\n\
-        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
-        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }\n";
+    let plain = indoc! {"
+        horizon = '1s'
+        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
+        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
+    "};
     let contents = |base: &str, own: &str| {
         let scenario = crate::lab::load_with_file(&format!("extends = 'base.toml'\n{own}"), base);
         let case = &scenario.cases[0];
@@ -162,9 +165,11 @@ fn an_empty_collection_removes_the_inherited_one() {
 /// `"off"` needs no base: in a file, in a setting, and on one side of a comparison.
 #[test]
 fn tables_of_cases_can_be_off_without_a_base() {
-    let plain = "horizon = '1s'\n\
-        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
-        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }\n";
+    let plain = indoc! {"
+        horizon = '1s'
+        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
+        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
+    "};
 
     for (key, entries) in [
         ("sweep", "seed = [1, 2]"),

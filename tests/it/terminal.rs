@@ -5,6 +5,7 @@ mod formats;
 mod visibility;
 mod width;
 
+use indoc::indoc;
 use unicode_width::UnicodeWidthStr;
 
 use crate::edgelag::{Folder, SMALL};
@@ -71,9 +72,18 @@ fn a_comparison_of_many_systems_fits_a_screen() {
 /// So its failures have to be said first.
 #[test]
 fn failures_come_before_stale_reads() {
-    let fault = "[fault.iad]\nwhat.site-down.at = ['IAD']\nat = '6s'\nfor = '12s'\n";
-    let variants = "[variant.quorum]\n[variant.primary]\n'namespace.kv.cache' = {}\n\
-                    'namespace.kv.replication' = { primary-backup = { primary = 'IAD' } }\n";
+    let fault = indoc! {"
+        [fault.iad]
+        what.site-down.at = ['IAD']
+        at = '6s'
+        for = '12s'
+    "};
+    let variants = indoc! {"
+        [variant.quorum]
+        [variant.primary]
+        'namespace.kv.cache' = {}
+        'namespace.kv.replication' = { primary-backup = { primary = 'IAD' } }
+    "};
     let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}{variants}"));
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
 

@@ -1,5 +1,7 @@
 //! `trials.csv`: the values of single trials.
 
+use indoc::formatdoc;
+
 use crate::edgelag::{Folder, SMALL};
 
 /// The value and the number of operations in each row about stale reads over all locations.
@@ -60,7 +62,11 @@ fn single_trials_add_up_to_the_summary() {
 fn a_shard_has_the_same_trials_as_a_run() {
     let folder = Folder::empty().file(
         "s.toml",
-        format!("{SMALL}\n[sweep]\nhorizon = [\"20s\", \"30s\"]\n"),
+        formatdoc! {r#"
+            {SMALL}
+            [sweep]
+            horizon = ["20s", "30s"]
+        "#},
     );
     for command in [
         "run s.toml --each-trial -o run",

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
 use edgelag_world::{Execution, TrialError, record_trial, record_trial_while, run_trial};
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -12,13 +13,23 @@ use crate::lab::load;
 
 /// One location writes to three replicas.
 fn writes(policy: &str, clients: &str) -> String {
-    format!(
-        "trials = 1\nhorizon = \"6s\"\nlocations.edges = [\"FRA\"]\n\
-         network.rtt.constant = \"20ms\"\n[namespace.kv]\nkeys.count = 1\n\
-         replicas = [\"FRA\", \"IAD\", \"SIN\"]\nvisibility.writes = 0\n{policy}\n\
-         [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"20/s\"\n\
-         mix.write = 1\n{clients}\n"
-    )
+    formatdoc! {r#"
+        trials = 1
+        horizon = "6s"
+        locations.edges = ["FRA"]
+        network.rtt.constant = "20ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA", "IAD", "SIN"]
+        visibility.writes = 0
+        {policy}
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "20/s"
+        mix.write = 1
+        {clients}
+    "#}
 }
 
 /// Some of 120 clients have messages that travel for a century. Their writes are ordered and
@@ -51,7 +62,11 @@ fn writes_may_come_a_century_after_the_horizon() {
 fn endless_events_do_not_stop_a_check() {
     let hints =
         "replication.quorum = { r = 1, w = 2, hints = { after = \"1us\", retry = \"1ns\" } }";
-    let down = "[fault.down]\nwhat.site-down.at = \"SIN\"\nat = \"0s\"\nfor = \"6s\"";
+    let down = indoc! {r#"
+        [fault.down]
+        what.site-down.at = "SIN"
+        at = "0s"
+        for = "6s""#};
     let check = Folder::empty()
         .file("s.toml", writes(hints, down))
         .edgelag("check s.toml --set limits.timers=1000000000000")
@@ -112,9 +127,20 @@ fn endless_retries_are_an_error_that_names_their_key() {
 /// Each timer that repeats fires at least 100,000 times here, and stops a trial in every execution.
 #[test]
 fn every_repeating_timer_is_limited() {
-    let cut_off = "[fault.x]\nwhat.cut-off.at = 'SIN'\nat = '0s'\nfor = '1000h'";
-    let lost_disks = "[fault.x]\nwhat.cut-off.at = 'SIN'\nat = '0s'\nfor = '1000h'\n\
-                      [fault.y]\nwhat.site-down = { at = 'SIN', disk = 'lost' }\nat = '1s'\nfor = '1s'";
+    let cut_off = indoc! {"
+        [fault.x]
+        what.cut-off.at = 'SIN'
+        at = '0s'
+        for = '1000h'"};
+    let lost_disks = indoc! {"
+        [fault.x]
+        what.cut-off.at = 'SIN'
+        at = '0s'
+        for = '1000h'
+        [fault.y]
+        what.site-down = { at = 'SIN', disk = 'lost' }
+        at = '1s'
+        for = '1s'"};
     let single = "replication.quorum = { r = 1, w = 1 }";
     let refreshed = |tier: &str, more: &str| {
         format!("{single}\ncache.{tier} = {{ ttl = '1h', refresh_every = '1ms'{more} }}")
@@ -148,12 +174,20 @@ fn every_repeating_timer_is_limited() {
         ),
         (single.to_owned(), lost_disks, "shorten the faults"),
     ] {
-        let scenario = load(&format!(
-            "horizon = '1000h'\nlimits.timers = 50000\nnetwork.rtt.constant = '20ms'\n\
-             [namespace.kv]\nkeys.count = 1\nreplicas = ['FRA', 'IAD', 'SIN']\n{system}\n\
-             [client.users]\nat = 'FRA'\nnamespace = 'kv'\narrivals.poisson = '1/h'\n\
-             mix = {{ read = 1, write = 1 }}\n{faults}"
-        ));
+        let scenario = load(&formatdoc! {"
+            horizon = '1000h'
+            limits.timers = 50000
+            network.rtt.constant = '20ms'
+            [namespace.kv]
+            keys.count = 1
+            replicas = ['FRA', 'IAD', 'SIN']
+            {system}
+            [client.users]
+            at = 'FRA'
+            namespace = 'kv'
+            arrivals.poisson = '1/h'
+            mix = {{ read = 1, write = 1 }}
+            {faults}"});
         let case = &scenario.cases[0];
 
         for result in [
@@ -174,9 +208,16 @@ fn every_repeating_timer_is_limited() {
 fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
     let quorum = "replication.quorum = { r = 1, w = 1 }";
     let refresh = "cache.edge = { ttl = '60s', refresh_every = '1s' }";
-    let cut_off = "[fault.x]\nwhat.cut-off.at = 'SIN'\nat = '0s'\nfor = '10s'";
-    let lost_disk =
-        "[fault.y]\nwhat.site-down = { at = 'SIN', disk = 'lost' }\nat = '1s'\nfor = '1s'";
+    let cut_off = indoc! {"
+        [fault.x]
+        what.cut-off.at = 'SIN'
+        at = '0s'
+        for = '10s'"};
+    let lost_disk = indoc! {"
+        [fault.y]
+        what.site-down = { at = 'SIN', disk = 'lost' }
+        at = '1s'
+        for = '1s'"};
 
     for system in [
         format!("{quorum}\n{refresh}"),
@@ -184,12 +225,18 @@ fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
         format!("{quorum}\n{refresh}\n{cut_off}\n{lost_disk}"),
         format!("replication.quorum = {{ r = 1, w = 2, hints.retry = '1s' }}\n{cut_off}"),
     ] {
-        let scenario = load(&format!(
-            "horizon = '20s'\nnetwork.rtt.constant = '20ms'\n\
-             [client.users]\nat = ['FRA', 'IAD', 'NRT', 'LHR']\nnamespace = 'kv'\n\
-             reads = '10/s'\nwrites = '1/s'\n\
-             [namespace.kv]\nkeys.count = 8\nreplicas = ['FRA', 'IAD', 'SIN']\n{system}"
-        ));
+        let scenario = load(&formatdoc! {"
+            horizon = '20s'
+            network.rtt.constant = '20ms'
+            [client.users]
+            at = ['FRA', 'IAD', 'NRT', 'LHR']
+            namespace = 'kv'
+            reads = '10/s'
+            writes = '1/s'
+            [namespace.kv]
+            keys.count = 8
+            replicas = ['FRA', 'IAD', 'SIN']
+            {system}"});
         let finishes = |limit: u64, execution: Execution, threads: usize| {
             let mut case = scenario.cases[0].clone();
             case.limits.timers = Some(limit);
@@ -211,12 +258,14 @@ fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
 /// A recording of 1,000 hours of a closed loop would not fit into any memory.
 #[test]
 fn a_recording_can_be_cancelled() {
-    let scenario = load(
-        "horizon = '1000h'\ntrials = 1\n\
-         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
-         [client.users]\nat = 'FRA'\nnamespace = 'kv'\n\
-         arrivals.closed = { clients = 1, think = '10ms' }",
-    );
+    let scenario = load(indoc! {"
+        horizon = '1000h'
+        trials = 1
+        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.closed = { clients = 1, think = '10ms' }"});
 
     let questions = AtomicU32::new(0);
     let is_wanted = || questions.fetch_add(1, Ordering::Relaxed) < 3;
@@ -232,12 +281,16 @@ fn all_cases_share_the_limit_of_operations() {
         ("sweep.seed = [1, 2]", "{ low = 1, mid = 2, high = 3 }"),
         ("variant = { a = {}, b.namespace.kv.keys.count = 2 }", "1"),
     ] {
-        let scenario = load(&format!(
-            "horizon = '1h'\ntrials = 10\nlimits.operations = 100000\n{cases}\n\
-             namespace.kv = {{ keys.count = {size}, replicas = ['FRA'], replication.single = {{}} }}\n\
-             [client.users]\nat = 'FRA'\nnamespace = 'kv'\n\
-             arrivals.closed = {{ clients = 1, think = '1ns' }}"
-        ));
+        let scenario = load(&formatdoc! {"
+            horizon = '1h'
+            trials = 10
+            limits.operations = 100000
+            {cases}
+            namespace.kv = {{ keys.count = {size}, replicas = ['FRA'], replication.single = {{}} }}
+            [client.users]
+            at = 'FRA'
+            namespace = 'kv'
+            arrivals.closed = {{ clients = 1, think = '1ns' }}"});
 
         for case in &scenario.cases {
             let result = run_trial(case, 0, Execution::Direct, 1, &|_| true);
@@ -250,12 +303,14 @@ fn all_cases_share_the_limit_of_operations() {
 /// How many operations a closed loop begins depends on latencies, so only its trial can tell.
 #[test]
 fn closed_loops_count_in_the_limit_of_operations() {
-    let scenario = load(
-        "horizon = '1h'\nlimits.operations = 100000\n\
-         namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }\n\
-         [client.users]\nat = 'FRA'\nnamespace = 'kv'\n\
-         arrivals.closed = { clients = 1, think = '1ns' }",
-    );
+    let scenario = load(indoc! {"
+        horizon = '1h'
+        limits.operations = 100000
+        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.closed = { clients = 1, think = '1ns' }"});
     let Err(error) = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true) else {
         panic!("the run was not stopped")
     };
@@ -273,11 +328,15 @@ trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000
 #[test]
 fn limits_and_checks_see_every_future() {
     let text = |arrivals: &str| {
-        format!(
-            "horizon = '5s'\ntrials = 3\n\
-             namespace.a = {{ keys.count = 5, replicas = ['FRA'], replication.single = {{}} }}\n\
-             [client.u]\nat = 'SIN'\nnamespace = 'a'\narrivals.{arrivals}\n"
-        )
+        formatdoc! {"
+            horizon = '5s'
+            trials = 3
+            namespace.a = {{ keys.count = 5, replicas = ['FRA'], replication.single = {{}} }}
+            [client.u]
+            at = 'SIN'
+            namespace = 'a'
+            arrivals.{arrivals}
+        "}
     };
     let folder = Folder::empty()
         .file(
@@ -349,12 +408,20 @@ fn long_random_generation_can_be_interrupted() {
         "arrivals.poisson = \"10/s\"\nmix = { read = 0.99999, write = 0.00001 }",
         "arrivals.poisson = \"0.8/s\"",
     ] {
-        let scenario = load(&format!(
-            "trials = 1\nhorizon = \"1000000s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\n\
-             keys.count = 1\nreplicas = [\"IAD\"]\nreplication.single = {{}}\n\
-             visibility.writes = 0\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
-             {clients}\n"
-        ));
+        let scenario = load(&formatdoc! {r#"
+            trials = 1
+            horizon = "1000000s"
+            locations.edges = ["FRA"]
+            [namespace.kv]
+            keys.count = 1
+            replicas = ["IAD"]
+            replication.single = {{}}
+            visibility.writes = 0
+            [client.users]
+            at = "FRA"
+            namespace = "kv"
+            {clients}
+        "#});
         let questions = AtomicU32::new(0);
         let refusals = AtomicU32::new(0);
         let on_progress = |_| {
@@ -376,18 +443,28 @@ fn thousands_of_client_populations_are_checked_quickly() {
     let access = "access.lognormal = { median = \"0.2ms\", sigma = 0.5 }";
     let clients: String = (0..1900)
         .map(|number| {
-            format!(
-                "[client.c{number}]\nat = \"edges\"\nnamespace = \"kv\"\n\
-                 arrivals.poisson = \"1/s\"\nmix = {{ read = 0.9, write = 0.1 }}\n{access}\n"
-            )
+            formatdoc! {r#"
+                [client.c{number}]
+                at = "edges"
+                namespace = "kv"
+                arrivals.poisson = "1/s"
+                mix = {{ read = 0.9, write = 0.1 }}
+                {access}
+            "#}
         })
         .collect();
-    let scenario = format!(
-        "trials = 1\nhorizon = \"20s\"\nlocations.edges = {edges:?}\n[namespace.kv]\n\
-         keys.count = 5\nreplicas = [\"FRA\", \"IAD\", \"SIN\"]\n\
-         replication.quorum = {{ r = 2, w = 2 }}\n[site.s]\nat = \"replicas\"\n\
-         service.replica_read.lognormal = {{ median = \"1us\", sigma = 1 }}\n{clients}"
-    );
+    let scenario = formatdoc! {r#"
+        trials = 1
+        horizon = "20s"
+        locations.edges = {edges:?}
+        [namespace.kv]
+        keys.count = 5
+        replicas = ["FRA", "IAD", "SIN"]
+        replication.quorum = {{ r = 2, w = 2 }}
+        [site.s]
+        at = "replicas"
+        service.replica_read.lognormal = {{ median = "1us", sigma = 1 }}
+        {clients}"#};
     Folder::empty()
         .file("s.toml", scenario)
         .edgelag("check s.toml")
@@ -403,16 +480,23 @@ fn many_unknown_locations_are_reported_quickly() {
         let places: Vec<String> = (0..1900)
             .map(|place| format!("zz{}", client * 10_000 + place))
             .collect();
-        format!(
-            "[client.c{client}]\nat = {places:?}\nnamespace = \"kv\"\n\
-             arrivals.poisson = \"1/s\"\nmix.read = 1\n"
-        )
+        formatdoc! {r#"
+            [client.c{client}]
+            at = {places:?}
+            namespace = "kv"
+            arrivals.poisson = "1/s"
+            mix.read = 1
+        "#}
     });
-    let scenario = format!(
-        "horizon = \"1s\"\nnetwork.rtt.constant = \"0s\"\n\
-         [namespace.kv]\nkeys.count = 5\nreplicas = [\"IAD\"]\nreplication.single = {{}}\n{}",
-        clients.collect::<String>()
-    );
+    let scenario = formatdoc! {r#"
+        horizon = "1s"
+        network.rtt.constant = "0s"
+        [namespace.kv]
+        keys.count = 5
+        replicas = ["IAD"]
+        replication.single = {{}}
+        {}"#,
+    clients.collect::<String>()};
     let check = Folder::empty()
         .file("s.toml", scenario)
         .edgelag("check s.toml")
@@ -429,15 +513,29 @@ fn many_unknown_locations_are_reported_quickly() {
 fn time_grows_linearly_with_the_number_of_faults() {
     let own: String = (0..7).map(|at| format!("r{at} = {{}}\n")).collect();
     let replicas = ["r0", "r1", "r2", "r3", "r4", "r5", "r6"];
-    let scenario = format!(
-        "trials = 1\nwarmup = \"30min\"\nhorizon = \"50h\"\nnetwork.rtt.constant = \"0s\"\n\
-         [locations.own]\nhere = {{}}\n{own}[namespace.kv]\nkeys.count = 1\n\
-         replicas = {replicas:?}\nreplication.quorum = {{ r = 4, w = 1, coordinator = \"local\" \
-         }}\nvisibility.writes = 0\ntimeout = \"1us\"\n[client.users]\nat = \"here\"\n\
-         namespace = \"kv\"\narrivals.poisson = \"0.1/s\"\n[fault.down]\n\
-         what.site-down.at = {replicas:?}\neach = true\nrate = \"3.16/min\"\n\
-         for.exponential.mean = \"1s\"\n"
-    );
+    let scenario = formatdoc! {r#"
+        trials = 1
+        warmup = "30min"
+        horizon = "50h"
+        network.rtt.constant = "0s"
+        [locations.own]
+        here = {{}}
+        {own}[namespace.kv]
+        keys.count = 1
+        replicas = {replicas:?}
+        replication.quorum = {{ r = 4, w = 1, coordinator = "local" }}
+        visibility.writes = 0
+        timeout = "1us"
+        [client.users]
+        at = "here"
+        namespace = "kv"
+        arrivals.poisson = "0.1/s"
+        [fault.down]
+        what.site-down.at = {replicas:?}
+        each = true
+        rate = "3.16/min"
+        for.exponential.mean = "1s"
+    "#};
     Folder::empty()
         .file("s.toml", scenario)
         .edgelag("run s.toml")

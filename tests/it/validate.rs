@@ -3,6 +3,7 @@
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Conformity, Validated};
 use edgelag_measurements::{MeasurementFile, Observation, Places, Purpose, observations};
+use indoc::indoc;
 use snapbox::str;
 
 use crate::edgelag::{Folder, Ran, interrupted};
@@ -439,8 +440,11 @@ fn a_simulation_can_be_nearer_than_the_store() {
         )
         .file(
             "part.csv",
-            "location,operation,count,p10_ms,p50_ms\nFRA,read,9000,1.05,6.93\n\
-             SIN,read,9000,0.1,86.9\n",
+            indoc! {"
+                location,operation,count,p10_ms,p50_ms
+                FRA,read,9000,1.05,6.93
+                SIN,read,9000,0.1,86.9
+            "},
         );
     let replicas = "namespace.kv.replicas=[\"FRA\",\"SIN\"]";
     let replication =
@@ -616,9 +620,11 @@ fn columns_have_counts_percentages_or_shares() {
 /// Both kinds of prediction take many seconds: long trials for a table, and replays of histories.
 #[test]
 fn the_first_signal_ends_every_kind_of_prediction() {
-    let history = "client,op,key,value,start_ns,end_ns,ok,version\n\
-                   FRA,write,k,,1000,2000,ok,1\n\
-                   SIN,read,k,,3000,4000,ok,1\n";
+    let history = indoc! {"
+        client,op,key,value,start_ns,end_ns,ok,version
+        FRA,write,k,,1000,2000,ok,1
+        SIN,read,k,,3000,4000,ok,1
+    "};
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
         .file("table.csv", table(as_modelled, 1_000))

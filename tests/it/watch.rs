@@ -6,6 +6,7 @@ use edgelag_experiment::{self as experiment, CaseTrials, Row, TrialId};
 use edgelag_report::live_figures;
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
+use indoc::formatdoc;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab;
@@ -108,7 +109,11 @@ fn trials_are_added_to_the_points_of_a_sweep() {
     let until = "stale_rate{op=\"read\"}+-1.5%";
     let folder = folder.file(
         "ttls.toml",
-        format!("{SMALL}\n[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"20s\"]\n"),
+        formatdoc! {r#"
+            {SMALL}
+            [sweep]
+            "namespace.kv.cache.edge.ttl" = ["1s", "20s"]
+        "#},
     );
     let message = folder
         .edgelag(&format!("run ttls.toml --until {until} -o out"))

@@ -3,6 +3,8 @@
 //! Fastly publishes neither how long a write takes to replace the copies of a key, nor their TTL.
 //! Its preset assumes a purge after about 1 s, and a TTL of 5 min.
 
+use indoc::formatdoc;
+
 use super::{answer_to, verdict};
 use crate::edgelag::Folder;
 
@@ -101,10 +103,11 @@ fn a_comparison_names_the_system_that_assumes() {
 
 #[test]
 fn a_variant_that_replaces_the_value_assumes_nothing() {
-    let variants = format!(
-        "{READ_BACK}[variant.as-it-is]\n[variant.known]\n\
-         namespace.kv.cache.edge.purge.delay.constant = '10ms'\n"
-    );
+    let variants = formatdoc! {"
+        {READ_BACK}[variant.as-it-is]
+        [variant.known]
+        namespace.kv.cache.edge.purge.delay.constant = '10ms'
+    "};
     assert_eq!(
         assumed("staleness", &variants, ""),
         [format!("with \"as-it-is\", {PURGE_DELAY}")]
@@ -230,13 +233,16 @@ fn a_shape_below_a_published_bound_is_assumed() {
 /// Alibaba does not say how many purges are lost. Their entries stay for up to 300 s.
 #[test]
 fn lost_purges_are_named_if_entries_outlast_the_others() {
-    let scenario = format!(
-        "{}horizon = '20min'\n[client.users]\narrivals.poisson = '5/s'\n\
-         mix = {{ read = 0.9, write = 0.1 }}\n[namespace.kv]\n\
-         keys = {{ count = 300, popularity = 'uniform' }}\n\
-         cache.edge.purge.delay.constant = '1s'\n",
-        preset("alibaba-esa")
-    );
+    let scenario = formatdoc! {"
+        {}horizon = '20min'
+        [client.users]
+        arrivals.poisson = '5/s'
+        mix = {{ read = 0.9, write = 0.1 }}
+        [namespace.kv]
+        keys = {{ count = 300, popularity = 'uniform' }}
+        cache.edge.purge.delay.constant = '1s'
+    ",
+    preset("alibaba-esa")};
     let warnings = assumed("staleness", &scenario, "").concat();
     assert!(warnings.contains("share of lost purges"), "{warnings}");
 
@@ -275,10 +281,11 @@ fn a_price_is_named_only_if_its_item_is_large() {
     let scenario = preset("dynamodb-gsi");
     assert_eq!(assumed("cost", &scenario, "--require cost<200USD"), [""; 0]);
 
-    let large = format!(
-        "{scenario}horizon = '20s'\nclient.users.arrivals.poisson = '1/s'\n\
-         namespace.kv.keys = {{ count = 10_000_000, size.constant = '100kB' }}\n"
-    );
+    let large = formatdoc! {"
+        {scenario}horizon = '20s'
+        client.users.arrivals.poisson = '1/s'
+        namespace.kv.keys = {{ count = 10_000_000, size.constant = '100kB' }}
+    "};
     assert_eq!(
         assumed("cost", &large, "--require cost<2000USD"),
         [warning("cost depends on the prices")]
@@ -288,11 +295,14 @@ fn a_price_is_named_only_if_its_item_is_large() {
 /// The assumed 16 servers take 100 ms for a read, so 112 reads a second use 70 % of them.
 #[test]
 fn a_high_load_names_the_servers_before_they_are_saturated() {
-    let scenario = format!(
-        "{}site.store.service.replica_read = '100ms'\n[client.users]\nat = ['IAD']\n\
-         arrivals.poisson = '112/s'\nmix = {{ read = 1, write = 0 }}\n",
-        preset("mysql-replicas")
-    );
+    let scenario = formatdoc! {"
+        {}site.store.service.replica_read = '100ms'
+        [client.users]
+        at = ['IAD']
+        arrivals.poisson = '112/s'
+        mix = {{ read = 1, write = 0 }}
+    ",
+    preset("mysql-replicas")};
     let of_load = |options| assumed("server load", &scenario, options);
     let expected = warning("server load depends on the server capacity");
 

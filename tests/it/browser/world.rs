@@ -3,6 +3,7 @@
 
 use edgelag_experiment::recording::{RecordingSelector, record};
 use edgelag_report::{WORLD_STYLE, world_script};
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use super::DESK;
@@ -18,15 +19,14 @@ fn open(screen: Screen) -> (Folder, Browser) {
     let recording =
         record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
     let recording = serde_json::to_string(&recording).expect("it is valid JSON");
-    let page = format!(
-        "<!DOCTYPE html><meta charset=utf-8><meta name=viewport \
-         content='width=device-width'><style>{WORLD_STYLE}</style><main></main><script>{}const \
-         recording = {recording};\nconst selected = [];\nwindow.recording = recording;\n\
-         window.selected = selected;\n\
-         window.world = createWorld(document.querySelector('main'), recording, {{ onSelect: \
-         (read) => selected.push(read) }});</script>",
-        world_script()
-    );
+    let page = formatdoc! {"
+            <!DOCTYPE html><meta charset=utf-8><meta name=viewport content='width=device-width'><style>{WORLD_STYLE}</style><main></main><script>{}const recording = {recording};
+            const selected = [];
+            window.recording = recording;
+            window.selected = selected;
+            window.world = createWorld(document.querySelector('main'), recording, \
+        {{ onSelect: (read) => selected.push(read) }});</script>",
+    world_script()};
     let folder = Folder::empty().file("world.html", page);
     browser.open(&folder.at("world.html"), screen);
     browser.wait_for("window.world !== undefined");

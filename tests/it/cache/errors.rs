@@ -2,6 +2,7 @@
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_world::Execution;
+use indoc::indoc;
 
 use crate::edgelag::Folder;
 use crate::lab::{self, TRIALS, agrees_within};
@@ -95,8 +96,12 @@ fn why_names_the_error() {
 /// Nobody knows of the errors beforehand, wherever the store is.
 #[test]
 fn why_says_that_the_refresh_of_an_expired_entry_failed() {
-    let writer = "[client.writer]\nat = 'IAD'\nnamespace = 'kv'\narrivals.every = '100ms'\n\
-                  mix.write = 1";
+    let writer = indoc! {"
+        [client.writer]
+        at = 'IAD'
+        namespace = 'kv'
+        arrivals.every = '100ms'
+        mix.write = 1"};
 
     for store in ["IAD", "SIN"] {
         let text = FAILING_ORIGIN.replace("[\"IAD\"]", &format!("['{store}']"));

@@ -2,6 +2,7 @@
 
 use edgelag_core::observe::Observations;
 use edgelag_world::{Execution, record_trial, run_trial};
+use indoc::formatdoc;
 
 use super::POLICIES;
 use crate::lab::load;
@@ -29,15 +30,27 @@ fn recorded_trials_have_the_same_measurements() {
     ];
     for (policy, replication) in POLICIES.into_iter().zip(replications.into_iter().cycle()) {
         let capacity = format!("entries = 20, eviction = {policy}");
-        let text = format!(
-            "seed = 9\ntrials = 1\nwarmup = \"5s\"\nhorizon = \"60s\"\n\
-             locations.edges = [\"FRA\", \"SIN\", \"SJC\"]\nnetwork.rtt.constant = \"43ms\"\n\
-             [namespace.kv]\nkeys = {{ count = 200, popularity.zipf = 0.9, existing = 0.9 }}\n\
-             {replication}\ncache.edge.ttl = \"7s\"\nvisibility.writes = 0\n[client.users]\n\
-             at = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"100/s\"\n\
-             mix = {{ read = 0.9, write = 0.07, delete = 0.03 }}\n[site.all]\nat = \"edges\"\n\
-             cache = {{ {capacity} }}\n"
-        );
+        let text = formatdoc! {r#"
+            seed = 9
+            trials = 1
+            warmup = "5s"
+            horizon = "60s"
+            locations.edges = ["FRA", "SIN", "SJC"]
+            network.rtt.constant = "43ms"
+            [namespace.kv]
+            keys = {{ count = 200, popularity.zipf = 0.9, existing = 0.9 }}
+            {replication}
+            cache.edge.ttl = "7s"
+            visibility.writes = 0
+            [client.users]
+            at = "edges"
+            namespace = "kv"
+            arrivals.poisson = "100/s"
+            mix = {{ read = 0.9, write = 0.07, delete = 0.03 }}
+            [site.all]
+            at = "edges"
+            cache = {{ {capacity} }}
+        "#};
         let case = &load(&text).cases[0];
         let (recorded, _) = record_trial(case, 0).expect("nothing waits");
         for execution in [Execution::General, Execution::Direct] {

@@ -1,5 +1,6 @@
 //! Caches start in their steady state, so no warm-up is needed.
 
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::lab::{self, Finding, TRIALS, agrees, agrees_within, load, standard_error};
@@ -248,22 +249,37 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
 #[test]
 fn only_plain_reads_through_lru_caches_start_later() {
     let lead = |clients: &str, cache: &str, more: &str| {
-        let text = format!(
-            "horizon = '100s'\nlocations.edges = ['FRA', 'SIN']\nnetwork.rtt.constant = '20ms'\n\
-             site.edge = {{ at = 'edges', cache = {{ {cache} }} }}\n[namespace.kv]\n\
-             keys = {{ count = 5_000, size = '100B' }}\nreplicas = ['IAD']\n\
-             replication.single = {{}}\ncache.edge.ttl = '60s'\n[client.users]\nat = 'edges'\n\
-             namespace = 'kv'\n{clients}\n{more}"
-        );
+        let text = formatdoc! {"
+            horizon = '100s'
+            locations.edges = ['FRA', 'SIN']
+            network.rtt.constant = '20ms'
+            site.edge = {{ at = 'edges', cache = {{ {cache} }} }}
+            [namespace.kv]
+            keys = {{ count = 5_000, size = '100B' }}
+            replicas = ['IAD']
+            replication.single = {{}}
+            cache.edge.ttl = '60s'
+            [client.users]
+            at = 'edges'
+            namespace = 'kv'
+            {clients}
+            {more}"};
         edgelag_core::base::Time::ZERO
             .since(load(&text).cases[0].namespaces[0].begins)
             .as_secs_f64()
     };
     let poisson = "arrivals.poisson = '200/s'";
     let small = "entries = 100";
-    let large = "[namespace.large]\nkeys = { count = 5_000, size = '100kB' }\n\
-                 replicas = ['IAD']\nreplication.single = {}\ncache.edge.ttl = '60s'\n\
-                 [client.few]\nat = 'edges'\nnamespace = 'large'\narrivals.poisson = '0.05/s'";
+    let large = indoc! {"
+        [namespace.large]
+        keys = { count = 5_000, size = '100kB' }
+        replicas = ['IAD']
+        replication.single = {}
+        cache.edge.ttl = '60s'
+        [client.few]
+        at = 'edges'
+        namespace = 'large'
+        arrivals.poisson = '0.05/s'"};
     assert!(lead(poisson, small, "") < 5.0);
     for (clients, cache, more) in [
         (poisson, "bytes = '2MB'", large),

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use indoc::indoc;
+
 use super::calibrated;
 use crate::snapshot::{Transcript, stored};
 
@@ -299,7 +301,11 @@ fn summaries_give_what_they_have() {
         ),
         (
             "a.csv",
-            "\"Time\",\"p50\",\"p99\",\"requests\"\n1,10 ms,1 s,30 req/s\n2,20 ms,2 s,10 req/s\n",
+            indoc! {r#"
+                "Time","p50","p99","requests"
+                1,10 ms,1 s,30 req/s
+                2,20 ms,2 s,10 req/s
+            "#},
             "p50 = \"12.5ms\", p99 = \"1.25s\"",
         ),
         // 1,200 and 400 requests a second.
@@ -311,7 +317,11 @@ fn summaries_give_what_they_have() {
         ),
         (
             "a.csv",
-            "operation,p50,p99\nread,12 ms,80 ms\nwrite,20 ms,90 ms\n",
+            indoc! {"
+                operation,p50,p99
+                read,12 ms,80 ms
+                write,20 ms,90 ms
+            "},
             "replica_write = { p50 = \"20ms\", p99 = \"90ms\" }",
         ),
         (

@@ -5,6 +5,7 @@ use std::io::Write;
 use edgelag_measurements::{MeasurementFile, Places, Purpose, fragment};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use indoc::indoc;
 use snapbox::str;
 
 use super::calibrated;
@@ -192,7 +193,12 @@ fn text_in_a_file_adds_no_settings() {
         (r#""le":"0.1""#, "9"),
         (r#""le":"+Inf""#, "9"),
     ]);
-    let matrix = "from,to,rtt_ms\n\"a\n[limits]\nb\",SIN,5\n";
+    let matrix = indoc! {r#"
+        from,to,rtt_ms
+        "a
+        [limits]
+        b",SIN,5
+    "#};
     for text in [&query, matrix] {
         let text = calibrated("file\n[limits]\nmemory = \"1kB\"", text);
         assert!(
@@ -257,9 +263,12 @@ cannot read file: no usable times or requests (format: Prometheus query)
 /// Versions of k6 before 0.31 do not write `expected_response`.
 #[test]
 fn the_status_tells_which_requests_of_k6_failed() {
-    let text = "metric_name,timestamp,metric_value,method,status\n\
-                http_req_duration,1,221.9,GET,200\nhttp_req_duration,2,1.9,GET,500\n\
-                http_req_duration,3,0,GET,0\n";
+    let text = indoc! {"
+        metric_name,timestamp,metric_value,method,status
+        http_req_duration,1,221.9,GET,200
+        http_req_duration,2,1.9,GET,500
+        http_req_duration,3,0,GET,0
+    "};
     let text = calibrated("file", text);
     assert!(
         text.contains("2 of 3 requests failed") && text.contains("replica_read = \"221.9ms\""),
@@ -317,8 +326,11 @@ fn logs_have_traffic_by_place_and_keys() {
         .stdout();
     for words in [
         "this log has no times",
-        "[client.FRA]\nat = \"FRA\"\nnamespace = \"store\"\n\
-         arrivals.poisson = \"3/s\"    # 300 requests in 100 s",
+        indoc! {r#"
+            [client.FRA]
+            at = "FRA"
+            namespace = "store"
+            arrivals.poisson = "3/s"    # 300 requests in 100 s"#},
         "mix = { read = 0.667, write = 0.333 }",
         "own.\"10.0.0.2\" = {}",
         "count = 100",

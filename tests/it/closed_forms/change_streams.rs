@@ -3,6 +3,7 @@
 
 use edgelag_core::truth::Cause;
 use edgelag_world::{Outcome, record_trial};
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::lab::{Finding, agrees_within, load, load_with_file, run, try_load};
@@ -10,15 +11,35 @@ use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
 fn fed(source: &str, more: &str) -> String {
-    format!(
-        "trials = 20\nwarmup = '100s'\nhorizon = '500s'\n[locations.own]\na = {{}}\n[network]\n\
-         rtt.constant = '0s'\n[namespace.kv]\nkeys.count = 10\nreplicas = ['a']\n\
-         replication.single = {{}}\nsource = {{ {source} }}\nvisibility.writes = 0\n\
-         [namespace.db]\nkeys.count = 10\nreplicas = ['a']\nreplication.single = {{}}\n\
-         visibility.writes = 0\n[client.writers]\nat = 'a'\nnamespace = 'db'\n\
-         arrivals.poisson = '2/s'\nmix.write = 1\n[client.readers]\nat = 'a'\nnamespace = 'kv'\n\
-         arrivals.poisson = '50/s'\n{more}"
-    )
+    formatdoc! {"
+        trials = 20
+        warmup = '100s'
+        horizon = '500s'
+        [locations.own]
+        a = {{}}
+        [network]
+        rtt.constant = '0s'
+        [namespace.kv]
+        keys.count = 10
+        replicas = ['a']
+        replication.single = {{}}
+        source = {{ {source} }}
+        visibility.writes = 0
+        [namespace.db]
+        keys.count = 10
+        replicas = ['a']
+        replication.single = {{}}
+        visibility.writes = 0
+        [client.writers]
+        at = 'a'
+        namespace = 'db'
+        arrivals.poisson = '2/s'
+        mix.write = 1
+        [client.readers]
+        at = 'a'
+        namespace = 'kv'
+        arrivals.poisson = '50/s'
+        {more}"}
 }
 
 const WRITES: f64 = 0.2;
@@ -74,8 +95,13 @@ fn a_cache_adds_its_age_to_the_lag() {
 /// The lags of a chain add up. Reads are judged by the first commit.
 #[test]
 fn lags_add_up_along_a_chain() {
-    let between = "[namespace.between]\nkeys.count = 10\nreplicas = ['a']\n\
-                   replication.single = {}\nsource = { namespace = 'db', lag.constant = '2s' }\n";
+    let between = indoc! {"
+        [namespace.between]
+        keys.count = 10
+        replicas = ['a']
+        replication.single = {}
+        source = { namespace = 'db', lag.constant = '2s' }
+    "};
     let text = fed("namespace = 'between', lag.constant = '1s'", between);
     is_stale(&run(&text), 1.0 - (-WRITES * 3.0).exp());
 }
@@ -84,8 +110,12 @@ fn lags_add_up_along_a_chain() {
 /// read misses the writes since the pause began: at s with probability 1 − exp(−λs).
 #[test]
 fn changes_wait_while_the_stream_is_paused() {
-    let pause =
-        "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '200s'\nfor = '100s'\n";
+    let pause = indoc! {"
+        [fault.consumer]
+        what.changes-paused.namespaces = ['kv']
+        at = '200s'
+        for = '100s'
+    "};
     let missed = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
     is_stale(&run(&fed("namespace = 'db'", pause)), missed / 400.0);
 }
@@ -110,16 +140,37 @@ fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
 /// its value expires.
 #[test]
 fn changes_of_a_trace_reach_the_same_keys_and_expire() {
-    let rows = "time,location,op,key,expires,then,reads,also\n10,a,set,x,5,10.5,get,y\n\
-                20,a,set,y,,10.6,get,x\n30,a,set,y,,16,get,x\n";
-    let text = "trials = 1\nhorizon = '40s'\nlocations.own.a = {}\nnetwork.rtt.constant = '0s'\n\
-                [namespace.kv]\nkeys.count = 2\nreplicas = ['a']\nreplication.single = {}\n\
-                source = { namespace = 'db', lag.constant = '1s' }\n[namespace.db]\n\
-                keys.count = 2\nreplicas = ['a']\nreplication.single = {}\n[client.writers]\n\
-                at = 'a'\nnamespace = 'db'\ntrace = { file = 't.csv', start = '0' }\n\
-                [client.readers]\nat = 'a'\nnamespace = 'kv'\n\
-                trace = { file = 't.csv', start = '0', columns = { time = 'then', operation = \
-                'reads', key = 'also' } }\n";
+    let rows = indoc! {"
+        time,location,op,key,expires,then,reads,also
+        10,a,set,x,5,10.5,get,y
+        20,a,set,y,,10.6,get,x
+        30,a,set,y,,16,get,x
+    "};
+    let text = indoc! {"
+        trials = 1
+        horizon = '40s'
+        locations.own.a = {}
+        network.rtt.constant = '0s'
+        [namespace.kv]
+        keys.count = 2
+        replicas = ['a']
+        replication.single = {}
+        source = { namespace = 'db', lag.constant = '1s' }
+        [namespace.db]
+        keys.count = 2
+        replicas = ['a']
+        replication.single = {}
+        [client.writers]
+        at = 'a'
+        namespace = 'db'
+        trace = { file = 't.csv', start = '0' }
+        [client.readers]
+        at = 'a'
+        namespace = 'kv'
+        trace.file = 't.csv'
+        trace.start = '0'
+        trace.columns = { time = 'then', operation = 'reads', key = 'also' }
+    "};
     let (_, history) =
         record_trial(&load_with_file(text, rows).cases[0], 0).expect("nothing waits");
     let reads = history
@@ -188,7 +239,11 @@ fn sources_must_fit() {
         ("namespace = 'db'", "mix.write = 1"),
         (
             "namespace = 'db'",
-            "[fault.some]\nwhat.changes-paused.namespaces = ['db']\nat = '1s'\nfor = '1s'",
+            indoc! {"
+                [fault.some]
+                what.changes-paused.namespaces = ['db']
+                at = '1s'
+                for = '1s'"},
         ),
     ] {
         let error = try_load(&fed(source, more), "").expect_err("it does not fit");

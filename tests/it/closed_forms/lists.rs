@@ -4,6 +4,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment as experiment;
 use edgelag_world::Execution;
+use indoc::indoc;
 
 use crate::lab::{Finding, agrees_within, load_with_file, run};
 use crate::scenario_text::{ScenarioText, scenario};
@@ -77,7 +78,15 @@ fn each_listed_key_is_judged_by_itself() {
             "edge",
             "arrivals.every = '1s', mix.list = 1, keys_per_list = 3",
         );
-    let scenario = load_with_file(&text.text(), "time,key,op\n10,x,get\n22,x,set\n22,y,set\n");
+    let scenario = load_with_file(
+        &text.text(),
+        indoc! {"
+            time,key,op
+            10,x,get
+            22,x,set
+            22,y,set
+        "},
+    );
     let outcomes =
         experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("a thread starts");
     let all = &outcomes[0].trials[0].namespaces[0].all;

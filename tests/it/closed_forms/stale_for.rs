@@ -3,6 +3,7 @@
 use edgelag_core::case::{MetricName, Stat};
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::Row;
+use indoc::indoc;
 
 use crate::lab::{rows, run, try_load};
 
@@ -367,7 +368,11 @@ fn a_fault_that_lasts_until_the_horizon_gives_a_lower_bound() {
 #[test]
 fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
     let text = cached("100s", "ttl = '30s'", WRITES);
-    let fault = "[fault.late]\nwhat.cut-off.at = 'FRA'\nat = '97s'\nfor = '1h'";
+    let fault = indoc! {"
+        [fault.late]
+        what.cut-off.at = 'FRA'
+        at = '97s'
+        for = '1h'"};
     let found = StaleFor::of(&format!("{text}{fault}"));
 
     assert_at_least(found.overall(Stat::Max), 28.0, 34.0);

@@ -6,6 +6,7 @@
 use super::edge_and_origin;
 use crate::lab::{agrees, agrees_in_resolution, agrees_within, run, run_by};
 use edgelag_world::Execution;
+use indoc::formatdoc;
 
 /// λT/(1 + λT) for λ = 0.5, T = 60; fetches per second λ/(1 + λT).
 #[test]
@@ -172,13 +173,23 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
 #[test]
 fn entries_that_expire_together_load_the_origin() {
     let peak = |ttl: &str| {
-        let text = format!(
-            "trials = 20\nstart = 'cold'\nwarmup = '1s'\nhorizon = '60s'\n\
-             locations.own.a = {{}}\nnetwork.rtt.constant = '0s'\n[namespace.kv]\n\
-             keys = {{ count = 1_000, popularity = 'uniform' }}\nreplicas = ['a']\n\
-             replication.single = {{}}\ncache.edge.{ttl}\n[client.users]\nat = 'a'\n\
-             namespace = 'kv'\narrivals.poisson = '2000/s'\n"
-        );
+        let text = formatdoc! {"
+            trials = 20
+            start = 'cold'
+            warmup = '1s'
+            horizon = '60s'
+            locations.own.a = {{}}
+            network.rtt.constant = '0s'
+            [namespace.kv]
+            keys = {{ count = 1_000, popularity = 'uniform' }}
+            replicas = ['a']
+            replication.single = {{}}
+            cache.edge.{ttl}
+            [client.users]
+            at = 'a'
+            namespace = 'kv'
+            arrivals.poisson = '2000/s'
+        "};
         run(&text).read("origin_peak", "rate")
     };
     agrees_within(

@@ -1,6 +1,7 @@
 //! The options of `run` that make cases: each gives the bytes of the scenario that spells it out.
 
 use edgelag_scenario::{Scenario, Setting, load, presets};
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
@@ -32,8 +33,17 @@ fn regions(places: &str) -> Setting {
 
 #[test]
 fn varied_values_give_the_results_of_a_sweep() {
-    let cached = format!("{SMALL}\n[namespace.kv.cache.upper]\nat = [\"FRA\"]\nttl = \"9s\"\n");
-    let sweep = "[sweep]\n\"namespace.kv.cache.upper.ttl\" = [\"1s\", \"4s\"]\nseed = [1, 2]\n";
+    let cached = formatdoc! {r#"
+        {SMALL}
+        [namespace.kv.cache.upper]
+        at = ["FRA"]
+        ttl = "9s"
+    "#};
+    let sweep = indoc! {r#"
+        [sweep]
+        "namespace.kv.cache.upper.ttl" = ["1s", "4s"]
+        seed = [1, 2]
+    "#};
     let folder = Folder::empty()
         .file("s.toml", &cached)
         .file("s-varied.toml", format!("{cached}{sweep}"));

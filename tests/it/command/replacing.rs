@@ -6,6 +6,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use indoc::indoc;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use snapbox::str;
@@ -84,8 +85,13 @@ const WRITERS: &[Writer] = &[
 /// A folder with the inputs of all [`WRITERS`].
 fn inputs() -> Folder {
     let base = SMALL.replace("rtt.constant = \"80ms\"", "rtt.matrix = \"rtt.csv\"");
-    let scenario = "extends = \"base.toml\"\n[client.replayed]\nat = \"FRA\"\n\
-                    namespace = \"kv\"\ntrace.file = \"trace.csv\"\n";
+    let scenario = indoc! {r#"
+        extends = "base.toml"
+        [client.replayed]
+        at = "FRA"
+        namespace = "kv"
+        trace.file = "trace.csv"
+    "#};
     let request =
         "10.0.0.1 - - [21/Dec/2026:08:40:09 +0000] \"GET /a HTTP/1.1\" 200 512 \"-\" \"a\" 0.016\n";
 
@@ -94,11 +100,21 @@ fn inputs() -> Folder {
         .file("base.toml", base)
         .file(
             "rtt.csv",
-            "from,to,rtt_ms\nFRA,SIN,160\nFRA,IAD,90\nSIN,IAD,220\n",
+            indoc! {"
+                from,to,rtt_ms
+                FRA,SIN,160
+                FRA,IAD,90
+                SIN,IAD,220
+            "},
         )
         .file(
             "trace.csv",
-            "time,key,op\n0,a,read\n10,a,write\n21,a,read\n",
+            indoc! {"
+                time,key,op
+                0,a,read
+                10,a,write
+                21,a,read
+            "},
         )
         .file(
             "measured.csv",

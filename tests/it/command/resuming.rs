@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use indoc::formatdoc;
+
 use crate::edgelag::{Folder, Ran, SMALL, interrupted, signal, until};
 
 const RESUME: &str = "rerun the command to resume";
@@ -9,7 +11,12 @@ const RESUME: &str = "rerun the command to resume";
 /// The expected bytes are those of the same command without shards.
 #[test]
 fn shards_of_every_kind_of_run_give_its_results() {
-    let cached = format!("{SMALL}\n[namespace.kv.cache.upper]\nat = [\"FRA\"]\nttl = \"9s\"\n");
+    let cached = formatdoc! {r#"
+        {SMALL}
+        [namespace.kv.cache.upper]
+        at = ["FRA"]
+        ttl = "9s"
+    "#};
     for arguments in [
         "small.toml",
         "small.toml other.toml",

@@ -1,5 +1,6 @@
 //! Exact error messages for invalid comparisons.
 
+use indoc::indoc;
 use serde_json::Value;
 use snapbox::{IntoData, str};
 
@@ -63,7 +64,11 @@ error: `fast` is the only variant; a comparison needs at least two
 fn an_unknown_key_in_a_variant() {
     says(
         "run s.toml",
-        "[variant.a]\n[variant.b]\n\"namespace.kv.cache.edge.tll\" = \"1s\"\n",
+        indoc! {r#"
+            [variant.a]
+            [variant.b]
+            "namespace.kv.cache.edge.tll" = "1s"
+        "#},
         str![[r#"
 error: unknown key `tll`
   --> s.toml:21:1
@@ -78,7 +83,11 @@ error: unknown key `tll`
     );
     says(
         "run s.toml",
-        "[variant.a]\nabout = \"as it is\"\n[variant.b]\n",
+        indoc! {r#"
+            [variant.a]
+            about = "as it is"
+            [variant.b]
+        "#},
         str![[r#"
 error: unknown key `about`
   --> s.toml:20:1
@@ -97,7 +106,11 @@ error: unknown key `about`
 fn invalid_values_in_one_variant() {
     says(
         "check s.toml",
-        "[variant.a]\n[variant.b]\n\"namespace.kv.replication.quorum.w\" = 4\n",
+        indoc! {r#"
+            [variant.a]
+            [variant.b]
+            "namespace.kv.replication.quorum.w" = 4
+        "#},
         str![[r#"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
   --> s.toml:21:39
@@ -133,7 +146,14 @@ error: cannot set `x` below a string
 fn invalid_variants() {
     says(
         "run s.toml",
-        "[variant.a]\nseed = 3\n[variant.A]\n[variant.\"b/../c\"]\n[variant]\nd = 4\n",
+        indoc! {r#"
+            [variant.a]
+            seed = 3
+            [variant.A]
+            [variant."b/../c"]
+            [variant]
+            d = 4
+        "#},
         str![[r#"
 error: `seed` cannot differ between variants
   --> s.toml:20:1
@@ -207,7 +227,11 @@ error: `s` cannot be one side of a comparison: it has a `variant` table
 fn a_variant_that_extends_a_missing_file() {
     says(
         "run s.toml",
-        "[variant.a]\n[variant.b]\nextends = \"preset:worker-kv\"\n",
+        indoc! {r#"
+            [variant.a]
+            [variant.b]
+            extends = "preset:worker-kv"
+        "#},
         str![[r#"
 error: unknown preset `worker-kv`
   --> s.toml:21:11

@@ -3,6 +3,7 @@
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario as scenario;
 use edgelag_scenario::Setting;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 use snapbox::str;
 
@@ -295,7 +296,12 @@ fn results_contain_the_files_of_the_workload() {
         .file("other.toml", SMALL);
     let folder = folder.file(
         "rtt.csv",
-        "from,to,rtt_ms\nFRA,SIN,150\nFRA,IAD,90\nIAD,SIN,220\n",
+        indoc! {"
+            from,to,rtt_ms
+            FRA,SIN,150
+            FRA,IAD,90
+            IAD,SIN,220
+        "},
     );
     folder
         .edgelag("run app.toml --on small.toml,other.toml -o out")
@@ -329,10 +335,12 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
    = help: to compare them anyway: --allow-different-workloads
 
 "#]]);
-    let text = format!(
-        "{SMALL}[variant.current]\n[variant.mrec]\nextends = \"preset:dynamodb-mrec\"\n\
-         [variant.same]\n"
-    );
+    let text = formatdoc! {r#"
+        {SMALL}[variant.current]
+        [variant.mrec]
+        extends = "preset:dynamodb-mrec"
+        [variant.same]
+    "#};
     let warnings = load(&text, &[]).unwrap().warnings();
     assert_text(
         warnings.join("\n"),

@@ -5,6 +5,7 @@ use edgelag_core::model::topology;
 use edgelag_experiment::{self as experiment, Summary};
 use edgelag_scenario as scenario;
 use edgelag_world::Execution;
+use indoc::{formatdoc, indoc};
 
 use super::{cost, run};
 use crate::lab::{load, load_with, try_load};
@@ -26,17 +27,31 @@ fn assert_dollars(found: f64, expected: f64) {
 
 /// A namespace with replicas at these locations and with these prices, and its clients.
 fn namespace(name: &str, replicas: &str, price: &str) -> String {
-    format!(
-        "[namespace.{name}]\nkeys = {{ count = 1000, size.constant = '1MB' }}\n\
-         replicas = {replicas}\nreplication.quorum = {{ r = 1, w = 1 }}\nprice = {{ {price} }}\n\
-         [client.{name}]\nat = 'IAD'\nnamespace = '{name}'\narrivals.poisson = '1/s'\n"
-    )
+    formatdoc! {"
+        [namespace.{name}]
+        keys = {{ count = 1000, size.constant = '1MB' }}
+        replicas = {replicas}
+        replication.quorum = {{ r = 1, w = 1 }}
+        price = {{ {price} }}
+        [client.{name}]
+        at = 'IAD'
+        namespace = '{name}'
+        arrivals.poisson = '1/s'
+    "}
 }
 
 const NETWORK: &str = "network.rtt.constant = '10ms'\n";
 
-const SITES: &str = "[site.large]\nat = 'IAD'\nservers = 5\nservice.replica_read = '1ms'\n\
-                     [site.small]\nat = 'FRA'\nservers = 2\nservice.replica_write = '1ms'\n";
+const SITES: &str = indoc! {"
+    [site.large]
+    at = 'IAD'
+    servers = 5
+    service.replica_read = '1ms'
+    [site.small]
+    at = 'FRA'
+    servers = 2
+    service.replica_write = '1ms'
+"};
 
 /// By hand, from the hourly price of the machine in us-east-1 for 720 hours, and from the hourly
 /// prices of an m5.2xlarge in the regions: 0.384 USD in Ashburn, 0.460 in Frankfurt, 0.480 in
@@ -75,11 +90,13 @@ fn each_preset_bills_the_servers_that_it_simulates() {
             let Some(servers) = case.servers_of_replicas(at) else {
                 panic!("{} bills {location}, which has no capacity", preset.name);
             };
-            twice += &format!(
-                "[site.twice-{index}]\nat = '{location}'\nservers = {}\n\
-                 service.replica_read = '1ms'\n",
-                2 * servers
-            );
+            twice += &formatdoc! {"
+                [site.twice-{index}]
+                at = '{location}'
+                servers = {}
+                service.replica_read = '1ms'
+            ",
+            2 * servers};
         }
 
         let base = format!(

@@ -2,6 +2,7 @@
 
 use edgelag_experiment as experiment;
 use edgelag_world::Execution;
+use indoc::formatdoc;
 
 use super::cost;
 use crate::lab::load_with;
@@ -12,10 +13,13 @@ use crate::lab::load_with;
 #[track_caller]
 fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str, f64)]) {
     let client = |name: &str, every: &str, op: &str| {
-        format!(
-            "[client.{name}]\nat = '{location}'\nnamespace = 'kv'\narrivals.every = '{every}'\n\
-             mix = {{ {op} = 1 }}\n"
-        )
+        formatdoc! {"
+            [client.{name}]
+            at = '{location}'
+            namespace = 'kv'
+            arrivals.every = '{every}'
+            mix = {{ {op} = 1 }}
+        "}
     };
     let text = format!(
         "extends = 'preset:{preset}'\n{}{}",

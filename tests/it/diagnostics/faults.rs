@@ -1,5 +1,6 @@
 //! Error messages for invalid faults.
 
+use indoc::indoc;
 use snapbox::str;
 
 use super::{refused, small};
@@ -40,9 +41,17 @@ fn clients_notice_after_the_end_of_the_fault() {
 
     let mut messages = Transcript::default();
     for when in [
-        "at = \"1s\"\nfor = \"2s\"\nnoticed_after = \"2s\"\n",
+        indoc! {r#"
+            at = "1s"
+            for = "2s"
+            noticed_after = "2s"
+        "#},
         "at = \"1s\"\nfor = \"500ms\"\n",
-        "rate = \"1/h\"\nfor = \"2s\"\nnoticed_after = \"1h\"\n",
+        indoc! {r#"
+            rate = "1/h"
+            for = "2s"
+            noticed_after = "1h"
+        "#},
     ] {
         messages.add(when, errors(&format!("{WHAT}{when}")));
     }
@@ -70,10 +79,12 @@ fn a_fault_that_never_occurs() {
     messages.assert_eq(stored("diagnostics/faults/a_fault_that_never_occurs"));
 
     assert_text(
-        errors(
-            "what.link-lossy = { from = \"FRA\", share = 0.1 }\n\
-             at = \"1s\"\nfor = \"1s\"\nnoticed_after = \"2s\"\n",
-        ),
+        errors(indoc! {r#"
+            what.link-lossy = { from = "FRA", share = 0.1 }
+            at = "1s"
+            for = "1s"
+            noticed_after = "2s"
+        "#}),
         str![[r#"
 error: `noticed_after` has no effect: nothing switches to another location after a `link-lossy`
   --> s.toml:24:17
@@ -87,11 +98,15 @@ error: `noticed_after` has no effect: nothing switches to another location after
     );
 
     assert_text(
-        errors(
-            "what.site-down.at = \"FRA\"\nat = \"5s\"\nfor = \"5s\"\n[fault.g]\n\
-             what.site-down.at = \"FRA\"\nat = \"6s\"\n\
-         for = \"1s\"\n",
-        ),
+        errors(indoc! {r#"
+            what.site-down.at = "FRA"
+            at = "5s"
+            for = "5s"
+            [fault.g]
+            what.site-down.at = "FRA"
+            at = "6s"
+            for = "1s"
+        "#}),
         str![[r#"
 error: this fault overlaps with the fault `f` at the same locations
   --> s.toml:24:8

@@ -1,5 +1,6 @@
 //! Errors in files that a scenario names, and escaping of names in result files.
 
+use indoc::indoc;
 use snapbox::str;
 
 use super::{refused, small};
@@ -65,7 +66,12 @@ fn extended_files_are_not_quoted() {
 /// Tables of round trips exported from a spreadsheet.
 #[test]
 fn mistakes_in_a_matrix() {
-    let full = "from,to,rtt_ms\nFRA,SIN,160\nFRA,IAD,90\nIAD,SIN,220\n";
+    let full = indoc! {"
+        from,to,rtt_ms
+        FRA,SIN,160
+        FRA,IAD,90
+        IAD,SIN,220
+    "};
     let text = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"m.csv\"")]);
     let folder = |matrix: &[u8]| Folder::empty().file("s.toml", &text).file("m.csv", matrix);
     folder(full.as_bytes())
@@ -147,8 +153,17 @@ fn names_are_escaped_for_each_file_format() {
     ]);
     // Charts name a namespace only if there is another one.
     let text = text
-        + "\n[namespace.other]\nkeys.count = 1\nreplicas = ['IAD']\nreplication.single = {}\n\
-           [client.others]\nat = '$(id)'\nnamespace = 'other'\narrivals.poisson = '20/s'\n";
+        + indoc! {"
+
+            [namespace.other]
+            keys.count = 1
+            replicas = ['IAD']
+            replication.single = {}
+            [client.others]
+            at = '$(id)'
+            namespace = 'other'
+            arrivals.poisson = '20/s'
+        "};
     let folder = Folder::empty().file(
         "@x.toml",
         format!("title = \"<script>alert(2)</script>\"\n{text}"),

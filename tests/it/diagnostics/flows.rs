@@ -1,5 +1,7 @@
 //! Error messages for invalid flows. Each mistake gets one error, however many steps it concerns.
 
+use indoc::{formatdoc, indoc};
+
 use super::refused;
 use crate::edgelag::Folder;
 use crate::snapshot::{Transcript, stored};
@@ -106,7 +108,11 @@ fn all_steps_together_are_limited() {
     let with_flows = |count: usize| {
         let mut text = format!("{SITE}steps = [{{ read = 'pages' }}]\n");
         for number in 0..count {
-            text += &format!("[client.c{number}]\nat = 'FRA'\narrivals.every = '1s'\n");
+            text += &formatdoc! {"
+                [client.c{number}]
+                at = 'FRA'
+                arrivals.every = '1s'
+            "};
             text += &format!("steps = [{steps}]\n");
         }
         text
@@ -166,7 +172,10 @@ fn paths_to_missing_steps() {
         ran.exits(2).add_stderr_to(&mut messages, options);
     }
 
-    let variant = "[variant.a]\n[variant.b]\nclient.visitors.steps.3.keep = '1h'";
+    let variant = indoc! {"
+        [variant.a]
+        [variant.b]
+        client.visitors.steps.3.keep = '1h'"};
     messages.add(variant, only_error(&(text + variant)));
     messages.assert_eq(stored("diagnostics/flows/paths_to_missing_steps"));
 }

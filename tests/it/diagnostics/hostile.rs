@@ -1,6 +1,7 @@
 //! The hostile inputs of `reference/bad_inputs.csv`, with their BI numbers. Each must be refused
 //! quickly, with exit code 2 and a helpful message.
 
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use super::{refused, small};
@@ -147,21 +148,30 @@ const BAD: &[Bad] = &[
         "latitude",
         &[(
             "[network]",
-            "[locations.own]\nx = { latitude = 91, longitude = 0 }\n[network]",
+            indoc! {"
+                [locations.own]
+                x = { latitude = 91, longitude = 0 }
+                [network]"},
         )],
     ),
     (
         "longitude",
         &[(
             "[network]",
-            "[locations.own]\nx = { latitude = 0, longitude = nan }\n[network]",
+            indoc! {"
+                [locations.own]
+                x = { latitude = 0, longitude = nan }
+                [network]"},
         )],
     ),
     (
         "one coordinate",
         &[(
             "[network]",
-            "[locations.own]\nx = { latitude = 0 }\n[network]",
+            indoc! {"
+                [locations.own]
+                x = { latitude = 0 }
+                [network]"},
         )],
     ),
     // Consistency
@@ -171,14 +181,23 @@ const BAD: &[Bad] = &[
         "BI065 case",
         &[(
             "mix =",
-            "[client.Users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\n#",
+            indoc! {r#"
+                [client.Users]
+                at = "FRA"
+                namespace = "kv"
+                arrivals.poisson = "1/s"
+                #"#},
         )],
     ),
     (
         "BI065 case beyond ASCII",
         &[(
             "[network]",
-            "[locations.own]\n\"é\" = {}\n\"É\" = {}\n[network]",
+            indoc! {r#"
+                [locations.own]
+                "é" = {}
+                "É" = {}
+                [network]"#},
         )],
     ),
     (
@@ -259,7 +278,12 @@ const BAD: &[Bad] = &[
         &[
             (
                 "mix =",
-                "[client.fast]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"1e9/s\"\n#",
+                indoc! {r#"
+                    [client.fast]
+                    at = "FRA"
+                    namespace = "kv"
+                    arrivals.poisson = "1e9/s"
+                    #"#},
             ),
             ("\"20/s\"", "\"1e-9/s\""),
             ("seed = 7", "seed = 7\nsample = \"off\""),
@@ -452,9 +476,12 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
 fn a_sweep_of_a_million_points_is_refused() {
     let hundred: Vec<String> = (1..=100).map(|i| i.to_string()).collect();
     let list = hundred.join(", ");
-    let sweep = format!(
-        "[sweep]\nseed = [{list}]\ntrials = [{list}]\n\"namespace.kv.keys.count\" = [{list}]\n"
-    );
+    let sweep = formatdoc! {r#"
+        [sweep]
+        seed = [{list}]
+        trials = [{list}]
+        "namespace.kv.keys.count" = [{list}]
+    "#};
     refused(format!("{SMALL}{sweep}")).stderr_eq(str![[r#"
 error: the sweep has 1000000 points; the limit is 1000
   --> s.toml:19:1
@@ -522,7 +549,12 @@ error: 10000 links exceed the limit of 1000
 /// Links between all pairs of a long list are processed in one pass.
 #[test]
 fn links_between_hundreds_of_locations_are_quick() {
-    let link = "[[network.link]]\nfrom = \"edges\"\nto = \"edges\"\nlegs.request = \"1ms\"\n";
+    let link = indoc! {r#"
+        [[network.link]]
+        from = "edges"
+        to = "edges"
+        legs.request = "1ms"
+    "#};
     let text = small(&[("edges = [\"FRA\", \"SIN\"]", "edges = \"all\"")]) + link;
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("check s.toml").cpu_limit(5).run().exits(0);

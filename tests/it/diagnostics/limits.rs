@@ -6,6 +6,7 @@ use std::process::Command;
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario as scenario;
+use indoc::formatdoc;
 use snapbox::str;
 
 use super::small;
@@ -28,7 +29,12 @@ fn counts_beyond_their_limits_are_refused_at_once() {
     let bad_goals = each(30_000, |i| format!("\"x{i} < 1ms\","));
     let names = each(16_000, |i| format!("\"x{i}\","));
     let outage = |i| {
-        format!("[[namespace.kv.outages]]\nreplicas = [\"FRA\"]\nat = \"{i}ms\"\nfor = \"1ms\"\n")
+        formatdoc! {r#"
+            [[namespace.kv.outages]]
+            replicas = ["FRA"]
+            at = "{i}ms"
+            for = "1ms"
+        "#}
     };
     let own = |count| {
         each(count, |i| {

@@ -1,6 +1,7 @@
 //! Error messages for invalid replication policies, conflicts, limits and faults: the problem, the
 //! valid values, and the fix.
 
+use indoc::formatdoc;
 use snapbox::str;
 
 use super::{refused, says, small};
@@ -135,9 +136,10 @@ fn updates_that_a_policy_cannot_order() {
             String::new(),
         ),
         (
-            format!(
-                "{PRIMARY}\nupdates.compare-and-set = {{}}\nconflicts.clock.skew.normal = \"1ms\""
-            ),
+            formatdoc! {r#"
+                {PRIMARY}
+                updates.compare-and-set = {{}}
+                conflicts.clock.skew.normal = "1ms""#},
             String::new(),
         ),
     ];

@@ -1,5 +1,6 @@
 //! Error messages for servers, links and client timeouts that are invalid or have no effect.
 
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use super::refused;
@@ -20,11 +21,23 @@ fn invalid_sites() {
         "at = \"FRE\"\nbandwidth = \"1Gbit/s\"",
         "at = \"GRU\"\nbandwidth = \"1Gbit/s\"",
         "at = \"FRA\"\nbandwidth = \"0bit/s\"",
-        "at = \"FRA\"\nservers = 0\nservice.hit = \"1ms\"",
-        "at = \"FRA\"\nqueue = 4\nbandwidth = \"1Gbit/s\"",
-        "at = \"FRA\"\nservers = 4\nbandwidth = \"1Gbit/s\"",
+        indoc! {r#"
+            at = "FRA"
+            servers = 0
+            service.hit = "1ms""#},
+        indoc! {r#"
+            at = "FRA"
+            queue = 4
+            bandwidth = "1Gbit/s""#},
+        indoc! {r#"
+            at = "FRA"
+            servers = 4
+            bandwidth = "1Gbit/s""#},
         "at = \"IAD\"\nservice.hit = \"1ms\"",
-        "at = \"IAD\"\nservice.fill = \"1ms\"\nservice.replica_read = \"1ms\"",
+        indoc! {r#"
+            at = "IAD"
+            service.fill = "1ms"
+            service.replica_read = "1ms""#},
     ] {
         messages.add(lines, errors(&format!("[site.them]\n{lines}")));
     }
@@ -97,7 +110,10 @@ help: add another, such as `p50`
         "p50 = '1ms', p99 = '9ms', max = '20ms'",
         "p50 = '1ms', p100 = '9ms'",
     ] {
-        let site = format!("[site.a]\nat = 'FRA'\nservice.replica_read = {{ {time} }}");
+        let site = formatdoc! {"
+            [site.a]
+            at = 'FRA'
+            service.replica_read = {{ {time} }}"};
         messages.add(time, errors(&site));
     }
     messages.assert_eq(stored("diagnostics/sites/mistakes_in_percentiles"));

@@ -1,5 +1,6 @@
 //! All errors are reported at once, and misspelt names get the nearest one.
 
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use super::small;
@@ -34,7 +35,13 @@ fn errors_of_all_kinds_are_reported_at_once() {
 /// Two choices at once, a choice without its value, and values of the wrong type.
 #[test]
 fn invalid_choices_are_reported_together() {
-    let namespace = |name, fields| format!("[namespace.{name}]\nreplicas = [\"FRA\"]\n{fields}\n");
+    let namespace = |name, fields| {
+        formatdoc! {r#"
+            [namespace.{name}]
+            replicas = ["FRA"]
+            {fields}
+        "#}
+    };
     let text = small(&[])
         + &namespace(
             "c",
@@ -80,7 +87,11 @@ error: the scenario has no client `user`
     let mut messages = Transcript::default();
     for table in [
         "[sweep]\n\"namespace.vk.keys.count\" = [1, 2]\n",
-        "[variant.a]\n\"namespace.vk.keys.count\" = 1\n[variant.b]\n",
+        indoc! {r#"
+            [variant.a]
+            "namespace.vk.keys.count" = 1
+            [variant.b]
+        "#},
     ] {
         let folder = Folder::empty().file("s.toml", small(&[]) + table);
         folder

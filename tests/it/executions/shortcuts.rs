@@ -4,6 +4,7 @@
 use edgelag_core::base::Failure;
 use edgelag_core::model::workload::OpKind;
 use edgelag_world::{Execution, run_trial};
+use indoc::{formatdoc, indoc};
 
 use super::{assert_same, run};
 use crate::lab::{load, load_with_file};
@@ -36,11 +37,20 @@ fn only_probes_with_a_certain_answer_are_skipped() {
         ("consensus = { leader = \"FRA\", reads = \"local\" }", false),
     ] {
         let [with, without] = ["\"0s\"", ""].map(|delays| {
-            format!(
-                "trials = 1\nhorizon = \"10s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"FRA\", \"SIN\", \"SJC\"]\n\
-                 replication.{policy}\nvisibility.delays = [{delays}]\n[client.users]\nat = [\"LHR\", \"NRT\"]\n\
-                 namespace = \"kv\"\narrivals.poisson = \"10/s\"\nmix = {{ read = 0.5, write = 0.5 }}\n"
-            )
+            formatdoc! {r#"
+                trials = 1
+                horizon = "10s"
+                [namespace.kv]
+                keys.count = 5
+                replicas = ["FRA", "SIN", "SJC"]
+                replication.{policy}
+                visibility.delays = [{delays}]
+                [client.users]
+                at = ["LHR", "NRT"]
+                namespace = "kv"
+                arrivals.poisson = "10/s"
+                mix = {{ read = 0.5, write = 0.5 }}
+            "#}
         });
         let [direct, unprobed] =
             [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
@@ -53,10 +63,19 @@ fn only_probes_with_a_certain_answer_are_skipped() {
 /// or may not share the next one.
 #[test]
 fn executions_agree_on_who_shares_a_confirmation() {
-    let text = "trials = 40\nhorizon = \"300ns\"\nnetwork = { rtt.constant = \"40ns\", jitter.exponential.mean = \"30ns\" }\n\
-                [namespace.kv]\nkeys.count = 3\nreplicas = [\"GRU\", \"LHR\", \"SIN\", \"IAD\", \"NRT\"]\n\
-                replication.consensus = { leader = \"GRU\", reads = \"read-index\" }\n\
-                [client.users]\nat = [\"FRA\", \"GRU\"]\nnamespace = \"kv\"\narrivals.poisson = \"2e8/s\"\n";
+    let text = indoc! {r#"
+        trials = 40
+        horizon = "300ns"
+        network = { rtt.constant = "40ns", jitter.exponential.mean = "30ns" }
+        [namespace.kv]
+        keys.count = 3
+        replicas = ["GRU", "LHR", "SIN", "IAD", "NRT"]
+        replication.consensus = { leader = "GRU", reads = "read-index" }
+        [client.users]
+        at = ["FRA", "GRU"]
+        namespace = "kv"
+        arrivals.poisson = "2e8/s"
+    "#};
     let scenario = load(text);
     assert_same(
         &run(&scenario, Execution::General, 1),
@@ -69,10 +88,21 @@ fn executions_agree_on_who_shares_a_confirmation() {
 /// forever.
 #[test]
 fn tokens_of_forgotten_deletes_time_out() {
-    let text = "trials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 200\nreplicas = [\"FRA\", \"SIN\"]\n\
-                replication.gossip = { every = \"100ms\", tombstones = \"0s\" }\n[client.users]\nat = \"FRA\"\n\
-                namespace = \"kv\"\narrivals.poisson = \"20/s\"\nmix = { read = 0.7, delete = 0.3 }\n\
-                sessions.users = 1\ntoken.when_behind = \"wait\"\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "20s"
+        [namespace.kv]
+        keys.count = 200
+        replicas = ["FRA", "SIN"]
+        replication.gossip = { every = "100ms", tombstones = "0s" }
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "20/s"
+        mix = { read = 0.7, delete = 0.3 }
+        sessions.users = 1
+        token.when_behind = "wait"
+    "#};
     let trial = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true)
         .expect("it exceeds no limit");
     assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
@@ -82,21 +112,41 @@ fn tokens_of_forgotten_deletes_time_out() {
 /// before it arrives.
 #[test]
 fn replicas_forget_what_a_token_requires() {
-    let text = "trials = 20\nhorizon = \"600ms\"\n[namespace.kv]\nkeys.count = 20\nreplicas = [\"FRA\", \"LHR\", \"NRT\"]\n\
-                replication.gossip = { every = \"20ms\", tombstones = \"10ms\" }\n\
-                [client.c]\nat = [\"LHR\", \"IAD\"]\nnamespace = \"kv\"\narrivals.every = \"2ms\"\n\
-                mix = { read = 0.7, write = 0.2, delete = 0.1 }\nsessions.users = 2\ntoken.when_behind = \"wait\"\n";
+    let text = indoc! {r#"
+        trials = 20
+        horizon = "600ms"
+        [namespace.kv]
+        keys.count = 20
+        replicas = ["FRA", "LHR", "NRT"]
+        replication.gossip = { every = "20ms", tombstones = "10ms" }
+        [client.c]
+        at = ["LHR", "IAD"]
+        namespace = "kv"
+        arrivals.every = "2ms"
+        mix = { read = 0.7, write = 0.2, delete = 0.1 }
+        sessions.users = 2
+        token.when_behind = "wait"
+    "#};
     agree(text, "");
 }
 
 /// By hand: the first read stores the key for 60 s instead of 2 s, so both others are hits.
 #[test]
 fn reads_of_a_trace_set_their_ttl() {
-    let text = "trials = 1\nhorizon = \"20s\"\nclient.c = { at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }\n\
-                namespace.kv = { replicas = [\"IAD\"], replication.single = {}, cache.edge.ttl = \"2s\" }\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "20s"
+        client.c = { at = "FRA", namespace = "kv", trace.file = "t.csv" }
+        namespace.kv = { replicas = ["IAD"], replication.single = {}, cache.edge.ttl = "2s" }
+    "#};
     let scenario = load_with_file(
         text,
-        "time,key,op,ttl\n0,k,read,60\n5,k,read,60\n10,k,read,60\n",
+        indoc! {"
+            time,key,op,ttl
+            0,k,read,60
+            5,k,read,60
+            10,k,read,60
+        "},
     );
     for execution in [Execution::Direct, Execution::General] {
         let trial =
@@ -109,11 +159,13 @@ fn reads_of_a_trace_set_their_ttl() {
 #[test]
 fn a_read_does_not_miss_the_write_in_the_next_row() {
     for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
-        let text = format!(
-            "trials = 1\nhorizon = \"1s\"\nnetwork.rtt.constant = \"40ms\"\n\
-             client.c = {{ at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }}\n\
-             namespace.kv = {{ replicas = [\"FRA\"], replication.{policy} }}\n"
-        );
+        let text = formatdoc! {r#"
+            trials = 1
+            horizon = "1s"
+            network.rtt.constant = "40ms"
+            client.c = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
+            namespace.kv = {{ replicas = ["FRA"], replication.{policy} }}
+        "#};
         let scenario = load_with_file(&text, "time,key,op\n0.1,k,read\n0.1,k,delete\n");
         for execution in [Execution::Direct, Execution::General] {
             let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
@@ -134,24 +186,40 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
 /// Replicas send no bytes for a value that has expired, also if it came from another namespace.
 #[test]
 fn values_of_a_source_expire() {
-    let text = "trials = 1\nhorizon = \"5s\"\nnamespace.a = { replicas = [\"IAD\"], replication.single = {}, keys.count = 1 }\n\
-                client.w = { at = \"IAD\", namespace = \"a\", arrivals.poisson = \"10/s\", mix.write = 1, expires = \"50ms\" }\n\
-                client.r = { at = \"FRA\", namespace = \"b\", arrivals.poisson = \"50/s\" }\n\
-                site.all = { at = [\"IAD\", \"FRA\", \"NRT\"], servers = 100, service.replica_read = \"1ms\" }\n\
-                [namespace.b]\nreplicas = [\"IAD\", \"FRA\", \"NRT\"]\nreplication.quorum = { r = 2, w = 1 }\n\
-                keys.count = 1\nsource.namespace = \"a\"\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "5s"
+        namespace.a = { replicas = ["IAD"], replication.single = {}, keys.count = 1 }
+        client.w.at = "IAD"
+        client.w.namespace = "a"
+        client.w.arrivals.poisson = "10/s"
+        client.w.mix.write = 1
+        client.w.expires = "50ms"
+        client.r = { at = "FRA", namespace = "b", arrivals.poisson = "50/s" }
+        site.all = { at = ["IAD", "FRA", "NRT"], servers = 100, service.replica_read = "1ms" }
+        [namespace.b]
+        replicas = ["IAD", "FRA", "NRT"]
+        replication.quorum = { r = 2, w = 1 }
+        keys.count = 1
+        source.namespace = "a"
+    "#};
     agree(text, "");
 }
 
 /// The disk is lost while stale answers are on their way to the clients, which changes their cause.
 #[test]
 fn writes_are_lost_before_answers_arrive() {
-    let text = "trials = 1\nhorizon = \"2s\"\n\
-                client.w = { at = \"IAD\", namespace = \"kv\", arrivals.poisson = \"20/s\", mix.write = 1 }\n\
-                client.r = { at = \"FRA\", namespace = \"kv\", arrivals.every = \"2ms\", access = \"50ms\" }\n\
-                [namespace.kv]\nreplicas = [\"IAD\", \"FRA\"]\nkeys.count = 1\n\
-                replication.primary-backup = { primary = \"IAD\", lag = \"5s\" }\n\
-                outages = [{ replicas = [\"IAD\"], at = \"1s\", for = \"100ms\", disk = \"lost\" }]\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "2s"
+        client.w = { at = "IAD", namespace = "kv", arrivals.poisson = "20/s", mix.write = 1 }
+        client.r = { at = "FRA", namespace = "kv", arrivals.every = "2ms", access = "50ms" }
+        [namespace.kv]
+        replicas = ["IAD", "FRA"]
+        keys.count = 1
+        replication.primary-backup = { primary = "IAD", lag = "5s" }
+        outages = [{ replicas = ["IAD"], at = "1s", for = "100ms", disk = "lost" }]
+    "#};
     agree(text, "");
 }
 
@@ -179,10 +247,20 @@ fn only_independent_keys_are_divided() {
 /// their order.
 #[test]
 fn threads_keep_the_order_of_a_log() {
-    let text = "trials = 1\nhorizon = \"2s\"\nnetwork = { rtt.constant = \"10ms\", jitter.exponential.mean = \"50ms\" }\n\
-                [namespace.kv]\nreplicas = [\"IAD\", \"FRA\"]\nkeys.count = 10\nreplication.multi-primary.fan_out = \"log\"\n\
-                [client.c]\nat = [\"IAD\", \"FRA\"]\nnamespace = \"kv\"\narrivals.poisson = \"200/s\"\n\
-                mix = { read = 0.5, update = 0.5 }\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "2s"
+        network = { rtt.constant = "10ms", jitter.exponential.mean = "50ms" }
+        [namespace.kv]
+        replicas = ["IAD", "FRA"]
+        keys.count = 10
+        replication.multi-primary.fan_out = "log"
+        [client.c]
+        at = ["IAD", "FRA"]
+        namespace = "kv"
+        arrivals.poisson = "200/s"
+        mix = { read = 0.5, update = 0.5 }
+    "#};
     let scenario = load(text);
     assert_same(
         &run(&scenario, Execution::General, 1),
@@ -194,48 +272,80 @@ fn threads_keep_the_order_of_a_log() {
 /// Three answers arrive together, and the one that has passed a server comes last.
 #[test]
 fn a_service_changes_the_order_of_simultaneous_answers() {
-    let text = "trials = 10\nhorizon = \"500ms\"\nnetwork.rtt.constant = \"10ms\"\n\
-                namespace.kv = { replicas = [\"NRT\", \"SYD\", \"FRA\", \"LHR\"], replication.quorum = { r = 3, w = 1 } }\n\
-                client.c = { at = [\"LHR\", \"IAD\"], namespace = \"kv\", trace = { file = \"t.csv\", unit = \"ms\" } }\n\
-                site.one = { at = \"NRT\", servers = 30, service.replica_read = \"0ms\" }\n";
+    let text = indoc! {r#"
+        trials = 10
+        horizon = "500ms"
+        network.rtt.constant = "10ms"
+        namespace.kv.replicas = ["NRT", "SYD", "FRA", "LHR"]
+        namespace.kv.replication.quorum = { r = 3, w = 1 }
+        client.c.at = ["LHR", "IAD"]
+        client.c.namespace = "kv"
+        client.c.trace = { file = "t.csv", unit = "ms" }
+        site.one = { at = "NRT", servers = 30, service.replica_read = "0ms" }
+    "#};
     agree(text, "time,key,op\n275.2,k,delete\n275.5,k,read\n");
 }
 
 /// Followed writes must notice that a replica takes an old value back.
 #[test]
 fn followed_deletes_are_forgotten() {
-    let text = "trials = 20\nhorizon = \"500ms\"\nnetwork.rtt.constant = \"10ms\"\n\
-                [namespace.kv]\nreplicas = [\"LHR\", \"IAD\", \"NRT\"]\nkeys.count = 2\n\
-                replication.gossip = { every = \"20ms\", tombstones = \"4ms\" }\n\
-                cache.edge = { ttl = \"30ms\", purge = { delay = \"0ms\", lease = true } }\n\
-                [client.c]\nat = [\"NRT\", \"SYD\"]\nnamespace = \"kv\"\narrivals.every = \"4ms\"\n\
-                mix = { read = 0.7, write = 0.2, delete = 0.1 }\n";
+    let text = indoc! {r#"
+        trials = 20
+        horizon = "500ms"
+        network.rtt.constant = "10ms"
+        [namespace.kv]
+        replicas = ["LHR", "IAD", "NRT"]
+        keys.count = 2
+        replication.gossip = { every = "20ms", tombstones = "4ms" }
+        cache.edge = { ttl = "30ms", purge = { delay = "0ms", lease = true } }
+        [client.c]
+        at = ["NRT", "SYD"]
+        namespace = "kv"
+        arrivals.every = "4ms"
+        mix = { read = 0.7, write = 0.2, delete = 0.1 }
+    "#};
     agree(text, "");
 }
 
 /// The value is deleted after the read has begun, but before the replica can send it.
 #[test]
 fn a_delete_follows_a_read_in_the_same_instant() {
-    let text = "trials = 1\nhorizon = \"1s\"\nnetwork.rtt.constant = \"4ms\"\n\
-                namespace.kv = { replicas = [\"IAD\"], replication.stores.ack = \"all\" }\n\
-                client.c = { at = [\"LHR\", \"IAD\"], namespace = \"kv\", trace.file = \"t.csv\" }\n\
-                site.store = { at = \"IAD\", servers = 1000, service.replica_write = \"0ms\" }\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "1s"
+        network.rtt.constant = "4ms"
+        namespace.kv = { replicas = ["IAD"], replication.stores.ack = "all" }
+        client.c = { at = ["LHR", "IAD"], namespace = "kv", trace.file = "t.csv" }
+        site.store = { at = "IAD", servers = 1000, service.replica_write = "0ms" }
+    "#};
     agree(
         text,
-        "time,key,op,location\n0.1,k,read,LHR\n0.1,k,delete,IAD\n",
+        indoc! {"
+            time,key,op,location
+            0.1,k,read,LHR
+            0.1,k,delete,IAD
+        "},
     );
 }
 
 /// The namespace with the lag has no third replica.
 #[test]
 fn outages_concern_only_the_replicas_of_their_namespace() {
-    let text = "trials = 1\nhorizon = \"1s\"\n\
-                client.a = { at = \"IAD\", namespace = \"a\", arrivals.poisson = \"50/s\", mix.write = 1 }\n\
-                client.b = { at = \"IAD\", namespace = \"b\", arrivals.poisson = \"50/s\" }\n\
-                [namespace.a]\nreplicas = [\"IAD\", \"FRA\"]\nkeys.count = 1\n\
-                replication.primary-backup = { primary = \"IAD\", lag = \"50ms\" }\n\
-                [namespace.b]\nreplicas = [\"IAD\", \"FRA\", \"NRT\"]\nreplication.quorum = { r = 1, w = 1 }\nkeys.count = 1\n\
-                outages = [{ replicas = [\"NRT\"], at = \"500ms\", for = \"100ms\" }]\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "1s"
+        client.a = { at = "IAD", namespace = "a", arrivals.poisson = "50/s", mix.write = 1 }
+        client.b = { at = "IAD", namespace = "b", arrivals.poisson = "50/s" }
+        [namespace.a]
+        replicas = ["IAD", "FRA"]
+        keys.count = 1
+        replication.primary-backup = { primary = "IAD", lag = "50ms" }
+        [namespace.b]
+        replicas = ["IAD", "FRA", "NRT"]
+        replication.quorum = { r = 1, w = 1 }
+        keys.count = 1
+        outages = [{ replicas = ["NRT"], at = "500ms", for = "100ms" }]
+    "#};
     agree(text, "");
 }
 

@@ -2,6 +2,7 @@
 
 use edgelag_scenario::{self as scenarios, Scenario};
 use edgelag_world::{Outcome, record_trial};
+use indoc::formatdoc;
 
 use crate::lab::{load, load_with_file};
 use crate::scenario_text::scenario;
@@ -71,13 +72,23 @@ fn a_store_that_returns_catches_up() {
 #[test]
 fn quorums_without_repair_are_warned_of() {
     let warns = |quorum: &str, fault: &str| {
-        let text = format!(
-            "trials = 2\nhorizon = '9s'\n[namespace.kv]\nkeys.count = 1\n\
-             replicas = ['FRA', 'IAD', 'SIN']\nreplication.quorum = {{ {quorum} }}\n\
-             cache.edge.ttl = '1s'\n[client.c]\nat = 'FRA'\nnamespace = 'kv'\n\
-             arrivals.poisson = '9/s'\n[fault.f]\nat = '1s'\nfor = '1s'\n\
-             what.site-down = {{ {fault} }}\n"
-        );
+        let text = formatdoc! {"
+            trials = 2
+            horizon = '9s'
+            [namespace.kv]
+            keys.count = 1
+            replicas = ['FRA', 'IAD', 'SIN']
+            replication.quorum = {{ {quorum} }}
+            cache.edge.ttl = '1s'
+            [client.c]
+            at = 'FRA'
+            namespace = 'kv'
+            arrivals.poisson = '9/s'
+            [fault.f]
+            at = '1s'
+            for = '1s'
+            what.site-down = {{ {fault} }}
+        "};
         load(&text)
             .warnings()
             .iter()

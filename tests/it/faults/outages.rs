@@ -5,6 +5,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::Results;
 use edgelag_report::Bundle;
 use edgelag_world::{Outcome, record_trial};
+use indoc::{formatdoc, indoc};
 
 use crate::generator::part::{self, all, one_of, set};
 use crate::generator::{READS_AND_WRITES, Sample, Scenarios};
@@ -32,8 +33,13 @@ const HINTS: &str = r#"
 
 /// The number of versions that the reads at `n3` miss.
 fn behind(limit: &str) -> Vec<u32> {
-    let trace =
-        "time,key,op,location\n10,early,set,n1\n35,late,set,n1\n60,early,get,n3\n60,late,get,n3\n";
+    let trace = indoc! {"
+        time,key,op,location
+        10,early,set,n1
+        35,late,set,n1
+        60,early,get,n3
+        60,late,get,n3
+    "};
     let text = HINTS.replace("LIMIT", limit);
     let (_, history) = record_trial(&load_with_file(&text, trace).cases[0], 0).expect("it runs");
     let reads = history
@@ -68,14 +74,20 @@ fn propagation_follows_the_replica_that_a_location_reads() {
         (1.2, true, 5.0),
         (2.0, true, 4.2),
     ] {
-        let text = format!(
-            "trials = 1\nhorizon = \"9s\"\nnetwork.rtt.constant = \"40ms\"\n\
-             client.w = {{ at = \"FRA\", namespace = \"kv\", trace = {{ file = \"t.csv\", start = \"0\" }} }}\n\
-             client.r = {{ at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }}\n\
-             [namespace.kv]\nreplicas = [\"FRA\", \"IAD\"]\nreplication.primary-backup.primary = \"FRA\"\n\
-             keys.count = 1\nvisibility.writes = 1\ncatch_up.serves = {serves}\n\
-             outages = [{{ replicas = [\"IAD\"], at = \"1s\", for = \"5s\", noticed_after = \"500ms\" }}]\n"
-        );
+        let text = formatdoc! {r#"
+            trials = 1
+            horizon = "9s"
+            network.rtt.constant = "40ms"
+            client.w = {{ at = "FRA", namespace = "kv", trace = {{ file = "t.csv", start = "0" }} }}
+            client.r = {{ at = "IAD", namespace = "kv", arrivals.every = "1s" }}
+            [namespace.kv]
+            replicas = ["FRA", "IAD"]
+            replication.primary-backup.primary = "FRA"
+            keys.count = 1
+            visibility.writes = 1
+            catch_up.serves = {serves}
+            outages = [{{ replicas = ["IAD"], at = "1s", for = "5s", noticed_after = "500ms" }}]
+        "#};
         let found = run_all(&load_with_file(
             &text,
             &format!("time,key,op\n{written},k,set\n"),
@@ -93,12 +105,20 @@ fn propagation_follows_the_replica_that_a_location_reads() {
 /// when that replica loses it with its disk at 5 s. But it answers no reads until it has a copy.
 #[test]
 fn a_replica_without_its_disk_is_not_stale() {
-    let text = "trials = 1\nhorizon = \"12s\"\nnetwork.rtt.constant = \"40ms\"\n\
-                client.w = { at = \"FRA\", namespace = \"kv\", trace = { file = \"t.csv\", start = \"0\" } }\n\
-                client.r = { at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }\n\
-                [namespace.kv]\nreplicas = [\"FRA\", \"IAD\", \"NRT\"]\nreplication.primary-backup.primary = \"FRA\"\n\
-                keys.count = 1\nvisibility.writes = 1\noutages = [{ replicas = [\"NRT\"], at = \"1s\", for = \"8s\" }, \
-                { replicas = [\"IAD\"], at = \"5s\", for = \"1s\", noticed_after = \"2s\", disk = \"lost\" }]\n";
+    let text = indoc! {"
+        trials = 1
+        horizon = \"12s\"
+        network.rtt.constant = \"40ms\"
+        client.w = { at = \"FRA\", namespace = \"kv\", trace = { file = \"t.csv\", start = \"0\" } }
+        client.r = { at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }
+        [namespace.kv]
+        replicas = [\"FRA\", \"IAD\", \"NRT\"]
+        replication.primary-backup.primary = \"FRA\"
+        keys.count = 1
+        visibility.writes = 1
+        outages = [{ replicas = [\"NRT\"], at = \"1s\", for = \"8s\" }, { replicas = [\"IAD\"], \
+        at = \"5s\", for = \"1s\", noticed_after = \"2s\", disk = \"lost\" }]
+    "};
     let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
     assert!((found.read("stale_for", "mean").value - 0.02).abs() < 1e-4);
 }

@@ -10,6 +10,7 @@ use edgelag_core::observe::{Merge, Observations};
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, CaseSummary, Scope};
 use edgelag_world::{Execution, run_trial};
+use indoc::{formatdoc, indoc};
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, Scenarios};
@@ -94,7 +95,12 @@ arrivals.every = "100ms"
 "#;
 
 fn site_down(name: &str, site: &str, from: u32, seconds: u32) -> String {
-    format!("[fault.{name}]\nwhat.site-down.at = '{site}'\nat = '{from}s'\nfor = '{seconds}s'\n")
+    formatdoc! {"
+        [fault.{name}]
+        what.site-down.at = '{site}'
+        at = '{from}s'
+        for = '{seconds}s'
+    "}
 }
 
 #[track_caller]
@@ -165,7 +171,12 @@ fn a_burst_that_overloads_a_server_is_seen() {
 #[test]
 fn a_peak_of_all_traffic_is_an_incident() {
     let steady = BURST.split("[client.sale]").next().unwrap();
-    let text = format!("{steady}[peak.sale]\nat = '60s'\nfor = '60s'\nfactor = 3\n");
+    let text = formatdoc! {"
+        {steady}[peak.sale]
+        at = '60s'
+        for = '60s'
+        factor = 3
+    "};
     assert_eq!(load(&text).cases[0].incidents()[0].kind, IncidentKind::Peak);
 
     let summary = summary(&text, &[]);
@@ -191,7 +202,12 @@ fn check_warns_of_the_load_during_a_peak() {
 /// clients.
 #[test]
 fn check_warns_of_the_load_that_a_fault_moves() {
-    let servers = "[site.all]\nat = ['a', 'b']\nservers = 1\nservice.replica_read = '60ms'\n";
+    let servers = indoc! {"
+        [site.all]
+        at = ['a', 'b']
+        servers = 1
+        service.replica_read = '60ms'
+    "};
     let overloads = |fault: &str| {
         let mut warnings = load(&format!("{TWO_SITES}{servers}{fault}")).warnings();
         warnings.retain(|warning| warning.starts_with("offered load"));
@@ -251,7 +267,12 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
 #[test]
 fn the_height_of_a_peak_counts_at_any_horizon() {
     let steady = BURST.split("[client.sale]").next().unwrap();
-    let text = format!("{steady}[peak.sale]\nat = '62s'\nfor = '20s'\nramp = '10s'\nfactor = 3");
+    let text = formatdoc! {"
+        {steady}[peak.sale]
+        at = '62s'
+        for = '20s'
+        ramp = '10s'
+        factor = 3"};
 
     for horizon in ["horizon=240s", "horizon=30min"] {
         let summary = summary(&text, &[horizon, "trials=10"]);
@@ -265,7 +286,11 @@ fn the_height_of_a_peak_counts_at_any_horizon() {
 #[test]
 fn a_peak_of_few_requests_is_the_peak_load() {
     let steady = BURST.split("[client.sale]").next().unwrap();
-    let text = format!("{steady}[peak.sale]\nat = '60s'\nfor = '1.2s'\nfactor = 2");
+    let text = formatdoc! {"
+        {steady}[peak.sale]
+        at = '60s'
+        for = '1.2s'
+        factor = 2"};
     let settings = [
         "site.origin.service.replica_read=35ms",
         "client.base.arrivals.poisson=20/s",
@@ -337,7 +362,12 @@ fn hundreds_of_incidents_have_phases_only_together() {
     let faults: Vec<String> = (0..300)
         .map(|index| {
             let from = 20_000 + 200 * index;
-            format!("[fault.f{index}]\nwhat.site-down.at = 'a'\nat = '{from}ms'\nfor = '100ms'\n")
+            formatdoc! {"
+                [fault.f{index}]
+                what.site-down.at = 'a'
+                at = '{from}ms'
+                for = '100ms'
+            "}
         })
         .collect();
     let text = format!("{TWO_SITES}{}", faults.concat());

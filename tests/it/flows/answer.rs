@@ -1,6 +1,7 @@
 //! The answer gives a time to choose that works, and promises no more than the run shows.
 
 use edgelag_report::Answer;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::answers::{answer_to, number_after, verdict};
@@ -278,8 +279,12 @@ fn no_promise_goes_beyond_the_run() {
     let said = lines(&SIGNUP.replace(r#""200ms" }"#, third), "");
     assert!(said[1].ends_with("they would get past step 2."), "{said:?}");
 
-    let fault =
-        "[fault.down]\nwhat.store-down.namespaces = [\"db\"]\nat = \"50s\"\nfor = \"20s\"\n";
+    let fault = indoc! {r#"
+        [fault.down]
+        what.store-down.namespaces = ["db"]
+        at = "50s"
+        for = "20s"
+    "#};
     let said = lines(&format!("{SIGNUP}{fault}"), "").join(" ");
     assert!(said.contains("would still break"), "{said}");
     assert!(!said.contains(", none "), "{said}");
@@ -306,8 +311,11 @@ fn untested_flows_have_not_passed() {
 
 #[test]
 fn a_single_read_beside_a_flow_is_only_traffic() {
-    let lists =
-        "[client.lists]\nat = \"FRA\"\narrivals.poisson = \"1/s\"\nsteps = [{ read = \"db\" }]";
+    let lists = indoc! {r#"
+        [client.lists]
+        at = "FRA"
+        arrivals.poisson = "1/s"
+        steps = [{ read = "db" }]"#};
     let answer = answer_to(&format!("{SIGNUP}{lists}"), "", 0);
 
     let said = [verdict(&answer), answer.warnings].concat().join(" ");
@@ -532,8 +540,11 @@ fn the_right_order_needs_no_wait_for_the_present_gap() {
 
 #[test]
 fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
-    let fault =
-        "[fault.down]\nwhat.store-down.namespaces = [\"assets\"]\nat = \"2h\"\nfor = \"10min\"";
+    let fault = indoc! {r#"
+        [fault.down]
+        what.store-down.namespaces = ["assets"]
+        at = "2h"
+        for = "10min""#};
     let said = lines(&format!("{DEPLOYMENT}{fault}"), "").join(" ");
     assert!(said.contains("flows break. In the whole run, "), "{said}");
 }

@@ -8,6 +8,7 @@ use edgelag_experiment::{
 };
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_world::Execution;
+use indoc::{formatdoc, indoc};
 
 use crate::edgelag::Folder;
 use crate::lab;
@@ -164,8 +165,13 @@ fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
 /// Writes of one key alone make no version that belongs to a change.
 #[test]
 fn other_writes_are_no_changes() {
-    let editors = "[client.editors]\nat = 'a'\nnamespace = 'pages'\narrivals.poisson = '1/s'\n\
-                   mix.write = 1\n";
+    let editors = indoc! {"
+        [client.editors]
+        at = 'a'
+        namespace = 'pages'
+        arrivals.poisson = '1/s'
+        mix.write = 1
+    "};
     let run = Run::of(&format!("{SITE}{editors}"));
 
     let visitors = Scope::of_flow("visitors");
@@ -182,9 +188,16 @@ fn flows_without_a_change_are_untested_even_beside_others() {
         "arrivals.every = \"100s\"",
         "arrivals.poisson = '0.000001/h'",
     );
-    let own = "[namespace.db]\nkeys.count = 1000\nreplicas = ['a']\nreplication.single = {}\n\
-               [client.own]\nat = 'a'\narrivals.every = '1s'\n\
-               steps = [{ write = 'db' }, { read = 'db' }]\n";
+    let own = indoc! {"
+        [namespace.db]
+        keys.count = 1000
+        replicas = ['a']
+        replication.single = {}
+        [client.own]
+        at = 'a'
+        arrivals.every = '1s'
+        steps = [{ write = 'db' }, { read = 'db' }]
+    "};
     let untested = Missing::Untested(Lack::Changes);
 
     for text in [never.clone(), format!("{never}{own}")] {
@@ -234,7 +247,12 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
     let cut_off = SITE
         .replace("b = {} }", "b = {}, c = {} }")
         .replace("[client.deploy]\nat = \"a\"", "[client.deploy]\nat = 'c'");
-    let fault = "[fault.down]\nwhat.site-down.at = 'c'\nat = '0s'\nfor = '600s'\n";
+    let fault = indoc! {"
+        [fault.down]
+        what.site-down.at = 'c'
+        at = '0s'
+        for = '600s'
+    "};
     let broken = Run::of(&format!("{cut_off}{fault}"))
         .get(Figure::Broken)
         .unwrap();
@@ -354,10 +372,12 @@ fn goals_without_a_result_say_why() {
 /// Two retries are the faster choice only because the slow flows break.
 #[test]
 fn the_search_and_the_files_have_flows() {
-    let text = format!(
-        "require = ['broken < 5%']\nminimise = 'flow.p99'\n{SIGNUP}\
-         [sweep]\n'client.signup.steps.2.retries.retries' = [2, 3]\n"
-    );
+    let text = formatdoc! {"
+        require = ['broken < 5%']
+        minimise = 'flow.p99'
+        {SIGNUP}[sweep]
+        'client.signup.steps.2.retries.retries' = [2, 3]
+    "};
     let folder = Folder::empty().file("s.toml", &text);
     let ran = folder
         .edgelag("run s.toml -o out --format json")

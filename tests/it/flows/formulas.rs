@@ -4,6 +4,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{Break, Observations};
 use edgelag_experiment::summarise;
 use edgelag_world::Execution;
+use indoc::{formatdoc, indoc};
 
 use super::counts::{
     MS, all_broken, assert_ratio, begun, broken, count_above, last_flow, last_step,
@@ -13,32 +14,45 @@ use crate::lab::{FindByName, load, rows, trial, trials};
 
 /// A namespace with one replica in IAD, which answers its neighbours at once.
 fn store(name: &str, keys: u32, more: &str) -> String {
-    format!(
-        "[namespace.{name}]\nkeys.count = {keys}\nreplicas = ['IAD']\nreplication.single = {{}}\n\
-         visibility.writes = 0\n{more}\n"
-    )
+    formatdoc! {"
+        [namespace.{name}]
+        keys.count = {keys}
+        replicas = ['IAD']
+        replication.single = {{}}
+        visibility.writes = 0
+        {more}
+    "}
 }
 
 /// A namespace whose writes reach NRT 5 ms after their lag.
 fn lagging_store(name: &str, keys: u32, options: &str) -> String {
-    format!(
-        "[namespace.{name}]\nkeys.count = {keys}\nreplicas = ['IAD', 'NRT']\n\
-         visibility.writes = 0\n\
-         replication.primary-backup = {{ primary = 'IAD', {options} }}\n"
-    )
+    formatdoc! {"
+        [namespace.{name}]
+        keys.count = {keys}
+        replicas = ['IAD', 'NRT']
+        visibility.writes = 0
+        replication.primary-backup = {{ primary = 'IAD', {options} }}
+    "}
 }
 
 fn clients(name: &str, at: &str, arrivals: &str, steps: &str) -> String {
-    format!("[client.{name}]\nat = '{at}'\narrivals.{arrivals}\nsteps = [{steps}]\n")
+    formatdoc! {"
+        [client.{name}]
+        at = '{at}'
+        arrivals.{arrivals}
+        steps = [{steps}]
+    "}
 }
 
 /// 20 trials, which last so many seconds.
 fn scenario(warmup: u32, horizon: u32, tables: &[String]) -> String {
-    format!(
-        "trials = 20\nwarmup = '{warmup}s'\nhorizon = '{horizon}s'\n\
-         network.rtt.constant = '10ms'\n{}",
-        tables.concat()
-    )
+    formatdoc! {"
+        trials = 20
+        warmup = '{warmup}s'
+        horizon = '{horizon}s'
+        network.rtt.constant = '10ms'
+        {}",
+    tables.concat()}
 }
 
 /// The number of changes, if they are the first flow.
@@ -140,7 +154,12 @@ fn pages(m: f64, views: u32, others: &[String]) -> String {
 #[test]
 fn keys_with_independent_phases_mix() {
     let alone = |name: &str| {
-        format!("[client.{name}]\nat = 'IAD'\nnamespace = '{name}'\narrivals.poisson = '2000/s'\n")
+        formatdoc! {"
+            [client.{name}]
+            at = 'IAD'
+            namespace = '{name}'
+            arrivals.poisson = '2000/s'
+        "}
     };
 
     for m in [0.3_f64, 2.0] {
@@ -338,10 +357,12 @@ fn a_flow_ends_at_its_first_failed_step() {
         let tables = [
             store("db", 100, ""),
             clients("users", "IAD", "poisson = '100/s'", &steps.join(", ")),
-            format!(
-                "[fault.errors]\nwhat.store-errors = {{ namespaces = ['db'], share = {p} }}\n\
-                at = '0s'\nfor = '10s'\n"
-            ),
+            formatdoc! {"
+                [fault.errors]
+                what.store-errors = {{ namespaces = ['db'], share = {p} }}
+                at = '0s'
+                for = '10s'
+            "},
         ];
         let trials = trials(&scenario(0, 10, &tables));
 
@@ -365,11 +386,21 @@ fn flows_are_followed_past_the_horizon() {
         ("every = '100ms'", ""),
         (
             "poisson = '10/s'",
-            "[peak.sale]\nat = '15s'\nfor = '5s'\nfactor = 3\n",
+            indoc! {"
+                [peak.sale]
+                at = '15s'
+                for = '5s'
+                factor = 3
+            "},
         ),
         (
             "poisson = '10/s'",
-            "[fault.slow]\nwhat.site-slow = { at = 'IAD', added = '1s' }\nat = '16s'\nfor = '3s'\n",
+            indoc! {"
+                [fault.slow]
+                what.site-slow = { at = 'IAD', added = '1s' }
+                at = '16s'
+                for = '3s'
+            "},
         ),
     ] {
         let tables = [

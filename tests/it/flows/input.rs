@@ -3,6 +3,7 @@
 use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_scenario::presets;
+use indoc::{formatdoc, indoc};
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with, load_with_file, reads, run};
@@ -76,7 +77,10 @@ fn every_kind_of_path_reaches_a_step() {
         assert_eq!(keeps(&variants), [1.0, 3.0]);
     }
 
-    let extending = "extends = 'site.toml'\n[client.visitors]\nsteps.2.keep = '4s'";
+    let extending = indoc! {"
+        extends = 'site.toml'
+        [client.visitors]
+        steps.2.keep = '4s'"};
     assert_eq!([keep(&load_with_file(extending, SITE).cases[0])], [4.0]);
 }
 
@@ -162,8 +166,12 @@ fn a_read_that_silently_requires_nothing_is_pointed_out() {
     let only_assets = no_keep.replace(r#", { write = "pages" }"#, "");
     assert_eq!(load(&only_assets).warnings(), [""; 0]);
 
-    let separate =
-        only_assets + "[client.editors]\nat = 'IAD'\nnamespace = 'pages'\nwrites = '1/s'";
+    let separate = only_assets
+        + indoc! {"
+            [client.editors]
+            at = 'IAD'
+            namespace = 'pages'
+            writes = '1/s'"};
     assert_eq!(
         load(&separate).warnings(),
         [
@@ -172,9 +180,11 @@ fn a_read_that_silently_requires_nothing_is_pointed_out() {
           client.visitors.steps.2.requires = \"nothing\" to confirm"
         ]
     );
-    let compared = load(&format!(
-        "{separate}\n[variant.a]\n[variant.b]\nwarmup = '1s'"
-    ));
+    let compared = load(&formatdoc! {"
+        {separate}
+        [variant.a]
+        [variant.b]
+        warmup = '1s'"});
     assert_eq!(compared.warnings(), load(&separate).warnings());
 
     let confirmed = ["client.visitors.steps.2.requires=nothing".to_owned()];
@@ -248,9 +258,11 @@ fn flows_are_under_way_at_time_zero() {
 /// The lead is the TTL or the wait, and one second for the lag.
 #[test]
 fn only_the_namespaces_of_a_flow_begin_together() {
-    let text = format!(
-        "{SITE}[namespace.other]\nkeys.count = 10\nreplicas = ['IAD']\nreplication.single = {{}}"
-    );
+    let text = formatdoc! {"
+        {SITE}[namespace.other]
+        keys.count = 10
+        replicas = ['IAD']
+        replication.single = {{}}"};
     let cached = "namespace.pages.cache.edge.ttl=20s";
     let waiting = "client.visitors.steps.2.after=30s";
 
@@ -272,10 +284,14 @@ fn only_the_namespaces_of_a_flow_begin_together() {
 /// A trace has no operations before time zero, so neither have its read-backs.
 #[test]
 fn read_backs_do_not_warm_the_caches_of_a_trace() {
-    let text = "horizon = '60s'\n\
-        namespace.kv = { replicas = ['IAD'], replication.single = {}, cache.edge.ttl = '5s' }\n\
-        [client.users]\nat = 'FRA'\nnamespace = 'kv'\ntrace.file = 'a.csv'\n\
-        sessions = { users = 1, read_back.after = '1s' }";
+    let text = indoc! {"
+        horizon = '60s'
+        namespace.kv = { replicas = ['IAD'], replication.single = {}, cache.edge.ttl = '5s' }
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        trace.file = 'a.csv'
+        sessions = { users = 1, read_back.after = '1s' }"};
     let case = &load_with_file(text, "time,key,operation\n1,a,write\n2,a,read\n").cases[0];
     assert_eq!(leads(case), [0.0]);
 }

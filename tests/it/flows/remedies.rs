@@ -5,6 +5,7 @@ use edgelag_core::case::Figure;
 use edgelag_experiment::why::{Budget, Effect, Ranking, RemedyPlan, TestedRemedy, TrialContext};
 use edgelag_report::why::remedy_label;
 use edgelag_world::record_trial;
+use indoc::{formatdoc, indoc};
 
 use crate::edgelag::Folder;
 
@@ -124,12 +125,26 @@ fn has_cost(tested: &TestedRemedy, figure: Figure) -> bool {
 
 /// One page with one asset, all in one city.
 fn site(pages: &str, assets: &str, deploy: &str, second_read: &str) -> String {
-    let store = "keys.count = 1\nreplicas = ['IAD']\nreplication.single = {}";
-    format!(
-        "horizon = '10min'\n[namespace.pages]\n{store}\n{pages}\n[namespace.assets]\n{store}\n\
-         {assets}\n[client.deploy]\nat = 'IAD'\n{deploy}\n[client.users]\nat = 'IAD'\n\
-         arrivals.poisson = '2/s'\nsteps = [{{ read = 'pages' }}, {{ {second_read} }}]\n"
-    )
+    let store = indoc! {"
+        keys.count = 1
+        replicas = ['IAD']
+        replication.single = {}"};
+    formatdoc! {"
+        horizon = '10min'
+        [namespace.pages]
+        {store}
+        {pages}
+        [namespace.assets]
+        {store}
+        {assets}
+        [client.deploy]
+        at = 'IAD'
+        {deploy}
+        [client.users]
+        at = 'IAD'
+        arrivals.poisson = '2/s'
+        steps = [{{ read = 'pages' }}, {{ {second_read} }}]
+    "}
 }
 
 /// A visit breaks if its page is stale. With Poisson reads (λ = 2/s) and deployments (μ = 1/30 s),
@@ -208,8 +223,11 @@ fn the_key_that_another_refers_to_is_written_first() {
 /// Other clients read the keys in the opposite order, so they would break instead.
 #[test]
 fn an_order_that_breaks_another_flow_is_not_advised() {
-    let others = "[client.others]\nat = 'IAD'\narrivals.poisson = '2/s'\n\
-                  steps = [{ read = 'assets' }, { read = 'pages', requires = 'at-least' }]";
+    let others = indoc! {"
+        [client.others]
+        at = 'IAD'
+        arrivals.poisson = '2/s'
+        steps = [{ read = 'assets' }, { read = 'pages', requires = 'at-least' }]"};
     let remedies = Remedies::of(&(site("", "", PAGE_FIRST, AT_LEAST) + others));
 
     remedies.assert_effect("write assets before pages", Effect::Fails);
@@ -262,21 +280,26 @@ fn mixed_pages_need_three_changes_together() {
 
 /// A store whose backup in FRA lags, with 80 ms to the primary and back.
 fn lagging(name: &str, keys: u32, lag: &str) -> String {
-    format!(
-        "[namespace.{name}]\nkeys.count = {keys}\nreplicas = ['IAD', 'FRA']\n\
-         replication.primary-backup = {{ primary = 'IAD', lag.constant = '{lag}', \
-         fan_out = 'log' }}\n"
-    )
+    formatdoc! {"
+        [namespace.{name}]
+        keys.count = {keys}
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = {{ primary = 'IAD', lag.constant = '{lag}', fan_out = 'log' }}
+    "}
 }
 
 /// A job in FRA reads a row 200 ms after it was written in IAD.
 fn job(cache: &str) -> String {
-    format!(
-        "horizon = '5min'\nnetwork.rtt.constant = '80ms'\n{}{cache}\n[client.users]\nat = 'IAD'\n\
-         arrivals.poisson = '1/s'\n\
-         steps = [{{ write = 'db' }}, {{ read = 'db', at = 'FRA', after = '200ms' }}]\n",
-        lagging("db", 20_000, "2s")
-    )
+    formatdoc! {"
+        horizon = '5min'
+        network.rtt.constant = '80ms'
+        {}{cache}
+        [client.users]
+        at = 'IAD'
+        arrivals.poisson = '1/s'
+        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'FRA', after = '200ms' }}]
+    ",
+    lagging("db", 20_000, "2s")}
 }
 
 /// The row arrives after 2 s and a part of a round trip, so every job misses it. About 300 jobs of
@@ -326,10 +349,14 @@ fn costs_are_found_although_every_flow_breaks() {
 fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
     let folder = Folder::empty().file(
         "s.toml",
-        "extends = 'preset:postgres-async'\n\
-         namespace.kv.replication.primary-backup.replay_lag = { p50 = '100ms', p99 = '2s' }\n\
-         [client.users]\nat = 'IAD'\narrivals.poisson = '20/s'\n\
-         steps = [{ write = 'kv' }, { read = 'kv', at = 'FRA', after = '50ms' }]\n",
+        indoc! {"
+            extends = 'preset:postgres-async'
+            namespace.kv.replication.primary-backup.replay_lag = { p50 = '100ms', p99 = '2s' }
+            [client.users]
+            at = 'IAD'
+            arrivals.poisson = '20/s'
+            steps = [{ write = 'kv' }, { read = 'kv', at = 'FRA', after = '50ms' }]
+        "},
     );
     let text = folder
         .edgelag("why s.toml --trials 4")
@@ -357,10 +384,17 @@ fn an_uncertain_tail_is_a_cost_and_costs_stay_in_their_column() {
 fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
     let folder = Folder::empty().file(
         "s.toml",
-        "extends = 'preset:workers-kv'\n[client.editor]\nat = 'IAD'\narrivals.poisson = '0.2/s'\n\
-         steps = [{ write = 'kv', key = 'product' }, { write = 'kv', key = 'index' }]\n\
-         [client.users]\nat = 'edges'\narrivals.poisson = '2/s'\n\
-         steps = [{ read = 'kv', key = 'index' }, { read = 'kv', key = 'product' }]\n",
+        indoc! {"
+            extends = 'preset:workers-kv'
+            [client.editor]
+            at = 'IAD'
+            arrivals.poisson = '0.2/s'
+            steps = [{ write = 'kv', key = 'product' }, { write = 'kv', key = 'index' }]
+            [client.users]
+            at = 'edges'
+            arrivals.poisson = '2/s'
+            steps = [{ read = 'kv', key = 'index' }, { read = 'kv', key = 'product' }]
+        "},
     );
     for (command, verdict) in [
         ("why s.toml --trials 4 -o few", "Probably the best remedy: "),
@@ -400,14 +434,20 @@ fn behind_a_cache_a_short_wait_helps_and_short_retries_do_not() {
 /// write never appears without the earlier one.
 #[test]
 fn one_log_keeps_the_order_of_two_keys() {
-    let remedies = Remedies::of(&format!(
-        "horizon = '10min'\nnetwork.rtt.constant = '80ms'\n{}{}[client.publish]\nat = 'IAD'\n\
-         arrivals.every = '20s'\nsteps = [{{ write = 'archive' }}, {{ write = 'index' }}]\n\
-         [client.users]\nat = 'FRA'\narrivals.poisson = '2/s'\n\
-         steps = [{{ read = 'index' }}, {{ read = 'archive', requires = 'at-least' }}]\n",
-        lagging("index", 1, "1s"),
-        lagging("archive", 1, "3s")
-    ));
+    let remedies = Remedies::of(&formatdoc! {"
+        horizon = '10min'
+        network.rtt.constant = '80ms'
+        {}{}[client.publish]
+        at = 'IAD'
+        arrivals.every = '20s'
+        steps = [{{ write = 'archive' }}, {{ write = 'index' }}]
+        [client.users]
+        at = 'FRA'
+        arrivals.poisson = '2/s'
+        steps = [{{ read = 'index' }}, {{ read = 'archive', requires = 'at-least' }}]
+    ",
+    lagging("index", 1, "1s"),
+    lagging("archive", 1, "3s")});
     remedies.assert_share(0.1);
 
     remedies.assert_removes_all("both keys in namespace index");
@@ -421,9 +461,11 @@ fn one_log_keeps_the_order_of_two_keys() {
 #[test]
 fn a_key_is_not_moved_away_from_its_fault() {
     for (names, is_offered) in [("'assets'", false), ("'assets', 'pages'", true)] {
-        let fault = format!(
-            "[fault.down]\nwhat.store-down.namespaces = [{names}]\nat = '2min'\nfor = '5s'"
-        );
+        let fault = formatdoc! {"
+            [fault.down]
+            what.store-down.namespaces = [{names}]
+            at = '2min'
+            for = '5s'"};
         let remedies = Remedies::of(&(site("", "", PAGE_FIRST, AT_LEAST) + &fault));
         let has_it = remedies
             .patterns()
@@ -436,13 +478,19 @@ fn a_key_is_not_moved_away_from_its_fault() {
 /// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
 #[test]
 fn steps_that_fail_get_retries_and_nothing_about_versions() {
-    let remedies = Remedies::of(
-        "horizon = '1min'\n[namespace.db]\nkeys.count = 100\nreplicas = ['IAD']\n\
-         replication.single = {}\ntimeout = '1s'\n\
-         outages = [{ replicas = ['IAD'], at = '30s', for = '3s' }]\n\
-         [client.users]\nat = 'IAD'\narrivals.poisson = '10/s'\n\
-         steps = [{ write = 'db' }, { read = 'db' }]\n",
-    );
+    let remedies = Remedies::of(indoc! {"
+        horizon = '1min'
+        [namespace.db]
+        keys.count = 100
+        replicas = ['IAD']
+        replication.single = {}
+        timeout = '1s'
+        outages = [{ replicas = ['IAD'], at = '30s', for = '3s' }]
+        [client.users]
+        at = 'IAD'
+        arrivals.poisson = '10/s'
+        steps = [{ write = 'db' }, { read = 'db' }]
+    "});
     assert_eq!(remedies.patterns()[0], "# retries within # s");
     remedies.assert_removes_all("# retries within # s");
     assert!(
@@ -461,7 +509,10 @@ fn the_command_prints_settings_that_can_be_pasted() {
     let mixed = site(cache, cache, PAGE_FIRST, "read = 'assets'");
     for variants in [
         "",
-        "[variant.a]\n[variant.b]\nclient.users.steps.2.keep = '1s'",
+        indoc! {"
+            [variant.a]
+            [variant.b]
+            client.users.steps.2.keep = '1s'"},
     ] {
         let folder = Folder::empty().file("s.toml", format!("trials = 4\n{mixed}{variants}"));
         let text = folder.edgelag("why s.toml").run().exits(0).stdout();

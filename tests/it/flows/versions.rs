@@ -1,6 +1,7 @@
 //! Which version a read requires when changes overlap, keys vanish, or steps have several keys.
 
 use edgelag_core::observe::Break;
+use indoc::formatdoc;
 
 use crate::edgelag::Folder;
 use crate::lab;
@@ -21,7 +22,12 @@ fn share(cause: Break, keys: u32, more: &str) -> f64 {
 }
 
 fn client(name: &str, arrivals: &str, steps: &str) -> String {
-    format!("[client.{name}]\nat = 'IAD'\narrivals.{arrivals}\nsteps = [{steps}]\n")
+    formatdoc! {"
+        [client.{name}]
+        at = 'IAD'
+        arrivals.{arrivals}
+        steps = [{steps}]
+    "}
 }
 
 fn visitors(second: &str) -> String {

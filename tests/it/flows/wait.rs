@@ -3,18 +3,27 @@
 //! Messages between two locations take 5 ms, and those within a location no time.
 
 use edgelag_core::observe::{Break, Observations, StepTally};
+use indoc::{formatdoc, indoc};
 
 use super::counts::{MS, all_broken, assert_ratio, begun, broken, last_step};
 use crate::lab::{trial, trials};
 
 /// 100 users write in IAD and read in NRT. `db` are further settings, and `read` those of the read.
 fn own_write(db: &str, read: &str) -> String {
-    format!(
-        "trials = 1\nwarmup = '0s'\nhorizon = '10s'\nnetwork.rtt.constant = '10ms'\n\
-         [namespace.db]\nkeys.count = 100_000\nreplicas = ['IAD', 'NRT']\n{db}\n\
-         [client.signup]\nat = 'IAD'\narrivals.every = '100ms'\n\
-         steps = [{{ write = 'db' }}, {{ read = 'db', at = 'NRT', {read} }}]\n"
-    )
+    formatdoc! {"
+        trials = 1
+        warmup = '0s'
+        horizon = '10s'
+        network.rtt.constant = '10ms'
+        [namespace.db]
+        keys.count = 100_000
+        replicas = ['IAD', 'NRT']
+        {db}
+        [client.signup]
+        at = 'IAD'
+        arrivals.every = '100ms'
+        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'NRT', {read} }}]
+    "}
 }
 
 fn lagging(lag: &str) -> String {
@@ -102,16 +111,30 @@ fn several_keys_wait_for_the_last() {
 
 /// A page and its file change every 10 s, and are read every 10 ms in NRT, where files lag.
 fn deployments(lag: u64, steps: &str) -> Observations {
-    trial(&format!(
-        "trials = 1\nwarmup = '0s'\nhorizon = '60s'\nnetwork.rtt.constant = '10ms'\n\
-         [namespace.pages]\nkeys.count = 1\nreplicas = ['IAD', 'NRT']\n{}\n\
-         [namespace.files]\nkeys.count = 1\nreplicas = ['IAD', 'NRT']\n{}\n\
-         [client.deploy]\nat = 'IAD'\narrivals.every = '10s'\nsteps = [{steps}]\n\
-         [client.visitors]\nat = 'NRT'\narrivals.every = '10ms'\n\
-         steps = [{{ read = 'pages' }}, {{ read = 'files', requires = 'at-least' }}]\n",
-        lagging("'0s'"),
-        lagging(&format!("'{lag}ms'")),
-    ))
+    trial(&formatdoc! {"
+        trials = 1
+        warmup = '0s'
+        horizon = '60s'
+        network.rtt.constant = '10ms'
+        [namespace.pages]
+        keys.count = 1
+        replicas = ['IAD', 'NRT']
+        {}
+        [namespace.files]
+        keys.count = 1
+        replicas = ['IAD', 'NRT']
+        {}
+        [client.deploy]
+        at = 'IAD'
+        arrivals.every = '10s'
+        steps = [{steps}]
+        [client.visitors]
+        at = 'NRT'
+        arrivals.every = '10ms'
+        steps = [{{ read = 'pages' }}, {{ read = 'files', requires = 'at-least' }}]
+    ",
+    lagging("'0s'"),
+    lagging(&format!("'{lag}ms'"))})
 }
 
 /// Asserts the longest wait. The first visitor comes up to 10 ms after the new page.
@@ -156,10 +179,11 @@ fn the_version_may_be_written_after_it_was_missed() {
 #[test]
 fn the_wait_for_a_version_that_never_comes_is_unknown() {
     for cache in ["ttl = 'never'", "ttl = 'never', sliding_ttl = '1s'"] {
-        let db = format!(
-            "{}\nvisibility.writes = 0\ncache.edge = {{ {cache} }}",
-            lagging("'0s'")
-        );
+        let db = formatdoc! {"
+            {}
+            visibility.writes = 0
+            cache.edge = {{ {cache} }}",
+        lagging("'0s'")};
         let text = own_write(&db, "after = '20ms'")
             .replace("100_000", "1")
             .replace("'100ms'", "'100us'");
@@ -182,7 +206,12 @@ fn the_wait_for_a_version_that_never_comes_is_unknown() {
 fn a_fault_is_waited_out() {
     let waiting = |nanos: u64| {
         let text = own_write(&lagging("'0s'"), &format!("after = '{nanos}ns'"));
-        let fault = "[fault.cut]\nwhat.cut-off.at = ['NRT']\nat = '2s'\nfor = '4s'\n";
+        let fault = indoc! {"
+            [fault.cut]
+            what.cut-off.at = ['NRT']
+            at = '2s'
+            for = '4s'
+        "};
         trial(&format!("{text}{fault}"))
     };
     let hasty = waiting(0);
@@ -197,14 +226,25 @@ fn a_fault_is_waited_out() {
 /// almost 1 s after a write, although each stays for only 50 ms and the cache is empty in between.
 #[test]
 fn the_wait_lasts_until_no_old_value_returns() {
-    let trial = trial(
-        "trials = 1\nwarmup = '5s'\nhorizon = '200s'\nnetwork.rtt.constant = '2s'\n\
-         [namespace.db]\nkeys.count = 1\nreplicas = ['IAD']\nreplication.single = {}\n\
-         cache.edge = { ttl = '50ms', coalesce = false }\n\
-         [client.others]\nat = 'NRT'\nnamespace = 'db'\narrivals.every = '130ms'\n\
-         [client.signup]\nat = 'IAD'\narrivals.every = '4100ms'\n\
-         steps = [{ write = 'db' }, { read = 'db', at = 'NRT' }]\n",
-    );
+    let trial = trial(indoc! {"
+        trials = 1
+        warmup = '5s'
+        horizon = '200s'
+        network.rtt.constant = '2s'
+        [namespace.db]
+        keys.count = 1
+        replicas = ['IAD']
+        replication.single = {}
+        cache.edge = { ttl = '50ms', coalesce = false }
+        [client.others]
+        at = 'NRT'
+        namespace = 'db'
+        arrivals.every = '130ms'
+        [client.signup]
+        at = 'IAD'
+        arrivals.every = '4100ms'
+        steps = [{ write = 'db' }, { read = 'db', at = 'NRT' }]
+    "});
 
     let waits = &last_step(&trial).wait_needed;
     assert!(waits.count() > 10 && waits.count() == all_broken(&trial));

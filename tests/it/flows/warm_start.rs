@@ -1,5 +1,7 @@
 //! Caches start as a long run would have left them, also for keys that are only read together.
 
+use indoc::indoc;
+
 use crate::lab;
 
 /// The share of broken visits over short trials, in which the start decides.
@@ -49,7 +51,11 @@ fn keys_that_are_only_read_together_never_mix() {
 #[test]
 fn keys_that_are_also_read_alone_have_independent_ages() {
     let two = namespace("a", 50) + &namespace("b", 50);
-    let alone = "[client.alone]\nat = 'IAD'\nnamespace = 'a'\nreads = '100/s'";
+    let alone = indoc! {"
+        [client.alone]
+        at = 'IAD'
+        namespace = 'a'
+        reads = '100/s'"};
 
     let share = broken_share("stationary", &two, ["'a'", "'b'"], alone);
     assert!((share - 0.304).abs() < 0.1, "{share}");

@@ -7,6 +7,7 @@ use edgelag_experiment::why::{FlowExplanation, RecordedTrial, WhyQuery, check_re
 use edgelag_report::why::Why;
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
+use indoc::formatdoc;
 use serde_json::Value;
 
 use crate::edgelag::Folder;
@@ -449,10 +450,11 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
 #[test]
 fn broken_flows_come_before_stale_reads_of_an_earlier_case() {
     let position_with = |keep: &str| {
-        let variants = format!(
-            "[variant.a]\nclient.visitors.steps.2.keep = \"1h\"\n\
-             [variant.b]\nclient.visitors.steps.2.keep = \"{keep}\""
-        );
+        let variants = formatdoc! {r#"
+            [variant.a]
+            client.visitors.steps.2.keep = "1h"
+            [variant.b]
+            client.visitors.steps.2.keep = "{keep}""#};
         let scenario = load(&format!("{DEPLOYMENT}\n{variants}"));
         let trial = RecordedTrial::find(&scenario, &WhyQuery::default());
         trial.unwrap().position

@@ -2,6 +2,7 @@
 
 use edgelag_core::case::Figure;
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use indoc::indoc;
 
 use super::assessed::{EXACT, assess, assess_all, check, check_of, requiring, value_of};
 use crate::edgelag::SMALL;
@@ -80,9 +81,19 @@ fn what_cannot_fail_needs_no_samples() {
 /// be stale.
 #[test]
 fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
-    let writers = "[client.writers]\nat = 'SIN'\nnamespace = 'kv'\narrivals.poisson = '1/d'\n\
-                   mix = { write = 1 }\n";
-    let fault = "[fault.rare]\nwhat.site-down.at = 'IAD'\nrate = '1/d'\nfor = '10s'\n";
+    let writers = indoc! {"
+        [client.writers]
+        at = 'SIN'
+        namespace = 'kv'
+        arrivals.poisson = '1/d'
+        mix = { write = 1 }
+    "};
+    let fault = indoc! {"
+        [fault.rare]
+        what.site-down.at = 'IAD'
+        rate = '1/d'
+        for = '10s'
+    "};
     let reads = EXACT
         .replace("trials = 3", "trials = 1")
         .replace("mix = { read = 0.9, write = 0.1 }", "")

@@ -2,6 +2,7 @@
 
 use edgelag_core::case::{Figure, Phase, Stage};
 use edgelag_experiment::{Check, Status};
+use indoc::indoc;
 
 use super::assessed::{EXACT, assess, check, requiring, value_of};
 use crate::edgelag::Folder;
@@ -44,8 +45,12 @@ fn failures_are_those_during_the_fault() {
 /// A slow link fails no read. Over both faults, only 55 / 660 = 8 % of the reads fail.
 #[test]
 fn the_worst_fault_counts_unless_a_goal_names_one() {
-    let slow = "[fault.slow]\nwhat.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }\n\
-                at = '10min'\nfor = '10min'\n";
+    let slow = indoc! {"
+        [fault.slow]
+        what.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }
+        at = '10min'
+        for = '10min'
+    "};
     let text = format!("{OUTAGE}{slow}");
 
     assert_eq!(
@@ -64,8 +69,16 @@ fn the_worst_fault_counts_unless_a_goal_names_one() {
 /// The outages take a sixth of the time, and in these trials none meets the peak.
 #[test]
 fn a_peak_does_not_hide_random_outages() {
-    let incidents = "[fault.outage]\nwhat.site-down.at = 'IAD'\nrate = '30/h'\nfor = '20s'\n\
-                     [peak.sale]\nfactor = 2\nat = '2s'\nfor = '2s'\n";
+    let incidents = indoc! {"
+        [fault.outage]
+        what.site-down.at = 'IAD'
+        rate = '30/h'
+        for = '20s'
+        [peak.sale]
+        factor = 2
+        at = '2s'
+        for = '2s'
+    "};
     let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));
 
     assert_eq!(
@@ -79,7 +92,12 @@ fn a_peak_does_not_hide_random_outages() {
 /// it, each key is written 0.8 times a second and cached for 0.3 s.
 #[test]
 fn an_outage_does_not_hide_stale_reads() {
-    let outage = "[fault.outage]\nwhat.site-down.at = 'IAD'\nat = '10s'\nfor = '100s'\n";
+    let outage = indoc! {"
+        [fault.outage]
+        what.site-down.at = 'IAD'
+        at = '10s'
+        for = '100s'
+    "};
     let cached = EXACT
         .replace("41s", "140s")
         .replace("keys.count = 5", "keys.count = 5\ncache.edge.ttl = '0.3s'");

@@ -3,6 +3,7 @@
 use edgelag_core::case::{Cities, Figure, Goal, METRICS, Measure, MetricName, Operator, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
+use indoc::formatdoc;
 
 use super::assessed::{EXACT, requiring};
 use crate::lab;
@@ -138,9 +139,11 @@ fn labels_stand_before_or_after_the_statistic() {
 
 #[test]
 fn former_keys_show_their_new_form() {
-    let said = error(&format!(
-        "gates = ['stale < 2%']\n{EXACT}[solve]\nmaximise = 'hits'\n"
-    ));
+    let said = error(&formatdoc! {"
+        gates = ['stale < 2%']
+        {EXACT}[solve]
+        maximise = 'hits'
+    "});
 
     assert!(said.contains("write require = [\"stale < 2%\"]"), "{said}");
     assert!(

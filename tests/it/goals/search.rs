@@ -6,6 +6,7 @@ use edgelag_experiment::{
     regrets,
 };
 use edgelag_world::Execution;
+use indoc::formatdoc;
 
 use super::assessed::requiring;
 use crate::edgelag::Folder;
@@ -261,8 +262,13 @@ fn the_worst_city_is_the_objective() {
 /// If SIN is cut off, no case answers both cities. The latency of the other city is no objective.
 #[test]
 fn a_city_without_answers_leaves_the_objective_unknown() {
-    let text = format!("{HUB}[fault.cut]\nwhat.cut-off.at = ['SIN']\nat = '0s'\nfor = '10s'\n")
-        .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
+    let text = formatdoc! {"
+        {HUB}[fault.cut]
+        what.cut-off.at = ['SIN']
+        at = '0s'
+        for = '10s'
+    "}
+    .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
 
     for case in search(&[], &text) {
         assert_eq!(

@@ -1,6 +1,7 @@
 //! A goal is not met by a run that could not have missed it.
 
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use indoc::indoc;
 
 use super::assessed::{EXACT, assess, check, requiring, value_of};
 use crate::edgelag::Folder;
@@ -37,9 +38,16 @@ fn staleness_needs_writes() {
 
 #[test]
 fn a_namespace_that_is_only_read_leaves_the_goal_to_the_others() {
-    let constants = "[namespace.constants]\nkeys.count = 5\nreplicas = ['SIN']\n\
-                     replication.single = {}\n[client.readers]\nat = 'SIN'\n\
-                     namespace = 'constants'\narrivals.poisson = '5/s'\n";
+    let constants = indoc! {"
+        [namespace.constants]
+        keys.count = 5
+        replicas = ['SIN']
+        replication.single = {}
+        [client.readers]
+        at = 'SIN'
+        namespace = 'constants'
+        arrivals.poisson = '5/s'
+    "};
     let text = format!("{EXACT}{constants}");
 
     assert_eq!(check("stale == 0", &text).status, Status::Meets);
@@ -99,8 +107,16 @@ fn an_incident_in_the_warm_up_tests_nothing() {
 
 #[test]
 fn a_measured_incident_does_not_vouch_for_another() {
-    let incidents = "[fault.early]\nwhat.site-down.at = 'IAD'\nat = '0.1s'\nfor = '0.5s'\n\
-                     [peak.sale]\nfactor = 2\nat = '20s'\nfor = '10s'\n";
+    let incidents = indoc! {"
+        [fault.early]
+        what.site-down.at = 'IAD'
+        at = '0.1s'
+        for = '0.5s'
+        [peak.sale]
+        factor = 2
+        at = '20s'
+        for = '10s'
+    "};
     let text = format!("{EXACT}{incidents}");
 
     assert_lacks(Lack::Incident, &["failed < 5%"], &text);
@@ -112,14 +128,24 @@ fn a_measured_incident_does_not_vouch_for_another() {
 
 #[test]
 fn a_random_fault_that_never_occurred_tests_nothing() {
-    let rare = "[fault.rare]\nwhat.site-down.at = 'IAD'\nrate = '1/d'\nfor = '10s'\n";
+    let rare = indoc! {"
+        [fault.rare]
+        what.site-down.at = 'IAD'
+        rate = '1/d'
+        for = '10s'
+    "};
     let goals = ["failed == 0", "unanswered_for < 1s", "read.max < 1s"];
     assert_lacks(Lack::RandomFault, &goals, &format!("{EXACT}{rare}"));
 }
 
 /// A write every 5 s, and a fault of 0.1 s.
 fn with_rare_writes() -> String {
-    let outage = "[fault.outage]\nwhat.site-down.at = 'IAD'\nat = '10s'\nfor = '0.1s'\n";
+    let outage = indoc! {"
+        [fault.outage]
+        what.site-down.at = 'IAD'
+        at = '10s'
+        for = '0.1s'
+    "};
     let mix = "mix = { read = 0.995, write = 0.005 }";
     format!("{}{outage}", EXACT.replace(MIX, mix))
 }
@@ -165,7 +191,11 @@ fn a_time_without_answers_is_the_longest_whatever_the_limit() {
 /// load it to 18 %.
 #[test]
 fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
-    let site = "[site.origin]\nat = 'IAD'\nservers = 1\nservice.replica_read";
+    let site = indoc! {"
+        [site.origin]
+        at = 'IAD'
+        servers = 1
+        service.replica_read"};
 
     let saturated = format!("{EXACT}{site} = '50ms'\n");
     assert_lacks(Lack::Timeout, &["failed < 1%"], &saturated);
@@ -179,7 +209,12 @@ fn saturated_servers_without_a_timeout_do_not_prove_that_nothing_fails() {
 /// the fault lasts.
 #[test]
 fn rare_operations_do_not_shorten_an_outage() {
-    let outage = "[fault.outage]\nwhat.site-down.at = 'SIN'\nat = '20s'\nfor = '30s'\n";
+    let outage = indoc! {"
+        [fault.outage]
+        what.site-down.at = 'SIN'
+        at = '20s'
+        for = '30s'
+    "};
     let goals = ["unanswered_for < 30s", "unanswered_for < 70s"];
 
     for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {

@@ -6,6 +6,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, Observations};
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Execution, run_trial};
+use indoc::indoc;
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::load;
@@ -190,10 +191,23 @@ fn probes_do_not_trigger_read_repair() {
 /// probes counted towards the quota, it would be 66 %.
 #[test]
 fn probes_do_not_use_quotas() {
-    let text = "trials = 4\nhorizon = \"2000s\"\n[network]\nrtt.constant = \"0ms\"\n[namespace.kv]\nkeys.count = 1\n\
-                replicas = [\"IAD\"]\nreplication.single = {}\nquota.requests = \"4/s\"\n\
-                visibility.from = \"FRA\"\n[client.writers]\nat = \"FRA\"\n\
-                namespace = \"kv\"\narrivals.poisson = \"2/s\"\nmix = { write = 1 }\n";
+    let text = indoc! {r#"
+        trials = 4
+        horizon = "2000s"
+        [network]
+        rtt.constant = "0ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["IAD"]
+        replication.single = {}
+        quota.requests = "4/s"
+        visibility.from = "FRA"
+        [client.writers]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "2/s"
+        mix = { write = 1 }
+    "#};
     let mut answered = 0;
     let mut failed = 0;
     for trial in trials(text, "", "") {
@@ -210,12 +224,33 @@ fn probes_do_not_use_quotas() {
 /// the cache may serve stale entries after errors.
 #[test]
 fn probes_get_stale_entries_after_errors_as_readers_do() {
-    let text = "trials = 1\nwarmup = \"0s\"\nhorizon = \"60s\"\n[network]\nrtt.constant = \"80ms\"\n[namespace.kv]\n\
-                keys.count = 1\nreplicas = [\"IAD\"]\nreplication.single = {}\ncache.edge = { ttl = \"1s\", coalesce = false OLD }\n\
-                visibility = { writes = 1.0, delays = [\"10s\"], from = [\"FRA\"] }\n\
-                [client.writers]\nat = \"IAD\"\nnamespace = \"kv\"\narrivals.every = \"10s\"\nmix = { write = 1 }\n\
-                [client.readers]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.every = \"100ms\"\nmix = { read = 1 }\n\
-                [fault.store]\nwhat.store-down.namespaces = [\"kv\"]\nat = \"10s\"\nfor = \"20s\"\n";
+    let text = indoc! {r#"
+        trials = 1
+        warmup = "0s"
+        horizon = "60s"
+        [network]
+        rtt.constant = "80ms"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["IAD"]
+        replication.single = {}
+        cache.edge = { ttl = "1s", coalesce = false OLD }
+        visibility = { writes = 1.0, delays = ["10s"], from = ["FRA"] }
+        [client.writers]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.every = "10s"
+        mix = { write = 1 }
+        [client.readers]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.every = "100ms"
+        mix = { read = 1 }
+        [fault.store]
+        what.store-down.namespaces = ["kv"]
+        at = "10s"
+        for = "20s"
+    "#};
     let answered = |old: &str| -> u64 {
         let probes = &trials(text, "OLD", old)[0].namespaces[0].all.probes;
         probes.iter().flatten().map(|probes| probes.of).sum()

@@ -6,16 +6,21 @@ use edgelag_core::case::Case;
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::topology;
 use edgelag_scenario as scenario;
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::lab::{load, try_load};
 use crate::snapshot::assert_text;
 
 /// Four edges, two of them in Europe, and a European region of a cloud provider.
-const TEXT: &str = "trials = 2\nhorizon = '9s'\nlocations.edges = ['FRA', 'SIN', 'LHR', 'JFK']\n\
-                    namespace.kv = { keys.count = 1, replicas = ['FRA', 'JFK', 'aws:eu-north-1'], \
-                    replication.multi-primary = {} }\n\
-                    client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '9/s' }\n";
+const TEXT: &str = indoc! {"
+    trials = 2
+    horizon = '9s'
+    locations.edges = ['FRA', 'SIN', 'LHR', 'JFK']
+    namespace.kv = { keys.count = 1, replicas = ['FRA', 'JFK', 'aws:eu-north-1'], \
+    replication.multi-primary = {} }
+    client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '9/s' }
+"};
 
 fn names(case: &Case, locations: &[LocationIx]) -> Vec<String> {
     locations
@@ -141,11 +146,14 @@ fn copies_at_each_edge_follow_the_workload() {
             ("locations.edges = { top = 40 }", "'edges'"),
             ("", "['FRA', 'CPT']"),
         ] {
-            let text = format!(
-                "trials = 2\nhorizon = '9s'\n{edges}\nnamespace.kv = {{ keys.count = 1 }}\n\
-                 client.c = {{ at = {at}, namespace = 'kv', arrivals.poisson = '9/s' }}\n\
-                 compare.systems = ['{system}', 'etcd']\n"
-            );
+            let text = formatdoc! {"
+                trials = 2
+                horizon = '9s'
+                {edges}
+                namespace.kv = {{ keys.count = 1 }}
+                client.c = {{ at = {at}, namespace = 'kv', arrivals.poisson = '9/s' }}
+                compare.systems = ['{system}', 'etcd']
+            "};
             let case = &load(&text).cases[0];
             let replicas = &case.namespaces[0].placement.at;
             let edges = &case.populations[0].at;

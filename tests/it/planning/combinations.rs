@@ -1,6 +1,7 @@
 //! `{ choose = …, from = […] }`. Expected cases are listed by hand.
 
 use edgelag_core::case::Case;
+use indoc::indoc;
 
 use super::errors_of;
 use crate::lab::{load, load_with};
@@ -87,7 +88,10 @@ fn mistakes_are_reported() {
         "{ choose = 1, from = ['IAD', 'FRA'], plus = ['IAD'] }",
         "{ choose = 1, from = ['Frankfort'], plus = ['IAD'] }",
         "{ choose = 1, from = 'europe' }",
-        "{ choose = 1, from = ['IAD'] }\n[variant.a]\n[variant.b]",
+        indoc! {"
+            { choose = 1, from = ['IAD'] }
+            [variant.a]
+            [variant.b]"},
     ] {
         let text = format!("{POSTGRES}namespace.kv.replicas = {value}");
         messages.add(value.replace('\n', " "), errors_of(&text));

@@ -2,6 +2,7 @@
 
 use edgelag_core::truth::Guarantee;
 use edgelag_world::{Record, Status, record_trial};
+use indoc::indoc;
 
 use super::FOUR_CITIES;
 use crate::generator::{Feature, Scenarios};
@@ -14,8 +15,12 @@ use crate::lab::{load, rows, run, trial};
 /// all. In London and Tokyo, the detour of the read leaves the replica a few milliseconds more.
 #[test]
 fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
-    let text = "extends = 'preset:postgres-async'\nhorizon = '70s'\n\
-                [client.users]\nsessions = { users = 1000, read_back.after = '20ms' }\n";
+    let text = indoc! {"
+        extends = 'preset:postgres-async'
+        horizon = '70s'
+        [client.users]
+        sessions = { users = 1000, read_back.after = '20ms' }
+    "};
     let missed = run(text).read("stale_read_backs", "rate").value;
     assert!((0.125..0.185).contains(&missed), "{missed}");
 

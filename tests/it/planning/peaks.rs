@@ -3,13 +3,21 @@
 use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_world::{Execution, record_trial, run_trial};
+use indoc::{formatdoc, indoc};
 
 use super::{FOUR_CITIES, assert_close, errors_of};
 use crate::lab::load;
 use crate::snapshot::{Transcript, stored};
 
 /// Rises from 10 s to 20 s, stays at five times the traffic, and falls from 40 s to 50 s.
-const SALE: &str = "\n[peak.sale]\nat = '10s'\nfor = '40s'\nramp = '10s'\nfactor = 5\n";
+const SALE: &str = indoc! {"
+
+    [peak.sale]
+    at = '10s'
+    for = '40s'
+    ramp = '10s'
+    factor = 5
+"};
 
 /// The mean factor of [`SALE`] in each 5 s of a minute.
 const FACTORS: [f64; 12] = [1.0, 1.0, 2.0, 4.0, 5.0, 5.0, 5.0, 5.0, 4.0, 2.0, 1.0, 1.0];
@@ -75,7 +83,10 @@ fn a_peak_multiplies_bursts() {
 fn a_peak_follows_the_time_of_day() {
     let mut weights = [0; 24];
     weights[4..16].fill(1);
-    let traffic = format!("reads = '300/s'\nwrites = '100/s'\nday.hourly.weights = {weights:?}");
+    let traffic = formatdoc! {"
+        reads = '300/s'
+        writes = '100/s'
+        day.hourly.weights = {weights:?}"};
     assert_counts(&traffic, FACTORS.map(|factor| 2_000.0 * factor));
 }
 
@@ -83,10 +94,12 @@ fn a_peak_follows_the_time_of_day() {
 /// second one and the first 5 s of the third one.
 #[test]
 fn a_peak_can_start_within_a_burst() {
-    let case = case_with(
-        "arrivals.bursts = { at = ['0s'], for = '8s', every = '20s', rate = '100/s' }\n\
-         [peak.sale]\nat = '25s'\nfor = '20s'\nfactor = 3",
-    );
+    let case = case_with(indoc! {"
+        arrivals.bursts = { at = ['0s'], for = '8s', every = '20s', rate = '100/s' }
+        [peak.sale]
+        at = '25s'
+        for = '20s'
+        factor = 3"});
     let expected = 400.0 * (24.0 + 2.0 * 8.0);
     assert_close(case.operations(), expected);
     assert_poisson(record_trial(&case, 0).unwrap().1.records.len(), expected);
@@ -131,8 +144,11 @@ fn both_executions_agree_on_a_peak() {
 /// trial is 0.72, and the peak has 1.2, with 100 writes/s.
 #[test]
 fn load_and_limits_are_checked_at_the_peak() {
-    let site = "[site.store]\nat = 'FRA'\nservers = 1\n\
-                service = { replica_read = '2ms', replica_write = '2ms' }";
+    let site = indoc! {"
+        [site.store]
+        at = 'FRA'
+        servers = 1
+        service = { replica_read = '2ms', replica_write = '2ms' }"};
     let limits = "limits = { writes = '90/s', source = 'the manual' }\nkeys.count";
     let text = format!("{FOUR_CITIES}reads = '100/s'\nwrites = '20/s'{SALE}{site}")
         .replace("keys.count", limits);
@@ -149,8 +165,11 @@ fn load_and_limits_are_checked_at_the_peak() {
 
 #[test]
 fn closed_loops_do_not_change() {
-    let robots = "[client.robots]\nat = 'FRA'\nnamespace = 'kv'\n\
-                  arrivals.closed = { clients = 1, think = '1s' }";
+    let robots = indoc! {"
+        [client.robots]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.closed = { clients = 1, think = '1s' }"};
     let scenario = load(&format!("{FOUR_CITIES}writes = '1/s'{SALE}{robots}"));
 
     assert_eq!(scenario.cases[0].populations[1].streams.len(), 1);
@@ -173,7 +192,12 @@ fn mistakes_are_reported() {
         ("at = '10s'", "at = '60s'"),
         (
             "factor = 5",
-            "factor = 5\n[peak.late]\nat = '49s'\nfor = '1s'\nfactor = 2",
+            indoc! {"
+                factor = 5
+                [peak.late]
+                at = '49s'
+                for = '1s'
+                factor = 2"},
         ),
         ("reads = '100/s'", "trace.file = 'trace.csv'"),
         ("reads = '100/s'", "writes = '1e9/s'"),

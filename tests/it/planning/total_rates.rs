@@ -2,6 +2,7 @@
 
 use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
+use indoc::formatdoc;
 
 use super::{FOUR_CITIES, assert_close, errors_of};
 use crate::lab::{load, load_with, load_with_file, trial};
@@ -22,7 +23,10 @@ fn assert_rates(case: &Case, expected: [f64; 5]) {
 
 #[test]
 fn each_kind_has_its_rate() {
-    let text = format!("{FOUR_CITIES}{TOTALS}updates = '60/min'\ndeletes = '2/s'\nlists = '3/s'");
+    let text = formatdoc! {"
+        {FOUR_CITIES}{TOTALS}updates = '60/min'
+        deletes = '2/s'
+        lists = '3/s'"};
     assert_rates(&load(&text).cases[0], [300.0, 100.0, 1.0, 2.0, 3.0]);
 }
 

@@ -3,6 +3,7 @@
 use edgelag_core::base::Failure;
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
+use indoc::indoc;
 
 use crate::generator::part::{Part, fields, set};
 use crate::generator::{Context, Feature, Scenarios, policy};
@@ -152,7 +153,15 @@ fn lost_disk(context: &Context) -> Part {
 #[test]
 fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
     // `r3` is a little farther from the readers, or it would get half of their reads.
-    let round_trips = "from,to,rtt_ms\nr1,r2,11\nr1,r3,69\nr1,r4,78\nr2,r3,1\nr2,r4,1\nr3,r4,2\n";
+    let round_trips = indoc! {"
+        from,to,rtt_ms
+        r1,r2,11
+        r1,r3,69
+        r1,r4,78
+        r2,r3,1
+        r2,r4,1
+        r3,r4,2
+    "};
     for policy in [
         "primary-backup = { primary = 'r1', ",
         "consensus = { leader = 'r1', reads = 'local', ",

@@ -1,5 +1,7 @@
 //! Presets of replicated databases, held against statements of their sources.
 
+use indoc::formatdoc;
+
 use super::show;
 use crate::lab::{self, Finding};
 
@@ -8,13 +10,13 @@ const READ_BACK: &str = "client.users.sessions={ users = 100, read_back.after = 
 
 /// The results of a system under a workload with a network of its own, next to the first replica.
 fn under_other_workload(system: &str, location: &str) -> Finding {
-    let workload = format!(
-        "trials = 2\n\
-         horizon = '60s'\n\
-         network.rtt.geo.profile = 'backbone'\n\
-         namespace.kv.keys.count = 10\n\
-         client.app = {{ at = '{location}', namespace = 'kv', reads = '50/s', writes = '5/s' }}\n"
-    );
+    let workload = formatdoc! {"
+        trials = 2
+        horizon = '60s'
+        network.rtt.geo.profile = 'backbone'
+        namespace.kv.keys.count = 10
+        client.app = {{ at = '{location}', namespace = 'kv', reads = '50/s', writes = '5/s' }}
+    "};
     let on_system = format!("compare.systems=['{system}']");
 
     lab::run_all(&lab::load_with(&workload, &[on_system]))

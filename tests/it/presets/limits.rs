@@ -1,14 +1,19 @@
 //! Published limits of systems: a scenario beyond them is warned of and not ranked.
 
 use edgelag_scenario as scenario;
+use indoc::{formatdoc, indoc};
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with, load_with_file};
 
 /// Preferences of users: 50 MB of values, far beyond the 5 MB that CloudFront KeyValueStore holds.
-const WORKLOAD: &str = "trials = 2\nhorizon = '5s'\nlocations.edges = ['FRA', 'SIN']\n\
-                        namespace.kv = { keys = { count = 50_000 }, visibility.writes = 0 }\n\
-                        client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '50/s' }\n";
+const WORKLOAD: &str = indoc! {"
+    trials = 2
+    horizon = '5s'
+    locations.edges = ['FRA', 'SIN']
+    namespace.kv = { keys = { count = 50_000 }, visibility.writes = 0 }
+    client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '50/s' }
+"};
 
 /// Each warning names the value, the limit, the source and the system.
 #[test]
@@ -67,8 +72,11 @@ fn more_keys_than_a_system_holds_are_warned_of() {
 /// A sweep to a TTL of 5 s once passed a goal without a word; the minimum of Workers KV is 30 s.
 #[test]
 fn a_ttl_below_the_minimum_is_warned_of() {
-    let text = "extends = \"preset:workers-kv\"\nnamespace.kv.cache.edge.refresh_ahead = '1s'\n\
-                sweep = { \"namespace.kv.cache.edge.ttl\" = ['5s', '30s', '60s'] }\n";
+    let text = indoc! {r#"
+        extends = "preset:workers-kv"
+        namespace.kv.cache.edge.refresh_ahead = '1s'
+        sweep = { "namespace.kv.cache.edge.ttl" = ['5s', '30s', '60s'] }
+    "#};
     let warnings = load(text).warnings();
     let expected = "`kv` has an edge TTL of 5s; the minimum is 30s";
     let found = warnings.iter().find(|warning| warning.contains(expected));
@@ -94,10 +102,12 @@ fn exceeded(scenario: &scenario::Scenario) -> Vec<String> {
 #[test]
 fn an_expiry_below_the_minimum_is_warned_of() {
     let with = |expires: &str| {
-        exceeded(&load(&format!(
-            "extends = 'preset:workers-kv'\n[client.users]\n\
-             mix = {{ read = 0.99, write = 0.01, update = 0, delete = 0 }}\nexpires = {expires}\n"
-        )))
+        exceeded(&load(&formatdoc! {"
+            extends = 'preset:workers-kv'
+            [client.users]
+            mix = {{ read = 0.99, write = 0.01, update = 0, delete = 0 }}
+            expires = {expires}
+        "}))
     };
 
     assert_eq!(with("'10s'"), ["an expiry of 10s; the minimum is 1m"]);
@@ -119,10 +129,14 @@ fn an_expiry_below_the_minimum_is_warned_of() {
 fn the_rows_of_a_trace_are_held_against_the_minimums() {
     let with = |ttl: u32, expires: u32| {
         let text = "extends = 'preset:workers-kv'\nclient.users.trace.file = 'trace.csv'\n";
-        let rows = format!(
-            "time,key,operation,ttl,expires\n1,a,write,,3600\n2,a,read,300,\n\
-             3,a,write,,{expires}\n4,a,read,{ttl},\n5,a,read,,\n"
-        );
+        let rows = formatdoc! {"
+            time,key,operation,ttl,expires
+            1,a,write,,3600
+            2,a,read,300,
+            3,a,write,,{expires}
+            4,a,read,{ttl},
+            5,a,read,,
+        "};
         exceeded(&load_with_file(text, &rows))
     };
 

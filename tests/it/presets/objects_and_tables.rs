@@ -2,6 +2,7 @@
 //! sources.
 
 use edgelag_core::base::Span;
+use indoc::indoc;
 
 use super::{find, load, show};
 use crate::lab::{self, Finding};
@@ -117,8 +118,12 @@ fn cassandra_has_its_default_timeouts_and_retries() {
 #[test]
 fn timeouts_follow_their_system() {
     let seconds = |count: u64| Some(Span::from_nanos(count * 1_000_000_000));
-    let own = "horizon = '60s'\nnetwork.rtt.geo.profile = 'backbone'\nnamespace.kv.keys.count = 10\n\
-               client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }\n";
+    let own = indoc! {"
+        horizon = '60s'
+        network.rtt.geo.profile = 'backbone'
+        namespace.kv.keys.count = 10
+        client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }
+    "};
     let patient = format!("{own}namespace.kv.timeout = '9s'");
     let extended = "extends = 'preset:cassandra-one'";
 
@@ -199,9 +204,12 @@ fn the_table_behind_dax_is_eventually_consistent() {
 
 /// The results of a system under a workload with a network of its own.
 fn under_other_workload(system: &str) -> Finding {
-    let workload = "trials = 2\nhorizon = '60s'\nnetwork.rtt.geo.profile = 'backbone'\n\
-                    namespace.kv.keys.count = 10\n\
-                    client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }";
+    let workload = indoc! {"
+        trials = 2
+        horizon = '60s'
+        network.rtt.geo.profile = 'backbone'
+        namespace.kv.keys.count = 10
+        client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }"};
     let on_system = format!("compare.systems=['{system}']");
 
     lab::run_all(&lab::load_with(workload, &[on_system]))

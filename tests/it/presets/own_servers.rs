@@ -1,6 +1,8 @@
 //! Presets of databases on servers of one's own, held against what their sources say about
 //! capacity, failovers and read concerns.
 
+use indoc::formatdoc;
+
 use super::{find, load, show};
 use crate::lab::{self, Finding};
 
@@ -79,15 +81,25 @@ fn failovers_take_as_long_as_published() {
 
 /// `mongodb-nearest` with three voting members that are 200 ms apart, and reads at a secondary.
 fn mongodb_secondary(setting: &str) -> Finding {
-    lab::run(&format!(
-        "extends = 'preset:mongodb-nearest'\ntrials = 4\n\
-         network.rtt.constant = '200ms'\n\
-         [namespace.kv]\nkeys = {{ count = 20, popularity.zipf = 0 }}\n\
-         replicas = ['IAD', 'FRA', 'SIN']\nreplication.consensus.learners = []\n{setting}\n\
-         [client.users]\nat = 'FRA'\narrivals.poisson = '60/s'\nmix = {{ read = 1 }}\n\
-         [client.writers]\nat = 'IAD'\nnamespace = 'kv'\narrivals.poisson = '20/s'\n\
-         mix = {{ write = 1 }}\n"
-    ))
+    lab::run(&formatdoc! {"
+        extends = 'preset:mongodb-nearest'
+        trials = 4
+        network.rtt.constant = '200ms'
+        [namespace.kv]
+        keys = {{ count = 20, popularity.zipf = 0 }}
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.consensus.learners = []
+        {setting}
+        [client.users]
+        at = 'FRA'
+        arrivals.poisson = '60/s'
+        mix = {{ read = 1 }}
+        [client.writers]
+        at = 'IAD'
+        namespace = 'kv'
+        arrivals.poisson = '20/s'
+        mix = {{ write = 1 }}
+    "})
 }
 
 /// A secondary has a write 100 ms before its commit, and learns of the commit 100 ms after it. Each

@@ -2,6 +2,7 @@
 //! another source, it is blog.cloudflare.com/workers-kv-instant, 2026-10-01.
 
 use edgelag_scenario::Scenario;
+use indoc::indoc;
 
 use super::show;
 use crate::edgelag::Folder;
@@ -65,9 +66,13 @@ fn cached_reads_have_the_published_tail() {
 /// took no time.
 #[test]
 fn the_tail_also_applies_to_another_workload() {
-    let text = "trials = 2\nhorizon = '5min'\ncompare.systems = ['workers-kv']\n\
-                namespace.kv.keys.count = 1\n\
-                client.c = { at = ['CDG', 'IAD'], namespace = 'kv', reads = '300/s' }\n";
+    let text = indoc! {"
+        trials = 2
+        horizon = '5min'
+        compare.systems = ['workers-kv']
+        namespace.kv.keys.count = 1
+        client.c = { at = ['CDG', 'IAD'], namespace = 'kv', reads = '300/s' }
+    "};
     let found = run_first(&lab::load(text));
 
     assert_near("p50", read_latency(&found, "p50"), 1.0);

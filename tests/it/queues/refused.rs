@@ -1,6 +1,7 @@
 //! Writes that a replica rejects because its queue is full.
 
 use edgelag_world::{Outcome, record_trial};
+use indoc::indoc;
 
 use crate::lab::load_with_file;
 
@@ -26,8 +27,15 @@ backup = { at = "there", servers = 1, queue = 0, service.replica_write = "250ms"
 /// resent again at 1.85 s, after a delay equal to its age. So it is stored at 1.85 or 2.1 s.
 #[test]
 fn writes_rejected_by_a_full_backup_are_resent() {
-    let trace = "time,location,operation,key\n1,here,set,a\n1.1,here,set,a\n1.25,there,get,a\n\
-                 1.35,here,set,a\n1.55,there,get,a\n3,there,get,a\n";
+    let trace = indoc! {"
+        time,location,operation,key
+        1,here,set,a
+        1.1,here,set,a
+        1.25,there,get,a
+        1.35,here,set,a
+        1.55,there,get,a
+        3,there,get,a
+    "};
     let (_, history) =
         record_trial(&load_with_file(WORLD, trace).cases[0], 0).expect("nothing waits forever");
     let behind: Vec<u32> = history

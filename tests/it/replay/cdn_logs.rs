@@ -3,16 +3,24 @@
 
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
+use indoc::formatdoc;
 
 use crate::lab::try_load;
 
 fn load(log: &str, head: &str, more: &str) -> Result<Scenario, String> {
-    let text = format!(
-        "{head}\ntrials = 1\nhorizon = '1h'\n\
-         [namespace.kv]\nreplicas = ['IAD']\nreplication.single = {{}}\ncache.edge.ttl = '60s'\n\
-         [client.users]\nat = ['LAX', 'SEA']\nnamespace = 'kv'\n\
-         trace = {{ file = 't.csv'{more} }}\n"
-    );
+    let text = formatdoc! {"
+        {head}
+        trials = 1
+        horizon = '1h'
+        [namespace.kv]
+        replicas = ['IAD']
+        replication.single = {{}}
+        cache.edge.ttl = '60s'
+        [client.users]
+        at = ['LAX', 'SEA']
+        namespace = 'kv'
+        trace = {{ file = 't.csv'{more} }}
+    "};
     try_load(&text, log)
 }
 

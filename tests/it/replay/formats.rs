@@ -3,6 +3,7 @@
 
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
+use indoc::{formatdoc, indoc};
 use snapbox::{IntoData, str};
 
 use crate::edgelag::{Folder, SMALL};
@@ -11,12 +12,20 @@ use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Loads clients that replay `trace` with further settings.
 fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
-    let text = format!(
-        "{head}\ntrials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys = {{}}\n\
-         replicas = [\"IAD\"]\nreplication.single = {{}}\ncache.edge.ttl = \"60s\"\n\
-         [client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n\
-         trace = {{ file = \"t.csv\"{more} }}\n"
-    );
+    let text = formatdoc! {r#"
+        {head}
+        trials = 1
+        horizon = "20s"
+        [namespace.kv]
+        keys = {{}}
+        replicas = ["IAD"]
+        replication.single = {{}}
+        cache.edge.ttl = "60s"
+        [client.users]
+        at = "SJC"
+        namespace = "kv"
+        trace = {{ file = "t.csv"{more} }}
+    "#};
     try_load(&text, trace)
 }
 
@@ -39,7 +48,11 @@ fn refused(more: &str, trace: &str, expected: impl IntoData) {
 }
 
 /// The first lines of a cache trace by Twitter: time, key, sizes, client, operation, TTL.
-const TWITTER: &str = "0,a,47,96,12,get,0\n0,b,47,205,31,set,86400\n1,a,47,96,12,gets,0\n";
+const TWITTER: &str = indoc! {"
+    0,a,47,96,12,get,0
+    0,b,47,205,31,set,86400
+    1,a,47,96,12,gets,0
+"};
 
 /// The first line is a row and must not be read as column names.
 #[test]
@@ -214,8 +227,12 @@ error: all 2 rows of `t.csv` cannot be replayed
     );
     let read = load(", unit = \"ms\"", millis, "").expect("the unit is given");
     assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
-    let dates = "time,key,op\n2024-05-01T00:00:00Z,a,get\n2024-05-01T00:00:01.250Z,b,get\n\
-                 2024-05-01T02:00:02+02:00,a,put\n";
+    let dates = indoc! {"
+        time,key,op
+        2024-05-01T00:00:00Z,a,get
+        2024-05-01T00:00:01.250Z,b,get
+        2024-05-01T02:00:02+02:00,a,put
+    "};
     let read = load("", dates, "").expect("dates are times");
     assert_eq!(
         begun(&read),
@@ -277,10 +294,15 @@ fn keys_are_counted_in_the_trace() {
 
     let mut messages = Transcript::default();
     for keys in ["keys = {}\n", ""] {
-        let text = format!(
-            "horizon = \"20s\"\n[namespace.kv]\n{keys}replicas = [\"IAD\"]\n\
-             replication.single = {{}}\n[client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n"
-        );
+        let text = formatdoc! {r#"
+            horizon = "20s"
+            [namespace.kv]
+            {keys}replicas = ["IAD"]
+            replication.single = {{}}
+            [client.users]
+            at = "SJC"
+            namespace = "kv"
+        "#};
         let load = |clients: &str| try_load(&format!("{text}{clients}"), "time,key\n1,a\n2,b\n");
         let error =
             load("arrivals.poisson = \"1/s\"\n").expect_err("the number of keys is unknown");
@@ -299,10 +321,22 @@ fn replays_say_what_their_intervals_cover() {
         "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }",
         "trace.file = \"t.csv\"",
     );
-    let others =
-        "[client.others]\nat = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\n";
+    let others = indoc! {r#"
+        [client.others]
+        at = "edges"
+        namespace = "kv"
+        arrivals.poisson = "1/s"
+    "#};
     let folder = Folder::empty()
-        .file("t.csv", "time,location,key\n0,FRA,a\n5,FRA,b\n6,FRA,b\n")
+        .file(
+            "t.csv",
+            indoc! {"
+                time,location,key
+                0,FRA,a
+                5,FRA,b
+                6,FRA,b
+            "},
+        )
         .file("replay.toml", &replay)
         .file("both.toml", format!("{replay}{others}"));
     for (scenario, is_replay) in [("replay", true), ("both", false)] {

@@ -8,19 +8,28 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::{self as scenario, Scenario};
+use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::snapshot::assert_text;
 
 const TRACE: &str = "time,location,key\n1,FRA,a\n2,SIN,a\n";
-const ARRIVALS: &str = "[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n\
-                        arrivals.poisson = \"7/s\"\nmix = { read = 0.9, write = 0.1 }\n\
-                        day.sine = { peak = \"20h\", night = 0.2 }\n";
-const NAMESPACE: &str = "seed = 5\ntrials = 1\nhorizon = \"100s\"\n\
-                         network.rtt.constant = \"100ms\"\n\
-                         namespace.kv = { keys.count = 4, replicas = [\"IAD\"], \
-                         replication.quorum = { r = 1, w = 1 } }\n";
+const ARRIVALS: &str = indoc! {r#"
+    [client.users]
+    at = ["FRA", "SIN"]
+    namespace = "kv"
+    arrivals.poisson = "7/s"
+    mix = { read = 0.9, write = 0.1 }
+    day.sine = { peak = "20h", night = 0.2 }
+"#};
+const NAMESPACE: &str = indoc! {r#"
+    seed = 5
+    trials = 1
+    horizon = "100s"
+    network.rtt.constant = "100ms"
+    namespace.kv = { keys.count = 4, replicas = ["IAD"], replication.quorum = { r = 1, w = 1 } }
+"#};
 const REPLAYED: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
 
 fn load(text: &str, base: &str) -> Result<Scenario, String> {
@@ -49,14 +58,17 @@ fn a_trace_replaces_inherited_arrivals() {
             .iter()
             .any(|case| case.populations[0].trace.is_some())
     );
-    let base = format!(
-        "{NAMESPACE}[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n{REPLAYED}"
-    );
+    let base = formatdoc! {r#"
+        {NAMESPACE}[client.users]
+        at = ["FRA", "SIN"]
+        namespace = "kv"
+        {REPLAYED}"#};
     let over = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
     assert!(load(over, &base).is_ok_and(|scenario| !replays(scenario)));
-    let both = format!(
-        "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\nclient.users.{REPLAYED}"
-    );
+    let both = formatdoc! {r#"
+        extends = "base.toml"
+        client.users.arrivals.poisson = "7/s"
+        client.users.{REPLAYED}"#};
     let failure = load(&both, &base).expect_err("it is wrong");
     assert_text(
         &failure,
@@ -83,10 +95,11 @@ fn large_traces_work_with_shares() {
         writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text");
     }
     assert!(trace.len() > 64 << 20);
-    let text = format!(
-        "{NAMESPACE}client.users = {{ at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }}\n\
-         [sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"5s\"]\n"
-    )
+    let text = formatdoc! {r#"
+        {NAMESPACE}client.users = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
+        [sweep]
+        "namespace.kv.cache.edge.ttl" = ["1s", "5s"]
+    "#}
     .replace("w = 1 } }", "w = 1 }, cache.edge.ttl = \"1s\" }");
     let folder = Folder::empty().file("s.toml", &text).file("t.csv", &trace);
     folder
@@ -142,9 +155,11 @@ error: cannot read t.csv: No such file or directory (os error 2)
 /// here the horizon.
 #[test]
 fn a_sweep_reads_its_trace_once() {
-    let text = format!(
-        "{NAMESPACE}[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n{REPLAYED}"
-    );
+    let text = formatdoc! {r#"
+        {NAMESPACE}[client.users]
+        at = ["FRA", "SIN"]
+        namespace = "kv"
+        {REPLAYED}"#};
     let opened = Arc::new(AtomicUsize::new(0));
     let files = |_: &str| {
         let opened = opened.clone();

@@ -1,6 +1,7 @@
 //! Traces whose times are whole seconds.
 
 use edgelag_world::{Outcome, Record, record_trial};
+use indoc::indoc;
 
 use crate::edgelag::Folder;
 use crate::lab::load_with_file;
@@ -11,11 +12,18 @@ use crate::lab::load_with_file;
 /// and reaches the backup after 260 ms. In whole seconds, all reads begin in this period.
 #[test]
 fn rows_of_a_second_can_be_spread() {
-    let text = "trials = 2\nhorizon = \"200s\"\nnetwork.rtt.constant = \"20ms\"\n[namespace.kv]\n\
-                replicas = [\"FRA\", \"SIN\"]\n\
-                replication.primary-backup = { primary = \"FRA\", lag = \"250ms\" }\n\
-                [client.users]\nat = [\"SIN\", \"FRA\"]\nnamespace = \"kv\"\n\
-                trace = { file = \"t.csv\", start = \"0\"MORE }\n";
+    let text = indoc! {r#"
+        trials = 2
+        horizon = "200s"
+        network.rtt.constant = "20ms"
+        [namespace.kv]
+        replicas = ["FRA", "SIN"]
+        replication.primary-backup = { primary = "FRA", lag = "250ms" }
+        [client.users]
+        at = ["SIN", "FRA"]
+        namespace = "kv"
+        trace = { file = "t.csv", start = "0"MORE }
+    "#};
     let spread = ", resolution = \"1s\"";
     for (writer, more, stale) in [
         ("SIN", "", 0),
@@ -67,9 +75,18 @@ fn rows_of_a_second_can_be_spread() {
 /// the TTL is.
 #[test]
 fn purged_caches_need_no_long_run() {
-    let text = "trials = 2\nhorizon = \"1000s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\n\
-                replication.single = {}\ncache.edge = { ttl = \"10h\"PURGE }\n[client.users]\n\
-                at = \"FRA\"\nnamespace = \"kv\"\ntrace = { file = \"t.csv\" }\n";
+    let text = indoc! {r#"
+        trials = 2
+        horizon = "1000s"
+        [namespace.kv]
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge = { ttl = "10h"PURGE }
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        trace = { file = "t.csv" }
+    "#};
     let rows = (0..1000).map(|second| {
         format!(
             "{second}.5,{},{}\n",

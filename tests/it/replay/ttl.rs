@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use edgelag_world::{Outcome, record_trial};
+use indoc::indoc;
 use snapbox::str;
 
 use crate::edgelag::Folder;
@@ -106,7 +107,11 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
 /// of a run counts the rows with a TTL.
 #[test]
 fn invalid_ttls_are_reported() {
-    let trace = "time,location,op,key,ttl\n1,FRA,get,a,-5\n2,FRA,get,a,5\n";
+    let trace = indoc! {"
+        time,location,op,key,ttl
+        1,FRA,get,a,-5
+        2,FRA,get,a,5
+    "};
     let uncached = WORLD.replace(", cache.edge.ttl = \"10s\"", "");
     let failed = |text: &str, trace: &str| try_load(text, trace).expect_err("it is invalid");
     let failure = failed(WORLD, trace);

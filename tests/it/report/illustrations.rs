@@ -1,5 +1,6 @@
 //! Which charts a run gets, and that their numbers are right.
 
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::answers::{stored_answer, verdict};
@@ -127,9 +128,14 @@ fn a_cache_does_not_look_slow() {
         "{lines:#?}"
     );
 
-    let further = "[variant.longer]\n'namespace.kv.cache.edge.ttl' = '15s'\n\
-                   [variant.shorter]\n'namespace.kv.cache.edge.ttl' = '5s'\n\
-                   [variant.near]\n'namespace.kv.replicas' = ['SIN']\n";
+    let further = indoc! {"
+        [variant.longer]
+        'namespace.kv.cache.edge.ttl' = '15s'
+        [variant.shorter]
+        'namespace.kv.cache.edge.ttl' = '5s'
+        [variant.near]
+        'namespace.kv.replicas' = ['SIN']
+    "};
     let all = illustrations(&run(&format!("{scenario}{further}"), ""));
     assert_eq!(names(&all), ["trade-off", "trade-off-median"]);
 
@@ -141,7 +147,12 @@ fn a_cache_does_not_look_slow() {
 /// By hand: while the only replica is down, every read and every write fails.
 #[test]
 fn a_timeline_has_failed_reads_and_failed_writes_apart() {
-    let fault = "[fault.down]\nwhat.site-down.at = 'FRA'\nat = '60s'\nfor = '60s'\n";
+    let fault = indoc! {"
+        [fault.down]
+        what.site-down.at = 'FRA'
+        at = '60s'
+        for = '60s'
+    "};
     let scenario = EXPONENTIAL.replace(
         "at = \"FRA\"\nnamespace",
         "at = \"LHR\"\ntimeout = \"1s\"\nnamespace",
@@ -171,11 +182,17 @@ fn a_trade_off_claims_no_conflict_if_there_is_none() {
     let (scenario, _) = include_str!("illustrations/cache-looks-slow.toml")
         .split_once("[variant")
         .unwrap();
-    let variants = "[variant.near]\n'namespace.kv.replicas' = ['SYD']\n\
-                    [variant.twin]\n'namespace.kv.replicas' = ['SYD']\n\
-                    [variant.far]\n\
-                    [variant.cached]\n'namespace.kv.cache.edge.ttl' = '10s'\n\
-                    [variant.longer]\n'namespace.kv.cache.edge.ttl' = '15s'\n";
+    let variants = indoc! {"
+        [variant.near]
+        'namespace.kv.replicas' = ['SYD']
+        [variant.twin]
+        'namespace.kv.replicas' = ['SYD']
+        [variant.far]
+        [variant.cached]
+        'namespace.kv.cache.edge.ttl' = '10s'
+        [variant.longer]
+        'namespace.kv.cache.edge.ttl' = '15s'
+    "};
     let all = illustrations(&run(&format!("{scenario}{variants}"), ""));
 
     assert_eq!(

@@ -4,6 +4,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use edgelag_report::PageContent;
 use edgelag_scenario::{Topic, preset_named, values_of_preset};
+use indoc::indoc;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use snapbox::str;
@@ -109,10 +110,20 @@ fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
 
 #[test]
 fn a_preset_lends_its_assumptions_but_not_its_question() {
-    let own = "# Question: is it mine?\ntitle = 'Mine'\nextends = 'bare.toml'\n";
+    let own = indoc! {"
+        # Question: is it mine?
+        title = 'Mine'
+        extends = 'bare.toml'
+    "};
     let store = SMALL.lines().filter(|line| !line.starts_with("replica"));
     let variants = store.collect::<Vec<_>>().join("\n")
-        + "\n[variant.a]\nextends = 'preset:etcd'\n[variant.b]\nextends = 'preset:consul'\n";
+        + indoc! {"
+
+            [variant.a]
+            extends = 'preset:etcd'
+            [variant.b]
+            extends = 'preset:consul'
+        "};
     let folder = Folder::with_small()
         .file("bare.toml", "extends = 'preset:etcd'\n")
         .file("own.toml", own)
@@ -286,8 +297,10 @@ fn names_on_the_page_are_escaped() {
     );
     let hostile = hostile.replace(
         "[network]",
-        "[locations.own]\n\"<img src=x onerror=alert(1)>\" = { latitude = 1, longitude = 2 }\n\
-         [network]",
+        indoc! {r#"
+            [locations.own]
+            "<img src=x onerror=alert(1)>" = { latitude = 1, longitude = 2 }
+            [network]"#},
     );
     let hostile = hostile.replace("namespace.kv", "namespace.\"=HYPERLINK('<b>')\"");
     let hostile = hostile.replace("namespace = \"kv\"", "namespace = \"=HYPERLINK('<b>')\"");

@@ -1,5 +1,6 @@
 //! What the results of a sample claim to know, and what the commands say about it.
 
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::answers::{answer_to, stored_answer};
@@ -136,8 +137,15 @@ fn the_legend_explains_the_bounds_of_a_sample() {
 
 #[test]
 fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
-    let servers = "[site.store]\nat = 'IAD'\nservers = 20\nservice.replica_read = '1ms'";
-    let caches = "[site.edges]\nat = ['FRA', 'SIN']\ncache.entries = 50_000";
+    let servers = indoc! {"
+        [site.store]
+        at = 'IAD'
+        servers = 20
+        service.replica_read = '1ms'"};
+    let caches = indoc! {"
+        [site.edges]
+        at = ['FRA', 'SIN']
+        cache.entries = 50_000"};
 
     for site in [servers, caches] {
         let folder = Folder::empty().file("s.toml", format!("{CACHED}{site}"));

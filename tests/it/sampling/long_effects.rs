@@ -2,17 +2,21 @@
 //! Each scenario is compared with a full run, from which its sample once differed grossly.
 
 use edgelag_world::{Execution, run_trial};
+use indoc::formatdoc;
 
 use super::comparison::Comparison;
 use crate::lab::{complement, load, run, try_load};
 
 /// A namespace with one replica. `rest` has its keys, its clients and all else.
 fn scenario(horizon: &str, rest: &str) -> String {
-    format!(
-        "trials = 20\nhorizon = '{horizon}'\n\
-         namespace.kv.replicas = ['IAD']\nnamespace.kv.replication.single = {{}}\n\
-         client.users.namespace = 'kv'\nclient.users.at = ['SJC', 'FRA']\n{rest}"
-    )
+    formatdoc! {"
+        trials = 20
+        horizon = '{horizon}'
+        namespace.kv.replicas = ['IAD']
+        namespace.kv.replication.single = {{}}
+        client.users.namespace = 'kv'
+        client.users.at = ['SJC', 'FRA']
+        {rest}"}
 }
 
 fn compare(horizon: &str, rest: &str) -> Comparison {

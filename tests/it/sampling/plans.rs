@@ -2,6 +2,7 @@
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Band, Case, Sample};
+use indoc::indoc;
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with, run, try_load};
@@ -140,7 +141,12 @@ cache.edge.ttl = "10s"
 /// Otherwise `limits.operations` would let endless runs pass.
 #[test]
 fn work_that_no_sample_saves_is_counted() {
-    let ticks = "[client.ticks]\nat = \"IAD\"\nnamespace = \"kv\"\narrivals.every = \"100us\"\n";
+    let ticks = indoc! {r#"
+        [client.ticks]
+        at = "IAD"
+        namespace = "kv"
+        arrivals.every = "100us"
+    "#};
     let case = load(&format!("{PLANET}{ticks}")).cases.remove(0);
     assert!(case.simulated_operations() > 86_400.0 * 10_000.0);
 
@@ -210,7 +216,12 @@ fn strata_and_periods_cover_everything_once() {
 
 #[test]
 fn a_peak_and_the_time_after_it_are_simulated_in_full() {
-    let peak = "[peak.news]\nat = \"10h\"\nfor = \"30min\"\nfactor = 3\n";
+    let peak = indoc! {r#"
+        [peak.news]
+        at = "10h"
+        for = "30min"
+        factor = 3
+    "#};
     let case = load(&format!("{PLANET}{peak}")).cases.remove(0);
     let minute = |count: u64| Time::ZERO + Span::from_nanos(count * 60_000_000_000);
 

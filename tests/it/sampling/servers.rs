@@ -2,6 +2,7 @@
 
 use edgelag_core::stats::Estimate;
 use edgelag_world::{Execution, record_trial, run_trial};
+use indoc::{formatdoc, indoc};
 
 use crate::lab::{Finding, load, run};
 
@@ -34,10 +35,12 @@ fn million_reads(rest: &str) -> String {
 
 /// The same with servers whose exponential service times have this mean.
 fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
-    million_reads(&format!(
-        "[site.store]\nat = 'replicas'\nservers = {servers}\n\
-         service.replica_read.exponential.mean = '{mean}'\n{rest}"
-    ))
+    million_reads(&formatdoc! {"
+        [site.store]
+        at = 'replicas'
+        servers = {servers}
+        service.replica_read.exponential.mean = '{mean}'
+        {rest}"})
 }
 
 /// Half the length of the 95 % interval.
@@ -131,7 +134,11 @@ fn a_full_queue_refuses_as_in_m_m_c_k() {
 /// and are gone after 20 / 3 s.
 #[test]
 fn a_backlog_grows_and_drains_as_a_fluid() {
-    let peak = "[peak.sale]\nat = '2min'\nfor = '20s'\nfactor = 3";
+    let peak = indoc! {"
+        [peak.sale]
+        at = '2min'
+        for = '20s'
+        factor = 3"};
     let found = run(&with_servers(1_000, "500us", peak));
     let site = |metric, stat| found.site("FRA", metric, stat);
     agrees(
@@ -143,8 +150,11 @@ fn a_backlog_grows_and_drains_as_a_fluid() {
     agrees("wait", site("queue_wait", "mean"), 5.0 * 80.0 / 640.0, 0.1);
     assert!((site("utilisation", "max").value - 1.0).abs() < 1e-3);
 
-    let fault =
-        "[fault.slow]\nwhat.site-slow = { at = 'FRA', factor = 3 }\nat = '2min'\nfor = '20s'";
+    let fault = indoc! {"
+        [fault.slow]
+        what.site-slow = { at = 'FRA', factor = 3 }
+        at = '2min'
+        for = '20s'"};
     let found = run(&with_servers(1_000, "500us", fault));
     let area = 20e6 / 3.0 * (20.0 + 20.0 / 3.0) / 2.0;
     agrees(
@@ -165,8 +175,11 @@ fn a_backlog_grows_and_drains_as_a_fluid() {
 /// that time (Pollaczek and Khinchine).
 #[test]
 fn a_link_is_a_queue_with_one_server() {
-    let text = million_reads("[site.store]\nat = 'replicas'\nbandwidth = '10Gbit/s'")
-        .replace("popularity.zipf = 1", "size.constant = '1000B'");
+    let text = million_reads(indoc! {"
+        [site.store]
+        at = 'replicas'
+        bandwidth = '10Gbit/s'"})
+    .replace("popularity.zipf = 1", "size.constant = '1000B'");
     let found = run(&text);
     agrees("latency", found.read("latency", "mean"), 2.4e-6, 0.03);
     agrees("egress", found.site("FRA", "egress", "rate"), 1e9, 0.01);
@@ -331,7 +344,10 @@ fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
 #[test]
 #[ignore = "slow: simulates 4 million operations"]
 fn a_restart_of_caches_floods_the_origin_as_in_a_full_run() {
-    let restart = "[fault.restart]\nat = '60s'\nfor = '1s'\n\
-                   what.site-down = { at = ['LHR', 'AMS'], caches_only = true }";
+    let restart = indoc! {"
+        [fault.restart]
+        at = '60s'
+        for = '1s'
+        what.site-down = { at = ['LHR', 'AMS'], caches_only = true }"};
     compare_with_full_run(16, restart);
 }

@@ -13,6 +13,7 @@ use edgelag_core::observe::{
 use edgelag_core::stats::Histogram;
 use edgelag_world::inspect::run_with_weight;
 use edgelag_world::{Execution, run_trial};
+use indoc::formatdoc;
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::{load, trial, try_load};
@@ -210,10 +211,13 @@ fn a_thinned_read_without_a_cache_stands_for_as_many_requests() {
 /// If the store always fails, each of the 6 million reads is retried twice, and sends three requests.
 #[test]
 fn the_retries_of_a_thinned_read_have_its_weight() {
-    let found = trial(&format!(
-        "{HOT_KEY}retries = {{ retries = 2, backoff = '10ms' }}\n\
-         [fault.errors]\nwhat.store-errors.namespaces = ['kv']\nat = '0s'\nfor = '60s'\n"
-    ));
+    let found = trial(&formatdoc! {"
+        {HOT_KEY}retries = {{ retries = 2, backoff = '10ms' }}
+        [fault.errors]
+        what.store-errors.namespaces = ['kv']
+        at = '0s'
+        for = '60s'
+    "});
     let all = &found.namespaces[0].all;
     let reads = all.op(OpKind::Read);
 
@@ -333,10 +337,16 @@ fn servers_get_the_whole_weight_of_the_heaviest_read() {
         .replace("100000/s", "10000000000/s")
         .replace("60s", "24h")
         .replace("20_000", "1_000");
-    let found = trial(&format!(
-        "{huge}[peak.all]\nat = '1s'\nfor = '23h'\nfactor = 1.1\n\
-         [site.store]\nat = 'IAD'\nservers = 1_000\nservice.replica_read.constant = '1ns'\n"
-    ));
+    let found = trial(&formatdoc! {"
+        {huge}[peak.all]
+        at = '1s'
+        for = '23h'
+        factor = 1.1
+        [site.store]
+        at = 'IAD'
+        servers = 1_000
+        service.replica_read.constant = '1ns'
+    "});
 
     let reads = found.namespaces[0].all.op(OpKind::Read).started();
     let busy: u128 = found.sites.iter().flatten().map(|site| site.busy).sum();

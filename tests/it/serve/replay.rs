@@ -3,6 +3,7 @@
 use edgelag_core::case::Case;
 use edgelag_scenario as scenario;
 use edgelag_world::{Record, record_trial};
+use indoc::indoc;
 use serde_json::Value;
 
 use super::SCENARIO;
@@ -92,8 +93,13 @@ fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
         .map(|second| format!("{second},k{},NRT\n", second % 10))
         .collect();
     let trace = format!("time,key,location\n{rows}");
-    let outside = "\n[client.\"outside kv\"]\nat = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\n\
-                   trace.file = \"t.csv\"\n";
+    let outside = indoc! {r#"
+
+        [client."outside kv"]
+        at = ["CDG", "NRT"]
+        namespace = "kv"
+        trace.file = "t.csv"
+    "#};
     let clients_in_paris = |text: &str| -> Vec<String> {
         let loaded = scenario::load("live.toml", text.as_bytes(), &[], &|_| {
             Ok(trace.as_str().into())

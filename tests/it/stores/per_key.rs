@@ -1,24 +1,34 @@
 //! One copy of each key, at the replica near its users (`single.per_key`).
 
+use indoc::formatdoc;
+
 use crate::lab::{self, TRIALS, agrees_within};
 
 /// Replicas in `a` and `b`, which are 100 ms apart, and these clients.
 fn two_places(clients: &str, namespace: &str) -> String {
-    format!(
-        "trials = {TRIALS}\nwarmup = '10s'\nhorizon = '60s'\n\
-         network.rtt.constant = '100ms'\n\
-         locations.own = {{ a = {{}}, b = {{}} }}\n\
-         {clients}\n\
-         [namespace.kv]\nkeys.count = 1000\nreplicas = ['a', 'b']\n\
-         replication.single.per_key = true\n{namespace}\n"
-    )
+    formatdoc! {"
+        trials = {TRIALS}
+        warmup = '10s'
+        horizon = '60s'
+        network.rtt.constant = '100ms'
+        locations.own = {{ a = {{}}, b = {{}} }}
+        {clients}
+        [namespace.kv]
+        keys.count = 1000
+        replicas = ['a', 'b']
+        replication.single.per_key = true
+        {namespace}
+    "}
 }
 
 /// Users in both places, with further settings.
 fn users(settings: &str) -> String {
-    format!(
-        "[client.users]\nat = ['a', 'b']\nnamespace = 'kv'\narrivals.poisson = '100/s'\n{settings}"
-    )
+    formatdoc! {"
+        [client.users]
+        at = ['a', 'b']
+        namespace = 'kv'
+        arrivals.poisson = '100/s'
+        {settings}"}
 }
 
 /// Operations that are not meant for a key at home choose among all keys, half of which are in the

@@ -1,16 +1,23 @@
 //! Reads within a region: random replicas of a local quorum, and a replica that stands for zones.
 
+use indoc::{formatdoc, indoc};
+
 use crate::lab::{self, TRIALS, agrees_within, try_load};
 
 /// An application at `a1`. Each of 100 keys is written 0.1 times per second.
 fn application(namespace: &str) -> String {
-    format!(
-        "trials = {TRIALS}\nwarmup = '10s'\nhorizon = '60s'\n\
-         network.rtt.constant = '10ms'\n\
-         locations.own = {{ a1 = {{}}, a2 = {{}}, a3 = {{}}, b1 = {{}}, b2 = {{}} }}\n\
-         client.app = {{ at = 'a1', namespace = 'kv', reads = '90/s', writes = '10/s' }}\n\
-         [namespace.kv]\nkeys.count = 100\nreplicas = ['a1', 'a2', 'a3', 'b1', 'b2']\n{namespace}\n"
-    )
+    formatdoc! {"
+        trials = {TRIALS}
+        warmup = '10s'
+        horizon = '60s'
+        network.rtt.constant = '10ms'
+        locations.own = {{ a1 = {{}}, a2 = {{}}, a3 = {{}}, b1 = {{}}, b2 = {{}} }}
+        client.app = {{ at = 'a1', namespace = 'kv', reads = '90/s', writes = '10/s' }}
+        [namespace.kv]
+        keys.count = 100
+        replicas = ['a1', 'a2', 'a3', 'b1', 'b2']
+        {namespace}
+    "}
 }
 
 /// A read asks one of the three replicas of its region, so two in three take a round trip. Among
@@ -18,11 +25,13 @@ fn application(namespace: &str) -> String {
 #[test]
 fn random_reads_stay_in_their_region() {
     for scope in ["local", "each"] {
-        let found = lab::run(&application(&format!(
-            "[namespace.kv.replication.quorum]\n\
-             r = 1\nw = 1\nreads_to = 'random'\nscope = '{scope}'\n\
-             regions = [['a1', 'a2', 'a3'], ['b1', 'b2']]"
-        )));
+        let found = lab::run(&application(&formatdoc! {"
+            [namespace.kv.replication.quorum]
+            r = 1
+            w = 1
+            reads_to = 'random'
+            scope = '{scope}'
+            regions = [['a1', 'a2', 'a3'], ['b1', 'b2']]"}));
 
         let mean = found.read("latency", "mean");
         agrees_within(0.02, scope, mean, 2.0 / 3.0 * 0.01, 0.0);
@@ -50,15 +59,21 @@ fn a_primary_with_a_replay_lag_misses_its_own_writes() {
 /// 10 s, 10 writes are applied and 10 only accepted; all 20 are lost, in each of two trials.
 #[test]
 fn an_accepted_write_is_lost_with_its_disk_before_it_is_applied() {
-    let found = lab::run(
-        "trials = 2\nstart = 'cold'\nwarmup = '0s'\nhorizon = '20s'\n\
-         network.rtt.constant = '0s'\nlocations.own = { a = {} }\n\
-         client.app = { at = 'a', namespace = 'kv', arrivals.every = '500ms', mix.write = 1 }\n\
-         [namespace.kv]\nkeys.count = 1_000_000\nreplicas = ['a']\ntimeout = '100ms'\n\
-         replication.multi-primary.replay_lag = '5s'\n\
-         visibility = { delays = [], writes = 0 }\n\
-         outages = [{ replicas = ['a'], at = '10s', for = '1s', disk = 'lost' }]",
-    );
+    let found = lab::run(indoc! {"
+        trials = 2
+        start = 'cold'
+        warmup = '0s'
+        horizon = '20s'
+        network.rtt.constant = '0s'
+        locations.own = { a = {} }
+        client.app = { at = 'a', namespace = 'kv', arrivals.every = '500ms', mix.write = 1 }
+        [namespace.kv]
+        keys.count = 1_000_000
+        replicas = ['a']
+        timeout = '100ms'
+        replication.multi-primary.replay_lag = '5s'
+        visibility = { delays = [], writes = 0 }
+        outages = [{ replicas = ['a'], at = '10s', for = '1s', disk = 'lost' }]"});
 
     let lost = found.write("lost_writes", "rate");
     assert_eq!((lost.value * lost.n as f64).round(), 2.0 * 20.0);

@@ -1,6 +1,7 @@
 //! Which replica answers a read.
 
 use edgelag_core::stats::Estimate;
+use indoc::{formatdoc, indoc};
 
 use crate::generator::{Feature, Sample, Scenarios};
 use crate::lab::{self, Finding, TRIALS, agrees_within};
@@ -14,14 +15,22 @@ fn agrees(what: &str, estimate: Estimate, expected: f64) {
 /// An application without a replica of its own, 1 ms from each of three. Each of 100 keys is
 /// written 0.1 times per second.
 fn application(replicas: &str, replication: &str) -> String {
-    format!(
-        "trials = {TRIALS}\nwarmup = '10s'\nhorizon = '110s'\n\
-         network.rtt.constant = '1ms'\n\
-         locations.own = {{ primary = {{}}, r1 = {{}}, r2 = {{}}, app = {{}} }}\n\
-         [client.app]\nat = 'app'\nnamespace = 'db'\narrivals.poisson = '100/s'\n\
-         mix = {{ write = 0.1, read = 0.9 }}\n\
-         [namespace.db]\nkeys.count = 100\nreplicas = {replicas}\nreplication.{replication}\n"
-    )
+    formatdoc! {"
+        trials = {TRIALS}
+        warmup = '10s'
+        horizon = '110s'
+        network.rtt.constant = '1ms'
+        locations.own = {{ primary = {{}}, r1 = {{}}, r2 = {{}}, app = {{}} }}
+        [client.app]
+        at = 'app'
+        namespace = 'db'
+        arrivals.poisson = '100/s'
+        mix = {{ write = 0.1, read = 0.9 }}
+        [namespace.db]
+        keys.count = 100
+        replicas = {replicas}
+        replication.{replication}
+    "}
 }
 
 const ORDERS: [&str; 2] = ["['primary', 'r1', 'r2']", "['r1', 'r2', 'primary']"];
@@ -131,14 +140,24 @@ fn no_replica_wins_all_races() {
 /// Users write at `p`, or at `r`, and read their writes back at `r`, which is `lag` behind. So
 /// many users and keys hardly ever meet again.
 fn read_backs(at: &str, lag: &str, after: &str, more: &str) -> String {
-    format!(
-        "trials = {TRIALS}\nwarmup = '30s'\nhorizon = '130s'\n\
-         network.rtt.constant = '1ms'\nlocations.own = {{ p = {{}}, r = {{}} }}\n\
-         [namespace.db]\nkeys.count = 100_000\nreplicas = ['p', 'r']\n\
-         replication.primary-backup = {{ primary = 'p', fan_out = 'log', lag = '{lag}' }}\n\
-         [client.web]\nat = '{at}'\nnamespace = 'db'\narrivals.poisson = '20/s'\nmix.write = 1\n\
-         sessions = {{ users = 1_000_000, read_back = {{ at = 'r', after = {after} }} }}\n{more}\n"
-    )
+    formatdoc! {"
+        trials = {TRIALS}
+        warmup = '30s'
+        horizon = '130s'
+        network.rtt.constant = '1ms'
+        locations.own = {{ p = {{}}, r = {{}} }}
+        [namespace.db]
+        keys.count = 100_000
+        replicas = ['p', 'r']
+        replication.primary-backup = {{ primary = 'p', fan_out = 'log', lag = '{lag}' }}
+        [client.web]
+        at = '{at}'
+        namespace = 'db'
+        arrivals.poisson = '20/s'
+        mix.write = 1
+        sessions = {{ users = 1_000_000, read_back = {{ at = 'r', after = {after} }} }}
+        {more}
+    "}
 }
 
 const WITHIN_TEN_SECONDS: &str = "{ uniform = { min = '0s', max = '10s' } }";
@@ -171,8 +190,11 @@ fn the_primary_answers_for_a_while_after_a_write() {
 fn all_reads_of_a_writer_pass_the_caches() {
     let text = application(ORDERS[0], &backups("random-backup")).replace(
         "[namespace.db]",
-        "sessions.users = 20\nprimary_after_write = '2s'\n\
-         [namespace.db]\ncache = { local.ttl = '1h', edge.ttl = '1h' }",
+        indoc! {"
+            sessions.users = 20
+            primary_after_write = '2s'
+            [namespace.db]
+            cache = { local.ttl = '1h', edge.ttl = '1h' }"},
     );
     let found = lab::run(&text);
 
@@ -187,8 +209,11 @@ fn reads_after_a_write_follow_a_promotion() {
     let replication = "primary-backup = { primary = 'primary', lag = '1s', promote_after = '1s' }";
     let text = application(ORDERS[0], replication).replace(
         "[namespace.db]",
-        "sessions.users = 1\nprimary_after_write = '1h'\n\
-         [namespace.db]\noutages = [{ replicas = ['primary'], at = '1s', for = '1h' }]",
+        indoc! {"
+            sessions.users = 1
+            primary_after_write = '1h'
+            [namespace.db]
+            outages = [{ replicas = ['primary'], at = '1s', for = '1h' }]"},
     );
     let found = lab::run(&text);
 

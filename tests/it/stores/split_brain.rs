@@ -4,6 +4,7 @@
 //! that are under way at a fault move the values by less than `SLACK`.
 
 use edgelag_core::stats::Estimate;
+use indoc::{formatdoc, indoc};
 
 use crate::lab::{agrees_within, run};
 
@@ -46,7 +47,12 @@ fn client(name: &str, at: &str, mix: &str) -> String {
 
 /// Cuts `a` and its backup `b` off from 10 s on.
 fn split(seconds: u32) -> String {
-    format!("[fault.split]\nwhat.cut-off.at = ['a', 'b']\nat = '10s'\nfor = '{seconds}s'\n")
+    formatdoc! {"
+        [fault.split]
+        what.cut-off.at = ['a', 'b']
+        at = '10s'
+        for = '{seconds}s'
+    "}
 }
 
 /// `b` gets each write of `a` after 100 ms, whatever the other side does. So a read with a token
@@ -76,7 +82,12 @@ fn no_token_waits_for_a_lost_write() {
             + &format!(
                 "sessions.users = 1\ntoken = {{ when_behind = 'wait', covers = '{covers}' }}\n"
             )
-            + "[fault.down]\nwhat.site-down.at = ['a']\nat = '30s'\nfor = '1000s'\n";
+            + indoc! {"
+                [fault.down]
+                what.site-down.at = ['a']
+                at = '30s'
+                for = '1000s'
+            "};
         let found = run(&cluster("lag = '10s'\nread_from = 'primary'", &rest));
 
         assert_eq!(found.read("waiting_reads", "rate").value, 0.0, "{covers}");
@@ -103,7 +114,12 @@ fn a_backup_on_the_old_side_is_within_its_bounds() {
 #[test]
 fn throttled_writers_do_not_wait_for_the_former_primary() {
     let rest = client("users", "'b'", "write = 1")
-        + "[fault.down]\nwhat.site-down.at = ['a']\nat = '10s'\nfor = '1000s'\n";
+        + indoc! {"
+            [fault.down]
+            what.site-down.at = ['a']
+            at = '10s'
+            for = '1000s'
+        "};
 
     for limit in ["age = '2s'", "versions = 10"] {
         let policy = format!("bounds = {{ {limit}, waits = 'writer' }}");
@@ -120,7 +136,12 @@ fn lost_writes_outrank_nothing() {
     let rest = client("users", "['a', 'c']", "write = 1")
         + &split(60)
         + "[namespace.db.conflicts]\nclock = { skew.normal = '1ms' }\n"
-        + "[fault.clock]\nwhat.clock = { at = ['a'], ahead = '5s' }\nat = '0s'\nfor = '1000s'\n";
+        + indoc! {"
+            [fault.clock]
+            what.clock = { at = ['a'], ahead = '5s' }
+            at = '0s'
+            for = '1000s'
+        "};
     let found = run(&cluster("", &rest));
 
     agrees("outranked", found.write("outranked_writes", "rate"), 0.0);

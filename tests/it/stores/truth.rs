@@ -6,6 +6,7 @@ use edgelag_core::observe::NamespaceTally;
 use edgelag_core::truth::Cause;
 use edgelag_report::WriteEnd;
 use edgelag_world::record_trial;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::edgelag::Folder;
@@ -60,16 +61,27 @@ fn with_cause(tally: &NamespaceTally, cause: Cause) -> u64 {
 
 /// A strict quorum of three nodes, each of which writes once a second to one of ten keys.
 fn wrong_clock(error: &str) -> String {
-    format!(
-        "trials = 20\nhorizon = '600s'\nnetwork.rtt.constant = '1ms'\n\
-         locations.own = {{ n1 = {{}}, n2 = {{}}, n3 = {{}} }}\n\
-         [namespace.db]\nkeys.count = 10\nreplicas = ['n1', 'n2', 'n3']\n\
-         replication.quorum = {{ r = 2, w = 2 }}\nconflicts.clock.skew.normal = '0ms'\n\
-         [client.app]\nat = ['n1', 'n2', 'n3']\nnamespace = 'db'\narrivals.poisson = '1/s'\n\
-         mix = {{ write = 1 }}\n\
-         sessions = {{ users = 1, read_back = {{ at = 'n2', after = '10ms' }} }}\n\
-         [fault.f]\nwhat.clock = {{ at = 'n1', {error} }}\nat = '0s'\nfor = '600s'\n"
-    )
+    formatdoc! {"
+        trials = 20
+        horizon = '600s'
+        network.rtt.constant = '1ms'
+        locations.own = {{ n1 = {{}}, n2 = {{}}, n3 = {{}} }}
+        [namespace.db]
+        keys.count = 10
+        replicas = ['n1', 'n2', 'n3']
+        replication.quorum = {{ r = 2, w = 2 }}
+        conflicts.clock.skew.normal = '0ms'
+        [client.app]
+        at = ['n1', 'n2', 'n3']
+        namespace = 'db'
+        arrivals.poisson = '1/s'
+        mix = {{ write = 1 }}
+        sessions = {{ users = 1, read_back = {{ at = 'n2', after = '10ms' }} }}
+        [fault.f]
+        what.clock = {{ at = 'n1', {error} }}
+        at = '0s'
+        for = '600s'
+    "}
 }
 
 /// If the clock of n1 is 2 s ahead, a write of the two other nodes is discarded if n1 has written
@@ -197,14 +209,22 @@ fn the_remedy_for_a_wrong_clock_is_a_hybrid_one() {
 }
 
 fn reads_of_the_past(age: &str, rtt: &str) -> String {
-    format!(
-        "trials = 20\nwarmup = '20s'\nhorizon = '120s'\nnetwork.rtt.constant = '{rtt}'\n\
-         locations.own = {{ a = {{}}, b = {{}}, c = {{}} }}\n\
-         [namespace.db]\nkeys.count = 100\nreplicas = ['a', 'b', 'c']\n\
-         replication.consensus = {{ leader = 'a', reads.past = '{age}' }}\n\
-         [client.app]\nat = 'b'\nnamespace = 'db'\narrivals.poisson = '50/s'\n\
-         mix = {{ write = 0.1, read = 0.9 }}\n"
-    )
+    formatdoc! {"
+        trials = 20
+        warmup = '20s'
+        horizon = '120s'
+        network.rtt.constant = '{rtt}'
+        locations.own = {{ a = {{}}, b = {{}}, c = {{}} }}
+        [namespace.db]
+        keys.count = 100
+        replicas = ['a', 'b', 'c']
+        replication.consensus = {{ leader = 'a', reads.past = '{age}' }}
+        [client.app]
+        at = 'b'
+        namespace = 'db'
+        arrivals.poisson = '50/s'
+        mix = {{ write = 0.1, read = 0.9 }}
+    "}
 }
 
 /// A key gets 0.05 writes a second, so 1 − e^−0.5 = 39.3 % of the reads of 10 s ago are stale. None
@@ -239,15 +259,34 @@ fn the_remedy_for_reads_of_the_past_is_the_present() {
 }
 
 /// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
-const OVERWRITING: &str = "trials = 3\nwarmup = '20s'\nhorizon = '320s'\n\
-    network.rtt.constant = '1ms'\nlocations.own.a = {}\n\
-    [namespace.ledger]\nkeys.count = 20\nreplicas = ['a']\nreplication.single = {}\n\
-    [namespace.search]\nkeys.count = 20\nreplicas = ['a']\nreplication.single = {}\n\
-    source = { namespace = 'ledger', lag.uniform = { min = '0s', max = '2s' }, unordered = true, \
-    overwrites = true }\n\
-    [client.writers]\nat = 'a'\nnamespace = 'ledger'\narrivals.poisson = '2/s'\n\
-    mix = { write = 1 }\n\
-    [client.readers]\nat = 'a'\nnamespace = 'search'\narrivals.poisson = '50/s'\n";
+const OVERWRITING: &str = indoc! {"
+    trials = 3
+    warmup = '20s'
+    horizon = '320s'
+    network.rtt.constant = '1ms'
+    locations.own.a = {}
+    [namespace.ledger]
+    keys.count = 20
+    replicas = ['a']
+    replication.single = {}
+    [namespace.search]
+    keys.count = 20
+    replicas = ['a']
+    replication.single = {}
+    source.namespace = 'ledger'
+    source.lag.uniform = { min = '0s', max = '2s' }
+    source.unordered = true
+    source.overwrites = true
+    [client.writers]
+    at = 'a'
+    namespace = 'ledger'
+    arrivals.poisson = '2/s'
+    mix = { write = 1 }
+    [client.readers]
+    at = 'a'
+    namespace = 'search'
+    arrivals.poisson = '50/s'
+"};
 
 /// Every change has arrived 2 s after its commit. So a read that is overdue for longer has met an
 /// overwritten value, and none does if versions are compared.
@@ -275,16 +314,35 @@ fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
 /// the wrong clock of `a` gives many of them an earlier time stamp than their predecessors.
 #[test]
 fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
-    let text = "trials = 1\nhorizon = '60s'\nnetwork.rtt.constant = '1ms'\n\
-        locations.own = { a = {}, b = {} }\n\
-        [namespace.ledger]\nkeys.count = 1\nreplicas = ['a', 'b']\n\
-        replication.multi-primary = {}\nconflicts.clock.skew.normal = '0ms'\n\
-        [namespace.search]\nkeys.count = 1\nreplicas = ['a']\nreplication.single = {}\n\
-        source = { namespace = 'ledger', lag = '80ms', overwrites = true }\n\
-        [client.writers]\nat = ['a', 'b']\nnamespace = 'ledger'\narrivals.poisson = '2/s'\n\
-        mix = { write = 1 }\n\
-        [client.readers]\nat = 'a'\nnamespace = 'search'\narrivals.poisson = '50/s'\n\
-        [fault.clock]\nwhat.clock = { at = 'a', ahead = '2s' }\nat = '0s'\nfor = '60s'\n";
+    let text = indoc! {"
+        trials = 1
+        horizon = '60s'
+        network.rtt.constant = '1ms'
+        locations.own = { a = {}, b = {} }
+        [namespace.ledger]
+        keys.count = 1
+        replicas = ['a', 'b']
+        replication.multi-primary = {}
+        conflicts.clock.skew.normal = '0ms'
+        [namespace.search]
+        keys.count = 1
+        replicas = ['a']
+        replication.single = {}
+        source = { namespace = 'ledger', lag = '80ms', overwrites = true }
+        [client.writers]
+        at = ['a', 'b']
+        namespace = 'ledger'
+        arrivals.poisson = '2/s'
+        mix = { write = 1 }
+        [client.readers]
+        at = 'a'
+        namespace = 'search'
+        arrivals.poisson = '50/s'
+        [fault.clock]
+        what.clock = { at = 'a', ahead = '2s' }
+        at = '0s'
+        for = '60s'
+    "};
     let (_, history) = record_trial(&load(text).cases[0], 0).expect("nothing waits");
 
     let has = |cause| history.records.iter().any(|read| read.cause == Some(cause));
@@ -305,16 +363,25 @@ fn the_remedy_for_overwriting_changes_is_to_compare_versions() {
 
 /// Backups lag by 2 s. The primary p fails at 30 s, and s takes its place at 40 s.
 fn promotion(replicas: &str) -> String {
-    format!(
-        "trials = 2\nhorizon = '100s'\nnetwork.rtt.constant = '2ms'\n\
-         locations.own = {{ p = {{}}, s = {{}}, t = {{}} }}\n\
-         [namespace.db]\nkeys.count = 200\nreplicas = {replicas}\n\
-         replication.primary-backup = {{ primary = 'p', fan_out = 'log', lag = '2s', \
-         promote_after = '10s' }}\n\
-         outages = [{{ replicas = ['p'], at = '30s', for = '30s' }}]\n\
-         [client.app]\nat = ['p', 's', 't']\nnamespace = 'db'\narrivals.poisson = '50/s'\n\
-         mix = {{ write = 0.05, read = 0.95 }}\n"
-    )
+    formatdoc! {"
+        trials = 2
+        horizon = '100s'
+        network.rtt.constant = '2ms'
+        locations.own = {{ p = {{}}, s = {{}}, t = {{}} }}
+        [namespace.db]
+        keys.count = 200
+        replicas = {replicas}
+        replication.primary-backup.primary = 'p'
+        replication.primary-backup.fan_out = 'log'
+        replication.primary-backup.lag = '2s'
+        replication.primary-backup.promote_after = '10s'
+        outages = [{{ replicas = ['p'], at = '30s', for = '30s' }}]
+        [client.app]
+        at = ['p', 's', 't']
+        namespace = 'db'
+        arrivals.poisson = '50/s'
+        mix = {{ write = 0.05, read = 0.95 }}
+    "}
 }
 
 /// The writes of the last 2 s before the outage are only at p, which drops them at the promotion.
@@ -359,14 +426,21 @@ fn the_remedy_for_lost_writes_is_to_wait_for_a_backup() {
 
 /// Users at a backup read their writes back after 100 ms.
 fn read_backs(policy: &str) -> String {
-    format!(
-        "horizon = '60s'\nnetwork.rtt.constant = '2ms'\nlocations.own = {{ p = {{}}, s = {{}} }}\n\
-         [namespace.db]\nkeys.count = 200\nreplicas = ['p', 's']\n\
-         replication.primary-backup = {{ primary = 'p', {policy} }}\n\
-         [client.app]\nat = 's'\nnamespace = 'db'\narrivals.poisson = '50/s'\n\
-         mix = {{ write = 0.1, read = 0.9 }}\n\
-         sessions = {{ users = 200, read_back.after = '100ms' }}\n"
-    )
+    formatdoc! {"
+        horizon = '60s'
+        network.rtt.constant = '2ms'
+        locations.own = {{ p = {{}}, s = {{}} }}
+        [namespace.db]
+        keys.count = 200
+        replicas = ['p', 's']
+        replication.primary-backup = {{ primary = 'p', {policy} }}
+        [client.app]
+        at = 's'
+        namespace = 'db'
+        arrivals.poisson = '50/s'
+        mix = {{ write = 0.1, read = 0.9 }}
+        sessions = {{ users = 200, read_back.after = '100ms' }}
+    "}
 }
 
 /// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
@@ -414,7 +488,12 @@ fn the_remedy_for_a_split_brain_is_to_fence() {
     let text = promotion("['p', 's', 't']")
         .replace(outage, "")
         .replace("lag = '2s', ", "")
-        + "[fault.cut]\nwhat.cut-off.at = 'p'\nat = '20s'\nfor = '40s'\n";
+        + indoc! {"
+            [fault.cut]
+            what.cut-off.at = 'p'
+            at = '20s'
+            for = '40s'
+        "};
 
     let answer = why(&text, "--trials 8");
     assert_eq!(answer["reads"][0]["cause"], "promotion");

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 use snapbox::str;
 
@@ -168,10 +169,25 @@ fn a_read_can_be_selected_by_its_properties() {
 /// was written before 2 s.
 #[test]
 fn keys_of_a_trace_are_named() {
-    let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\n\
-                replication.single = {}\ncache.edge.ttl = \"5s\"\n[client.users]\nat = \"FRA\"\n\
-                namespace = \"kv\"\ntrace = { file = \"t.csv\", start = \"0\" }\n";
-    let rows = "time,key,op\n1,8,get\n1,7,get\n2,7,set\n3,7,get\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "9s"
+        [namespace.kv]
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge.ttl = "5s"
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        trace = { file = "t.csv", start = "0" }
+    "#};
+    let rows = indoc! {"
+        time,key,op
+        1,8,get
+        1,7,get
+        2,7,set
+        3,7,get
+    "};
     let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
     for key in ["", " --key 7"] {
         let run = folder
@@ -204,10 +220,20 @@ No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
 /// again.
 #[test]
 fn a_read_of_a_trace_is_selected_by_its_time_there() {
-    let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\n\
-                replication.single = {}\ncache.edge.ttl = \"5s\"\n[client.users]\nat = \"FRA\"\n\
-                namespace = \"kv\"\ntrace.file = \"t.csv\"\n[sweep]\n\
-                \"namespace.kv.cache.edge.ttl\" = [\"500ms\", \"5s\"]\n";
+    let text = indoc! {r#"
+        trials = 1
+        horizon = "9s"
+        [namespace.kv]
+        replicas = ["FRA"]
+        replication.single = {}
+        cache.edge.ttl = "5s"
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        trace.file = "t.csv"
+        [sweep]
+        "namespace.kv.cache.edge.ttl" = ["500ms", "5s"]
+    "#};
     let time = |second: u32| format!("2026-03-02T08:00:0{second}Z");
     let rows = [(1, "get"), (2, "set"), (3, "get"), (4, "get"), (5, "get")];
     let rows = rows.map(|(second, op)| format!("{},7,{op}\n", time(second)));
@@ -280,11 +306,16 @@ fn versions_with_time_stamps_are_counted() {
 #[test]
 fn the_name_of_a_key_selects_its_namespace() {
     let namespace = |name: &str| {
-        format!(
-            "[namespace.{name}]\nreplicas = [\"FRA\"]\nreplication.single = {{}}\n\
-             cache.edge.ttl = \"5s\"\n[client.{name}]\nat = \"FRA\"\nnamespace = \"{name}\"\n\
-             trace = {{ file = \"{name}.csv\", start = \"0\" }}\n"
-        )
+        formatdoc! {r#"
+            [namespace.{name}]
+            replicas = ["FRA"]
+            replication.single = {{}}
+            cache.edge.ttl = "5s"
+            [client.{name}]
+            at = "FRA"
+            namespace = "{name}"
+            trace = {{ file = "{name}.csv", start = "0" }}
+        "#}
     };
     let rows = |[one, other]: [&str; 2]| {
         let operations = [
@@ -505,7 +536,11 @@ fn hostile_names_are_escaped() {
         "🦀 & 'co' \"x\" مرحبا",
     ];
     let [a, b, c] = names.map(|name| format!("{name:?}"));
-    let own = format!("[locations.own.{a}]\n[locations.own.{b}]\n[locations.own.{c}]\n[network]");
+    let own = formatdoc! {"
+        [locations.own.{a}]
+        [locations.own.{b}]
+        [locations.own.{c}]
+        [network]"};
     let text = SMALL
         .replace("[network]", &own)
         .replace("\"FRA\"", &a)

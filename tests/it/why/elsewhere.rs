@@ -1,5 +1,6 @@
 //! Worked examples of reads served at another location than the client's.
 
+use indoc::formatdoc;
 use serde_json::Value;
 
 use crate::edgelag::Folder;
@@ -258,7 +259,12 @@ fn redirected_reads_are_subject_to_link_faults() {
             Some(1),
         ),
     ] {
-        let text = format!("{BASE}{AWAY}[fault.link]\n{fault}\nat = \"10s\"\nfor = \"9s\"\n");
+        let text = formatdoc! {r#"
+            {BASE}{AWAY}[fault.link]
+            {fault}
+            at = "10s"
+            for = "9s"
+        "#};
         let folder = Folder::empty().file("hand.toml", text);
         let read = read_in_sin(&folder);
         assert_eq!(

@@ -2,12 +2,18 @@
 
 use std::fs;
 
+use indoc::indoc;
 use serde_json::Value;
 use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
 
-const ROUND_TRIPS: &str = "from,to,rtt_ms\nFRA,SIN,160\nFRA,IAD,90\nSIN,IAD,220\n";
+const ROUND_TRIPS: &str = indoc! {"
+    from,to,rtt_ms
+    FRA,SIN,160
+    FRA,IAD,90
+    SIN,IAD,220
+"};
 
 /// `SMALL` with round trips from a file.
 fn with_files() -> String {

@@ -1,5 +1,7 @@
 //! A worked example with a complete explanation.
 
+use indoc::indoc;
+
 use crate::edgelag::Folder;
 
 /// One key and one replica in IAD, where a client writes every 20 s. A client in SIN reads every
@@ -153,8 +155,16 @@ fn the_explanation_matches_the_calculation_by_hand() {
 /// GRU has no entry yet and asks the replica, which has the write.
 #[test]
 fn the_state_of_other_locations_matches_the_calculation_by_hand() {
-    let more = "[client.near]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.every = \"4s\"\n\
-                [client.far]\nat = \"GRU\"\nnamespace = \"kv\"\narrivals.every = \"20s\"\n";
+    let more = indoc! {r#"
+        [client.near]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.every = "4s"
+        [client.far]
+        at = "GRU"
+        namespace = "kv"
+        arrivals.every = "20s"
+    "#};
     let folder = Folder::empty().file("hand.toml", format!("{BY_HAND}{more}"));
     let second = 1_000_000_000;
     let fits = |&seed: &u64| {

@@ -1,5 +1,7 @@
 //! Reasons that follow from faults and from the order of changes.
 
+use indoc::indoc;
+
 use crate::edgelag::Folder;
 
 #[track_caller]
@@ -16,10 +18,20 @@ fn explained(text: &str, args: &str) -> String {
 /// The only replica is down from 10 to 15 s. A read every second waits for a second.
 #[test]
 fn failed_reads_are_explained() {
-    let text = "horizon = '20s'\nnetwork.rtt.constant = '20ms'\n[namespace.kv]\nkeys.count = 1\n\
-                replicas = ['FRA']\nreplication.single = {}\ntimeout = '1s'\n\
-                outages = [{ replicas = ['FRA'], at = '9.5s', for = '5s' }]\n[client.users]\n\
-                at = 'SIN'\nnamespace = 'kv'\narrivals.every = '1s'\n";
+    let text = indoc! {"
+        horizon = '20s'
+        network.rtt.constant = '20ms'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['FRA']
+        replication.single = {}
+        timeout = '1s'
+        outages = [{ replicas = ['FRA'], at = '9.5s', for = '5s' }]
+        [client.users]
+        at = 'SIN'
+        namespace = 'kv'
+        arrivals.every = '1s'
+    "};
     let said = explained(text, "--at 11.891s");
     for sentence in [
         "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: no answer came in \
@@ -40,13 +52,22 @@ fn failed_reads_are_explained() {
 /// place without the last writes.
 #[test]
 fn writes_lost_by_a_promotion_never_reach_the_replica() {
-    let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '80ms'\n[namespace.kv]\n\
-                keys.count = 3\nreplicas = ['IAD', 'FRA', 'SIN']\ntimeout = '1s'\n\
-                replication.primary-backup = { primary = 'IAD', promote_after = '5s', \
-                lag.constant = '3s' }\noutages = [{ replicas = ['IAD'], at = '20s', for = '15s', \
-                noticed_after = '1s' }]\n[client.users]\nat = ['IAD', 'FRA', 'SIN']\n\
-                namespace = 'kv'\narrivals.poisson = '20/s'\n\
-                mix = { read = 0.97, write = 0.03 }\n";
+    let text = indoc! {"
+        seed = 3
+        horizon = '60s'
+        network.rtt.constant = '80ms'
+        [namespace.kv]
+        keys.count = 3
+        replicas = ['IAD', 'FRA', 'SIN']
+        timeout = '1s'
+        replication.primary-backup = { primary = 'IAD', promote_after = '5s', lag.constant = '3s' }
+        outages = [{ replicas = ['IAD'], at = '20s', for = '15s', noticed_after = '1s' }]
+        [client.users]
+        at = ['IAD', 'FRA', 'SIN']
+        namespace = 'kv'
+        arrivals.poisson = '20/s'
+        mix = { read = 0.97, write = 0.03 }
+    "};
     let said = explained(text, "--at 25.948s");
     assert!(said.contains("(write lost in a promotion)"), "{said}");
     assert!(
@@ -59,13 +80,33 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
 /// Changes overtake one another, and late ones replace newer values.
 #[test]
 fn older_changes_replace_newer_ones() {
-    let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '40ms'\n[namespace.db]\n\
-                keys.count = 3\nreplicas = ['IAD']\nreplication.single = {}\n[namespace.kv]\n\
-                keys.count = 3\nreplicas = ['FRA']\nreplication.single = {}\n\
-                source = { namespace = 'db', lag.exponential.mean = '300ms', unordered = true, \
-                overwrites = true }\n[client.writers]\nat = 'IAD'\nnamespace = 'db'\n\
-                arrivals.poisson = '5/s'\nmix = { write = 1 }\n[client.readers]\nat = 'FRA'\n\
-                namespace = 'kv'\narrivals.poisson = '20/s'\nmix = { read = 1 }\n";
+    let text = indoc! {"
+        seed = 3
+        horizon = '60s'
+        network.rtt.constant = '40ms'
+        [namespace.db]
+        keys.count = 3
+        replicas = ['IAD']
+        replication.single = {}
+        [namespace.kv]
+        keys.count = 3
+        replicas = ['FRA']
+        replication.single = {}
+        source.namespace = 'db'
+        source.lag.exponential.mean = '300ms'
+        source.unordered = true
+        source.overwrites = true
+        [client.writers]
+        at = 'IAD'
+        namespace = 'db'
+        arrivals.poisson = '5/s'
+        mix = { write = 1 }
+        [client.readers]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.poisson = '20/s'
+        mix = { read = 1 }
+    "};
     let explanations = (3..20).map(|second| explained(text, &format!("--at {second}s --force")));
     let replaced = explanations.filter(|said| {
         let is_told = said.contains("because that older change arrived later");

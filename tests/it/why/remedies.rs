@@ -1,5 +1,6 @@
 //! `why` ranks remedies by their effect on all reads.
 
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::edgelag::Folder;
@@ -78,12 +79,22 @@ fn assert_agrees(estimate: &Value, expected: f64) {
 
 /// One replica, readers and writers in one city.
 fn one_city(horizon: &str, namespace: &str, reads: &str, writes: &str) -> String {
-    format!(
-        "horizon = '{horizon}'\n[namespace.kv]\nreplicas = ['IAD']\nreplication.single = {{}}\n\
-         {namespace}\n[client.readers]\nat = ['IAD']\nnamespace = 'kv'\n\
-         arrivals.poisson = '{reads}'\n[client.writers]\nat = ['IAD']\nnamespace = 'kv'\n\
-         arrivals.poisson = '{writes}'\nmix.write = 1\n"
-    )
+    formatdoc! {"
+        horizon = '{horizon}'
+        [namespace.kv]
+        replicas = ['IAD']
+        replication.single = {{}}
+        {namespace}
+        [client.readers]
+        at = ['IAD']
+        namespace = 'kv'
+        arrivals.poisson = '{reads}'
+        [client.writers]
+        at = ['IAD']
+        namespace = 'kv'
+        arrivals.poisson = '{writes}'
+        mix.write = 1
+    "}
 }
 
 /// With Poisson reads (λ) and writes (μ) of a key, each fetch is followed by λT hits, of which
@@ -151,8 +162,10 @@ fn a_ttl_is_shortened_with_its_refresh() {
 /// edge then keeps it until the next write, for 20 min on average.
 #[test]
 fn a_second_purge_comes_after_the_upper_cache_has_expired() {
-    let caches = "keys.count = 20\ncache.upper = { ttl = '60s', at = ['IAD'] }\n\
-                  cache.edge = { ttl = '1h', purge.by = 'key' }";
+    let caches = indoc! {"
+        keys.count = 20
+        cache.upper = { ttl = '60s', at = ['IAD'] }
+        cache.edge = { ttl = '1h', purge.by = 'key' }"};
     let remedies = Remedies::of(&one_city("6h", caches, "2/s", "60/h"));
 
     remedies.assert_helps("second purge after 61 s");
@@ -162,13 +175,19 @@ fn a_second_purge_comes_after_the_upper_cache_has_expired() {
 
 /// A primary with backups that lag by 2 s, and users in all three cities.
 fn backups(more: &str) -> String {
-    format!(
-        "horizon = '60s'\nnetwork.rtt.constant = '80ms'\n[namespace.kv]\nkeys.count = 20\n\
-         replicas = ['IAD', 'FRA', 'SIN']\n\
-         replication.primary-backup = {{ primary = 'IAD', lag.constant = '2s' }}\n\
-         [client.users]\nat = ['IAD', 'FRA', 'SIN']\nnamespace = 'kv'\n\
-         arrivals.poisson = '20/s'\nmix = {{ read = 0.97, write = 0.03 }}\n{more}"
-    )
+    formatdoc! {"
+        horizon = '60s'
+        network.rtt.constant = '80ms'
+        [namespace.kv]
+        keys.count = 20
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.primary-backup = {{ primary = 'IAD', lag.constant = '2s' }}
+        [client.users]
+        at = ['IAD', 'FRA', 'SIN']
+        namespace = 'kv'
+        arrivals.poisson = '20/s'
+        mix = {{ read = 0.97, write = 0.03 }}
+        {more}"}
 }
 
 /// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
@@ -230,11 +249,13 @@ fn missed_own_writes_are_the_problem_and_the_cheapest_cure_is_the_best() {
 #[test]
 fn the_verdict_says_first_that_no_setting_meets_the_goal() {
     let with_goal = |goal: &str| {
-        Remedies::of(&format!(
-            "extends = 'preset:workers-kv'\nhorizon = '3min'\nlocations.edges = ['IAD', 'FRA']\n\
-             require = ['{goal}']\nnamespace.kv.keys.count = 20\n\
-             client.users.mix = {{ read = 0.95, update = 0.05 }}"
-        ))
+        Remedies::of(&formatdoc! {"
+            extends = 'preset:workers-kv'
+            horizon = '3min'
+            locations.edges = ['IAD', 'FRA']
+            require = ['{goal}']
+            namespace.kv.keys.count = 20
+            client.users.mix = {{ read = 0.95, update = 0.05 }}"})
     };
 
     let too_strict = with_goal("stale_for < 10s");
@@ -286,10 +307,10 @@ fn a_remedy_with_which_operations_fail_is_not_advised() {
         ("SIN", "wait for all replicas"),
         ("IAD", "read at the primary"),
     ] {
-        let outage = format!(
-            "timeout = '5s'\noutages = [{{ replicas = ['{down}'], at = '20s', for = '30s' }}]\n\
-             [client.users]"
-        );
+        let outage = formatdoc! {"
+            timeout = '5s'
+            outages = [{{ replicas = ['{down}'], at = '20s', for = '30s' }}]
+            [client.users]"};
         let remedies = Remedies::of(&backups("").replace("[client.users]", &outage));
 
         assert_eq!(
@@ -342,10 +363,12 @@ fn a_remedy_without_an_effect_is_not_advised() {
 #[test]
 fn customers_of_a_service_get_only_what_they_can_set() {
     let of_preset = |name: &str, more: &str| {
-        Remedies::of(&format!(
-            "extends = 'preset:{name}'\nhorizon = '2min'\nlocations.edges = ['IAD', 'FRA']\n\
-             client.users.mix = {{ read = 0.95, update = 0.05 }}\n{more}"
-        ))
+        Remedies::of(&formatdoc! {"
+            extends = 'preset:{name}'
+            horizon = '2min'
+            locations.edges = ['IAD', 'FRA']
+            client.users.mix = {{ read = 0.95, update = 0.05 }}
+            {more}"})
     };
 
     let workers = of_preset("workers-kv", "");
@@ -368,11 +391,13 @@ fn customers_of_a_service_get_only_what_they_can_set() {
 #[test]
 fn one_ttl_governs_both_tiers_of_a_service() {
     for preset in ["workers-kv", "dns"] {
-        let remedies = Remedies::of(&format!(
-            "extends = 'preset:{preset}'\nhorizon = '2min'\nlocations.edges = ['IAD', 'FRA']\n\
-             require = ['stale_for < 10s']\nnamespace.kv.keys.count = 20\n\
-             client.users.mix = {{ read = 0.95, update = 0.05 }}"
-        ));
+        let remedies = Remedies::of(&formatdoc! {"
+            extends = 'preset:{preset}'
+            horizon = '2min'
+            locations.edges = ['IAD', 'FRA']
+            require = ['stale_for < 10s']
+            namespace.kv.keys.count = 20
+            client.users.mix = {{ read = 0.95, update = 0.05 }}"});
         let names = remedies.names();
         assert!(
             names.iter().all(|name| name.starts_with("TTL")),
@@ -395,10 +420,11 @@ fn one_ttl_governs_both_tiers_of_a_service() {
 /// rank behind it.
 #[test]
 fn no_read_is_stale_if_it_bypasses_the_caches() {
-    let remedies = Remedies::of(
-        "extends = 'preset:vercel-blob'\nhorizon = '20s'\nnamespace.kv.keys.count = 5\n\
-         client.users.mix = { read = 0.95, write = 0.05 }",
-    );
+    let remedies = Remedies::of(indoc! {"
+        extends = 'preset:vercel-blob'
+        horizon = '20s'
+        namespace.kv.keys.count = 5
+        client.users.mix = { read = 0.95, write = 0.05 }"});
     assert_eq!(remedies.names()[0], "reads bypass the caches");
     assert!(remedies.remaining("reads bypass the caches") == 0.0);
 }
@@ -451,23 +477,40 @@ fn a_remedy_that_conflicts_with_the_scenario_is_named() {
 
 /// Twenty keys, each read 5 times a second, without network delays.
 fn without_delays(more: &str) -> String {
-    format!(
-        "trials = 1\nwarmup = '5s'\nhorizon = '60s'\n\
-         locations.own = {{ app = {{}}, db = {{}} }}\nnetwork.rtt.constant = '0s'\n\
-         [namespace.kv]\nkeys.count = 20\nreplicas = ['db']\nreplication.single = {{}}\n{more}\n\
-         [client.readers]\nat = ['app']\nnamespace = 'kv'\narrivals.poisson = '100/s'\n"
-    )
+    formatdoc! {"
+        trials = 1
+        warmup = '5s'
+        horizon = '60s'
+        locations.own = {{ app = {{}}, db = {{}} }}
+        network.rtt.constant = '0s'
+        [namespace.kv]
+        keys.count = 20
+        replicas = ['db']
+        replication.single = {{}}
+        {more}
+        [client.readers]
+        at = ['app']
+        namespace = 'kv'
+        arrivals.poisson = '100/s'
+    "}
 }
 
-const WRITER: &str =
-    "[client.writer]\nat = ['db']\nnamespace = 'kv'\narrivals.poisson = '4/s'\nmix.write = 1\n";
+const WRITER: &str = indoc! {"
+    [client.writer]
+    at = ['db']
+    namespace = 'kv'
+    arrivals.poisson = '4/s'
+    mix.write = 1
+"};
 
 /// The reads go to a copy that a stream of changes feeds.
 fn fed(source: &str) -> String {
-    let namespaces = format!(
-        "source = {{ namespace = 'db', {source} }}\n[namespace.db]\nkeys.count = 20\n\
-         replicas = ['db']\nreplication.single = {{}}"
-    );
+    let namespaces = formatdoc! {"
+        source = {{ namespace = 'db', {source} }}
+        [namespace.db]
+        keys.count = 20
+        replicas = ['db']
+        replication.single = {{}}"};
     without_delays(&namespaces) + &WRITER.replace("'kv'", "'db'")
 }
 
@@ -475,10 +518,19 @@ fn fed(source: &str) -> String {
 fn each_mechanism_has_its_remedy() {
     let soft = "cache.edge = { ttl = '1d', stale_while_revalidate = '1d', purge.soft = true }";
     let if_error = "cache.edge = { ttl = '2s', stale_if_error = '1d' }";
-    let outage = "[fault.outage]\nwhat.store-down.namespaces = ['kv']\nat = '30s'\nfor = '20s'\n\
-                  noticed_after = '0s'\n";
-    let paused =
-        "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '20s'\nfor = '25s'\n";
+    let outage = indoc! {"
+        [fault.outage]
+        what.store-down.namespaces = ['kv']
+        at = '30s'
+        for = '20s'
+        noticed_after = '0s'
+    "};
+    let paused = indoc! {"
+        [fault.consumer]
+        what.changes-paused.namespaces = ['kv']
+        at = '20s'
+        for = '25s'
+    "};
     let overtaking = "lag.exponential.mean = '3s', unordered = true, overwrites = true";
     let batched = "cache.edge = { ttl = '1d', purge.batch = '6s' }";
     let race = "cache.edge = { ttl = '1d', purge = {} }";
@@ -506,14 +558,31 @@ fn each_mechanism_has_its_remedy() {
 /// As in `by_hand`: a replica misses a delete, whose tombstone expires before the repair.
 #[test]
 fn a_lasting_tombstone_keeps_deleted_values_away() {
-    let text = "trials = 1\nhorizon = '400s'\nlocations.own = { a = {}, b = {}, c = {} }\n\
-                network.rtt.constant = '10ms'\n[namespace.kv]\nkeys.count = 1\n\
-                replicas = ['a', 'b', 'c']\n\
-                replication.quorum = { r = 3, w = 1, anti_entropy = { every = '100s', fan_out = \
-                2, timing = 'in-step', tombstones = '120s' } }\n\
-                outages = [{ replicas = ['c'], at = '50s', for = '60s' }]\n[client.users]\n\
-                at = ['a', 'b']\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0' }\n";
-    let trace = "time,location,op,key\n10,a,set,x\n60,a,delete,x\n199,a,get,x\n201,a,get,x\n";
+    let text = indoc! {"
+        trials = 1
+        horizon = '400s'
+        locations.own = { a = {}, b = {}, c = {} }
+        network.rtt.constant = '10ms'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['a', 'b', 'c']
+        replication.quorum.r = 3
+        replication.quorum.w = 1
+        replication.quorum.anti_entropy = { every = '100s', fan_out = 2, timing = 'in-step', \
+        tombstones = '120s' }
+        outages = [{ replicas = ['c'], at = '50s', for = '60s' }]
+        [client.users]
+        at = ['a', 'b']
+        namespace = 'kv'
+        trace = { file = 't.csv', start = '0' }
+    "};
+    let trace = indoc! {"
+        time,location,op,key
+        10,a,set,x
+        60,a,delete,x
+        199,a,get,x
+        201,a,get,x
+    "};
     let folder = Folder::empty().file("s.toml", text).file("t.csv", trace);
 
     Remedies::in_folder(&folder).assert_helps("keep tombstones");

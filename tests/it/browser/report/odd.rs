@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use indoc::indoc;
+
 use crate::edgelag::SMALL;
 
 pub(super) struct Odd {
@@ -22,7 +24,11 @@ pub(super) fn scenarios() -> Vec<Odd> {
         text,
         options,
     };
-    let on_preset = "extends = 'preset:workers-kv'\nwarmup = '5s'\nhorizon = '40s'\n";
+    let on_preset = indoc! {"
+        extends = 'preset:workers-kv'
+        warmup = '5s'
+        horizon = '40s'
+    "};
     let without_network = SMALL.replace(CACHE, "").replace("80ms", "0ms");
 
     vec![

@@ -1,6 +1,7 @@
 //! Each line of a history is checked, or counted as skipped, or named as the reason for a refusal.
 
 use edgelag_measurements::{History, verify, visibility};
+use indoc::{formatdoc, indoc};
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -145,8 +146,13 @@ error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 
 #[test]
 fn the_answer_counts_what_it_has_not_checked() {
-    let rows =
-        "a,write,k,1,0,10,ok\n\na,write,k,2,20,,fail\nb,read,k,,5,,info\nc,write,k,3,9,,info\n";
+    let rows = indoc! {"
+        a,write,k,1,0,10,ok
+
+        a,write,k,2,20,,fail
+        b,read,k,,5,,info
+        c,write,k,3,9,,info
+    "};
     let folder = Folder::empty().file("h.csv", format!("{HEADER}\n{rows}"));
 
     let command = "history verify --history h.csv --require linearizability";
@@ -214,12 +220,14 @@ fn a_small_file_cannot_claim_much_memory() {
 #[test]
 fn unix_times_keep_their_nanoseconds() {
     const START: i64 = 1_800_000_000_000_000_000;
-    let text = format!(
-        "{HEADER}\nFRA,write,k,1,{START},{},ok,1\nFRA,read,k,,{},{},ok,0\n",
-        START + 20,
-        START + 10,
-        START + 40
-    );
+    let text = formatdoc! {"
+        {HEADER}
+        FRA,write,k,1,{START},{},ok,1
+        FRA,read,k,,{},{},ok,0
+    ",
+    START + 20,
+    START + 10,
+    START + 40};
     let reads = &visibility(&History::read(text).unwrap()).unwrap()["FRA"];
     assert!(reads.stale().unwrap().value < 0.5);
     assert!((reads.latency(0.5) - 30e-9).abs() < 1e-12);
