@@ -41,6 +41,7 @@ pub(crate) fn assert_one_answer(folder: &Folder, ran: &Ran) {
             }
         }
     }
+
     texts.extend(answer.warnings);
     for row in answer.tables.iter().flat_map(|table| &table.rows) {
         texts.push(row.marked_name().trim_start().to_owned());
@@ -305,6 +306,7 @@ fn the_numbers_of_servers_that_suffice_are_named() {
         at = 'ORD'
         reads = '200000/s'
         writes = '0/s'"};
+
     let options = "--vary servers=210,240,300 --require read.p99<50ms";
     assert_eq!(
         verdict(&answer_to(scenario, options, 0))[0],

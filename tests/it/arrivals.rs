@@ -82,11 +82,13 @@ fn daily_traffic_follows_local_solar_time() {
             (process.per_second(case.horizon) - 3.0).abs() < 1e-9,
             "two whole days have the mean rate"
         );
+
         let mut hours = [0.0f64; 24];
         for at in instants(process, RngStream::of_trial(7, 0).named(name), case.horizon) {
             let hour = at.as_nanos() as f64 / 3.6e12 + longitude / 15.0;
             hours[hour.rem_euclid(24.0) as usize] += 1.0;
         }
+
         for (hour, count) in hours.into_iter().enumerate() {
             let sine = |h: f64| (std::f64::consts::PI * (h - 20.0) / 12.0).sin();
             let hour = hour as f64;
@@ -115,6 +117,7 @@ fn arrivals_follow_hourly_weights() {
     let process = &stream_at(case, "FRA").process;
     let all = instants(process, RngStream::of_trial(8, 0), case.horizon);
     let hour = |at: &Time| (6.0 + at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
+
     assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
     let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
     let expected = 0.75 * 2.0 * 86_400.0;
@@ -122,6 +125,7 @@ fn arrivals_follow_hourly_weights() {
         (first - expected).abs() < FAR * expected.sqrt(),
         "{first} of {expected}"
     );
+
     // The first arrivals come two and a half hours after the start at 6:34, so a horizon of one
     // hour has none.
     assert_eq!(process.per_second(seconds(3_600)), 0.0);
@@ -161,6 +165,7 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
             .filter(|(at, key, begun)| at == name && *key == 49 && (from..to).contains(begun));
         here.count() as f64
     };
+
     for name in ["FRA", "SIN", "SJC"] {
         for (from, to, expected) in [
             (200.0, 400.0, 8_000.0f64),
@@ -205,6 +210,7 @@ fn settings_without_effect_on_rates_do_not_change_results() {
         ["summary.csv", "timeline.csv", "latency.csv"]
             .map(|name| folder.text(&format!("out/{name}")))
     };
+
     let plain = files("arrivals.poisson = \"3/s\"");
     for same in [
         "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 1 }",
@@ -269,10 +275,12 @@ fn operations_lie_within_bursts() {
                    every = \"100s\" }";
     let scenario = load(&three(clients).replace("48h", "945s"));
     let case = &scenario.cases[0];
+
     // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth
     // round, and five of its second.
     let expected = 30.0 * (9.0 * 20.0 + 10.0 + 5.0);
     assert!((stream_at(case, "FRA").per_second * 945.0 - expected).abs() < 1e-6);
+
     let all: Vec<f64> = reads(&scenario)
         .into_iter()
         .filter(|(at, ..)| at == "FRA")
@@ -311,6 +319,7 @@ fn ycsb_mixes_have_the_published_shares() {
         };
         let scenario = load(&text);
         let found = kinds.map(|kind| scenario.cases[0].populations[0].mix.share(kind));
+
         for (found, share) in found.iter().zip(shares) {
             assert!((found - share).abs() < 1e-12, "{letter}");
         }
@@ -349,6 +358,7 @@ fn invalid_arrivals_are_reported() {
         "{poisson}weights.each = {{ FRA = 1, SIN = -1, SJC = 1 }}"
     ));
     refused("arrivals.every = \"1s\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }");
+
     let flash = |more: &str| format!("{poisson}flash.x = {{ at = \"1s\", for = \"9s\", {more} }}");
     refused(&flash("key = 50, factor = 2"));
     refused(&flash("key = 1, factor = 2, extra = \"5/s\""));
@@ -395,12 +405,14 @@ fn expected_operations_follow_the_mean_rate() {
         "arrivals.poisson = \"11.2/s\"\nday.sine = { peak = \"20h\", night = 0.1 }",
         "arrivals.bursts = { at = [\"0s\"], for = \"1h\", every = \"2h\", rate = \"22.4/s\" }",
     ];
+
     for clients in same {
         assert!(
             (operations(clients) / plain - 1.0).abs() < 1e-9,
             "{clients}"
         );
     }
+
     let weighted =
         operations("arrivals.poisson = \"33.6/s\"\nweights.each = { FRA = 2, SIN = 1, SJC = 7 }");
     let own = indoc! {r#"
@@ -413,6 +425,7 @@ fn expected_operations_follow_the_mean_rate() {
         at = "SJC"
         namespace = "kv"
         arrivals.poisson = "23.52/s""#};
+
     let own = expected(&three(own).replace("at = \"edges\"", "at = \"FRA\""));
     assert!(
         (weighted / own - 1.0).abs() < 1e-9,

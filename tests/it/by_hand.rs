@@ -106,6 +106,7 @@ fn an_entry_of_a_log_waits_for_those_before_it() {
         (15.4, "b", "get", "y"),
         (15.6, "b", "get", "y"),
     ];
+
     for (fan_out, expected) in [("log", [1, 1, 0]), ("per-key", [0, 0, 0])] {
         let policy = format!("replication.multi-primary = {{ fan_out = '{fan_out}' }}\n{slow}");
         let (_, records) = replay(&world("0s", "['a', 'b']", &policy), &operations);
@@ -134,6 +135,7 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
             (resume + 0.09, "b", "get", "x"),
             (resume + 0.11, "b", "get", "x"),
         ];
+
         let (_, records) = replay(&world("100ms", "['a', 'b']", &policy), &operations);
         assert_eq!(behind(&records), [1, 0, 1, 0], "{seconds} s");
         assert_eq!(
@@ -214,6 +216,7 @@ fn a_restarted_replica_catches_up_over_a_new_connection() {
             (20.51, "b", "get", "x"),
         ];
         let (_, records) = replay(&world("100ms", "['a', 'b', 'c']", &policy), &operations);
+
         assert_eq!(behind(&records), [expected, 0]);
         let latencies =
             [&records[1], &records[2]].map(|record| record.ended.since(record.begun).as_nanos());
@@ -297,6 +300,7 @@ fn a_fast_clock_gives_newer_timestamps() {
         what.clock = { at = 'a', drift_ppm = 100_000 }
         at = '10s'
         for = '100s'"};
+
     let (trial, records) = replay(
         &world("0s", "['a', 'b']", clock),
         &[
@@ -307,6 +311,7 @@ fn a_fast_clock_gives_newer_timestamps() {
             (34.0, "b", "get", "x"),
         ],
     );
+
     let outranked = trial.namespaces[0].outranked;
     assert_eq!((outranked.hits, outranked.of), (1, 3));
     assert_eq!(
@@ -379,6 +384,7 @@ fn a_retry_budget_saves_ten() {
     let write = |at: u32| (f64::from(at), "a", "set", "x");
     let mut operations: Vec<_> = (10..32).map(write).collect();
     operations.extend((40..80).map(|at| (f64::from(at), "a", "get", "x")));
+
     let retries = |operations: &[_]| {
         replay(&text, operations).0.namespaces[0]
             .all
@@ -387,6 +393,7 @@ fn a_retry_budget_saves_ten() {
     };
     assert_eq!(retries(&operations[..2]), 10);
     assert_eq!(retries(&operations[..22]), 20);
+
     operations.push(write(90));
     assert_eq!(retries(&operations), 30);
 }
@@ -402,6 +409,7 @@ fn a_hedge_goes_to_another_location() {
         what.link-slow = { from = 'a', to = 'c', added = '1s' }
         at = '5s'
         for = '100s'"};
+
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
     let (_, records) = replay(&text, &[(50.0, "a", "get", "x")]);
     assert_eq!(

@@ -37,6 +37,7 @@ fn law_quantile(share: f64) -> f64 {
                 0.0
             }
     };
+
     let mut low = 0.0;
     let mut high = 1e6;
     for _ in 0..100 {
@@ -47,6 +48,7 @@ fn law_quantile(share: f64) -> f64 {
             &mut high
         }) = middle;
     }
+
     low
 }
 
@@ -66,6 +68,7 @@ fn samples(count: usize) -> Vec<u64> {
             },
         )
     });
+
     let tail = part(
         TAIL.0,
         DistSpec::Pareto {
@@ -73,6 +76,7 @@ fn samples(count: usize) -> Vec<u64> {
             shape: TAIL.2,
         },
     );
+
     let law = Dist::new(DistSpec::Mixture(humps.into_iter().chain([tail]).collect())).unwrap();
     let mut rng = RngStream::of_trial(5, 0).rng();
     (0..count)
@@ -136,6 +140,7 @@ created measured.toml; use it in a scenario: extends = "measured.toml"
 
 "#]]);
     folder.edgelag("run s.toml -o out -q").run().exits(0);
+
     let summary = folder.text("out/summary.csv");
     move |stat| {
         let start = format!("s,,store,*,read,latency,{stat},");
@@ -163,6 +168,7 @@ fn a_law_with_two_humps_survives_calibration_and_simulation() {
     let by_store = simulated("pgbench.log", &log(&samples), STORE);
     let by_network = simulated("fping-sin.txt", &round_trips, &far);
     samples.sort_unstable();
+
     let own = samples[99_900] as f64 / 1e6;
     let [p50, p90, p95, p99] = [0.5, 0.9, 0.95, 0.99].map(law_quantile);
     for (stat, expected) in [
@@ -256,6 +262,7 @@ fn no_tail_is_invented() {
                     squares + (to - from) * (a * a + a * b + b * b) / 3.0,
                 )
             });
+
         let own = samples.iter().map(|&nanos| nanos as f64 / 1e6);
         let mean = own.clone().sum::<f64>() / count as f64;
         let squares = own.map(|millis| millis * millis).sum::<f64>() / count as f64;
@@ -305,6 +312,7 @@ fn calibrated(name: &str, text: &str) -> String {
         .collect();
     replicas.sort_unstable();
     replicas.dedup();
+
     let scenario = formatdoc! {"
         extends = 'measured.toml'
         horizon = '20s'
@@ -319,6 +327,7 @@ fn calibrated(name: &str, text: &str) -> String {
         namespace = 'store'
         arrivals.poisson = '1/s'
     "};
+
     let folder = Folder::empty()
         .file("measured.toml", &text)
         .file("s.toml", scenario);

@@ -122,6 +122,7 @@ fn invalid_arguments_have_exit_code_2() {
             .prints_nothing()
             .add_stderr_to(&mut messages, args);
     }
+
     messages.assert_eq(stored("command/invalid_arguments_have_exit_code_2"));
 
     assert_eq!(
@@ -206,6 +207,7 @@ fn a_full_standard_output_is_a_failure() {
             .unwrap();
         folder.edgelag(args).stdout_to(full).run().exits(4);
     }
+
     assert!(
         folder
             .names("results/small")
@@ -306,6 +308,7 @@ fn results_do_not_depend_on_threads_or_environment() {
         .edgelag(&format!("{run} --threads 1 -o one"))
         .run()
         .exits(0);
+
     let one = folder.results("one");
     for threads in [2, 8] {
         folder
@@ -314,6 +317,7 @@ fn results_do_not_depend_on_threads_or_environment() {
             .exits(0);
         assert_same(&folder.results("many"), &one);
     }
+
     let elsewhere = folder
         .edgelag(&format!("{run} -o many -q"))
         .env("LANG", "de_DE.UTF-8");
@@ -378,10 +382,12 @@ fn results_depend_on_the_seed() {
             .prints_nothing();
         folder.text("out/summary.csv")
     };
+
     let seventh = summary("--seed 7");
     assert_eq!(seventh, summary(""), "7 is the seed of the file");
     assert_eq!(seventh, summary("--set seed=7"));
     assert_ne!(seventh, summary("--seed 8"));
+
     let greatest = "--seed 9223372036854775807";
     assert_ne!(seventh, summary(greatest));
 }
@@ -441,15 +447,18 @@ fn json_is_json_and_only_that() {
     let all: Value = serde_json::from_str(&ran.stdout()).expect("it is JSON");
     let estimates = all["estimates"].as_array().unwrap();
     let rows = folder.text("results/small/summary.csv").lines().count() - 1;
+
     assert_eq!(
         estimates.len(),
         rows,
         "the same estimates as in summary.csv"
     );
+
     let stale = estimates
         .iter()
         .find(|row| row["metric"] == "stale_rate" && row["location"] == "*");
     assert!((0.0..=1.0).contains(&stale.unwrap()["value"].as_f64().unwrap()));
+
     let schema = folder.edgelag("generate schema").run().exits(0).stdout();
     let schema: Value = serde_json::from_str(&schema).expect("it is JSON");
     assert!(schema["properties"]["horizon"].is_object());
@@ -469,6 +478,7 @@ created my.toml; run it with: edgelag run my.toml
 created scenario.schema.json, the JSON Schema for editor support
 
 "#]]);
+
     let text = folder.text("my.toml");
     assert_eq!(folder.edgelag("new").run().exits(0).stdout(), text);
     folder
@@ -478,6 +488,7 @@ created scenario.schema.json, the JSON Schema for editor support
         .says_nothing();
     folder.edgelag("run my.toml").run().exits(0).says_nothing();
     assert_complete(&folder, "results/my");
+
     folder
         .edgelag("new my.toml --on dynamo-quorum")
         .run()
@@ -487,9 +498,11 @@ error: my.toml already exists
   = help: write to another place, move the file, or replace it with --force
 
 "#]]);
+
     assert_eq!(folder.text("my.toml"), text, "nothing is overwritten");
     folder.edgelag("new missing/my.toml").run().exits(0);
     assert_eq!(folder.text("missing/my.toml"), text);
+
     folder
         .edgelag("new my.toml/my.toml")
         .run()
@@ -515,6 +528,7 @@ fn a_scenario_can_come_by_standard_input() {
         .exits(0)
         .says_nothing();
     assert_complete(&folder, "results/stdin");
+
     folder
         .edgelag("check -")
         .stdin(b"")
@@ -535,6 +549,7 @@ fn all_included_scenarios_pass_check() {
     let listed = folder.edgelag("list presets").run().exits(0).stdout();
     let presets: Vec<&str> = listed.lines().take_while(|line| !line.is_empty()).collect();
     assert!(presets.len() >= 3);
+
     for line in presets {
         let name = line.split_whitespace().next().unwrap();
         folder
@@ -542,6 +557,7 @@ fn all_included_scenarios_pass_check() {
             .run()
             .exits(0)
             .says_nothing();
+
         let text = folder
             .edgelag(&format!("list presets {name}"))
             .run()
@@ -554,6 +570,7 @@ fn all_included_scenarios_pass_check() {
             .exits(0)
             .says_nothing();
     }
+
     let mut files = 0;
     let folders = [scenarios(), scenarios().join("bench")];
     for entry in folders
@@ -585,6 +602,7 @@ fn all_included_scenarios_pass_check() {
             files += 1;
         }
     }
+
     assert!(files > 0);
 }
 

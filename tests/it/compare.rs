@@ -64,11 +64,13 @@ fn identical_variants_have_no_difference() {
             ""
         };
         assert_eq!(ran.stderr(), warning);
+
         let rows = cells(
             &folder.text(&format!("results/{out}/comparison.csv")),
             HEADER,
         );
         assert!(rows.len() > 50, "{}", rows.len());
+
         for row in rows {
             assert_eq!(row[8], row[9], "{row:?}");
             assert_eq!(row[10], "0", "{row:?}");
@@ -82,6 +84,7 @@ fn identical_variants_have_no_difference() {
                 "{row:?}"
             );
         }
+
         assert!(
             ran.stdout().contains(" show no clear difference.\n"),
             "{}",
@@ -120,6 +123,7 @@ fn variants_have_the_same_arrivals_and_links() {
         extends = "preset:primary-backup"
         "#,
     );
+
     let scenario = lab::load_with(&text, &["network.rtt.geo.profile=backbone".to_owned()]);
     let outcomes = run(&scenario);
     for other in &outcomes[1..] {
@@ -133,6 +137,7 @@ fn variants_have_the_same_arrivals_and_links() {
             assert!(a.0.iter().flatten().sum::<u64>() > 500);
         }
     }
+
     // The same operations take the same time between two locations without a cache.
     let quorum = |w: u32| {
         let text = with(&formatdoc! {r#"
@@ -144,6 +149,7 @@ fn variants_have_the_same_arrivals_and_links() {
         "#});
         lab::load_with(&text, &["network.rtt.geo.profile=backbone".to_owned()])
     };
+
     let scenario = quorum(2);
     let outcomes = run(&scenario);
     let writes = |outcome: &CaseTrials| -> Vec<u128> {
@@ -168,6 +174,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         .exits(0)
         .says_nothing();
     let output = ran.stdout();
+
     for line in [
         "strict (0 %), but read p99 80 ms\n",
         "Run:    4 trials of 22 s\n",
@@ -175,6 +182,7 @@ fn verdicts_appear_in_text_tables_and_json() {
     ] {
         assert!(output.contains(line), "`{line}` is not in:\n{output}");
     }
+
     let json = folder
         .edgelag("run q.toml --format json")
         .run()
@@ -184,9 +192,11 @@ fn verdicts_appear_in_text_tables_and_json() {
     let all: Value = serde_json::from_str(&json).expect("it is JSON");
     assert_eq!((&all["seed"], &all["trials"]), (&7.into(), &4.into()));
     assert_eq!(all["variants"], serde_json::json!(["weak", "strict"]));
+
     let rows = all["comparison"].as_array().unwrap();
     let table = cells(&folder.text("results/q/comparison.csv"), HEADER);
     assert_eq!(rows.len(), table.len());
+
     let of = |metric: &str, stat: &str| {
         let found = rows.iter().find(|row| {
             (&row["metric"], &row["stat"], &row["location"], &row["op"])
@@ -194,6 +204,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         });
         found.unwrap_or_else(|| panic!("no {metric}"))
     };
+
     let number = |row: &Value, key: &str| row[key].as_f64().unwrap();
     let stale = of("stale_rate", "rate");
     assert_eq!(stale["verdict"], "b lower");
@@ -209,6 +220,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         "identical",
         "they are the same operations"
     );
+
     // The values match the summary.
     let summary = folder.text("results/q/summary.csv");
     let value = |case: &str| {
@@ -234,6 +246,7 @@ fn differences_have_a_direction_or_need_more_trials() {
         [variant.alike]
         namespace.kv.cache.edge.ttl = "2001ms"
     "#});
+
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml").run().exits(0).says_nothing();
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
@@ -243,9 +256,11 @@ fn differences_have_a_direction_or_need_more_trials() {
             .find(|row| row[7] == b && row[1] == "*" && row[2] == "read" && row[3] == metric);
         found.unwrap_or_else(|| panic!("no {metric} of {b}"))
     };
+
     assert_eq!(of("busy", "operations")[13], "b higher");
     assert_eq!(of("busy", "origin_requests")[13], "b higher");
     assert_eq!(of("busy", "hit_ratio")[13], "b higher");
+
     let alike = of("alike", "stale_rate");
     assert_eq!(alike[13], "no significant difference");
     assert!(alike[14].parse::<u64>().unwrap() >= 1);
@@ -265,9 +280,11 @@ fn comparisons_do_not_depend_on_threads() {
         .run()
         .exits(0)
         .prints_nothing();
+
     let one = folder.results("one");
     let two = folder.results("two");
     assert!(one.iter().any(|(name, _)| name == "comparison.csv"));
+
     for ((name, a), (other, b)) in one.iter().zip(&two) {
         assert!(name == other && a == b, "{name} differs from {other}");
     }
@@ -288,6 +305,7 @@ fn the_manifest_lists_each_variant() {
         .edgelag("run s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone")
         .run()
         .exits(0);
+
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     let names = |of: &str, key: &str| -> Vec<String> {
         let all = manifest[of].as_array().unwrap().iter();
@@ -298,6 +316,7 @@ fn the_manifest_lists_each_variant() {
         (names("cases", "case"), names("variants", "name")),
         (names("variants", "name"), names("cases", "case"))
     );
+
     let resolved = manifest["variants"][1]["resolved"].as_str().unwrap();
     // The weights of the scenario replace those of the preset completely.
     assert!(
@@ -308,6 +327,7 @@ fn the_manifest_lists_each_variant() {
         resolved.contains("[namespace.kv.cache.upper]"),
         "{resolved}"
     );
+
     let again = Folder::empty().file("preset.toml", resolved);
     // Its TTL is below the minimum of the service.
     again.edgelag("run preset.toml").run().exits(1);
@@ -318,6 +338,7 @@ fn the_manifest_lists_each_variant() {
         rows.collect()
     };
     let alone = rows(again.text("results/preset/summary.csv"), "preset,,");
+
     assert!(!alone.is_empty());
     assert_eq!(
         rows(folder.text("results/s/summary.csv"), "s,preset,"),
@@ -341,6 +362,7 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
 
 "#]],
     );
+
     let manifest: Value =
         serde_json::from_str(&folder.text("results/small-vs-other/run.json")).unwrap();
     assert_eq!(manifest["cases"][1]["trials"], 4);
@@ -354,6 +376,7 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
         manifest.get("resolved").is_none(),
         "there is no one scenario"
     );
+
     let settings = "--seed 3 --trials 2 --set namespace.kv.cache.edge.ttl=4s -o out";
     let ran = folder
         .edgelag(&format!("run small.toml other.toml {settings}"))
@@ -366,11 +389,13 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
         "{}",
         ran.stdout()
     );
+
     let rows = cells(&folder.text("out/comparison.csv"), HEADER);
     assert!(
         rows.iter().all(|row| row[13] == "identical"),
         "the setting makes them the same"
     );
+
     let ran = folder
         .edgelag("run preset:dynamo-quorum small.toml --trials 2 --allow-different-workloads")
         .run()
@@ -381,6 +406,7 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
          note: the variants are measured over different times: `dynamo-quorum` from 10 s to 130 \
          s, `small` from 2 s to 22 s\n"
     );
+
     // Compares only common locations: FRA and SIN.
     let rows = cells(
         &folder.text("results/dynamo-quorum-vs-small/comparison.csv"),
@@ -412,6 +438,7 @@ fn small_differences_are_left_to_the_table() {
         [variant.far]
         "network.rtt" = { constant = "FAR" }
     "#};
+
     for (far, answer) in [
         ("119ms", "The 2 variants show no clear difference."),
         (
@@ -441,6 +468,7 @@ fn a_setting_of_a_swept_key_has_no_effect() {
 warning: the value of `namespace.kv.cache.edge.ttl` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={} to `edgelag run`
 
 "#]]);
+
     let replaced = "check swept.toml --set sweep={seed=[3,4]} --seed 5";
     folder.edgelag(replaced).run().exits(0).stderr_eq(str![[r#"
 warning: the value of `seed` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={} to `edgelag run`
@@ -489,6 +517,7 @@ note: not compared, because the other variant has no namespace of that name: `lo
 
 "#]],
     );
+
     let rows = cells(&folder.text("results/small-vs-two/comparison.csv"), HEADER);
     assert!(rows.iter().all(|row| row[0] == "kv"));
 }
@@ -511,6 +540,7 @@ fn variants_are_cases_of_a_run() {
         checked.contains("2 cases · 8 trials") && checked.ends_with("  weak\n  strict\n"),
         "{checked}"
     );
+
     // A setting may apply to a single variant.
     folder
         .edgelag(
@@ -538,6 +568,7 @@ fn the_library_compares_scenarios_without_files() {
             .unwrap();
     let outcomes = run(&scenario);
     let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
+
     assert!(
         comparison
             .rows
@@ -564,6 +595,7 @@ fn settings_override_variants() {
             .as_ref()
             .map(|edge| edge.ttl.mean.as_secs_f64())
     };
+
     assert_eq!(
         scenario.cases.iter().map(ttl_of).collect::<Vec<_>>(),
         [Some(30.0); 2]

@@ -42,6 +42,7 @@ fn in_step(namespaces: &str) -> String {
             mix = {{ {op} = 1 }}
         "}
     };
+
     let mut text = formatdoc! {"
         trials = 3
         warmup = '10s'
@@ -49,12 +50,14 @@ fn in_step(namespaces: &str) -> String {
         locations.own = {{ here = {{}}, there = {{}}, yonder = {{}} }}
         network.rtt.constant = '0s'
         {namespaces}"};
+
     for namespace in ["listed", "own"] {
         if text.contains(&format!("[namespace.{namespace}]")) {
             text += &clients(&format!("{namespace}-readers"), namespace, "100ms", "read");
             text += &clients(&format!("{namespace}-writers"), namespace, "1s", "write");
         }
     }
+
     if text.contains("[namespace.listed]") {
         text += &clients("deleters", "listed", "10s", "delete");
     }
@@ -121,6 +124,7 @@ fn costs_match_a_calculation_by_hand() {
                 "{namespace} {part}: {found}"
             );
         }
+
         let whole = summary
             .find("*", "*", "cost", "per_month")
             .expect("it is there");
@@ -177,6 +181,7 @@ fn hits_count_as_egress_once() {
         &in_step(&cached.replace("listed", "own")),
         &["client.own-writers.mix={ read = 1 }".to_owned()],
     );
+
     for execution in [Execution::General, Execution::Direct] {
         let found = cost(
             &experiment::summarise(&run(&scenario, execution)),
@@ -198,6 +203,7 @@ fn rejected_writes_cost_nothing() {
         )
         .replace("count = 3_000", "count = 1")
         + "quota.writes_per_key = '1/s'\n";
+
     let settings = [
         "horizon='1210s'",
         "client.own-writers.arrivals.every='400ms'",
@@ -224,6 +230,7 @@ fn monthly_cost_does_not_depend_on_the_horizon() {
             "*",
         )
     });
+
     assert!(
         costs.iter().all(|cost| (cost - 16.92).abs() < 1e-9),
         "{costs:?}"
@@ -258,6 +265,7 @@ fn the_interval_follows_from_the_costs_of_trials() {
         .find("listed", "reads", "cost", "per_month")
         .expect("it is there");
     let (lo, hi) = found.interval.expect("five trials have one");
+
     assert!(
         (found.value - mean).abs() < 1e-9,
         "{} for {mean}",
@@ -283,6 +291,7 @@ fn cost_increases_with_usage() {
         let (item, ItemPrice { tariff, .. }) = &price.parts[0];
         assert_eq!(*item, CostItem::Reads);
         assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");
+
         let mut before = (0.0, 0.0);
         for _ in 0..40 {
             let used = before.0 + rng.random_range(0.0..1_000_000.0);
@@ -325,8 +334,10 @@ fn executions_give_the_same_cost() {
             bill.retain(|row| row.metric() == MetricName::Cost);
             bills.push(bill);
         }
+
         assert_eq!(bills[0], bills[1]);
     });
+
     assert!(
         weighed > 100 && alike > 5,
         "{weighed} and {alike} have something to weigh"
@@ -356,6 +367,7 @@ fn costs_are_reported_and_compared() {
             price.origin_requests.each_million = 1_000
             price.base_per_month = 1"},
     );
+
     let text = in_step(&priced).replace("'listed'", "'<script>alert(1)</script>'");
     let text = text.replace(
         "[namespace.listed]",
@@ -372,6 +384,7 @@ fn costs_are_reported_and_compared() {
         .run()
         .exits(0)
         .sentences();
+
     assert!(told.contains("=as it is (0.01 %), but cost "), "{told}");
     let rows = folder.text("out/comparison.csv");
     let row = rows
@@ -379,6 +392,7 @@ fn costs_are_reported_and_compared() {
         .find(|row| row.contains(",*,*,cost,per_month,USD,"))
         .expect("it is compared");
     assert!(row.contains(",b lower,"), "{row}");
+
     for chart in folder
         .names("out")
         .iter()

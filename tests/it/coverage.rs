@@ -124,12 +124,14 @@ fn intervals_of_differences_contain_the_true_value() {
         namespace.kv.cache.edge.ttl = "20s"
         network.legs.read_request.exponential.mean = "12ms"
     "#;
+
     let stale = |ttl: f64| 0.5 * (ttl - (1.0 - (-0.05 * ttl).exp()) / 0.05) / (1.0 + 0.5 * ttl);
     let wanted = [
         ("kv", "stale_rate", "rate", stale(20.0) - stale(60.0)),
         ("plain", "latency", "mean", 0.002),
         ("plain", "latency", "p50", 0.002 * std::f64::consts::LN_2),
     ];
+
     let mut held = [0; 3];
     let mut paired = [0.0; 3];
     let mut unpaired = [0.0; 3];
@@ -149,6 +151,7 @@ fn intervals_of_differences_contain_the_true_value() {
                 .interval
                 .expect("ten trials have an interval");
             held[at] += u32::from(lo <= truth && truth <= hi);
+
             let half = |row: &experiment::Row| {
                 row.estimate
                     .interval
@@ -158,6 +161,7 @@ fn intervals_of_differences_contain_the_true_value() {
             unpaired[at] += half(&row.a).hypot(half(&row.b));
         }
     }
+
     for (at, (_, metric, stat, _)) in wanted.into_iter().enumerate() {
         println!(
             "{metric} {stat}: {} held, {} as wide",
@@ -187,6 +191,7 @@ fn intervals_of_percentiles_contain_the_true_value() {
         .replicas("there", "quorum = { r = 1, w = 1, coordinator = 'local' }")
         .visibility("")
         .readers("here", "1/s");
+
     let figures = |summary: &Summary| {
         ["mean", "p50", "p99"].map(|stat| summary.find("kv", "read", "latency", stat).unwrap())
     };
@@ -222,10 +227,12 @@ fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run()
             .find("kv", "read", "stale_rate", "rate")
             .unwrap();
         let (lo, hi) = stale.interval.expect("four trials have an interval");
+
         assert!(hi - lo <= 0.04, "{lo} to {hi}");
         held += u32::from(lo <= 0.661_221_634_957 && 0.661_221_634_957 <= hi);
         trials += stale.trials;
     }
+
     println!("{held} held, {trials} trials");
     assert!(f64::from(held) >= 0.93 * f64::from(MANY_SEEDS), "{held}");
 }

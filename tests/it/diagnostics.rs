@@ -200,6 +200,7 @@ error: isolated writes need clients that write, but no client writes to this nam
 
 "#]],
     );
+
     // Zero isolated writes are always valid.
     let none = small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
     Folder::empty()
@@ -321,6 +322,7 @@ fn errors_in_an_extended_file_show_that_file() {
         .run()
         .exits(2)
         .prints_nothing();
+
     assert_text(
         ran.stderr(),
         str![[r#"
@@ -423,6 +425,7 @@ fn malformed_settings() {
             .prints_nothing()
             .add_stderr_to(&mut messages, assignment);
     }
+
     messages.assert_eq(stored("diagnostics/malformed_settings"));
 
     // Valid paths are much shorter.
@@ -452,6 +455,7 @@ fn more_memory_than_is_allowed() {
         .set("client.users.arrivals.poisson=20000/s")
         .run()
         .exits(2);
+
     // Whether a trial ends before the limit is reached depends on the threads.
     assert_text_like(
         run.stderr(),

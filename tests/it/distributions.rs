@@ -72,6 +72,7 @@ fn draws_follow_their_distribution() {
         || standard_exponential(&mut rng),
     );
     follows("normal", normal, || standard_normal(&mut rng));
+
     let unit = units(1.0);
     times_follow(
         DistSpec::Lognormal {
@@ -94,6 +95,7 @@ fn draws_follow_their_distribution() {
         },
         |x| 1.0 - x.powf(-2.5),
     );
+
     // With shape 3 and mean 1, 3 x is the sum of three exponential values; with shape 1/2, x is the
     // square of a normal value.
     let three = |x: f64| 1.0 - (-3.0 * x).exp() * (1.0 + 3.0 * x + 4.5 * x * x);
@@ -125,6 +127,7 @@ fn draws_of_combined_distributions_follow_them() {
         },
         |x| (x - 1.0) / 2.0,
     );
+
     // Without the values below 0.
     let positive = |x: f64| (normal(x - 1.0) - normal(-1.0)) / (1.0 - normal(-1.0));
     times_follow(DistSpec::Normal { mean: one, sd: one }, positive);
@@ -134,6 +137,7 @@ fn draws_of_combined_distributions_follow_them() {
         rest: Box::new(exponential(one)),
     };
     times_follow(shifted, |x| -(1.0 - x).exp_m1());
+
     let part = |weight, mean| WeightedSpec {
         weight,
         of: exponential(mean),
@@ -142,6 +146,7 @@ fn draws_of_combined_distributions_follow_them() {
     times_follow(mixture, |x| {
         1.0 - (-x).exp() / 4.0 - (-x / 2.0).exp() * 0.75
     });
+
     let point = |at, value| QuantileSpec {
         at: Probability::new(at).unwrap(),
         value,
@@ -188,6 +193,7 @@ fn keys_follow_the_law_of_zipf() {
                 (parts, pool) = (parts + 1.0, (0.0, 0.0));
             }
         }
+
         let freedom: f64 = parts - 1.0;
         let off = (chi_square - freedom) / (2.0 * freedom).sqrt();
         assert!(

@@ -23,6 +23,7 @@ fn pages() -> Vec<PathBuf> {
             }
         }
     }
+
     pages
 }
 
@@ -97,6 +98,7 @@ fn every_link_leads_somewhere() {
             }
         }
     }
+
     assert!(count > 100, "only {count} links were found");
     assert!(broken.is_empty(), "\n{}", broken.join("\n"));
 }
@@ -128,6 +130,7 @@ fn architecture_names_existing_files() {
         is_plain && name.contains('/') && !name.contains("//")
     });
     let bases = ["", "src", "src/world", "tests/it"].map(|base| root().join(base));
+
     let mut missing = Vec::new();
     let mut count = 0;
     for name in named {
@@ -136,6 +139,7 @@ fn architecture_names_existing_files() {
             missing.push(name);
         }
     }
+
     assert!(count > 50, "only {count} names were found");
     assert!(missing.is_empty(), "{missing:?}");
 }

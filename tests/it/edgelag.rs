@@ -113,6 +113,7 @@ impl Folder {
             .args(["-c", limited, env!("CARGO_BIN_EXE_edgelag")])
             .args(args.split_whitespace());
         command.current_dir(&self.directory);
+
         for name in ["CI", "NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLUMNS"] {
             command.env_remove(name);
         }

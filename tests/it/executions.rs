@@ -30,6 +30,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
         .unwrap_or_else(|why| panic!("{why}"));
     let results = experiment::Results::of(&outcomes);
     let bundle = Bundle::new(scenario, &results);
+
     let mut manifest = bundle.description(&scenario.cases);
     manifest["answer"] = serde_json::json!(bundle.answer(&bundle.decision(), Extent::Usual));
     for case in manifest["cases"].as_array_mut().expect("there are cases") {
@@ -38,6 +39,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
             .expect("a case is a table")
             .retain(|name, _| !["execution", "message_by_message"].contains(&name.as_str()));
     }
+
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
     Left {
         files: bundle.report().tables(),
@@ -82,13 +84,16 @@ fn trials_with_waiting_requests_are_repeated() {
             service.replica_read.exponential.mean = "40ms"
             service.replica_write.exponential.mean = "40ms"
         "#};
+
         let scenario = load(&text);
         let case = &scenario.cases[0];
         assert_eq!(Obstacle::of_case(case), []);
+
         let is_repeated = |&trial: &u32| {
             let [general, direct] = [Execution::General, Execution::Direct].map(|execution| {
                 run_trial(case, trial, execution, 1, &|_| true).expect("it exceeds no limit")
             });
+
             // Computed reads have fewer events.
             let is_repeated = general.events == direct.events;
             let site = general
@@ -110,6 +115,7 @@ fn trials_with_waiting_requests_are_repeated() {
         };
         (0..8).filter(is_repeated).count()
     });
+
     assert!(
         repeated.is_sorted() && repeated[0] == 0 && repeated[4] == 8,
         "{repeated:?}"
@@ -132,6 +138,7 @@ fn groups_of_keys_share_the_servers() {
         flash.one = { key = 0, at = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
         flash.two = { key = 1, at = "10s", for = "500ms", ramp = "0s", extra = "600/s" }
     "#};
+
     let scenario = load(text);
     assert_eq!(scenario.cases[0].key_groups(2), 2);
     assert_same(
@@ -164,6 +171,7 @@ fn executions_agree_on_who_may_retry() {
         for = "2s"
         noticed_after = "0s"
     "#};
+
     let scenario = load(text);
     let general = run(&scenario, Execution::General, 1);
     assert_same(&general, &run(&scenario, Execution::Direct, 1), text);
@@ -192,6 +200,7 @@ fn executions_agree_on_operations_of_one_instant() {
             arrivals.poisson = "400000/s"
             mix = {{ read = 0.5, write = 0.5 }}
         "#};
+
         let scenario = load(&text);
         let general = run(&scenario, Execution::General, 1);
         assert_same(&general, &run(&scenario, Execution::Direct, 1), &text);
@@ -238,11 +247,13 @@ fn the_manifest_names_the_execution() {
             serde_json::from_slice(&folder.bytes("out/run.json")).expect("it is JSON");
         manifest["cases"][0].clone()
     };
+
     assert_eq!(
         (&case(&[])["execution"], &case(&[])["message_by_message"]),
         (&"direct".into(), &Value::Null)
     );
     assert_eq!(case(&["--execution", "general"])["execution"], "general");
+
     let quota = case(&["--set", "namespace.kv.quota.requests=1000/s"]);
     assert_eq!(
         quota["message_by_message"][0],
@@ -264,6 +275,7 @@ fn sampling_all_writes_takes_seconds() {
         .replace("trials = 4", "trials = 1")
         .replace("horizon = \"22s\"", "horizon = \"62s\"")
         .replace("read = 0.9, write = 0.1", "read = 0.5, write = 0.5");
+
     let folder = Folder::empty().file("s.toml", text);
     for execution in ["general", "direct"] {
         let run = folder.edgelag(&format!(
@@ -271,6 +283,7 @@ fn sampling_all_writes_takes_seconds() {
         ));
         run.cpu_limit(60).run().exits(0);
     }
+
     for (name, bytes) in folder.results("general") {
         let is_same = bytes == folder.bytes(&format!("direct/{name}"));
         assert!(is_same || !has_extension(&name, "csv"), "{name} differs");
@@ -302,6 +315,7 @@ fn groups_have_the_same_results_by_key_and_in_order_of_time() {
         assert!(observed(false) == observed(true), "the counts differ");
         compared += 1;
     });
+
     assert!(
         compared > 150,
         "only {compared} scenarios have no such order"

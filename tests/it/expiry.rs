@@ -55,11 +55,13 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
             .parse::<f64>()
             .expect("a number")
     };
+
     rows.sort_by(|a, b| time(a.0).total_cmp(&time(b.0)));
     let mut trace = "time,location,operation,key,expires\n".to_owned();
     for (row, expires, ..) in &rows {
         writeln!(trace, "{row},a,{expires}").expect("a text");
     }
+
     for serves_expired in [false, true] {
         let text = WORLD.replace(
             "cache.edge",
@@ -68,6 +70,7 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
         let (_, history) =
             record_trial(&load_with_file(&text, &trace).cases[0], 0).expect("nothing waits");
         assert_eq!(history.records.len(), rows.len());
+
         for (record, (row, _, known, unknown)) in history.records.iter().zip(&rows) {
             let found = match (record.outcome, record.version.is_absent()) {
                 (Outcome::Write { .. }, _) => "",
@@ -127,6 +130,7 @@ fn no_policy_returns_an_expired_value() {
             }
         }
     });
+
     assert!(
         found > 500 && expired > 500,
         "{found} were found, {expired} had expired"
@@ -144,6 +148,7 @@ fn times_to_live_without_effect_are_refused() {
         "};
         try_load(&text, "").expect_err("it is invalid")
     };
+
     let no_writes = failed("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
     assert_text(
         no_writes,
@@ -158,6 +163,7 @@ error: `expires` has no effect: these clients write no values
 
 "#]],
     );
+
     let zero = failed("mix.write = 1, expires = '0s'", "");
     assert_text(
         zero,
@@ -172,6 +178,7 @@ error: `expires` must be longer than 0s
 
 "#]],
     );
+
     let merged = failed("mix.write = 1, expires = '60s'", ", conflicts = 'siblings'");
     assert_text(
         merged,
@@ -199,6 +206,7 @@ fn why_explains_a_value_that_was_served_after_its_expiry() {
         8,FRA,get,a,
         13,FRA,get,a,
     "};
+
     let text = WORLD.replace("cache.edge", "cache.serves_expired = true, cache.edge");
     let folder = Folder::empty().file("case.toml", text).file("t.csv", trace);
     let explained = folder.edgelag("why case.toml").run().exits(0);
@@ -207,6 +215,7 @@ fn why_explains_a_value_that_was_served_after_its_expiry() {
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ");
+
     for sentence in [
         "version 1 instead of \"not found\", 1 version behind, overdue by 1.95 s",
         "Its value expired at 6.050 s.",

@@ -71,6 +71,7 @@ fn names_from_tables_are_translated() {
         let said = refused(&format!("{metric} < x"));
         assert!(!said.contains("write it as"), "{said}");
     }
+
     messages.assert_eq(stored("goals/names_from_tables_are_translated"));
 }
 
@@ -90,6 +91,7 @@ error: the scenario has no location `SNI`
 
 "#]],
     );
+
     let escaped = format!("require = [\"stale_rate{{location=\\\"XXX\\\"}} < 0.1%\"]\n{SMALL}");
     let said = Folder::empty()
         .file("s.toml", escaped)
@@ -282,6 +284,7 @@ fn goals_on_quantities_without_results() {
         let said = folder.edgelag("check s.toml").run().exits(0).stderr();
         messages.add(goal, said);
     }
+
     messages.assert_eq(stored("goals/goals_on_quantities_without_results"));
 }
 
@@ -309,11 +312,13 @@ fn goals_can_name_every_row_of_a_summary() {
                     && stats.iter().any(|stat| stat.name() == cell("stat"))
                     && metric.ops.iter().any(|op| op.name() == cell("op"))
             });
+
             if !is_told {
                 wrong.insert(["metric", "op", "stat", "unit"].map(cell).join(" "));
             }
         }
     }
+
     assert_eq!(
         wrong,
         BTreeSet::new(),

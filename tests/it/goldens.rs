@@ -68,6 +68,7 @@ fn assert_reproduced(scenario: &str) {
             fingerprints += &format!("{}  {name}\n", fingerprint(&text));
         }
     }
+
     assert_generated(&format!("tests/it/goldens/{scenario}.txt"), &fingerprints);
 
     assert_one_answer(&folder, &ran);
@@ -220,6 +221,7 @@ fn the_readme_shows_the_current_output() {
     let readme = fs::read_to_string(root().join("README.md")).unwrap();
     let printed = ran.stdout();
     let (verdict, _) = printed.split_once("\n\n").unwrap();
+
     assert!(
         readme.contains(verdict),
         "the README should show:\n{verdict}"
@@ -239,6 +241,7 @@ fn the_guide_shows_the_current_verdicts() {
         .exits(0)
         .says_nothing()
         .stdout();
+
     let end = printed.find("\n\nUsers:").unwrap();
     let page = fs::read_to_string(root().join("docs/src/how-to/compare-policies.md")).unwrap();
     assert!(

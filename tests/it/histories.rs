@@ -102,6 +102,7 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
             stale += usize::from(behind > 0);
         }
     });
+
     assert!(
         stale > 5_000 && unknown > 100 && violations.iter().all(|&count| count > 100),
         "too few: {stale} stale reads, {unknown} unknown results, {violations:?} violations"
@@ -207,6 +208,7 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
             not_linearizable += usize::from(!is_linearizable(&returns));
         });
     }
+
     assert!(
         not_linearizable > 0 && went_back > 0,
         "{not_linearizable} are not linearizable, {went_back} reads went back"
@@ -233,6 +235,7 @@ fn users_move_with_the_configured_probability() {
             arrivals.poisson = "30/s"
             sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}
         "#});
+
         let (_, history) = record_trial(&case, 0).expect("nothing waits");
         let mut at = BTreeMap::new();
         let mut of_user = BTreeMap::new();
@@ -247,6 +250,7 @@ fn users_move_with_the_configured_probability() {
             moves[(record.location.index() + 3 - was.index()) % 3] += 1;
             *of_user.entry(record.client).or_insert(0u32) += 1;
         }
+
         let all = f64::from(moves.iter().sum::<u32>());
         let near = |count: u32, share: f64| {
             let sigma = (all * share * (1.0 - share)).sqrt();
@@ -256,10 +260,12 @@ fn users_move_with_the_configured_probability() {
                 all * share
             );
         };
+
         for (count, share) in moves.into_iter().zip([0.8, 0.1, 0.1]) {
             near(count, share);
         }
         assert_eq!(of_user.len(), 12);
+
         for count in of_user.into_values() {
             near(count, 1.0 / 12.0);
         }

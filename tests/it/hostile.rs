@@ -46,6 +46,7 @@ fn no_command_writes_through_a_link() {
             let place = folder.at("out").join(name);
             let _ = fs::remove_file(&place);
             symlink("../mine.txt", &place).unwrap();
+
             // A link is no result of edgelag, so only `--force` gets as far as writing.
             let ran = folder.edgelag(command).arg("--force").run();
             assert_eq!(
@@ -53,6 +54,7 @@ fn no_command_writes_through_a_link() {
                 MINE,
                 "{command} wrote through {name}"
             );
+
             if name == ".edgelag.lock" {
                 ran.exits(4).add_stderr_to(&mut messages, command);
                 fs::remove_file(&place).unwrap();
@@ -61,6 +63,7 @@ fn no_command_writes_through_a_link() {
             }
         }
     }
+
     messages.assert_eq(stored("hostile/no_command_writes_through_a_link"));
 
     assert!(
@@ -166,6 +169,7 @@ fn a_manifest_that_is_a_link_or_too_large_is_refused() {
                 .add_stderr_to(&mut messages, format!("{command}, with {case}"));
         }
     };
+
     fs::File::create(&place)
         .unwrap()
         .set_len((256 << 20) + 1)
@@ -200,12 +204,14 @@ fn pipes_in_the_place_of_files_are_refused() {
                 .unwrap()
                 .success()
         );
+
         folder
             .edgelag(command)
             .run()
             .exits(4)
             .add_stderr_to(&mut messages, format!("{command}, with {name} as a pipe"));
     }
+
     messages.assert_eq(stored("hostile/pipes_in_the_place_of_files_are_refused"));
 }
 
@@ -246,6 +252,7 @@ error: `secret` is not a scenario file
   = help: use a file whose name ends in .toml
 
 "#]]);
+
     assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
     let replays = indoc! {r#"
         horizon = "1s"
@@ -259,6 +266,7 @@ error: `secret` is not a scenario file
         namespace = "kv"
         trace.file = "secret.csv"
     "#};
+
     let folder = folder
         .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
         .file("replays.toml", replays);
@@ -277,6 +285,7 @@ error: `secret` is not a scenario file
         {
             check = check.set(&format!("client.users.{setting}"));
         }
+
         let said = check.run().add_stderr_to(&mut messages, columns).stderr();
         assert!(
             ["token", "mine", "hidden"]
@@ -285,6 +294,7 @@ error: `secret` is not a scenario file
             "{said}"
         );
     }
+
     messages.assert_eq(stored("hostile/error_messages_do_not_quote_other_files"));
 }
 
@@ -297,6 +307,7 @@ fn text_from_a_manifest_is_escaped() {
         .text("out/run.json")
         .replacen(version, "\\u001b[31m\\u009b31m", 1);
     fs::write(folder.at("out/run.json"), raw).unwrap();
+
     let said = folder
         .edgelag("why out -q")
         .run()

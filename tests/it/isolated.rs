@@ -81,6 +81,7 @@ fn isolated_writes_show_what_writes_of_the_traffic_show() {
         let isolated = run(&store(replication, 25_000));
         assert!(drawn(&followed) > 100_000);
         assert_eq!(drawn(&isolated), 25_000 * u64::from(TRIALS));
+
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
             let [a, b] =
                 [&followed, &isolated].map(|found| found.fresh_at("threshold", "*", seconds));
@@ -92,6 +93,7 @@ fn isolated_writes_show_what_writes_of_the_traffic_show() {
                 b.value,
                 apart / error
             );
+
             assert!(
                 apart <= 4.0 * error,
                 "{replication} at {seconds} s: {} and {}",
@@ -112,12 +114,14 @@ fn sampling_reports_progress_and_can_be_interrupted() {
         true
     };
     assert!(run_trial(&of(1_000_000), 0, Execution::General, 1, &on_progress).is_ok());
+
     let parts = parts.into_inner().expect("nobody panics");
     assert!(
         parts.len() > 50 && parts.iter().all(|&part| part >= 0.0),
         "{parts:?}"
     );
     assert!((parts.iter().sum::<f64>() - 1.0).abs() < 0.02, "{parts:?}");
+
     let most = Mutex::new(0.001);
     let stop = |part| {
         let mut left = most.lock().expect("nobody panics");
@@ -157,9 +161,11 @@ fn counts_are_exact_at_the_configured_delays() {
         arrivals.poisson = "1/s"
         mix = { read = 1, write = 1 }
         "#);
+
     let fresh = [0.069, 0.07, 0.070_02, 0.070_03, 0.071]
         .map(|at| found.fresh_at("threshold", "*", at).value);
     assert_eq!(fresh, [0.0, 0.0, 0.0, 1.0, 1.0]);
+
     // No event in 2,000 independent pairs: 1 − 0.05^(1/2000).
     let (low, high) = found
         .fresh_at("threshold", "*", 0.07)
@@ -169,12 +175,14 @@ fn counts_are_exact_at_the_configured_delays() {
         low == 0.0 && (high / 0.001_496_7 - 1.0).abs() < 0.01,
         "{high}"
     );
+
     let curve = found
         .curves
         .visibility
         .iter()
         .filter(|point| point.source == "threshold");
     assert!(curve.clone().count() > 5);
+
     for point in curve {
         assert_eq!(point.fresh.value == 1.0, point.at >= 0.070_03, "{point:?}");
     }
@@ -205,6 +213,7 @@ fn isolated_writes_take_measured_round_trips() {
         arrivals.every = '1s'
         mix = {{ read = 1, write = 1 }}
     "});
+
     crate::lab::agrees(
         "fresh at the commit",
         found.fresh_at("threshold", "*", 0.0),

@@ -127,6 +127,7 @@ pub(crate) fn measure(op: &str, metric: &str, stat: &str) -> Measure {
     else {
         panic!("`{metric}` has no operation `{op}`");
     };
+
     let Some(stat) = Stat::from_name(stat) else {
         panic!("there is no statistic `{stat}`");
     };
@@ -387,6 +388,7 @@ pub(crate) fn agrees_within(share: f64, what: &str, estimate: Estimate, expected
         (estimate.value / expected - 1.0) * 100.0
     );
     println!("{comparison}");
+
     assert!(off <= 4.0 * error + slack, "{comparison}");
     assert!(
         expected < 0.01 || off <= share * expected + slack,

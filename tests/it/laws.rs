@@ -160,6 +160,7 @@ fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
             assert!(longest <= most, "{longest} ns are more than {most} ns");
         }
     });
+
     assert!(
         stale_reads > 1_000,
         "the bound was not tried: {stale_reads} stale reads"
@@ -195,6 +196,7 @@ fn a_larger_r_never_makes_reads_staler() {
             before = now;
         }
     });
+
     assert!(
         stale_reads > 1_000,
         "the law was not tried: {stale_reads} stale reads"
@@ -236,6 +238,7 @@ fn counts_add_up() {
             coalesced += tally.all.first.coalesced;
         }
     });
+
     assert!(
         stale_reads > 1_000 && coalesced > 100,
         "tried on {stale_reads} stale reads, {coalesced} coalesced"

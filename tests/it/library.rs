@@ -43,10 +43,12 @@ fn same_as_command(text: &str) {
         .seed(3)
         .set("namespace.settings.cache.edge.ttl=2s");
     let results = run(text, &options).unwrap_or_else(|error| panic!("{error}"));
+
     assert_eq!(
         serde_json::to_string_pretty(&results).unwrap() + "\n",
         printed
     );
+
     let mut names: Vec<&str> = results.files().map(|(name, _)| name).collect();
     names.sort_unstable();
     let kept = |name: &String| !name.starts_with('.') && !name.ends_with(".trials");
@@ -58,6 +60,7 @@ fn same_as_command(text: &str) {
             .filter(kept)
             .collect::<Vec<_>>()
     );
+
     for (name, content) in results.files() {
         assert!(
             content == folder.bytes(&format!("out/{name}")),
@@ -74,6 +77,7 @@ fn files_are_those_of_the_command() {
         [sweep]
         "namespace.settings.keys.count" = [1, 10]
     "#});
+
     let variants = indoc! {r#"
         [variant.one]
         "namespace.settings.keys.count" = 1
@@ -101,6 +105,7 @@ fn a_query_selects_one_estimate_or_says_why_not() {
         .in_case("")
         .estimate()
         .unwrap();
+
     assert_eq!(
         (everywhere.location.as_str(), in_singapore.location.as_str()),
         ("*", "SIN")
@@ -111,6 +116,7 @@ fn a_query_selects_one_estimate_or_says_why_not() {
             .is_some_and(|(lo, hi)| lo < in_singapore.value && in_singapore.value < hi)
     );
     assert!(in_singapore.to_string().contains(" ± "), "{in_singapore}");
+
     let why = |error: Result<_, Error>| {
         error
             .map(|_: edgelag::Estimate| ())
@@ -119,6 +125,7 @@ fn a_query_selects_one_estimate_or_says_why_not() {
     };
     let none = "the results have no estimate of `stale_rate` for the location `FRB`";
     assert_eq!(why(stale.at("FRB").estimate()), none);
+
     let latency = results.metric(Metric::Latency).stat(Stat::P99);
     assert_eq!(latency.estimates().len(), 2);
     assert_eq!(
@@ -166,6 +173,7 @@ fn a_query_selects_a_phase() {
             };
             results.estimates().find(is_wanted).unwrap()
         };
+
         let before = latency.clone().phase(Stage::Before);
         assert_eq!(before.estimate().unwrap(), listed("before"));
         let during = latency.clone().phase_of(Stage::During, incident);
@@ -262,6 +270,7 @@ error: cannot read `rtt.csv`: no such file is provided
 
 "#]],
     );
+
     let matrix = "from,to,rtt_ms\nFRA,SIN,160\n";
     run(&text, &Options::new().file("rtt.csv", matrix)).unwrap();
     run(&text, &Options::new().read_files(|_| Ok(matrix.into()))).unwrap();

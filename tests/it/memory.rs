@@ -140,6 +140,7 @@ impl Run<'_> {
         let done = self
             .folder
             .at(&format!("out-{}-{}/run.json", self.execution, self.threads));
+
         let mut child = self.edgelag(&run).stdout_to(writer).start();
         let mut taken = Needs::default();
         let mut is_done = false;
@@ -147,6 +148,7 @@ impl Run<'_> {
             is_done = done.exists();
             let status =
                 fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
+
             // At first, the process is the shell that starts the program.
             let own_status = status
                 .starts_with("Name:\tedgelag\n")
@@ -163,6 +165,7 @@ impl Run<'_> {
             taken.seconds = cpu_seconds(child.id()).unwrap_or(taken.seconds);
             std::thread::sleep(Duration::from_millis(1));
         }
+
         drop(reader);
         filling.join().expect("it ends when nobody reads");
         assert!(child.wait().expect("it ends").success());
@@ -208,6 +211,7 @@ fn assert_known(scenario: &str, settings: &[&str], executions: &[(&str, usize)])
             wrong.push(line);
         }
     }
+
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
@@ -234,17 +238,20 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
         &["client.users.sessions={ users = 100000 }"],
         general,
     );
+
     let merging = [
         "namespace.kv.replication={ multi-primary = {} }",
         "namespace.kv.conflicts=siblings",
         "client.users.mix={ read = 0.5, update = 0.5 }",
     ];
     assert_known(ONE_READER, &merging, general);
+
     let watched = [
         "namespace.kv.visibility.writes=1",
         "client.users.mix={ read = 0.5, write = 0.5 }",
     ];
     assert_known(ONE_READER, &watched, &[("direct", 1)]);
+
     let limited = ["site.edge={ at=\"edges\", cache={ entries=50000, eviction=\"lfu\" } }"];
     assert_known(ONE_READER, &limited, general);
     assert_known(

@@ -145,6 +145,7 @@ error: `conflicts = "counter"` needs a replica that coordinates each write, merg
    = help: use multi-primary without `replay_lag`, gossip, or a quorum with `coordinator = "nearest"` that writes to all
 "#,
     );
+
     let elsewhere = r#"coordinator = "local""#;
     let random = r#"writes_to = "random""#;
     for quorum in [elsewhere, random] {

@@ -62,6 +62,7 @@ fn independent_chances_are_counted_in_one_module() {
             {
                 continue;
             }
+
             let text = fs::read_to_string(&path).unwrap_or_default();
             let uses = text
                 .split("use crate::stats::")

@@ -95,6 +95,7 @@ fn with_constant_delays(policy: impl ReplicationPolicy + 'static) -> [f64; 3] {
     let results =
         run(&text, &Options::new().policy("own", policy)).unwrap_or_else(|error| panic!("{error}"));
     assert!(results.file("report.html").is_some());
+
     let mean = |op| {
         results
             .metric(Metric::Latency)
@@ -104,6 +105,7 @@ fn with_constant_delays(policy: impl ReplicationPolicy + 'static) -> [f64; 3] {
             .unwrap()
             .value
     };
+
     let stale = results
         .metric(Metric::StaleRate)
         .op(Op::Read)
@@ -146,6 +148,7 @@ fn fingerprint(text: &str, policy: &Arc<dyn ReplicationPolicy>, execution: Execu
         &no_files,
         &policies,
     );
+
     let scenario = loaded.unwrap_or_else(|error| panic!("{error}"));
     run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
         .expect("nothing waits")
@@ -181,6 +184,7 @@ fn both_executions_agree_also_with_caches_and_faults() {
             lag: Duration::from_millis(30),
         }),
     ];
+
     for policy in &policies {
         for more in ["", "cache.edge.ttl = \"1s\"", outage] {
             let text = scenario("", &format!("{OWN}\n{more}"));

@@ -143,6 +143,7 @@ fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) ->
         format!("sweep.\"namespace.pbs.replication.quorum.r\"=[{r}]"),
         format!("sweep.\"namespace.pbs.replication.quorum.w\"=[{w}]"),
     ];
+
     settings.extend((4..=n).map(|replica| format!("locations.own.r{replica}={{}}")));
     settings.extend(more.iter().map(|setting| (*setting).to_owned()));
     run_all(&load_with(SCENARIO, &settings)).remove(0)
@@ -154,6 +155,7 @@ fn holds(places: &str, table: Table, writes: f64, more: &[&str]) {
         .lines()
         .map(|line| line.trim().split(',').collect())
         .collect();
+
     let mut points: Vec<[&str; 3]> = rows.iter().map(|row| [row[0], row[1], row[2]]).collect();
     points.sort_unstable();
     points.dedup();
@@ -169,6 +171,7 @@ fn holds(places: &str, table: Table, writes: f64, more: &[&str]) {
                 value,
             );
         }
+
         if r + w > n {
             never_stale(&found);
         }
@@ -282,6 +285,7 @@ fn versions_behind_random_quorums() {
             1e6,
             &[&RANDOM[..], &["warmup=\"10000s\""]].concat(),
         );
+
         for (_, _, k, value) in WITHIN_VERSIONS
             .iter()
             .filter(|row| (row.0, row.1) == (r, w))

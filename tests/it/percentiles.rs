@@ -162,6 +162,7 @@ fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
         arrivals.poisson = "30/s"
         mix = { read = 9, write = 1 }
     "#;
+
     let folder = Folder::empty().file("s.toml", text);
     folder
         .edgelag("run s.toml --on dynamodb-mrec,cassandra-local-quorum -q -o out")
@@ -267,6 +268,7 @@ fn the_summary_and_the_curve_agree_on_each_percentile() {
             }
             compared += 1;
         }
+
         assert!(compared >= 18, "{compared}");
     }
 }

@@ -69,6 +69,7 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> u
             .or_default()
             .push(row);
     }
+
     let mut tried = 0;
     for (key, mut by_location) in by_key {
         let all = by_location
@@ -85,6 +86,7 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> u
             tried += 1;
         }
     }
+
     tried
 }
 
@@ -121,6 +123,7 @@ fn locations_add_up_to_the_total() {
         tried[3] += visibility_adds_up(&tables);
         tried[4] += timelines_add_up(&tables);
     });
+
     assert!(
         stale > 10_000.0 && tried.iter().all(|&tried| tried > 100),
         "{stale} stale reads, {tried:?}"
@@ -155,6 +158,7 @@ fn timelines_add_up(tables: &Tables) -> usize {
             tried += 1;
         }
     }
+
     tried
 }
 
@@ -204,6 +208,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
         .visibility("writes = 1, delays = []")
         .clients("readers", "a b", "arrivals.every = '1s'")
         .writers("c", "0.2/s");
+
     let text = text.text();
     let case = &load(&text).cases[0];
     let trials = trials(&text);
@@ -225,6 +230,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
             longest = longest.max(since.since(write.committed).as_secs_f64());
         }
     }
+
     assert!(
         (9.0..10.1).contains(&longest),
         "of 32 writes one is made soon after a fill: {longest} s"
@@ -302,6 +308,7 @@ fn links_have_the_delay_of_the_geographic_model() {
     let [lat_b, lon_b] = radians("FRA");
     let cosine = lat_a.sin() * lat_b.sin() + lat_a.cos() * lat_b.cos() * (lon_a - lon_b).cos();
     let hundreds_of_km = 63.71 * cosine.acos();
+
     assert!(
         (hundreds_of_km - 6.54).abs() < 0.02,
         "654 km, by any table of flights"
@@ -340,6 +347,7 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
         namespace = "kv"
         arrivals.every = "1s"
     "#;
+
     let matrix = indoc! {"
         from,to,rtt_ms
         LHR,FRA,10
@@ -380,6 +388,7 @@ fn published_matrices_are_read() {
         namespace = "kv"
         arrivals.every = "1s"
     "#;
+
     for matrix in [
         indoc! {"
             Source,East US,West Europe

@@ -102,6 +102,7 @@ fn reads_are_within_their_bounds() {
                     "{overdue} ns overdue"
                 );
             }
+
             let versions = format!("namespace.kv.replication.{policy}.bounds.versions");
             if sample.has(&versions) {
                 assert!(
@@ -114,6 +115,7 @@ fn reads_are_within_their_bounds() {
         most_overdue = most_overdue.max(overdue);
         most_behind = most_behind.max(behind);
     });
+
     assert!(
         most_overdue > 200_000_000 && most_behind >= 4,
         "the bounds were not tried: {most_overdue} ns, {most_behind} versions"

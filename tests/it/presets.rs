@@ -63,6 +63,7 @@ fn each_has_one_namespace_and_one_population() {
                 .filter(|clients| !clients.follows_a_step())
                 .map(|clients| &*clients.name)
                 .collect();
+
             assert_eq!(
                 (&namespaces[..], &populations[..]),
                 (&["kv"][..], &["users"][..]),
@@ -86,6 +87,7 @@ fn each_runs() {
             settings
                 .push(r#"namespace.kv.outages=[{ replicas = ["IAD"], at = "2s", for = "2s" }]"#);
         }
+
         let scenario = load(preset, &settings);
         let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
             .expect("two threads start");
@@ -128,6 +130,7 @@ fn most_compute_their_reads_at_once() {
             .filter(|case| !case.namespaces[0].pays_for_servers())
             .any(|case| !Obstacle::of_case(case).is_empty())
     };
+
     let coupled: Vec<&str> = scenario::presets()
         .iter()
         .filter(has_obstacles)
@@ -220,6 +223,7 @@ fn every_system_has_a_preset() {
                 .unwrap_or_else(|| panic!("{system}: no preset `{name}`")) += 1;
         }
     }
+
     assert!(
         uses.values().all(|&uses| uses == 1),
         "a preset that stands for no system, or for two: {uses:?}"
@@ -242,6 +246,7 @@ fn writes_are_visible_everywhere_within_published_limits() {
         ("alibaba-esa", 300.5),
         ("dns", 300.5),
     ];
+
     for (name, limit) in limits {
         let found = show(name, &["trials=1"]);
         let last = found.read("stale_for", "p99").value;
@@ -273,6 +278,7 @@ fn most_writes_are_visible_within_typical_times() {
         ("corrosion", 5.0, 0.99),
         ("quicksilver", 5.0, 0.99),
     ];
+
     for (name, after, least) in usual {
         let found = show(name, &["trials=1"]);
         let early = seen(&found, 0.01 * after);
@@ -342,6 +348,7 @@ fn read_latencies_match_published_limits() {
         // Up to 300 ms for reads that are not local.
         ("fastly-kv", "p99.9", 300.0),
     ];
+
     for (name, stat, limit) in limits {
         let latency = 1e3 * show(name, &["trials=1"]).read("latency", stat).value;
         assert!(
@@ -365,6 +372,7 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
         &["namespace.kv.cache.upper.stale_while_revalidate='off'"],
     );
     let hard = stale("cdn-purge-fastly", &[]);
+
     assert!(
         both > 2.0 * advised && advised > 5.0 * hard,
         "{both}, {advised}, {hard}"
@@ -401,6 +409,7 @@ fn tokens_keep_sessions() {
             );
         }
     }
+
     // Without tokens there are violations.
     let found = show(
         "primary-backup",

@@ -36,8 +36,10 @@ fn a_write_becomes_visible_between_two_reads() {
         ] {
             csv += &format!("SIN,read,{key},,{start}000000000,{start}125000000,ok,{version}\n");
         }
+
         csv += &format!("SIN,read,{key},,9000000000,,info,\n");
     }
+
     let sin = &visibility(&History::read(&csv).unwrap()).unwrap()["SIN"];
     let stale = sin.stale().unwrap();
     assert_eq!(
@@ -61,9 +63,11 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
         HistoryColumns::Judged,
     )
     .expect("memory can be written");
+
     let operations = parse(&csv);
     let judged = visibility(&History::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
     assert_eq!(judged.len(), 2);
+
     for (location, judged) in judged {
         let at = format!("users/{location}/");
         let reads = (0..operations.len())
@@ -120,10 +124,12 @@ fn a_known_lag_is_measured() {
             .filter(move |row| row[1] == op && row[6] == "ok");
         rows.map(|row| [row[4], row[5], row[7]].map(|cell| cell.parse::<i64>().unwrap()))
     };
+
     assert!(
         operations("read").count() > 3 && operations("write").count() > 3,
         "{csv}"
     );
+
     for [start, end, version] in operations("read") {
         let newest = |is_there: &dyn Fn(&[i64; 3]) -> bool| {
             operations("write")
@@ -132,6 +138,7 @@ fn a_known_lag_is_measured() {
                 .max()
                 .unwrap_or(0)
         };
+
         let least = newest(&|write| write[1] + LAG <= start);
         let most = newest(&|write| write[0] + LAG <= end);
         assert!(
@@ -139,6 +146,7 @@ fn a_known_lag_is_measured() {
             "{version} is not in {least}..={most}:\n{csv}"
         );
     }
+
     let slowest = operations("write")
         .map(|[start, end, _]| end - start)
         .max()
@@ -186,6 +194,7 @@ fn an_existing_file_is_kept_and_missing_writes_are_reported() {
             .arg("sh get {key}")
             .run()
     };
+
     probe("a.toml").exits(2).stderr_eq(str![[r#"
 error: a.toml already exists
   = help: write to another place, move the file, or replace it with --force
@@ -448,6 +457,7 @@ fn commands_that_cannot_work_are_reported() {
         ("=sh put {key} {value}", "sh get {key}"),
         ("true {key} {value}", "sh -c 'exec sleep 1000' {key}"),
     ];
+
     let started = cases.map(|(put, get)| {
         // A folder for each, because they run at the same time.
         let folder = lagging_store();

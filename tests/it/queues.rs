@@ -77,6 +77,7 @@ fn every_operation_ends_exactly_once() {
             failed += queued.namespaces[0].all.op(kind).failed.iter().sum::<u64>();
         }
     });
+
     assert!(
         operations > 10_000 && failed > 500,
         "{failed} of {operations} failed"
@@ -141,6 +142,7 @@ fn waits_grow_at_an_overloaded_server() {
             "site.store",
             "at = 'here', service.replica_read = '4ms', bandwidth = '1MB/s'",
         );
+
     let rows = rows(&text.text());
     let begun = rows
         .iter()
@@ -153,6 +155,7 @@ fn waits_grow_at_an_overloaded_server() {
         );
     };
     near(value(&rows, "queue_wait", "mean"), 0.002 * (n - 1.0) / 2.0);
+
     // All of the time except up to 2 ms before the first arrival.
     assert!((0.99..=1.0).contains(&value(&rows, "utilisation", "rate")));
     let latency = rows.iter().find(|row| {
@@ -162,6 +165,7 @@ fn waits_grow_at_an_overloaded_server() {
         latency.expect("there are reads").estimate.value,
         0.002 * (n - 1.0) / 2.0 + 0.005,
     );
+
     // One value every 4 ms.
     assert!((value(&rows, "egress", "rate") / 250_000.0 - 1.0).abs() < 0.03);
 }
@@ -180,6 +184,7 @@ fn a_hint_is_not_sent_while_the_write_waits() {
         )
         .clients("users", "here", "arrivals.every = '2s', mix.write = 1")
         .table("site.slow", "at = 'slow', service.replica_write = '1500ms'");
+
     let found = trial(&text.text());
     let served: u64 = found
         .sites
@@ -214,6 +219,7 @@ fn retries_without_a_budget_sustain_an_overload() {
         let text = if is_down { text.with(OUTAGE) } else { text };
         value(&rows(&text.text()), "availability", "rate")
     };
+
     assert!(availability("", false) > 0.9999);
     assert!(availability("", true) < 0.05);
     assert!(availability(", budget = '10%'", true) > 0.9999);
@@ -232,6 +238,7 @@ fn a_run_away_queue_is_stopped() {
         .clients("users", "SIN", "arrivals.poisson = '2000/s'")
         .table("site.store", "at = 'FRA', service.replica_read = '1ms'")
         .table("limits", "waiting = 1000");
+
     let scenario = load(&text.text());
     let warning = "offered load exceeds capacity: the load on the servers of FRA is 2.00; the queue grows without bound";
     assert!(
@@ -242,6 +249,7 @@ fn a_run_away_queue_is_stopped() {
         "{:?}",
         scenario.warnings()
     );
+
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
     let Err(RunError::Overrun(overrun)) = outcomes else {
         panic!("the run was not stopped")
@@ -271,6 +279,7 @@ fn a_site_that_goes_down_loses_its_queue() {
             "fault.down",
             "what.site-down.at = 'NRT', at = '10s', for = '2s'",
         );
+
     let trial = trial(&text.text());
     let reads = trial.namespaces[0].all.op(OpKind::Read);
     assert_eq!(reads.latency.count(), 9);
@@ -298,6 +307,7 @@ fn anti_entropy_ends_if_no_replica_has_a_write() {
             )
             .text()
     };
+
     for (replication, fault) in [
         (
             "gossip = { every = \"500ms\" }",

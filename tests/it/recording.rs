@@ -67,6 +67,7 @@ fn messages(recording: &Recording) -> Vec<MessageFacts<'_>> {
             version,
             ..
         } = message;
+
         (
             kind,
             name(from),
@@ -91,6 +92,7 @@ fn a_recording_matches_the_calculation_by_hand() {
         15,b,get,x
         21,b,get,x
     "};
+
     let scenario = load_with_file(BY_HAND, trace);
     let recording = record_between(&scenario.cases[0], at(9_000), at(25_000));
     let [a, b, c] = ["a", "b", "c"];
@@ -109,6 +111,7 @@ fn a_recording_matches_the_calculation_by_hand() {
         (MessageKind::Request, b, a, 21_000, Some(21_050), None),
         (MessageKind::Answer, a, b, 21_050, Some(21_100), Some(1)),
     ];
+
     assert_eq!(messages(&recording), expected);
     let held = |kind| {
         let store = recording
@@ -123,6 +126,7 @@ fn a_recording_matches_the_calculation_by_hand() {
                 times.map(|time| time.map(|nanos| nanos / 1_000_000)),
             )
         };
+
         store
             .held
             .iter()
@@ -130,6 +134,7 @@ fn a_recording_matches_the_calculation_by_hand() {
             .skip_while(|(_, [_, until, _])| *until <= Some(9_000))
             .collect::<Vec<_>>()
     };
+
     assert_eq!(
         held(StoreKind::Edge),
         [
@@ -137,11 +142,13 @@ fn a_recording_matches_the_calculation_by_hand() {
             (1, [Some(21_100), Some(25_000), Some(31_100)])
         ]
     );
+
     let replica = held(StoreKind::Replica);
     assert_eq!(
         (replica[0].0, replica[0].1[1], replica[1]),
         (0, Some(12_050), (1, [Some(12_050), Some(25_000), None]))
     );
+
     let reads = recording
         .operations
         .iter()
@@ -155,6 +162,7 @@ fn a_recording_matches_the_calculation_by_hand() {
         Some(Cause::EdgeCache.name()),
         Some(12_050_000_000),
     );
+
     assert_eq!(
         reads,
         [(Some(0), 0, None, None), stale, (Some(1), 0, None, None)]
@@ -174,6 +182,7 @@ fn a_read_at_another_location_has_messages_there_and_back() {
         for = '5s'
         noticed_after = '0s'
     "};
+
     let trace = indoc! {"
         time,location,op,key
         10,b,get,x
@@ -186,6 +195,7 @@ fn a_read_at_another_location_has_messages_there_and_back() {
         (MessageKind::Request, "b", "c", 13_000, Some(13_050), None),
         (MessageKind::Answer, "c", "b", 13_050, Some(13_100), Some(0)),
     ];
+
     assert_eq!(messages(&recording), expected);
     let caches = recording
         .stores
@@ -198,6 +208,7 @@ fn a_read_at_another_location_has_messages_there_and_back() {
                 .as_str()
         })
         .collect();
+
     assert_eq!(caches, ["c"]);
     let faults: Vec<_> = recording
         .faults
@@ -255,6 +266,7 @@ fn a_recording_shows_what_the_trial_counts() {
         assert_eq!(shown as u64, counted);
         stale += shown;
     });
+
     assert!(
         messages > 5_000 && stale > 500 && cut < cases / 2,
         "{messages} messages, {stale} stale reads, {cut} cut"
@@ -270,6 +282,7 @@ fn the_default_recording_has_an_instructive_stale_read() {
         record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
     let read = &recording.operations[recording.featured.expect("a read is stale")];
     assert!(read.behind > 0 && read.cause == Some(Cause::EdgeCache.name()));
+
     let write = recording
         .operations
         .iter()
@@ -278,6 +291,7 @@ fn the_default_recording_has_an_instructive_stale_read() {
         write.expect("the recording has the missed write").location,
         read.location
     );
+
     let fresh = |operation: &&_| {
         let operation: &edgelag_experiment::recording::RecordedOperation = operation;
         operation.kind == "read" && operation.location == read.location && operation.behind == 0
@@ -288,6 +302,7 @@ fn the_default_recording_has_an_instructive_stale_read() {
         .filter(fresh)
         .map(|operation| operation.begun_ns)
         .collect();
+
     assert!(
         fresh.iter().any(|&begun| begun > read.begun_ns),
         "no later read is fresh"
@@ -310,6 +325,7 @@ fn merging_replicas_have_no_newest_version() {
         arrivals.poisson = '1/s'
         mix = { read = 0.9, write = 0.1 }
     "};
+
     let error = record(&load(text).cases[0], 0, &RecordingSelector::default());
     assert_eq!(
         error.err(),

@@ -66,6 +66,7 @@ fn exported(scenario: &Scenario, history: &History) -> String {
             record.key.0
         );
     }
+
     csv
 }
 
@@ -89,12 +90,14 @@ fn replaying_a_history_reproduces_the_run() {
         .iter()
         .filter(|r| matches!(r.outcome, Outcome::Read { behind: 1.., .. }))
         .count();
+
     assert!(
         before.records.len() > 8_000 && stale > 100,
         "{} operations, {stale} stale",
         before.records.len()
     );
     assert_eq!(before.records.len(), after.records.len());
+
     for (a, b) in before.records.iter().zip(&after.records) {
         let fields = |r: &edgelag_world::Record| {
             (
@@ -146,6 +149,7 @@ fn rows_follow_the_configured_format() {
         .into_iter()
         .map(|(at, place, kind, key)| (at, place.to_owned(), kind, key))
         .collect();
+
     assert_eq!(begun(&scenario), expected);
     // The last row begins at 118 s.
     let warnings = scenario.warnings().join("\n");
@@ -172,10 +176,12 @@ fn missing_columns_are_sampled() {
     for row in 0..8_000 {
         trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7);
     }
+
     let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
     let all = begun(&load_with_file(&text, &trace));
     assert_eq!((all.len(), all[0].0), (8_000, 0));
     assert!(all.iter().all(|(.., kind, _)| *kind == "read"));
+
     let of = |name: &str| all.iter().filter(|(_, place, ..)| place == name).count() as f64;
     // Four standard deviations of a share of 3/4.
     assert!(
@@ -240,6 +246,7 @@ error: `t.csv` has 6 rows that cannot be replayed
 
 "#]],
     );
+
     let ran = folder
         .edgelag("run case.toml --quiet --skip-bad-rows --out out")
         .run()
@@ -248,11 +255,13 @@ error: `t.csv` has 6 rows that cannot be replayed
         ran.stderr()
             .contains("clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed")
     );
+
     ran.stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
 warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed and are skipped; the first: t.csv:3: `soon` is not a time in s or a date such as 2026-01-31T12:00:00Z
 
 "#]]);
+
     let manifest: serde_json::Value =
         serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
     let trace = &manifest["cases"][0]["traces"][0];
@@ -275,6 +284,7 @@ fn at_most_ten_invalid_rows_are_shown() {
     for row in 0..100 {
         trace += &format!("{row},FRA,a\n{row},X{row},a\n");
     }
+
     let failure = refused("trace.file = \"t.csv\"", &trace);
     assert_text(
         &failure,
@@ -325,6 +335,7 @@ fn ignored_columns_are_reported() {
         .into_iter()
         .map(|(at, _, kind, _)| (at, kind))
         .collect();
+
     assert_eq!(kinds, [(10_000_000_000, "write"), (20_000_000_000, "read")]);
     let warning = "the columns `city`, `age` of `t.csv` are ignored";
     assert!(
@@ -332,6 +343,7 @@ fn ignored_columns_are_reported() {
         "{:?}",
         scenario.warnings()
     );
+
     let scenario = load("time,location,key,operation,op\n1,FRA,a,get,set\n");
     let warning = "the column `op` of `t.csv` is ignored".to_owned();
     assert!(
@@ -354,6 +366,7 @@ fn a_quote_ends_with_its_line() {
         6,,f
         7
     "#};
+
     let failure = refused("trace.file = \"t.csv\"", trace);
     assert_text(
         failure,
@@ -373,9 +386,11 @@ error: `t.csv` has 5 rows that cannot be replayed
 
 "#]],
     );
+
     let text =
         world("trace.file = \"t.csv\"").replace("trials = 1", "trials = 1\nskip_bad_rows = true");
     assert_eq!(begun(&load_with_file(&text, trace)).len(), 2);
+
     let failure = try_load(&text, "time,location,key\n1,,a\n2,,b\n").expect_err("no row is left");
     assert_text(
         &failure,
@@ -443,6 +458,7 @@ fn invalid_trace_settings_are_reported() {
     ] {
         messages.add(format!("{clients}, with {trace}"), refused(clients, trace));
     }
+
     messages.assert_eq(stored("replay/invalid_trace_settings_are_reported"));
 
     let without_trace = world("arrivals.poisson = \"1/s\"\n[limits]\n");
@@ -478,6 +494,7 @@ error: the traces of this namespace name 41 keys, but it has only 40
 
 "#]],
     );
+
     let long = format!("{one}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
     assert_text(
         refused("trace.file = \"t.csv\"", &long),
@@ -521,6 +538,7 @@ fn long_traces_are_replayed_from_their_file() {
             ];
             let _ = writeln!(trace, "{}", fields[..columns.split(',').count()].join(","));
         }
+
         let load = || {
             load_with_file(
                 &world("trace = { file = \"t.csv\", start = \"9\" }"),
@@ -543,6 +561,7 @@ fn a_trace_that_changes_is_an_error() {
         "time\n",
         "time,location,key\n1,FRA,z\n",
     ];
+
     for (later, is_long) in changed
         .into_iter()
         .flat_map(|later| [(later, false), (later, true)])
@@ -558,6 +577,7 @@ fn a_trace_that_changes_is_an_error() {
             };
             Ok(Box::new(text.as_bytes()))
         });
+
         let files = |_: &str| Ok(beside.clone());
         let text = world("trace.file = \"t.csv\"");
         let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
@@ -570,6 +590,7 @@ fn a_trace_that_changes_is_an_error() {
             .trace
             .as_ref()
             .expect("it is replayed");
+
         assert_eq!(trace.broken_reason(), None);
         record_trial(&scenario.cases[0], 0).expect("nothing waits");
         assert!(trace.broken_reason().is_some(), "{later}");
@@ -589,6 +610,7 @@ fn a_trace_can_be_compressed() {
             ["get", "get", "set"][row % 3]
         );
     }
+
     let mut packer = GzEncoder::new(Vec::new(), Compression::default());
     packer
         .write_all(trace.as_bytes())
@@ -612,6 +634,7 @@ fn traces_of_a_namespace_share_its_keys() {
             namespace = "kv"
             trace = { file = "b.csv", start = "0" }
         "#};
+
     let files = |name: &str| match name {
         "a.csv" => Ok("time,location,key\n20,FRA,x\n40,FRA,y\n".into()),
         _ => Ok("time,location,key,operation\n30,IAD,y,put\n".into()),

@@ -138,6 +138,7 @@ impl ScenarioText {
             tables,
             ..
         } = self;
+
         let list = |locations: &str| format!("{:?}", locations.split(' ').collect::<Vec<_>>());
         let mut own: Vec<&str> = self
             .clients
@@ -148,17 +149,20 @@ impl ScenarioText {
         own.retain(|name| name.starts_with(char::is_lowercase) && !name.contains(':'));
         own.sort_unstable();
         own.dedup();
+
         let own: String = own
             .iter()
             .map(|name| format!("locations.own.{name} = {{}}\n"))
             .collect();
         let replicas = list(&self.replicas);
+
         let mut text = formatdoc! {"
             {head}trials = {trials}
             {own}network = {{ {network} }}
             namespace.{namespace} = {{ keys = {{ {keys} }}, replicas = {replicas}, \
             visibility = {{ {visibility} }}{more} }}
         "};
+
         for [name, locations, fields] in &self.clients {
             let at = list(locations);
             text +=

@@ -44,6 +44,7 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
         (first.as_str().unwrap(), first.header("EL-Latency-Ms")),
         ("light", Some("100"))
     );
+
     server.put("CDG", "user123", "dark");
     let stale = server.get("NRT", "user123");
     assert_eq!(
@@ -54,6 +55,7 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
         (stale.header("EL-Stale"), stale.header("EL-Version")),
         (Some("edge-cache"), Some("1"))
     );
+
     let statuses = [&first, &stale].map(|answer| answer.header("CF-Cache-Status"));
     assert_eq!(statuses, [Some("MISS"), Some("HIT; stale=edge-cache")]);
     let fresh = server.get("CDG", "user123");
@@ -61,6 +63,7 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
         (fresh.as_str().unwrap(), fresh.header("EL-Stale")),
         ("dark", None)
     );
+
     server.advance(59.0);
     assert_eq!(server.get("NRT", "user123").as_str().unwrap(), "light");
     server.advance(1.1);
@@ -130,6 +133,7 @@ fn the_log_judges_each_read() {
     server.put("CDG", "k", "3");
     server.advance(20.0);
     server.get("NRT", "k");
+
     let log = json(
         &server
             .request("GET", "/edgelag/log?since=4")
@@ -149,6 +153,7 @@ fn the_log_judges_each_read() {
         (&read["stale"], &read["cause"]),
         (&true.into(), &"edge-cache".into())
     );
+
     let overdue = read["overdue"].as_f64().unwrap();
     assert!((overdue - 30.0).abs() < 1e-6, "{overdue}");
 }
@@ -168,12 +173,14 @@ fn two_manual_sessions_are_identical() {
             server.get("CDG", "k");
             server.advance(7.0);
         }
+
         server
             .request("GET", "/edgelag/log")
             .send()
             .unwrap()
             .into_bytes()
     };
+
     let log = session();
     assert_eq!(log, session());
     assert!(

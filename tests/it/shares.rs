@@ -46,6 +46,7 @@ fn assert_shares_are_shares(text: &str) -> usize {
             }
         }
     }
+
     shares
 }
 
@@ -102,6 +103,7 @@ fn shares_that_once_exceeded_1() {
         at = "20s"
         for = "30s"
         "#;
+
     let slow_clients = r#"
         trials = 3
         warmup = "10s"
@@ -119,6 +121,7 @@ fn shares_that_once_exceeded_1() {
         mix.update = 1
         access.constant = "1s"
         "#;
+
     let short = r#"
         seed = 4
         trials = 2
@@ -135,6 +138,7 @@ fn shares_that_once_exceeded_1() {
         arrivals.poisson = "3/s"
         mix.update = 1
         "#;
+
     for text in [uncommitted, slow_clients, short] {
         assert!(assert_shares_are_shares(text) > 0);
     }
@@ -156,6 +160,7 @@ fn each_operation_is_either_answered_or_failed() {
             "client.users.token",
             fields("when_behind = 'wait', timeout = '100ms'"),
         );
+
     let failing = scenarios
         .allow(&[Feature::Faults])
         .sometimes(Feature::Timeouts, 33)
@@ -204,5 +209,6 @@ fn assert_all_have_ended(sample: &Sample) -> usize {
 
         all_failed += failed;
     }
+
     all_failed
 }

@@ -59,6 +59,7 @@ pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag,
         child.kill().unwrap();
         resumed += u32::from(Ran::of(child).stderr().starts_with("resuming: "));
     }
+
     assert!(resumed > 0, "each time all was run anew");
     command().run().exits(0);
 }

@@ -79,6 +79,7 @@ fn off_is_the_same_as_a_missing_key() {
         "{:?}",
         try_load(TABLES, "").err()
     );
+
     let mut valid = 0;
     for path in key_paths(&scenario) {
         let (last, parents) = path.split_last().unwrap();
@@ -94,6 +95,7 @@ fn off_is_the_same_as_a_missing_key() {
         valid += usize::from(without.is_some());
         assert_eq!(resolved(&off), without, "{path:?}");
     }
+
     assert!(valid > 30, "{valid}");
 }
 
@@ -114,6 +116,7 @@ fn only_what_exists_can_be_switched_off() {
             .exits(2)
             .add_stderr_to(&mut messages, setting);
     }
+
     messages.assert_eq(stored("switched_off/only_what_exists_can_be_switched_off"));
 }
 

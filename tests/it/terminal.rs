@@ -109,6 +109,7 @@ fn off_removes_a_table() {
                  \"10%\" }}]\n"
             ),
         );
+
     let rows = |args: &str, start: &str| -> Vec<String> {
         folder
             .edgelag(&format!("run {args} -o out -q"))
@@ -120,6 +121,7 @@ fn off_removes_a_table() {
             .filter_map(|line| Some(line.strip_prefix(start)?.to_owned()))
             .collect()
     };
+
     let without = rows("small.toml", "small,,");
     assert!(!without.is_empty());
     assert_ne!(rows("purged.toml", "purged,,"), without);

@@ -61,6 +61,7 @@ fn caches_with_a_ttl() {
         "rate",
         0.016_129_032_258_064_516,
     );
+
     let slow = cached("ttl = '5s'").network("legs = { request = '50ms', response = '80ms' }");
     let rows = theory(&slow.readers("edge", "2/s").writers("origin", "0.2/s"));
     is(
@@ -70,6 +71,7 @@ fn caches_with_a_ttl() {
         "rate",
         0.335_737_307_765_086_65,
     );
+
     let many = cached("ttl = '10s'").keys("count = 1_000, popularity.zipf = 0.9");
     let rows = theory(&many.readers("edge", "100/s"));
     is(&rows, "read", "hit_ratio", "rate", 0.671_678_009_441_932_9);
@@ -276,6 +278,7 @@ fn other_shapes_have_no_theory() {
             .writers("origin", "0.2/s")
     };
     assert_eq!(theory(&plain()).len(), 4);
+
     let changed = [
         (
             "periodic reads",
@@ -308,6 +311,7 @@ fn other_shapes_have_no_theory() {
             ),
         ),
     ];
+
     for (change, text) in changed {
         assert_eq!(theory(&text), [], "{change}");
     }

@@ -31,6 +31,7 @@ fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
             }
         }
     }
+
     found.sort();
     found
 }
@@ -97,6 +98,7 @@ fn parts_of_the_model_are_independent() {
             .split('/')
             .next()
             .unwrap();
+
         for (number, line) in code(&text) {
             let used = modules_after(line, "crate::model::");
             wrong.extend(
@@ -106,6 +108,7 @@ fn parts_of_the_model_are_independent() {
             );
         }
     }
+
     assert_none(wrong);
 }
 
@@ -151,6 +154,7 @@ fn no_file_contains_absolute_paths() {
         .map(|path| path.file_name().unwrap().to_owned());
     let folders =
         folders.filter(|name| name != "target" && !name.to_string_lossy().starts_with('.'));
+
     let mut wrong = Vec::new();
     for (name, text) in folders.flat_map(|folder| files(&folder.to_string_lossy(), &kinds)) {
         for place in &places {
@@ -166,6 +170,7 @@ fn no_file_contains_absolute_paths() {
             }
         }
     }
+
     assert_none(wrong);
 }
 
@@ -189,6 +194,7 @@ fn every_dependency_has_a_reason() {
             _ => {}
         }
     }
+
     assert_none(wrong);
 }
 
@@ -200,6 +206,7 @@ fn every_scenario_has_a_question() {
     scenarios.retain(|(name, _)| !name.ends_with("/lesson.toml"));
     scenarios.extend(files("src/scenario/presets", &["toml"]));
     scenarios.retain(|(name, _)| !name.ends_with("/removed.toml"));
+
     let mut wrong = Vec::new();
     for (name, text) in scenarios {
         let above = "../".repeat(
@@ -209,6 +216,7 @@ fn every_scenario_has_a_question() {
         if !text.starts_with(&format!("#:schema {above}scenario.schema.json\n")) {
             wrong.push(format!("{name}: the first line names no schema"));
         }
+
         let head: Vec<&str> = text
             .lines()
             .take_while(|line| line.starts_with('#'))
@@ -219,5 +227,6 @@ fn every_scenario_has_a_question() {
             }
         }
     }
+
     assert_none(wrong);
 }

@@ -35,6 +35,7 @@ fn single_trials_add_up_to_the_summary() {
         .edgelag("run small.toml --trials 1 -o one")
         .run()
         .exits(0);
+
     let trials = stale_reads(&folder.text("three/trials.csv"));
     let [(share, reads)] = stale_reads(&folder.text("three/summary.csv"))[..] else {
         panic!("one namespace")
@@ -68,6 +69,7 @@ fn a_shard_has_the_same_trials_as_a_run() {
             horizon = ["20s", "30s"]
         "#},
     );
+
     for command in [
         "run s.toml --each-trial -o run",
         "run s.toml --shard 1/1 -o shard",
@@ -75,6 +77,7 @@ fn a_shard_has_the_same_trials_as_a_run() {
     ] {
         folder.edgelag(command).run().exits(0);
     }
+
     assert_eq!(
         folder.text("run/trials.csv"),
         folder.text("merged/trials.csv")

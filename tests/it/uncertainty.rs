@@ -46,6 +46,7 @@ fn stale_reads_vary_as_the_write_rate_implies() {
         .map(|share| (share - mean).powi(2))
         .sum::<f64>()
         / 99.0;
+
     assert!((mean / 0.436_634 - 1.0).abs() < 0.01, "{mean}");
     assert!(
         (variance.sqrt() / 0.190_969 - 1.0).abs() < 0.02,
@@ -74,6 +75,7 @@ fn futures_count_equally_whatever_their_traffic() {
         .unwrap();
     let found = [stale.row.estimate.value, stale.range.0, stale.range.1];
     let is_close = |(found, expected): (&f64, f64)| (found - expected).abs() < 0.015;
+
     assert!(
         found.iter().zip([0.2449, 0.0876, 0.3494]).all(is_close),
         "{found:?}"
@@ -111,6 +113,7 @@ fn the_variance_is_attributed_to_the_inputs() {
             "edge",
             "arrivals.poisson = { low = '50/s', mid = '100/s', high = '150/s' }",
         );
+
     let scenario = load(&text.text().replace("1000s", "20s"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
@@ -121,6 +124,7 @@ fn the_variance_is_attributed_to_the_inputs() {
     let [(most, large), (some, small)] = &reads.unwrap().inputs[..] else {
         panic!("{reads:?}")
     };
+
     assert_eq!(
         [&**most, &**some],
         [
@@ -169,6 +173,7 @@ fn a_future_is_a_scenario_with_certain_numbers() {
             .map(|trial| trial.fingerprint)
             .collect()
     };
+
     let uncertain = fingerprints(Execution::Direct, 2);
     assert_eq!(uncertain, fingerprints(Execution::General, 1));
     for (trial, fingerprint) in (0..case.trials).zip(uncertain) {
@@ -202,6 +207,7 @@ fn cases_share_their_futures() {
             })
             .collect()
     };
+
     let alone = drawn(&[]).remove(0);
     assert_eq!(
         drawn(&["sweep.\"namespace.store.cache.edge.ttl\"=['1s','2s']"]),
@@ -218,6 +224,7 @@ fn cases_share_their_futures() {
         drawn(&["client.readers.arrivals.poisson={low='1/s',mid='2/s',high='3/s'}"])[0],
         alone
     );
+
     let mut sorted = alone;
     sorted.sort_by(f64::total_cmp);
     assert_eq!([sorted[0], sorted[9]], [0.5, 4.0]);
@@ -253,6 +260,7 @@ fn invalid_uncertain_numbers_are_errors() {
         let error = try_load(&text.replace("'RATE'", value), "").unwrap_err();
         messages.add(value, error);
     }
+
     messages.assert_eq(stored("uncertainty/invalid_uncertain_numbers_are_errors"));
 
     let error = try_load(
@@ -291,6 +299,7 @@ fn the_answer_names_the_uncertain_input() {
         "{}",
         ran.stdout()
     );
+
     folder
         .edgelag("run s.toml --until 2%")
         .run()

@@ -73,6 +73,7 @@ fn endless_events_do_not_stop_a_check() {
         .cpu_limit(20)
         .run();
     let text = check.exits(0).stdout();
+
     assert!(
         text.contains("to run it: about ") && text.contains("minute"),
         "{text}"
@@ -141,6 +142,7 @@ fn every_repeating_timer_is_limited() {
         what.site-down = { at = 'SIN', disk = 'lost' }
         at = '1s'
         for = '1s'"};
+
     let single = "replication.quorum = { r = 1, w = 1 }";
     let refreshed = |tier: &str, more: &str| {
         format!("{single}\ncache.{tier} = {{ ttl = '1h', refresh_every = '1ms'{more} }}")
@@ -311,6 +313,7 @@ fn closed_loops_count_in_the_limit_of_operations() {
         at = 'FRA'
         namespace = 'kv'
         arrivals.closed = { clients = 1, think = '1ns' }"});
+
     let Err(error) = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true) else {
         panic!("the run was not stopped")
     };
@@ -338,6 +341,7 @@ fn limits_and_checks_see_every_future() {
             arrivals.{arrivals}
         "}
     };
+
     let folder = Folder::empty()
         .file(
             "rate.toml",
@@ -422,6 +426,7 @@ fn long_random_generation_can_be_interrupted() {
             namespace = "kv"
             {clients}
         "#});
+
         let questions = AtomicU32::new(0);
         let refusals = AtomicU32::new(0);
         let on_progress = |_| {
@@ -453,6 +458,7 @@ fn thousands_of_client_populations_are_checked_quickly() {
             "#}
         })
         .collect();
+
     let scenario = formatdoc! {r#"
         trials = 1
         horizon = "20s"
@@ -465,6 +471,7 @@ fn thousands_of_client_populations_are_checked_quickly() {
         at = "replicas"
         service.replica_read.lognormal = {{ median = "1us", sigma = 1 }}
         {clients}"#};
+
     Folder::empty()
         .file("s.toml", scenario)
         .edgelag("check s.toml")
@@ -488,6 +495,7 @@ fn many_unknown_locations_are_reported_quickly() {
             mix.read = 1
         "#}
     });
+
     let scenario = formatdoc! {r#"
         horizon = "1s"
         network.rtt.constant = "0s"
@@ -497,11 +505,13 @@ fn many_unknown_locations_are_reported_quickly() {
         replication.single = {{}}
         {}"#,
     clients.collect::<String>()};
+
     let check = Folder::empty()
         .file("s.toml", scenario)
         .edgelag("check s.toml")
         .cpu_limit(25)
         .run();
+
     // Of 40 × 1900 errors, 20 are shown.
     let errors = check.exits(2).stderr();
     assert!(errors.ends_with("and 75980 more errors\n"), "{errors}");
@@ -536,6 +546,7 @@ fn time_grows_linearly_with_the_number_of_faults() {
         rate = "3.16/min"
         for.exponential.mean = "1s"
     "#};
+
     Folder::empty()
         .file("s.toml", scenario)
         .edgelag("run s.toml")

@@ -111,6 +111,7 @@ fn a_chart_shows_both() {
         .run()
         .exits(0)
         .stdout_eq(stored("validate/agreement"));
+
     let chart = folder.text("new/chart.svg");
     assert!(chart.contains("The simulation fits your measurements"));
     assert!(chart.contains("<title>SIN read p50: measured "), "{chart}");
@@ -214,6 +215,7 @@ fn differences_have_their_reasons() {
             "Another unit?",
         ),
     ];
+
     for (law, count, code, verdict, reason) in cases {
         let output = validated(&table(law, count))
             .exits(code)
@@ -246,6 +248,7 @@ fn the_same_measurements_have_many_forms() {
         let rows: String = (0..5000).map(row).collect();
         format!("metric_name,timestamp,metric_value,expected_response,method\n{rows}")
     };
+
     let table = |rows: &str| format!("Region;Method;Requests;Median (us);P90 [µs]\n{rows}");
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
@@ -257,6 +260,7 @@ fn the_same_measurements_have_many_forms() {
         .file("from-sin.csv", table(&format!(";GET;9000;{sin}\n")))
         .file("k6-fra.csv", k6(0.0))
         .file("k6-sin.csv", k6(80.0));
+
     for (files, values) in [
         ("all.csv --place east=SIN", "4 values agree"),
         ("from-fra.csv from-sin.csv", "4 values agree"),
@@ -272,6 +276,7 @@ fn the_same_measurements_have_many_forms() {
             "{output}"
         );
     }
+
     folder
         .edgelag("validate s.toml all.csv")
         .run()
@@ -305,6 +310,7 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
             "bad.csv",
             "location,requests,hit ratio,origin/s,stale reads\nFRA,90000,0.8,2,0\n",
         );
+
     folder.edgelag("validate s.toml good.csv").run().exits(0);
     let line = |at: u32| {
         let minute = at / 600;
@@ -315,6 +321,7 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
              9 \"-\" \"-\" {status} -\n"
         )
     };
+
     let folder = folder.file("nginx-fra.log", (0..33_000).map(line).collect::<String>());
     // Reads during a fetch would miss, too.
     let at_once = folder
@@ -325,6 +332,7 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
         log.contains("FRA hit ratio") && log.contains("FRA origin requests"),
         "{log}"
     );
+
     let bad = folder
         .edgelag("validate s.toml bad.csv --format markdown")
         .run()
@@ -348,6 +356,7 @@ fn operations_of_a_probe_are_repeated() {
         "[\"FRA\", \"SIN\"]\nreplication.primary-backup = { primary = \"FRA\", mode = \
          \"asynchronous\" }",
     );
+
     let mut history = "client,op,key,value,start_ns,end_ns,ok,version\n".to_owned();
     for (write, read) in (1..=100).flat_map(|write| (0..20).map(move |read| (write, read))) {
         let at = write * 1_000 + read * 50;
@@ -361,6 +370,7 @@ fn operations_of_a_probe_are_repeated() {
             at + 10
         );
     }
+
     let folder = Folder::empty()
         .file("s.toml", scenario)
         .file("probe.csv", history);
@@ -374,6 +384,7 @@ error: the scenario has no location `writer`
   = help: name one of its locations: --place 'writer=LOCATION'
 
 "#]]);
+
     let same = run("--place writer=FRA --set network.rtt.constant=200ms")
         .exits(0)
         .stdout();
@@ -381,6 +392,7 @@ error: the scenario has no location `writer`
         same.contains("SIN stale reads") && same.contains("0 points ✓"),
         "{same}"
     );
+
     let slower = run("--place writer=FRA --set network.rtt.constant=800ms")
         .exits(1)
         .stdout();
@@ -388,6 +400,7 @@ error: the scenario has no location `writer`
         slower.contains("not fit: SIN stale reads, SIN write visible."),
         "{slower}"
     );
+
     // Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need
     // 45 ms to arrive.
     let far = |more: &str| {
@@ -400,6 +413,7 @@ error: the scenario has no location `writer`
         far("").contains(" 5 points")
             && far("--set client.users.access=45ms").contains(" 0 points ✓")
     );
+
     // The middle value, whatever the seed; and a horizon that is not that of the file.
     for seed in 1..4 {
         let uncertain = format!(
@@ -410,12 +424,14 @@ error: the scenario has no location `writer`
         assert!(!ran.stderr().contains("replay"), "{}", ran.stderr());
         assert_eq!(ran.stdout(), same);
     }
+
     // No write arrives, so its delay is unknown, which is no agreement.
     let never = run("--place writer=FRA --set network.rtt.constant=500s").exits(1);
     let never = never.stdout();
     let without_prediction = never.lines().filter(|line| line.contains(" none "));
     assert_eq!(without_prediction.count(), 2, "{never}");
     assert!(!never.contains('✓'), "{never}");
+
     let header = "client,op,key,value,start_ns,end_ns,ok,version\n";
     let folder = folder.file("empty.csv", header);
     folder
@@ -446,6 +462,7 @@ fn a_simulation_can_be_nearer_than_the_store() {
                 SIN,read,9000,0.1,86.9
             "},
         );
+
     let replicas = "namespace.kv.replicas=[\"FRA\",\"SIN\"]";
     let replication =
         "namespace.kv.replication={primary-backup={primary=\"FRA\",mode=\"asynchronous\"}}";
@@ -544,6 +561,7 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
         (277.0, 10.0, Conformity::Fail),
         (190.0, 1.0, Conformity::Pass),
     ];
+
     for (value, half, verdict) in cases {
         let estimate = |value: f64, half: f64| Estimate {
             value: value / 1e3,
@@ -560,6 +578,7 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
             stat,
             estimate: estimate(value, half),
         };
+
         assert_eq!(
             Validated::new(measured, estimate(182.0, 5.0)).verdict,
             verdict,
@@ -582,6 +601,7 @@ fn percentiles_and_means_have_intervals() {
     );
     let found = observed(&text);
     let median = 1.96 * sigma * 0.005 / 0.398_942;
+
     for (stat, expected) in [
         ("p50", median),
         ("mean", 0.0196 * ((sigma * sigma).exp() - 1.0).sqrt()),

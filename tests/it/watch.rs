@@ -48,10 +48,12 @@ fn estimates_are_updated_after_each_trial() {
         )
     };
     let (looks, outcomes) = seen(&scenario, 2, look);
+
     for (done, (numbers, _)) in (1..).zip(&looks) {
         assert_eq!(numbers.len(), done);
         assert!(numbers.is_sorted());
     }
+
     assert_eq!(looks.len(), 4);
     let mut all = all_rows(&outcomes);
     all.retain(Row::is_overall);
@@ -94,6 +96,7 @@ fn trials_are_added_until_the_precision_is_reached() {
         .next()
         .and_then(|count| count.parse().ok())
         .expect(&message);
+
     assert!(
         message.ends_with(" trials gave the requested precision\n"),
         "{message}"
@@ -115,6 +118,7 @@ fn trials_are_added_to_the_points_of_a_sweep() {
             "namespace.kv.cache.edge.ttl" = ["1s", "20s"]
         "#},
     );
+
     let message = folder
         .edgelag(&format!("run ttls.toml --until {until} -o out"))
         .run()
@@ -124,6 +128,7 @@ fn trials_are_added_to_the_points_of_a_sweep() {
         message.ends_with(" trials gave the requested precision\n"),
         "{message}"
     );
+
     let run: serde_json::Value =
         serde_json::from_str(&folder.text("out/run.json")).expect("it is JSON");
     let trials = run["cases"]

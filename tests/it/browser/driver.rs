@@ -60,6 +60,7 @@ impl Browser {
             .expect("ChromeDriver says its port");
         let mut args: Vec<String> = CHROMIUM.iter().map(|&arg| arg.to_owned()).collect();
         args.push(format!("--user-data-dir={}", profile.path().display()));
+
         // Allows multiple downloads without a prompt.
         let prefs = json!({ "profile.default_content_setting_values.automatic_downloads": 1 });
         let wanted = json!({ "capabilities": { "alwaysMatch": {
@@ -103,6 +104,7 @@ impl Browser {
         } = screen;
         let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         self.devtools("Emulation.setDeviceMetricsOverride", &metrics);
+
         let scheme = if is_dark { "dark" } else { "light" };
         let media = json!({ "features": [
             { "name": "prefers-color-scheme", "value": scheme },
@@ -161,6 +163,7 @@ impl Browser {
             actions.push(json!({ "type": "pause", "duration": 200 }));
         }
         actions.push(json!({ "type": "pointerUp", "button": 0 }));
+
         let parameters = json!({ "pointerType": pointer });
         let source = json!({ "type": "pointer", "id": pointer, "parameters": parameters, "actions": actions });
         let done = self.post("/actions", &json!({ "actions": [source] }));
@@ -276,6 +279,7 @@ fn start_driver(program: &Path) -> Option<(Child, u16)> {
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
+
     let mut driver = command.spawn().expect("ChromeDriver can be started");
     let said = BufReader::new(driver.stdout.take().expect("it is piped"));
     let mut lines = said.lines().map_while(Result::ok);
@@ -286,6 +290,7 @@ fn start_driver(program: &Path) -> Option<(Child, u16)> {
             .parse()
             .ok()
     });
+
     if port.is_none() {
         let _ = driver.wait();
     }

@@ -27,6 +27,7 @@ fn open(screen: Screen) -> (Folder, Browser) {
             window.world = createWorld(document.querySelector('main'), recording, \
         {{ onSelect: (read) => selected.push(read) }});</script>",
     world_script()};
+
     let folder = Folder::empty().file("world.html", page);
     browser.open(&folder.at("world.html"), screen);
     browser.wait_for("window.world !== undefined");
@@ -55,6 +56,7 @@ fn the_map_draws_the_recorded_messages() {
          }
          return { drawn, wrong }",
     );
+
     assert_eq!(differences["wrong"], json!([]));
     assert!(differences["drawn"].as_u64() > Some(5), "{differences}");
     assert_eq!(browser.console(), Vec::<String>::new());
@@ -74,6 +76,7 @@ fn playback_steps_to_stale_reads_and_back() {
         browser.eval("return document.querySelectorAll('.stale-read').length"),
         stale
     );
+
     browser.click(".next-stale");
     let caption = browser.eval("return document.querySelector('.caption').textContent");
     assert!(
@@ -82,6 +85,7 @@ fn playback_steps_to_stale_reads_and_back() {
             .is_some_and(|text| text.contains("although a newer one committed")),
         "{caption}"
     );
+
     let pictures = browser.eval(
         "const parts = () => [...document.querySelectorAll('.store, .flight, .note')];
          const picture = () => parts().map((part) => part.outerHTML).sort().join();
@@ -91,11 +95,13 @@ fn playback_steps_to_stale_reads_and_back() {
          for (let step = 0; step < 12; step += 1) { world.step(-1); back.unshift(picture()); }
          return forward.map((one, at) => one === back[at])",
     );
+
     assert_eq!(pictures, Value::from(vec![true; 12]));
     browser.eval("world.stepToStale(1)");
     browser.click(".caption .why");
     let selected = browser.eval("return selected");
     assert_eq!(selected[0]["namespace"], "preferences");
+
     let begun = &selected[0]["begun_ns"];
     let is_stale = format!(
         "return recording.operations.some((one) => one.begun_ns === {begun} && one.behind > 0)"
@@ -116,10 +122,12 @@ fn playback_starts_before_the_write_and_ends_with_full_stores() {
         true,
         "Play starts at the beginning"
     );
+
     let lead =
         "const write = world.replay.operations.find((it) => it.committed === world.replay.featured.missed);
                 return world.tempo.played(write.begun)";
     assert!(browser.eval(lead).as_f64().is_some_and(|lead| lead < 2.001));
+
     let stores = |before: f64| {
         browser.eval(&format!(
             "world.seek(world.replay.until - {before});

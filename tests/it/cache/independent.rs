@@ -47,6 +47,7 @@ fn hits_are_those_of_an_independent_program() {
         .stdout(Stdio::piped())
         .spawn()
         .expect("Python starts");
+
     let mut asked = child.stdin.take().expect("it reads");
     let mut answers = BufReader::new(child.stdout.take().expect("it writes")).lines();
     let mut differ = Vec::new();
@@ -55,6 +56,7 @@ fn hits_are_those_of_an_independent_program() {
         for (key, size) in &trace.requests {
             text += &format!("{key} {size}\n");
         }
+
         asked.write_all(text.as_bytes()).expect("it reads");
         for (theirs, ours) in ALIKE
             .into_iter()
@@ -67,6 +69,7 @@ fn hits_are_those_of_an_independent_program() {
             }
         }
     }
+
     drop(asked);
     assert!(child.wait().expect("it ends").success());
     assert!(differ.is_empty(), "{}", differ.join("\n"));
@@ -81,6 +84,7 @@ fn difference(trace: &Trace, policy: &str, limit: u64, theirs: &str) -> Option<S
         .map(|&request| if ask(&mut room, request) { '1' } else { '0' })
         .collect();
     assert_eq!(ours.len(), theirs.len());
+
     let at = ours
         .bytes()
         .zip(theirs.bytes())

@@ -43,10 +43,12 @@ fn follows_its_own_account(
     let mut held: BTreeMap<u64, u64> = BTreeMap::new();
     let mut evicted = Vec::new();
     let name = |object: Object| u64::from(object.key().0);
+
     for &(key, size) in trace.requests.iter().take(2_000) {
         let asked = object(key);
         let is_held = room.contains(asked);
         assert_eq!(is_held, held.contains_key(&name(asked)), "{policy}");
+
         if is_held {
             room.record_use(asked);
         } else if room.store(asked, Bytes::new(size), 1, rng.random(), &mut evicted) {
@@ -58,11 +60,13 @@ fn follows_its_own_account(
                 "{policy} drops what is not there"
             );
         }
+
         if rng.random_range(0..10) == 0 {
             let dropped = object(rng.random_range(1..200));
             room.remove(dropped);
             held.remove(&name(dropped));
         }
+
         let counted = match limit {
             Limit::Bytes(_) => held.values().sum::<u64>(),
             Limit::Entries(_) => held.len() as u64,
@@ -74,10 +78,12 @@ fn follows_its_own_account(
         );
         assert!(counted <= limit.amount(), "{policy} holds {counted}");
     }
+
     assert_eq!(
         room.objects().map(name).collect::<BTreeSet<_>>(),
         held.into_keys().collect()
     );
+
     room.clear();
     assert_eq!((room.used(), room.objects().count()), (0, 0));
 }
@@ -133,6 +139,7 @@ fn hits_of_min(trace: &Trace, limit: usize) -> usize {
     for (at, (key, _)) in trace.requests.iter().enumerate().rev() {
         next[at] = seen.insert(*key, at).unwrap_or(usize::MAX);
     }
+
     // Sorted by the time of the next request. Objects without one have unique values.
     let mut held: BTreeSet<(usize, u32)> = BTreeSet::new();
     let mut hits = 0;
@@ -143,6 +150,7 @@ fn hits_of_min(trace: &Trace, limit: usize) -> usize {
             held.pop_last();
         }
     }
+
     hits
 }
 
@@ -198,6 +206,7 @@ fn a_probability_admits_its_share() {
     let stores =
         |&key: &u32| room.store(object(key), Bytes::new(1), 1, rng.random(), &mut Vec::new());
     let stored = (1..=10_000).filter(stores).count();
+
     assert_eq!(stored, room.objects().count());
     // Four standard deviations of a binomial count: 4 √(10,000 · 0.3 · 0.7) = 183.
     assert!(

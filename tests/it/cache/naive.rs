@@ -50,6 +50,7 @@ impl Rules {
                 fields.push(format!("{key} = '{seconds}s'"));
             }
         }
+
         if self.is_capped {
             fields.push("ttl_capped = true".to_owned());
         }

@@ -28,6 +28,7 @@ fn recorded_trials_have_the_same_measurements() {
          replication.quorum = { r = 1, w = 1, reads_to = \"random\" }",
         "replicas = [\"FRA\", \"SIN\"]\nreplication.primary-backup.primary = \"FRA\"",
     ];
+
     for (policy, replication) in POLICIES.into_iter().zip(replications.into_iter().cycle()) {
         let capacity = format!("entries = 20, eviction = {policy}");
         let text = formatdoc! {r#"
@@ -51,6 +52,7 @@ fn recorded_trials_have_the_same_measurements() {
             at = "edges"
             cache = {{ {capacity} }}
         "#};
+
         let case = &load(&text).cases[0];
         let (recorded, _) = record_trial(case, 0).expect("nothing waits");
         for execution in [Execution::General, Execution::Direct] {

@@ -191,6 +191,7 @@ fn arrangements(tiers: &[Rules]) -> Vec<String> {
         }
         arrangements.push(tables.join(", "));
     }
+
     arrangements
 }
 

@@ -124,6 +124,7 @@ fn namespaces_share_the_capacity_of_a_location() {
                         .filter_map(|space| space.bounded_caches[tier].get(at));
                     rooms.map(|room| room.bytes).collect()
                 };
+
                 let full: Vec<u128> = (0..outcomes[0].case.locations.len())
                     .map(|at| bytes(at).iter().sum())
                     .filter(|&bytes| bytes > 0)
@@ -134,6 +135,7 @@ fn namespaces_share_the_capacity_of_a_location() {
                     "{policy}: {full:?}"
                 );
             }
+
             let evicted = |space: &edgelag_core::observe::NamespaceTally| -> u64 {
                 space
                     .bounded_caches

@@ -48,6 +48,7 @@ fn two_tiers_start_with_independent_ages() {
         .visibility("writes = 0")
         .clients("w", "IAD", "arrivals.poisson = '0.4/s', mix.write = 1")
         .clients("r", "CDG NRT", "arrivals.poisson = '400/s'");
+
     let found = run(&text);
     agrees_within(0.05, "stale", found.read("stale_rate", "rate"), 0.0760, 0.0);
     let first = stale_at_first(&found);
@@ -127,6 +128,7 @@ fn closed_forms_hold_from_the_start() {
             l * t / (1.0 + l * t),
             0.0,
         );
+
         let stale = found.share(|tally| {
             let stale = tally.all.timeline[0].stale;
             (stale.hits, stale.of)
@@ -149,6 +151,7 @@ fn bounded_caches_start_full() {
         .visibility("writes = 0")
         .clients("r", "FRA", "arrivals.poisson = '100/s'")
         .table("site.edge", "at = 'FRA', cache.entries = 200");
+
     let hits = |text: ScenarioText| run(&text).read("hit_ratio", "rate");
     let first = hits(text.clone().times("0s", "60s"));
     let later = hits(text.top_level("start = 'cold'").times("30min", "31min"));
@@ -201,6 +204,7 @@ fn a_warm_up_that_is_too_short_is_reported() {
     for text in [one_tier(60).times("0s", "60s"), cold("60s")] {
         assert_eq!(warnings(&text), "");
     }
+
     let short = warnings(&cold("10s"));
     assert!(short.contains("set warmup = \"60s\""), "{short}");
     assert_text(
@@ -236,6 +240,7 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
             r#"caches of `kv` need 21600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "10800s" or longer (2 of 3 points, longest: ttl=6h)"#
         ]],
     );
+
     let (_, horizon) = warning.split_once("set horizon = \"").unwrap();
     let horizon = horizon.split('"').next().unwrap();
     assert_eq!(horizon, "10800s");
@@ -268,6 +273,7 @@ fn only_plain_reads_through_lru_caches_start_later() {
             .since(load(&text).cases[0].namespaces[0].begins)
             .as_secs_f64()
     };
+
     let poisson = "arrivals.poisson = '200/s'";
     let small = "entries = 100";
     let large = indoc! {"
@@ -280,6 +286,7 @@ fn only_plain_reads_through_lru_caches_start_later() {
         at = 'edges'
         namespace = 'large'
         arrivals.poisson = '0.05/s'"};
+
     assert!(lead(poisson, small, "") < 5.0);
     for (clients, cache, more) in [
         (poisson, "bytes = '2MB'", large),

@@ -28,6 +28,7 @@ fn a_sweep_can_set_several_keys_to_the_same_value() {
             labels[..3],
             ["ttl=30s seed=1", "ttl=30s seed=2", "ttl=60s seed=1"]
         );
+
         for (case, seconds) in scenario.cases.iter().step_by(2).zip([30.0, 60.0, 90.0]) {
             let namespace = &case.namespaces[0];
             let ttls = [
@@ -37,10 +38,12 @@ fn a_sweep_can_set_several_keys_to_the_same_value() {
             .map(|rules| rules.as_ref().unwrap().ttl.mean.as_secs_f64());
             assert_eq!(ttls, [seconds, seconds], "{}", case.label);
         }
+
         assert_eq!(
             (scenario.axes.len(), scenario.axes[0].numbers.len()),
             (2, 3)
         );
+
         // A case can be run again by its own settings.
         let again = scenario
             .single_case(0, 0)
@@ -59,12 +62,14 @@ fn a_sweep_can_set_several_keys_to_the_same_value() {
         );
         assert!(!limits(&scenario.warnings()), "{:?}", scenario.warnings());
     }
+
     let edge_alone = sweep("\"namespace.kv.cache.edge.ttl\" = ['30s', '60s']");
     assert!(
         limits(&edge_alone.warnings()),
         "{:?}",
         edge_alone.warnings()
     );
+
     let longer = sweep("\"namespace.kv.cache.edge.ttl\" = ['60s', '90s']");
     assert!(!limits(&longer.warnings()), "{:?}", longer.warnings());
 }

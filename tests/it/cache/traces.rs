@@ -29,6 +29,7 @@ pub(super) fn traces() -> Vec<Trace> {
             limits: OBJECTS,
         }
     };
+
     vec![
         drawn("zipf 0.6", |rng| zipf(rng, 0.6)),
         drawn("zipf 1.0", |rng| zipf(rng, 1.0)),
@@ -86,6 +87,7 @@ fn scans_and_loops(rng: &mut Rng) -> Vec<u32> {
             requests.extend(5_000..5_120);
         }
     }
+
     requests
 }
 
@@ -121,5 +123,6 @@ fn of_sizes(most: u64) -> Vec<(u32, u64)> {
             });
         requests.push((key, size));
     }
+
     requests
 }

@@ -283,6 +283,7 @@ fn damage_to_one_line_in_ten_is_harmless_or_reported() {
             }
         }
     }
+
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
@@ -303,6 +304,7 @@ fn a_log_with_some_foreign_lines_still_gives_its_numbers() {
         assert_eq!(changes(&intact.rates, &damaged.rates), [""; 0], "{name}");
         with_rates += usize::from(!damaged.rates.is_empty());
     }
+
     assert!(with_rates >= 14, "{with_rates}");
 }
 

@@ -49,6 +49,7 @@ fn request_samples() -> Vec<(&'static str, String)> {
             at % 7
         )
     };
+
     let span = |at: usize, time: u64| {
         let start = 1_797_811_200_000_000_000 + at as u64 * 100_000_000;
         format!(
@@ -202,6 +203,7 @@ fn samples_have_their_quantiles() {
                 "{name}: {quantile} {value} ms"
             );
         };
+
         is_known("p50 ", 50.5);
         is_known("p90 ", 90.5);
         assert!(
@@ -214,6 +216,7 @@ fn samples_have_their_quantiles() {
         );
         fragments.add(name, text);
     }
+
     fragments.assert_eq(stored("calibrate/formats/samples_have_their_quantiles"));
 }
 
@@ -240,6 +243,7 @@ fn histograms_are_interpolated_in_their_buckets() {
         "{{\"resourceMetrics\":[{{\"scopeMetrics\":[{{\"metrics\":[{{\"unit\":\"s\",\
          \"histogram\":{{\"dataPoints\":[{point}],\"aggregationTemporality\":2}}}}]}}]}}]}}\n"
     );
+
     // `rate(…[5m])` has the same samples, divided by 300 s.
     let rates = [
         (500, "1.6666666666666667"),
@@ -268,6 +272,7 @@ fn histograms_are_interpolated_in_their_buckets() {
         }
         fragments.add(name, text);
     }
+
     fragments.assert_eq(stored(
         "calibrate/formats/histograms_are_interpolated_in_their_buckets",
     ));
@@ -281,6 +286,7 @@ fn summaries_give_what_they_have() {
                       \"ExtendedStatistics\": {\"p50\": 0.01, \"p99.9\": 0.2}}, {\"Unit\": \
                       \"Seconds\", \"SampleCount\": 1, \"ExtendedStatistics\": {\"p50\": 0.02, \
                       \"p99.9\": 0.4}}]}";
+
     let mut hgrm = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
     for i in 1..=100 {
         let _ = writeln!(
@@ -369,5 +375,6 @@ fn summaries_give_what_they_have() {
         assert!(text.contains(words), "no {words}\n{text}");
         fragments.add(name, text);
     }
+
     fragments.assert_eq(stored("calibrate/formats/summaries_give_what_they_have"));
 }

@@ -224,6 +224,7 @@ fn pings() -> String {
         let _ = writeln!(text, "\n--- {host} ping statistics ---");
         let _ = writeln!(text, "{packets} packets transmitted, {packets} received");
     }
+
     text
 }
 

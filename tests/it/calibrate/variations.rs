@@ -69,6 +69,7 @@ fn files_are_unpacked_and_others_refused() {
         .file("noise", [0xFF, 0, 7, 200].repeat(99))
         .file("text", "Dear Sir\n");
     let plain = folder.edgelag("calibrate k6").run().exits(0).stdout();
+
     assert_eq!(
         folder
             .edgelag("calibrate k6.gz")
@@ -108,6 +109,7 @@ fn a_warm_up_is_left_out() {
             at % 10 * 100_000
         )
     });
+
     let text = calibrated("pgbench", &text);
     assert!(
         text.contains("were slower than the rest (warm-up)"),
@@ -133,6 +135,7 @@ fn times_of_a_saturated_server_are_refused() {
             start as f64 * 0.01
         )
     });
+
     assert_text(
         refused(&text),
         str![[r#"
@@ -179,6 +182,7 @@ fn files_without_usable_numbers_are_refused() {
     ] {
         messages.add(text, refused(text));
     }
+
     messages.assert_eq(stored(
         "calibrate/variations/files_without_usable_numbers_are_refused",
     ));
@@ -199,6 +203,7 @@ fn text_in_a_file_adds_no_settings() {
         [limits]
         b",SIN,5
     "#};
+
     for text in [&query, matrix] {
         let text = calibrated("file\n[limits]\nmemory = \"1kB\"", text);
         assert!(
@@ -222,6 +227,7 @@ fn sites_are_unique_and_have_known_locations() {
         .map(|labels| (&labels[..], "9"))
         .collect();
     let text = calibrated("file", &prometheus(&series));
+
     assert!(
         text.matches("[site.FRA]").count() == 1 && text.contains("own.dc-one = {}"),
         "{text}"
@@ -248,11 +254,13 @@ cannot read file: no usable times or requests (format: Prometheus query)
   = note: 10000 samples: p50 above 100ms, p90 above 100ms, p95 above 100ms, p99 above 100ms, p99.9 above 100ms
 "#]],
     );
+
     let most_above = calibrated("file", &text("", ["0.01", "0.1"], "2000"));
     assert!(
         most_above.contains("p50 above 100ms") && !most_above.contains("replica_read"),
         "{most_above}"
     );
+
     let few_above = calibrated("file", &text(name, ["10", "100"], "9900"));
     assert!(
         few_above.contains("p99 100ms (bucket 10ms to 100ms), p99.9 above 100ms"),
@@ -291,6 +299,7 @@ fn a_client_time_is_reduced_by_the_round_trip() {
             format!("{connecting}\n{failed}\nhttp_req_duration,{at},24.0,true,GET")
         },
     );
+
     let text = calibrated("k6", &text);
     assert!(
         text.contains("p50 24ms") && text.contains("service.replica_read = \"20ms\""),
@@ -318,12 +327,14 @@ fn logs_have_traffic_by_place_and_keys() {
             at % 100
         )
     });
+
     let folder = Folder::empty().file("access.log", text);
     let text = folder
         .edgelag("calibrate access.log --place 10.0.0.1=FRA")
         .run()
         .exits(0)
         .stdout();
+
     for words in [
         "this log has no times",
         indoc! {r#"
@@ -338,6 +349,7 @@ fn logs_have_traffic_by_place_and_keys() {
     ] {
         assert!(text.contains(words), "no {words}\n{text}");
     }
+
     assert_text(
         text,
         stored("calibrate/logs_have_traffic_by_place_and_keys"),
@@ -354,6 +366,7 @@ fn the_file_with_more_samples_gives_the_service_times() {
     let folder = Folder::empty()
         .file("access.log", log.repeat(100))
         .file("many.csv", summary);
+
     for files in ["access.log many.csv", "many.csv access.log"] {
         folder
             .edgelag(&format!("calibrate {files} -o a/b/out.toml --force"))

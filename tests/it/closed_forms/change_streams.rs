@@ -171,6 +171,7 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
         trace.start = '0'
         trace.columns = { time = 'then', operation = 'reads', key = 'also' }
     "};
+
     let (_, history) =
         record_trial(&load_with_file(text, rows).cases[0], 0).expect("nothing waits");
     let reads = history
@@ -180,6 +181,7 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
             Outcome::Read { behind, .. } => Some((behind, record.version.is_absent())),
             Outcome::Write { .. } => None,
         });
+
     assert_eq!(
         reads.collect::<Vec<_>>(),
         [(0, false), (1, false), (0, true)]
@@ -201,6 +203,7 @@ fn causes_tell_the_stream_from_the_cache() {
             .filter(|read| read.cause == Some(cause))
             .count()
     };
+
     let stream = count(Cause::ChangeStream);
     let cache = count(Cause::EdgeCache);
     assert!(stream > 1_000 && cache > 1_000, "{stream} {cache}");
@@ -249,6 +252,7 @@ fn sources_must_fit() {
         let error = try_load(&fed(source, more), "").expect_err("it does not fit");
         messages.add(format!("{source}\n{more}"), error);
     }
+
     messages.assert_eq(stored("closed_forms/change_streams/sources_must_fit"));
 
     let other_keys = fed("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);

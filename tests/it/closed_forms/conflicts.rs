@@ -66,6 +66,7 @@ fn updates_are_lost_while_clients_think() {
         think = "299ms"
         timeout = "100ms"
         "#);
+
     let blind = found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed));
     agrees("blind", blind, 0.451_188_363_905_973_6);
     agrees(
@@ -73,6 +74,7 @@ fn updates_are_lost_while_clients_think() {
         found.share(|tally| tally.updates_kept.as_fraction()),
         0.625,
     );
+
     let latency = found.figure("update", "latency", "p99").value;
     assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
     assert_eq!(found.figure("update", "availability", "rate").value, 1.0);
@@ -106,6 +108,7 @@ fn later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64) -> f64 {
             std::iter::empty(),
         )
         .expect("they order writes");
+
         let first = Time::ZERO + Span::from_nanos(5_000_000_000);
         let second = first + Span::from_nanos(gap_nanos(rng_stream));
         let [a, b] = [LocationIx(0), LocationIx(1)];
@@ -167,6 +170,7 @@ fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
         let found = run(&text.text());
         found.each(|tally| tally.outranked.hits).sum::<u64>()
     };
+
     assert!(outranked("clock", "0s") > 0);
     assert_eq!(outranked("hybrid-clock", "0s"), 0);
     assert!(outranked("hybrid-clock", "100ms") > 0);

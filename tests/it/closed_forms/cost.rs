@@ -36,6 +36,7 @@ fn only_answers_with_values_have_bytes() {
         .replicas("here", "quorum = { r = 1, w = 1 }")
         .with("timeout = '20ms'")
         .clients("users", "here", "arrivals.poisson = '100/s'");
+
     let found = run(&text.text());
     agrees("requests", found.read("origin_requests", "rate"), 100.0);
     agrees(

@@ -53,6 +53,7 @@ fn written_once(cache: &str) -> (ScenarioText, String) {
     for key in 0..1_000 {
         writeln!(trace, "50,k{key},set,100").expect("a text");
     }
+
     let text = scenario()
         .seed(20)
         .times("0s", "250s")
@@ -84,6 +85,7 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
         let found = run_all(&load_with_file(&text.text(), &trace)).remove(0);
         agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
         agrees("not found", found.read("not_found", "rate"), not_found);
+
         let by_write = 0.013_333_333_333_333_334;
         agrees_within(
             0.03,
@@ -92,12 +94,14 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
             by_write + by_expiry,
             0.0,
         );
+
         let edge = found.share(|tally| (tally.all.causes[Cause::EdgeCache as usize], reads(tally)));
         if serves_expired {
             agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0);
         } else {
             assert_eq!(edge.value, 0.0);
         }
+
         // An entry that was stored just before the expiry ends T later.
         assert_eq!(found.overdue_by(10.0).value, 0.0);
         assert!(found.overdue_by(9.5).value > 0.0);

@@ -76,6 +76,7 @@ fn retries_that_never_occurred_have_an_upper_bound() {
             "arrivals.every = '100ms', timeout = '250ms', retries.retries = 1",
         )
         .top_level("require = ['retries < 1%', 'retries < 0.1%']");
+
     let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
     let goals = experiment::Results::of(&outcomes)
@@ -84,6 +85,7 @@ fn retries_that_never_occurred_have_an_upper_bound() {
         .checks;
     let retries = goals[0].value.as_ref().unwrap().estimate;
     assert_eq!((retries.value, retries.n), (0.0, 1000));
+
     let (_, bound) = retries.interval.unwrap();
     assert!((bound - (1.0 - 0.05f64.powf(1e-3))).abs() < 1e-9, "{bound}");
     assert_eq!(
@@ -181,6 +183,7 @@ fn hedging_after_a_quantile_repeats_one_read_in_twenty() {
         .text());
     let noise = (0.05f64 * 0.95 / 25_000.0).sqrt();
     agrees_within(0.01, "hedged", found.read("hedges", "mean"), 0.05, noise);
+
     let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());
     let expected = f64::midpoint(wait, last);
     let slack = RESOLUTION * expected + 10.0 * noise / 0.05 / 2.0;

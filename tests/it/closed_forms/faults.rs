@@ -29,6 +29,7 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
             "what.site-down.at = ['a', 'b', 'c', 'd', 'e'], each = true, rate = \
              '0.111111111111/s', for.exponential.mean = '1s', noticed_after = '1h'",
         );
+
     let found = run(&text.text());
     agrees("available", found.read("availability", "rate"), 0.991_44);
     agrees("timed out", found.read("timed_out", "rate"), 1.0 - 0.991_44);
@@ -48,9 +49,11 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
         .visibility("")
         .clients("users", "a", "arrivals.poisson = '1/h'")
         .table("fault.replica", fault);
+
     let scenario = load(&text.text());
     let case = &scenario.cases[0];
     assert_eq!(case.faults.len(), 3);
+
     let first_loss = |trial: u32| {
         let rng_stream = RngStream::of_trial(1, trial);
         let windows = |(at, fault): (u16, &Fault)| {
@@ -62,6 +65,7 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
             .flat_map(|Occurrence { from, until, .. }| [(from, 1), (until, -1)])
             .collect();
         changes.sort_unstable();
+
         let mut down = 0;
         let lost = changes.iter().find(|(_, change)| {
             down += change;
@@ -71,6 +75,7 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
             .since(Time::ZERO)
             .as_secs_f64()
     };
+
     let trials = 4_000;
     let times: Vec<f64> = (0..trials).map(first_loss).collect();
     let mean = times.iter().sum::<f64>() / f64::from(trials);
@@ -134,6 +139,7 @@ fn a_link_with_slow_requests_and_lossy_answers() {
             "fault.back",
             &format!("what.{lossy}, at = '0s', for = '1h'"),
         );
+
     let found = run(&text.text());
     agrees("timed out", found.read("timed_out", "rate"), 0.2);
     let slowest = found
@@ -166,9 +172,11 @@ fn a_cold_cache_causes_an_origin_surge() {
             "fault.restart",
             "what.site-down.at = 'edge', at = '147s', for = '3s'",
         );
+
     let found = run(&text.text());
     let failed = found.read("unavailable", "rate");
     assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
+
     let surge = found.figure("*", "origin_surge", "mean");
     assert!((surge.value - 1.643).abs() < 0.05, "{surge:?}");
     assert_eq!(found.figure("*", "recovery", "max").value, 0.0);
@@ -214,6 +222,7 @@ fn a_fault_without_extra_requests_causes_no_surge() {
             "fault.nothing",
             "what.site-slow = { at = 'here', added = '1ms' }, at = '20s', for = '1s'",
         );
+
     let found = run(&text.text());
     let surge = found.figure("*", "origin_surge", "mean");
     let (lo, hi) = surge.interval.unwrap();
@@ -244,6 +253,7 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
             "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, at = '20s', for = \
              '5s'",
         );
+
     let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
         .expect("two threads start");
@@ -254,6 +264,7 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
             .find("store", "*", metric, stat)
             .expect("there is a fault")
     };
+
     assert_eq!(
         (
             find("recovered", "rate").value,
@@ -261,12 +272,14 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
         ),
         (0.0, f64::INFINITY)
     );
+
     // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of
     // fresh reads.
     assert_eq!(
         find("recovery", "p50").interval,
         Some((33.9, f64::INFINITY))
     );
+
     let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
     assert_eq!(verdicts, [Status::Misses; 3]);
 }
@@ -297,6 +310,7 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
                     &format!("what.{fault}, at = '100s', for = '100s', noticed_after = '15s'"),
                 )
                 .text();
+
             for execution in [Execution::General, Execution::Direct] {
                 let found = run_by(execution, &text);
                 let waited = found.read("latency", "mean").value * 300.0;

@@ -23,6 +23,7 @@ fn the_slowest_key_determines_the_latency() {
             "edge",
             "arrivals.poisson = '80/s', keys_per_read = 5",
         );
+
     let found = run(&text.text());
     agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
     agrees(
@@ -51,6 +52,7 @@ fn a_request_ends_with_the_last_of_its_answers() {
             "edge",
             "arrivals.poisson = '20/s', keys_per_read = 4, access = '3ms'",
         );
+
     let found = run(&text.text());
     agrees(
         "latency",
@@ -77,6 +79,7 @@ fn a_request_fails_with_the_last_of_its_answers() {
             "edge",
             "arrivals.poisson = '20/s', keys_per_read = 4, timeout = '40ms'",
         );
+
     let found = run(&text.text());
     agrees(
         "answered",

@@ -78,6 +78,7 @@ fn each_listed_key_is_judged_by_itself() {
             "edge",
             "arrivals.every = '1s', mix.list = 1, keys_per_list = 3",
         );
+
     let scenario = load_with_file(
         &text.text(),
         indoc! {"
@@ -87,6 +88,7 @@ fn each_listed_key_is_judged_by_itself() {
             22,y,set
         "},
     );
+
     let outcomes =
         experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("a thread starts");
     let all = &outcomes[0].trials[0].namespaces[0].all;
@@ -133,6 +135,7 @@ fn lists_use_no_bandwidth() {
         .with("timeout = '10s'")
         .table("site.all", "at = ['r1', 'r2', 'r3'], bandwidth = '1MB/s'")
         .clients("listers", "hub", "arrivals.poisson = '5/s', mix.list = 1");
+
     let found = run(&text.text());
     let longest = found
         .each(|tally| tally.all.op(OpKind::List).latency.max())

@@ -51,6 +51,7 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
         .replicas("a b", policy)
         .with("timeout = '100ms', outages = [{ replicas = ['a'], at = '2s', for = '2s' }]")
         .writers("w", "2000/s");
+
     let found = run(&text.text());
     agrees_within(
         0.02,
@@ -85,6 +86,7 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
             .filter(|read| !read.writes() && read.begun > from && read.ended < until);
         reads.map(|read| read.version.number()).collect::<Vec<_>>()
     };
+
     let meanwhile = versions(at(2_200), at(5_000));
     let later = versions(at(5_200), at(5_600));
     assert!(
@@ -112,6 +114,7 @@ fn reads_that_miss_a_lost_write_have_their_own_cause() {
             .filter(|read| (read.ended > destroyed) == is_later);
         reads.filter_map(|read| read.cause).collect::<Vec<_>>()
     };
+
     let before = causes(false);
     let after = causes(true);
     assert!(

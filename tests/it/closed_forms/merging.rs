@@ -75,11 +75,13 @@ fn updates_leave_at_most_two_siblings() {
         found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed)),
         UNSEEN,
     );
+
     let two = 0.316_060_279_414_278_84;
     for kind in [0, 1] {
         let several =
             found.share(|tally| (tally.siblings[kind].several, tally.siblings[kind].reads));
         agrees("two versions", several, two);
+
         let returned = found.ratio(|tally| {
             (
                 tally.siblings[kind].returned as f64,
@@ -93,6 +95,7 @@ fn updates_leave_at_most_two_siblings() {
                 .all(|most| most == 2)
         );
     }
+
     assert!(
         found
             .each(|tally| tally.updates_kept.as_fraction())
@@ -139,6 +142,7 @@ fn additions_win_over_concurrent_removals() {
             found.push((values as u64, reads().count() as u64));
         }
     }
+
     let share =
         |counts: &[(u64, u64)]| stats::share(counts, u64::MAX).expect("something was counted");
     agrees("left", share(&found[0]), 0.5);
@@ -162,6 +166,7 @@ fn users_miss_their_writes_at_another_replica() {
         found.read("ryw_violations", "rate"),
         UNSEEN,
     );
+
     let scenario = load(&text);
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
         .expect("one thread can be started");

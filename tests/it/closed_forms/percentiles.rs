@@ -74,6 +74,7 @@ fn measured_round_trips_leave_other_pairs_alone() {
         .network(network)
         .replicas("here", "single = {}");
     let found = run(&text.readers("other", "500/s").writers("far", "1/s").text());
+
     for (stat, expected) in [("p50", 67.133_9), ("p99", 265.534_1)] {
         agrees_within(
             0.005,
@@ -103,6 +104,7 @@ fn a_request_and_its_answer_take_a_measured_round_trip() {
     let upper = text
         .replicas("here", "single = {}")
         .with("cache.edge.ttl = '100ms', cache.upper = { at = ['here'], ttl = '100ms' }");
+
     for text in [direct, asked, upper] {
         let found = run(&text.readers("far", "500/s").text());
         for (stat, expected) in [

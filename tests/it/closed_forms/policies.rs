@@ -22,6 +22,7 @@ fn a_pulling_backup_is_stale_for_half_its_period() {
             )
             .readers("backup", "1/s")
             .writers("primary", "0.05/s");
+
         let found = run(&text.text());
         agrees(
             "stale",
@@ -120,12 +121,14 @@ fn a_broadcast_takes_its_longest_delay() {
         .visibility("delays = [], writes = '100%'")
         .writers("origin", "0.01/s")
         .readers(&nodes, "0/s");
+
     let found = run(&text.text());
     agrees(
         "mean",
         found.read("stale_for", "mean"),
         58.579_365_079_365_076,
     );
+
     // The 99th percentile of a trial's 20,000 writes is known to about 1 %.
     let p99 = found.read("stale_for", "p99");
     agrees_but_for("p99", p99, 138.064_735_889_521_96, 0.01 * 138.0);
@@ -224,6 +227,7 @@ fn frequent_reads_share_confirmations_of_the_leader() {
         .clients("users", from, "arrivals.poisson = '1000/s'")
         .clients("others", "r4 r5", "arrivals.poisson = '0/s'");
         let found = run(&text.text());
+
         for (statistic, share) in [("mean", 0.5), ("p95", 0.95)] {
             let expected = (travel + confirmation * (1.0 + share)) / 1e3;
             agrees_in_resolution(
@@ -246,6 +250,7 @@ fn all_reads_at_the_leader_share_its_confirmations() {
     .clients("rare", "r1", "arrivals.poisson = '100/s'")
     .clients("frequent", "r5", "arrivals.poisson = '1000/s'")
     .clients("others", "r2 r3 r4", "arrivals.poisson = '0/s'");
+
     let rows = rows(&text.text());
     let at_leader = rows.iter().find(|row| {
         row.location() == Some("r1")
@@ -285,6 +290,7 @@ fn operations_take_the_round_trip_of_a_single_replica() {
             "arrivals.poisson = '20/s', mix = { read = 1, write = 1 }",
         )
         .clients("others", "r2 r4 r5", "arrivals.poisson = '0/s'");
+
     let found = run(&text.text());
     assert_eq!(
         (

@@ -54,6 +54,7 @@ fn reads_are_stale_until_a_purge_by_key_arrives() {
             0.909_090_909_090_909_1,
         );
         agrees("purges", found.write("edge_purges", "rate"), 0.2);
+
         // No read is overdue by more than the time of a purge.
         assert!(
             found
@@ -79,6 +80,7 @@ fn lost_purges_leave_stale_entries() {
         found.read("hit_ratio", "rate"),
         0.917_431_192_660_550_4,
     );
+
     let found = by_key(", loss = 1");
     agrees_but_for("stale", found.read("stale_rate", "rate"), 1.0, 1e-4);
     agrees("purges", found.write("edge_purges", "rate"), 0.2);
@@ -155,6 +157,7 @@ fn a_softly_purged_upper_cache_passes_old_values_on() {
             ))
             .readers("a b c d", &format!("{READS}/s"))
             .writers("origin", &format!("{WRITES}/s"));
+
         let found = run(&text.text());
         let expected = stale / (N * READS / WRITES);
         agrees_within(
@@ -182,6 +185,7 @@ fn the_tier_that_still_has_a_purged_value_is_the_cause() {
             "arrivals.every = '100s', mix.write = 1",
         )
         .text();
+
     let q = (-0.7f64).exp();
     for execution in [Execution::General, Execution::Direct] {
         let found = run_by(execution, &text);
@@ -197,6 +201,7 @@ fn the_tier_that_still_has_a_purged_value_is_the_cause() {
                 .expect("it occurs");
             agrees_within(0.06, cause.name(), point.of_reads, reads / 100.0, 0.0);
         }
+
         // A second purge of the edge cache 1 s after the write ends that. Stale are the reads
         // within δ, and if there is one, those until the second purge. The upper cache always has a
         // value when the next write commits.

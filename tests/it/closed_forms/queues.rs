@@ -115,6 +115,7 @@ fn mean_waits_match_pollaczek_khinchine() {
         1.0 - p,
         (0.5e6 / (1.0 - p)).round(),
     );
+
     for (law, expected) in [
         ("constant = \"1ms\"", 1.166_666_666_666_666_5),
         (

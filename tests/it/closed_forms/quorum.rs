@@ -73,8 +73,10 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
              = 0.95 }",
         )
         .readers("hub", "100/s");
+
     let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());
     let expected = f64::midpoint(wait, last);
+
     // The standard deviation of the quantile after 2,000 reads.
     let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
     agrees_within(
@@ -124,6 +126,7 @@ fn the_third_of_five_that_differ() {
         (120.0, 0.4),
         (200.0, 0.5),
     ];
+
     let found = run(&quorum(
         5,
         3,
@@ -132,6 +135,7 @@ fn the_third_of_five_that_differ() {
         "read",
         1_000_000,
     ));
+
     let percentiles = [
         ("p50", 74.527_152_441_046_38),
         ("p95", 125.087_789_017_455_78),
@@ -152,6 +156,7 @@ fn the_second_of_three_that_differ() {
         "write",
         1_000_000,
     ));
+
     let percentiles = [
         ("p50", 11.883_187_372_718_025),
         ("p95", 25.337_771_265_306_806),
@@ -202,6 +207,7 @@ fn constant_round_trips_to_the_nanosecond() {
         (backups("{ semi-synchronous = 2 }"), 0.069),
         (backups("\"synchronous\""), 0.139),
     ];
+
     for (replication, seconds) in settings {
         let text = scenario()
             .times("0s", "100s")
@@ -216,11 +222,13 @@ fn constant_round_trips_to_the_nanosecond() {
             (latency.count(), latency.min(), latency.max())
         });
         let extremes: Vec<_> = extremes.collect();
+
         assert_eq!(
             extremes,
             [(100, Some(nanos), Some(nanos)); 20],
             "{replication}"
         );
+
         for stat in ["p50", "p99.9", "max"] {
             assert_eq!(
                 found.write("latency", stat).value,

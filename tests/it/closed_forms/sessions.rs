@@ -38,6 +38,7 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
             found.read("stale_read_backs", "rate"),
             expected,
         );
+
         let mean = found.read("stale_for", "mean");
         agrees_within(0.01, "stale for", mean, 30.0 / 31.0 * 30.0, 0.0);
         agrees("hits", found.read("hit_ratio", "rate"), 30.0 / 31.0);
@@ -61,6 +62,7 @@ fn a_user_misses_its_own_write_at_random_quorums() {
                 &format!("arrivals.every = '4s', mix.write = 1, sessions = {{ {sessions} }}"),
             )
             .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
+
         let found = run(&text.text());
         let label = format!("N = {n}, R = {r}, W = {w}, {further} further writes");
         agrees(&label, found.read("ryw_violations", "rate"), expected);
@@ -81,6 +83,7 @@ fn monotonic_reads_fail_at_random_quorums() {
             "arrivals.every = '2s', mix.read = 1, sessions.users = 1",
         )
         .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
+
     let scenario = load(&text.text());
     let counts: Vec<(u64, u64)> = (0..20).map(|trial| went_back(&scenario, trial)).collect();
     agrees(
@@ -107,6 +110,7 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
             knows = record.version.number() == newest && newest > 0;
         }
     }
+
     counts
 }
 

@@ -34,11 +34,13 @@ fn instant_fetch(
         .writers("origin", &format!("{writes_per_second}/s"));
     let found = run(&text.text());
     agrees("stale", found.read("stale_rate", "rate"), known.stale);
+
     let judged = |tally: &edgelag_core::observe::NamespaceTally| tally.all.op(OpKind::Read).judged;
     let of_hits = found.share(|tally| (judged(tally).stale, tally.all.first.hits));
     agrees("stale of hits", of_hits, known.stale_of_hits);
     agrees("hit ratio", found.read("hit_ratio", "rate"), known.hit);
     agrees("mean lag", found.read("behind", "mean"), known.mean_lag);
+
     let of_hits = found.ratio(|tally| (judged(tally).overdue as f64 / 1e9, tally.all.first.hits));
     agrees("mean overdue of hits", of_hits, known.mean_overdue_of_hits);
     agrees(
@@ -46,6 +48,7 @@ fn instant_fetch(
         found.ratio(|tally| (judged(tally).overdue as f64 / 1e9, judged(tally).stale)),
         known.mean_overdue_of_stale,
     );
+
     lag(&found, &known.lag);
     for &(seconds, share) in &known.overdue {
         // The point lies in a bucket 0.1 % wide, and the density is below 1.2/T times the share of
@@ -58,6 +61,7 @@ fn instant_fetch(
             0.001 * seconds * density,
         );
     }
+
     let last = found
         .curves
         .overdue
@@ -66,6 +70,7 @@ fn instant_fetch(
         .estimate
         .value;
     assert_eq!(last, 1.0);
+
     let cause = found.curves.causes[0];
     assert_eq!(
         (cause.cause.name(), cause.of_stale.map(|e| e.value)),
@@ -256,6 +261,7 @@ fn a_backup_lacks_the_writes_of_its_delay() {
         .replicas("primary backup", "primary-backup.primary = 'primary'")
         .readers("backup", "0.2/s")
         .writers("primary", "0.1/s");
+
     let found = run(&text.text());
     agrees(
         "stale",
@@ -263,6 +269,7 @@ fn a_backup_lacks_the_writes_of_its_delay() {
         0.181_269_246_922_018_18,
     );
     agrees("mean lag", found.read("behind", "mean"), 0.2);
+
     lag(
         &found,
         &[
@@ -271,6 +278,7 @@ fn a_backup_lacks_the_writes_of_its_delay() {
             0.016_374_615_061_559_638,
         ],
     );
+
     // Stale reads have missed a commit of the last 2 s.
     let late = found.share(|tally| {
         (
@@ -285,6 +293,7 @@ fn a_backup_lacks_the_writes_of_its_delay() {
             .value
             > 0.0
     );
+
     let behind = found.curves.causes.last().expect("there are stale reads");
     assert_eq!(
         (behind.cause.name(), behind.of_stale.map(|e| e.value)),

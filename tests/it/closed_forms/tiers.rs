@@ -34,6 +34,7 @@ fn every_tier_answers_its_share() {
                 tally.all.origin_requests,
             )
         });
+
         let expected = ([(3_600, 5_400), (1_200, 1_800), (400, 600)], 200);
         assert_eq!(requests.collect::<Vec<_>>(), [expected; 20]);
         for metric in ["hit_ratio", "edge_hit_ratio", "upper_hit_ratio"] {
@@ -79,6 +80,7 @@ fn the_cause_is_a_tier_that_still_holds_the_overwritten_value() {
         expected(|_| 0, |a| a),
         0.0,
     );
+
     for (cause, share) in [
         (Cause::UpperCache, expected(|_| 0, upper_until)),
         (Cause::EdgeCache, expected(upper_until, edge_until)),
@@ -92,6 +94,7 @@ fn the_cause_is_a_tier_that_still_holds_the_overwritten_value() {
             .expect("it occurs");
         agrees_within(0.05, cause.name(), point.of_reads, share, 0.0);
     }
+
     // The last read of a cycle returns a value of 26 s, less than the sum of the TTLs, 29.5 s.
     let longest = found.each(|tally| tally.overdue.max()).max().flatten();
     let longest = longest.expect("reads are stale") as f64 / 1e9;
@@ -168,6 +171,7 @@ fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
         let stale = (1..=period)
             .map(|age| 1.0 - (-WRITES * f64::from(age)).exp())
             .sum::<f64>();
+
         agrees_within(
             0.05,
             refresh,
@@ -175,6 +179,7 @@ fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
             stale / f64::from(period),
             0.0,
         );
+
         let requests = found
             .each(|tally| tally.all.origin_requests as f64)
             .sum::<f64>();

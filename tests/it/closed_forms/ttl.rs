@@ -52,6 +52,7 @@ fn coalesced_reads_wait_for_a_slow_fetch() {
         found.read("latency", "mean"),
         0.047_457_627_118_644_07,
     );
+
     // A share of 0.0847 waits 0.4 s, and 0.0678 wait uniformly less, so the 95th percentile is
     // 0.4 s.
     agrees_in_resolution("p95", found.read("latency", "p95"), 0.4);
@@ -192,6 +193,7 @@ fn entries_that_expire_together_load_the_origin() {
         "};
         run(&text).read("origin_peak", "rate")
     };
+
     agrees_within(
         0.02,
         "peak",

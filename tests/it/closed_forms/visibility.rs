@@ -28,6 +28,7 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
         found.read("stale_rate", "rate"),
         0.666_666_666_666_666_6,
     );
+
     let known = [
         (1, 0.666_666_666_666_666_6),
         (2, 0.444_444_444_444_444_4),
@@ -35,6 +36,7 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
         (5, 0.131_687_242_798_353_87),
         (10, 0.017_341_529_915_832_606),
     ];
+
     for (k, share) in known {
         agrees(&format!("behind by {k}"), found.behind_by(k), share);
     }
@@ -104,6 +106,7 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
             slack,
         );
     }
+
     // These values are points of the plotted curve and a row of the summary.
     agrees(
         "at once",
@@ -115,6 +118,7 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
         complement(found.read("fresh_at_commit", "rate")),
         known[0].1,
     );
+
     let slack = RESOLUTION * decay_per_milli * known[1].1;
     agrees_but_for(
         "1 ms",
@@ -256,6 +260,7 @@ fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
         .visibility("delays = [], writes = 1")
         .readers(&backups, "0/s")
         .clients("writers", "primary", "arrivals.every = '2s', mix.write = 1");
+
     let found = run(&text.text());
     agrees(
         "all of them",
@@ -267,11 +272,13 @@ fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
         millis(found.read("stale_for", "p99")),
         138.064_735_889_521_96,
     );
+
     let curve = &found.curves.propagation;
     let ten = curve
         .iter()
         .find(|point| point.at >= 0.01)
         .expect("some take longer");
+
     // A single backup has it within t with probability 1 - exp(-t / 20 ms). The points lie near
     // round values, where counts are exact.
     assert!(ten.at < 0.0101, "{}", ten.at);

@@ -284,6 +284,7 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
             assert_eq!(fits, !has_note, "{}: {replicas:?}", preset.name);
         }
     }
+
     // A single place cannot hold what needs a second region; that is an error, not a silent change.
     refused.retain(|refusal| !refusal.contains(" in 1: "));
     assert!(refused.is_empty(), "{refused:#?}");
@@ -360,6 +361,7 @@ fn the_help_lists_thirteen_commands_in_groups() {
         .edgelag("generate completions fish")
         .run()
         .stdout();
+
     let mut commands = Vec::new();
     for line in completions
         .lines()

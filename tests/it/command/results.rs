@@ -30,11 +30,13 @@ fn a_run_leaves_what_its_manifest_lists() {
     assert_eq!(manifest["partial"], false);
     assert_eq!(manifest["seed"], 7);
     assert_eq!(manifest["cases"][0]["trials"], 4);
+
     let names = folder.names("results/small");
     assert!(
         names.contains(&"summary.csv".to_owned())
             && names.iter().all(|name| !has_extension(name, "png"))
     );
+
     // The stored scenario gives the same bytes when run again.
     let again = Folder::empty().file("small.toml", manifest["resolved"].as_str().unwrap());
     again.edgelag("run small.toml").run().exits(0);
@@ -53,12 +55,14 @@ fn a_rerun_replaces_what_the_last_one_left() {
         .run()
         .exits(0);
     assert!(folder.names("out").contains(&"comparison.csv".to_owned()));
+
     fs::write(folder.at("out/notes.txt"), "mine").unwrap();
     folder
         .edgelag("run small.toml -o out --seed 8")
         .run()
         .exits(0);
     assert_eq!(folder.text("out/notes.txt"), "mine");
+
     fs::remove_file(folder.at("out/notes.txt")).unwrap();
     assert_eq!(assert_complete(&folder, "out")["seed"], 8);
 }
@@ -97,6 +101,7 @@ error: mine contains files that are not results of edgelag
   = help: choose another folder with --out, or replace files of the same names there with --force
 
 "#]]);
+
     assert_eq!(folder.names("mine"), ["summary.csv", "thesis.tex"]);
     assert_eq!(folder.text("mine/summary.csv"), "mine");
     folder
@@ -143,6 +148,7 @@ error: opening out: another run is writing to this folder
 "#]]);
     first.kill().unwrap();
     first.wait().unwrap();
+
     // Files of a killed run do not block the next one.
     folder.edgelag("run small.toml -o out").run().exits(0);
     assert_complete(&folder, "out");
@@ -181,6 +187,7 @@ fn an_interrupted_trial_leaves_nothing() {
                 run.set("horizon=1000000s").cpu_limit(20)
             };
             interrupted(run, "-INT", "no results written").exits(130);
+
             assert!(
                 folder.names("out").is_empty(),
                 "{execution}: {:?}",

@@ -17,6 +17,7 @@ fn shards_of_every_kind_of_run_give_its_results() {
         at = ["FRA"]
         ttl = "9s"
     "#};
+
     for arguments in [
         "small.toml",
         "small.toml other.toml",

@@ -34,6 +34,7 @@ fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
         assert!(other.contains(written), "{written}");
         other = other.replace(written, replacement);
     }
+
     let no_files = |_: &str| Err("there are no files here".to_owned());
     let texts = [("first", WORKLOAD), ("other", other.as_str())];
     let texts = texts.map(|(name, text)| SourceText {
@@ -100,6 +101,7 @@ fn differences_are_listed_as_written() {
         "client.users.arrivals: `{ poisson = \"1380/min\" }` in `other`, `{ poisson = \"22/s\" \
          }` in `first`",
     ];
+
     assert_eq!(listed.len(), expected.len(), "{error}");
     for (line, expected) in listed.iter().zip(expected) {
         assert!(line.ends_with(expected), "{line}");

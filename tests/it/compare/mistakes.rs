@@ -256,6 +256,7 @@ fn no_namespace_in_common() {
         .run()
         .exits(2)
         .prints_nothing();
+
     assert_text(
         ran.stderr(),
         str![[r#"
@@ -292,6 +293,7 @@ fn invalid_arguments_of_compare() {
             .prints_nothing()
             .add_stderr_to(&mut messages, args);
     }
+
     messages.assert_eq(stored("compare/mistakes/invalid_arguments_of_compare"));
 }
 
@@ -303,11 +305,13 @@ fn an_interrupted_comparison_pairs_completed_trials() {
     // This would take a minute.
     let compare =
         || folder.edgelag("run s.toml -o out --threads 2 --trials 1000 --set horizon=1000s");
+
     // The first interruption may come before each variant has a trial.
     until("a trial of each variant", || {
         interrupted(compare, "-INT", "rerun the command to resume").exits(130);
         folder.edgelag("report out").run().code() == 5
     });
+
     let manifest: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
     let trials: Vec<u64> = manifest["cases"]
         .as_array()
@@ -320,6 +324,7 @@ fn an_interrupted_comparison_pairs_completed_trials() {
         "{trials:?}"
     );
     assert!(trials.iter().all(|&count| count == trials[0]), "{trials:?}");
+
     let rows = folder.text("out/comparison.csv");
     assert!(
         rows.lines().skip(1).all(|row| row.contains(",identical,")),

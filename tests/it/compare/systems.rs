@@ -52,6 +52,7 @@ fn systems_share_the_workload_and_keep_their_storage() {
             &[],
         )
         .unwrap();
+
         let stored = &alone.cases[0].namespaces[0];
         let names = |case: &edgelag_core::case::Case,
                      namespace: &edgelag_core::case::Namespace|
@@ -63,6 +64,7 @@ fn systems_share_the_workload_and_keep_their_storage() {
                 .map(|at| case.locations[*at].name.clone())
                 .collect()
         };
+
         assert_eq!(
             names(case, namespace),
             names(&alone.cases[0], stored),
@@ -83,9 +85,11 @@ fn systems_share_the_workload_and_keep_their_storage() {
         );
         assert_eq!(namespace.name, "preferences");
         assert_eq!(namespace.catalogue.count(), 5);
+
         let clients = &case.populations[0];
         assert_eq!((clients.name.as_str(), clients.at.len()), ("people", 2));
         assert_eq!(clients.mix.share(OpKind::Read), 0.9);
+
         // The session token belongs to the client library of the system.
         assert_eq!(clients.token.is_some(), case.label == "cosmos-session");
     }
@@ -140,6 +144,7 @@ fn systems_define_the_namespaces_that_clients_name() {
         &[on, "namespace.preferences.keys.count=7"],
     )
     .unwrap();
+
     for case in &loaded.cases {
         assert_eq!(
             (
@@ -169,6 +174,7 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
         .run()
         .exits(0)
         .says_nothing();
+
     let cells = |name: &str| {
         let table = folder.text(&format!("{name}/summary.csv"));
         let rows = table
@@ -177,6 +183,7 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
         rows.collect::<Vec<_>>()
     };
     assert_eq!(cells("a"), cells("b"));
+
     let manifest: Value = serde_json::from_str(&folder.text("a/run.json")).unwrap();
     assert!(
         manifest["command"]
@@ -221,6 +228,7 @@ fn check_accepts_systems() {
         assert_eq!(check, compare);
         assert!(check.starts_with("error: "), "{check}");
     }
+
     let folder = folder.file("app.toml", WORKLOAD);
     let on = "app.toml --on etcd,small.toml --set horizon=3s";
     let [check, compare] =
@@ -236,6 +244,7 @@ fn check_accepts_systems() {
         "{}",
         compare.stdout()
     );
+
     let resolved = folder
         .edgelag(&format!("check {on} --resolved"))
         .run()
@@ -268,11 +277,13 @@ fn systems_of_the_same_name_have_different_names() {
             .filter_map(|line| Some(line.strip_prefix("  ")?.to_owned()))
             .collect()
     };
+
     assert_eq!(names("old/small.toml,small.toml"), ["old/small", "small"]);
     assert_eq!(
         names("etcd,./small.toml,old/../etcd.toml"),
         ["etcd", "small", "…/etcd"]
     );
+
     folder
         .edgelag("check app.toml --on small.toml,./small.toml")
         .run()
@@ -303,6 +314,7 @@ fn results_contain_the_files_of_the_workload() {
             IAD,SIN,220
         "},
     );
+
     folder
         .edgelag("run app.toml --on small.toml,other.toml -o out")
         .run()
@@ -335,6 +347,7 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
    = help: to compare them anyway: --allow-different-workloads
 
 "#]]);
+
     let text = formatdoc! {r#"
         {SMALL}[variant.current]
         [variant.mrec]
@@ -368,9 +381,11 @@ fn the_merged_scenario_names_its_sources() {
             .unwrap_or_else(|| panic!("{start}:\n{text}"));
         line.rsplit_once("# ").unwrap().1.to_owned()
     };
+
     assert_eq!(source("seed = 9 "), "app.toml, line 2");
     assert_eq!(source("trials = 3 "), "--set");
     assert!(source("namespace.kv.replicas = ").starts_with("preset:etcd, line "));
+
     let merged: toml::Table = text.parse().unwrap();
     assert_eq!(merged["seed"].as_integer(), Some(9));
 }
@@ -404,6 +419,7 @@ fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
             .map(|variant| variant.merged_toml)
             .collect()
     };
+
     for workload in [
         only_reads
             .replace("preferences", "kv")

@@ -129,6 +129,7 @@ fn each_is_listed_and_shown_with_its_source() {
             listed.contains(name.as_str()) && listed.contains(&list.about),
             "{name}: {listed}"
         );
+
         let shown = folder
             .edgelag(&format!("list prices {name}"))
             .run()
@@ -139,6 +140,7 @@ fn each_is_listed_and_shown_with_its_source() {
             "{name}: {shown}"
         );
     }
+
     let error = folder
         .edgelag("list prices worker-kv-paid")
         .run()

@@ -28,6 +28,7 @@ fn invalid_prices_are_reported_with_their_position() {
     ] {
         messages.add(format!("price = {{ {price} }}"), errors(price));
     }
+
     messages.assert_eq(stored(
         "cost/mistakes/invalid_prices_are_reported_with_their_position",
     ));

@@ -107,6 +107,7 @@ fn each_preset_bills_the_servers_that_it_simulates() {
         let doubled = cost(&summary(&format!("{base}{twice}"), &[]), "kv", "servers");
         assert_dollars(doubled, 2.0 * usual);
     }
+
     assert!(billed >= 10, "{billed} presets");
 }
 

@@ -21,6 +21,7 @@ fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str,
             mix = {{ {op} = 1 }}
         "}
     };
+
     let text = format!(
         "extends = 'preset:{preset}'\n{}{}",
         client("writers", "1s", "write"),
@@ -35,6 +36,7 @@ fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str,
         "client.users.mix={ read = 1 }",
         keys,
     ];
+
     let scenario = load_with(&text, &settings.map(str::to_owned));
     let outcomes =
         experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");

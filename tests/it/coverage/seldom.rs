@@ -46,6 +46,7 @@ fn intervals_of_availability_with_random_faults() {
         network.rtt.constant = "0ms"
     "#
     .to_owned();
+
     for (store, apart) in stores {
         text += &format!(
             r#"
@@ -67,6 +68,7 @@ fn intervals_of_availability_with_random_faults() {
             1.0 / apart
         );
     }
+
     let names = stores.map(|(store, _)| store);
     let truth = stores.map(|(_, apart)| 1.0 - MEAN / (MEAN + apart));
     let found = held(&text, |summary| availability(names, summary), truth);
@@ -114,12 +116,14 @@ fn intervals_of_failures_by_lost_messages() {
         at = "0s"
         for = "1h"
     "#;
+
     let truth = [1e-4f64, 1e-3].map(|lost| (1.0 - lost).powi(2));
     let found = held(
         text,
         |summary| availability(["rare", "some"], summary),
         truth,
     );
+
     for (name, held) in ["rare", "some"].into_iter().zip(found) {
         at_least_promised(&format!("availability, losses are {name}"), held);
     }
@@ -155,6 +159,7 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
             "site.here",
             "at = 'here', service.replica_read.exponential.mean = '1ms', queue = 8",
         );
+
     let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
     let figures = |summary: &Summary| {
         let refused = summary
@@ -170,6 +175,7 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
             .expect("it may fail");
         [refused, answered]
     };
+
     let [refused, answered] = held(&text.text(), figures, [truth, 1.0 - truth]);
     at_least_promised("refused requests", refused);
     at_least_promised("availability with a queue", answered);

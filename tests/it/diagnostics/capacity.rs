@@ -53,6 +53,7 @@ fn invalid_capacities_are_refused_with_a_valid_alternative() {
     ] {
         messages.add(cache, errors(&at(cache), ""));
     }
+
     messages.assert_eq(stored(
         "diagnostics/capacity/invalid_capacities_are_refused_with_a_valid_alternative",
     ));

@@ -31,6 +31,7 @@ fn a_fault_that_does_nothing() {
         let fault = format!("{what}\nat = \"5s\"\nfor = \"1s\"\n");
         messages.add(what, errors(&fault));
     }
+
     messages.assert_eq(stored("diagnostics/faults/a_fault_that_does_nothing"));
 }
 
@@ -55,6 +56,7 @@ fn clients_notice_after_the_end_of_the_fault() {
     ] {
         messages.add(when, errors(&format!("{WHAT}{when}")));
     }
+
     messages.assert_eq(stored(
         "diagnostics/faults/clients_notice_after_the_end_of_the_fault",
     ));
@@ -76,6 +78,7 @@ fn a_fault_that_never_occurs() {
     ] {
         messages.add(when, errors(&format!("{WHAT}{when}")));
     }
+
     messages.assert_eq(stored("diagnostics/faults/a_fault_that_never_occurs"));
 
     assert_text(

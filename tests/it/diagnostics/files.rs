@@ -50,16 +50,19 @@ fn extended_files_are_not_quoted() {
             .exits(2)
             .add_stderr_to(&mut messages, text)
             .stderr();
+
         assert!(
             !said.contains("= \"secret")
                 && !said.contains("= secret")
                 && !said.contains("secret = "),
             "{said}"
         );
+
         // The same file is quoted if the user names it.
         let said = folder.edgelag("check login.toml").run().exits(2).stderr();
         assert!(said.contains("secret"), "{said}");
     }
+
     messages.assert_eq(stored("diagnostics/files/extended_files_are_not_quoted"));
 }
 
@@ -102,6 +105,7 @@ fn mistakes_in_a_matrix() {
         let coloured = folder.edgelag("check s.toml --color always").run().exits(2);
         assert!(!coloured.stderr().contains('\u{7}'), "{coloured:?}");
     }
+
     messages.assert_eq(stored("diagnostics/files/mistakes_in_a_matrix"));
 
     let missing = Folder::empty().file("s.toml", &text);
@@ -117,6 +121,7 @@ error: cannot read `m.csv`: No such file or directory (os error 2)
   | ^^^
 
 "#]]);
+
     let endless = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"/dev/zero\"")]);
     refused(endless).stderr_eq(str![[r#"
 error: cannot read `/dev/zero`: it is not a regular file
@@ -140,6 +145,7 @@ fn names_are_escaped_for_each_file_format() {
         "a,b\\\"c",
         "$(id)",
     ];
+
     let own: String = names
         .iter()
         .map(|name| format!("\"{name}\" = {{}}\n"))
@@ -151,6 +157,7 @@ fn names_are_escaped_for_each_file_format() {
         ("namespace.kv", "namespace.\"=kv & <b>\""),
         ("namespace = \"kv\"", "namespace = \"=kv & <b>\""),
     ]);
+
     // Charts name a namespace only if there is another one.
     let text = text
         + indoc! {"
@@ -164,6 +171,7 @@ fn names_are_escaped_for_each_file_format() {
             namespace = 'other'
             arrivals.poisson = '20/s'
         "};
+
     let folder = Folder::empty().file(
         "@x.toml",
         format!("title = \"<script>alert(2)</script>\"\n{text}"),
@@ -173,6 +181,7 @@ fn names_are_escaped_for_each_file_format() {
         .run()
         .exits(0)
         .says_nothing();
+
     for (name, bytes) in folder.results("out") {
         let text = String::from_utf8(bytes).unwrap();
         if has_extension(&name, "csv") {
@@ -187,6 +196,7 @@ fn names_are_escaped_for_each_file_format() {
             assert!(!text.contains("<script") && !text.contains("<b>"), "{name}");
         }
     }
+
     assert!(
         folder.text("out/summary.csv").contains(",\"a,b\"\"c\","),
         "RFC 4180"

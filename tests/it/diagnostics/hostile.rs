@@ -362,6 +362,7 @@ fn unusual_scenarios_are_accepted() {
             small(&[("[client", "visibility.delays = []\n[client")]),
         ),
     ];
+
     for (case, text) in odd {
         let folder = Folder::empty().file("small.toml", text);
         let ran = folder.edgelag("run small.toml -o out").run();
@@ -408,6 +409,7 @@ fn one_trial_has_no_interval() {
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
+
     for row in folder.text("out/summary.csv").lines().skip(1) {
         let cells: Vec<&str> = row.split(',').collect();
         // Events that never occurred have an upper bound even with one trial.
@@ -424,6 +426,7 @@ fn bytes_that_are_not_utf8() {
     bytes.splice(0..0, *b"title = \"a\xffb\"\n");
     let ran = refused(&bytes);
     assert!(ran.stderr().contains("0xFF at offset 10"), "{ran:?}");
+
     ran.stderr_eq(str![[r#"
 error: byte 0xFF at offset 10 is not valid UTF-8
  --> s.toml:1:11
@@ -458,6 +461,7 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
         let start = format!("{}…", &deep[..10]);
         refused(deep).add_stderr_to(&mut messages, start);
     }
+
     messages.assert_eq(stored(
         "diagnostics/hostile/hostile_sizes_are_refused_quickly",
     ));
@@ -506,6 +510,7 @@ fn too_many_locations_are_refused() {
         ),
         ("[network]", &format!("[locations.own]\n{own}[network]")),
     ]);
+
     refused(text).stderr_eq(str![[r#"
 error: 5001 locations exceed the limit of 2000
  --> s.toml:6:9
@@ -535,6 +540,7 @@ error: 1001 delays exceed the limit of 1000
    |       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^...^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
 
 "#]]);
+
     let links = "[[network.link]]\nlegs.request = \"1s\"\n".repeat(10_000);
     refused(format!("{SMALL}{links}")).stderr_eq(str![[r#"
 error: 10000 links exceed the limit of 1000

@@ -36,6 +36,7 @@ fn counts_beyond_their_limits_are_refused_at_once() {
             for = "1ms"
         "#}
     };
+
     let own = |count| {
         each(count, |i| {
             format!("p{i} = {{ latitude = 1, longitude = {}.5 }}\n", i % 180)
@@ -78,6 +79,7 @@ fn counts_beyond_their_limits_are_refused_at_once() {
             .stderr();
         assert!(errors.len() < 100_000, "{} bytes of messages", errors.len());
     }
+
     messages.assert_eq(stored(
         "diagnostics/limits/counts_beyond_their_limits_are_refused_at_once",
     ));
@@ -112,6 +114,7 @@ fn a_long_line_of_a_trace_is_refused() {
     let refused =
         scenario::load("s.toml", text.as_bytes(), &[], &files).expect_err("it is too long");
     let error = refused.to_string();
+
     assert_text(
         &error,
         str![[r#"
@@ -138,6 +141,7 @@ fn a_pipe_is_refused() {
         )
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
         .file("trace.toml", small(&[(arrivals, trace)]));
+
     let pipes = [folder.at("pipe"), folder.at("pipe.toml")];
     let made = Command::new("mkfifo")
         .args(pipes)

@@ -39,6 +39,7 @@ fn invalid_consensus_settings() {
         let policy = format!("consensus = {{ {parameters} }}");
         messages.add(&policy, policy_errors(&policy));
     }
+
     messages.assert_eq(stored("diagnostics/policies/invalid_consensus_settings"));
 }
 
@@ -64,6 +65,7 @@ fn invalid_quorum_settings() {
         let policy = format!("quorum = {{ {parameters} }}");
         messages.add(&policy, policy_errors(&policy));
     }
+
     messages.assert_eq(stored("diagnostics/policies/invalid_quorum_settings"));
 }
 
@@ -83,6 +85,7 @@ fn invalid_settings_of_other_policies() {
     ] {
         messages.add(policy, policy_errors(policy));
     }
+
     messages.assert_eq(stored(
         "diagnostics/policies/invalid_settings_of_other_policies",
     ));

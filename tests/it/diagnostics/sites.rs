@@ -41,6 +41,7 @@ fn invalid_sites() {
     ] {
         messages.add(lines, errors(&format!("[site.them]\n{lines}")));
     }
+
     messages.assert_eq(stored("diagnostics/sites/invalid_sites"));
 }
 
@@ -60,6 +61,7 @@ fn invalid_lists() {
             );
         refused(text).add_stderr_to(&mut messages, format!("{of_namespace}{of_clients}"));
     }
+
     messages.assert_eq(stored("diagnostics/sites/invalid_lists"));
 }
 
@@ -86,6 +88,7 @@ fn invalid_clients() {
     ] {
         messages.add(lines, errors(lines));
     }
+
     messages.assert_eq(stored("diagnostics/sites/invalid_clients"));
 }
 
@@ -116,5 +119,6 @@ help: add another, such as `p50`
             service.replica_read = {{ {time} }}"};
         messages.add(time, errors(&site));
     }
+
     messages.assert_eq(stored("diagnostics/sites/mistakes_in_percentiles"));
 }

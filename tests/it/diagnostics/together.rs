@@ -23,6 +23,7 @@ fn errors_of_all_kinds_are_reported_at_once() {
         ("horizon = \"22s\"", "horizon = 22"),
         ("seed = 7", "require = ['stale_rat < 1%']\nseed = 7"),
     ]);
+
     let errors = Folder::empty()
         .file("s.toml", text)
         .edgelag("check s.toml")
@@ -42,6 +43,7 @@ fn invalid_choices_are_reported_together() {
             {fields}
         "#}
     };
+
     let text = small(&[])
         + &namespace(
             "c",
@@ -49,6 +51,7 @@ fn invalid_choices_are_reported_together() {
              keys.popularity.zipf = \"0.99\"",
         )
         + &namespace("d", "replication = \"quorum\"\nkeys.popularity = 3");
+
     let errors = Folder::empty()
         .file("s.toml", text)
         .edgelag("check s.toml")
@@ -100,6 +103,7 @@ error: the scenario has no client `user`
             .exits(2)
             .add_stderr_to(&mut messages, table);
     }
+
     messages.assert_eq(stored(
         "diagnostics/together/a_misspelt_namespace_in_a_path",
     ));
@@ -152,6 +156,7 @@ fn unknown_metrics_get_the_nearest_name() {
             .add_stderr_to(&mut messages, metric);
         assert!(ran.stderr().lines().count() < 10, "{}", ran.stderr());
     }
+
     messages.assert_eq(stored(
         "diagnostics/together/unknown_metrics_get_the_nearest_name",
     ));

@@ -33,6 +33,7 @@ fn misses_of_caches_can_overload_servers() {
             .clients("users", "edge", "arrivals.poisson = '200/s'")
             .table("site.store", "at = 'origin', service.replica_read = '30ms'")
     };
+
     assert!(warns(
         &text("1s"),
         "the load on the servers of origin is about 2.0, because caches miss too often"
@@ -63,6 +64,7 @@ fn a_site_that_loses_its_servers_is_reported() {
             )
             .table("site.second", &format!("at = 'edge', {more}"))
     };
+
     assert_text(
         warnings(&text("bandwidth = '1Gbit/s'")),
         str![[r#"
@@ -95,6 +97,7 @@ fn faults_that_hardly_occur_are_reported() {
                 &format!("what.site-down.at = 'origin', rate = '{rate}', for = '10s'"),
             )
     };
+
     assert!(warns(
         &text("10/d"),
         "fault `rare` occurs about 0.3 times in all trials together"
@@ -124,6 +127,7 @@ fn clients_that_give_up_before_caches_do_are_reported() {
                 &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"),
             )
     };
+
     assert_text(
         warnings(&text("500ms")),
         str![[r#"
@@ -149,6 +153,7 @@ fn monthly_costs_of_partial_days_are_reported() {
                 "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }",
             )
     };
+
     assert_text(
         warnings(&text("1h")),
         str![[r#"
@@ -175,9 +180,11 @@ fn results_contain_the_warnings() {
             .stdout()
             .contains(&format!("- **Note:** {words}"))
     );
+
     let document: serde_json::Value = serde_json::from_str(&ran("--format json").stdout()).unwrap();
     assert!(document["notes"][0].as_str().unwrap().contains(words));
     assert!(folder.text("results/s/run.json").contains(words));
+
     let page = crate::report::page::words(&folder.text("results/s/report.html"));
     assert!(
         page.contains("One trial gives no confidence intervals"),
@@ -204,6 +211,7 @@ fn an_overloaded_link_is_reported() {
                 &format!("at = 'edge', bandwidth = '{bandwidth}'"),
             )
     };
+
     assert!(warns(
         &text("400kbit/s"),
         "the load on the link of edge is 2.00"
@@ -234,6 +242,7 @@ fn reads_that_wait_for_unshared_fetches_are_reported() {
                 "at = 'origin', servers = 100, service.replica_read = '40ms'",
             )
     };
+
     assert!(warns(
         &text("ttl = '0s'"),
         "20 reads a second need 100 ms each"
@@ -250,6 +259,7 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
         "wait for one another"
     ));
     assert!(!warns(&text("ttl = '1s'"), "wait for one another"));
+
     // No key exists, and "not found" is not stored.
     let absent =
         |cache: &str| text(&format!("ttl = '1s', {cache}")).keys("count = 1, existing = 0");
@@ -268,6 +278,7 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
 "#]],
     );
     assert!(!warns(&absent("negative = true"), "wait for one another"));
+
     // Without entries of its own, the edge cache passes all reads on.
     let upper = |edge: &str| {
         text(&format!(
@@ -299,6 +310,7 @@ fn few_percentiles_say_little_about_the_mean() {
                 &format!("at = 'origin', service.replica_read = {{ {time} }}"),
             )
     };
+
     let words = "any mean above 6.7ms; edgelag assumes 17ms";
     assert!(warns(&text("p50 = '12ms', p99 = '80ms'"), words));
     assert_text(

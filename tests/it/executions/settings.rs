@@ -55,6 +55,7 @@ fn assert_executions_agree(case: &Case) -> Agreement {
             );
         }
     }
+
     agreement
 }
 
@@ -98,6 +99,7 @@ fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&Sample)) {
         }
         on_compared(sample);
     });
+
     assert!(
         saving > cases * 2 / 3 && divided_by_key > cases / 20,
         "of {cases}, {saving} save events and {divided_by_key} divide keys"
@@ -128,6 +130,7 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
         }
         on_compared(sample);
     });
+
     assert!(
         saving > cases / 3,
         "of {cases}, {saving} have flows and save events"
@@ -167,6 +170,7 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample
             on_compared(&sampled);
         }
     });
+
     assert!(
         5 * compared >= cases,
         "only {compared} of {cases} were sampled"
@@ -198,6 +202,7 @@ fn executions_agree_on_all_settings() {
         &mut |setting| missing.insert(setting),
         &schema,
     );
+
     assert!(
         missing.len() > 300,
         "the schema has only {} settings",
@@ -215,6 +220,7 @@ fn executions_agree_on_all_settings() {
         };
         visit(&schema, "", Some(&document), &mut found, &schema);
     };
+
     assert_agreement(1_500, &mut note_settings);
     assert_agreement_on_flows(200, &mut note_settings);
     assert_agreement_on_samples(300, &mut note_settings);
@@ -249,6 +255,7 @@ fn visit(
         }
         return;
     }
+
     for branch in ["oneOf", "anyOf", "allOf"]
         .iter()
         .filter_map(|key| schema[key].as_array())
@@ -256,6 +263,7 @@ fn visit(
     {
         visit(branch, name, value, found, all);
     }
+
     for word in schema["enum"]
         .as_array()
         .into_iter()
@@ -266,6 +274,7 @@ fn visit(
             found(format!("{name}={word}"));
         }
     }
+
     for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
         let has_it = value.map(|value| value.get(key));
         let name = format!("{name}.{key}");
@@ -273,6 +282,7 @@ fn visit(
             visit(inner, &name, has_it.flatten(), found, all);
         }
     }
+
     for inner in ["items", "additionalProperties"]
         .iter()
         .filter_map(|key| schema.get(key))

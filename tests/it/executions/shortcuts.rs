@@ -52,6 +52,7 @@ fn only_probes_with_a_certain_answer_are_skipped() {
                 mix = {{ read = 0.5, write = 0.5 }}
             "#}
         });
+
         let [direct, unprobed] =
             [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
         assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
@@ -76,6 +77,7 @@ fn executions_agree_on_who_shares_a_confirmation() {
         namespace = "kv"
         arrivals.poisson = "2e8/s"
     "#};
+
     let scenario = load(text);
     assert_same(
         &run(&scenario, Execution::General, 1),
@@ -103,6 +105,7 @@ fn tokens_of_forgotten_deletes_time_out() {
         sessions.users = 1
         token.when_behind = "wait"
     "#};
+
     let trial = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true)
         .expect("it exceeds no limit");
     assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
@@ -148,6 +151,7 @@ fn reads_of_a_trace_set_their_ttl() {
             10,k,read,60
         "},
     );
+
     for execution in [Execution::Direct, Execution::General] {
         let trial =
             run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
@@ -166,6 +170,7 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
             client.c = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
             namespace.kv = {{ replicas = ["FRA"], replication.{policy} }}
         "#};
+
         let scenario = load_with_file(&text, "time,key,op\n0.1,k,read\n0.1,k,delete\n");
         for execution in [Execution::Direct, Execution::General] {
             let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
@@ -233,6 +238,7 @@ fn only_independent_keys_are_divided() {
         [groups(""), groups("namespace.kv.keys.count = 2_000_000")],
         [4, 4]
     );
+
     for joins in [
         "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
         "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",
@@ -261,6 +267,7 @@ fn threads_keep_the_order_of_a_log() {
         arrivals.poisson = "200/s"
         mix = { read = 0.5, update = 0.5 }
     "#};
+
     let scenario = load(text);
     assert_same(
         &run(&scenario, Execution::General, 1),
@@ -318,6 +325,7 @@ fn a_delete_follows_a_read_in_the_same_instant() {
         client.c = { at = ["LHR", "IAD"], namespace = "kv", trace.file = "t.csv" }
         site.store = { at = "IAD", servers = 1000, service.replica_write = "0ms" }
     "#};
+
     agree(
         text,
         indoc! {"

@@ -94,6 +94,7 @@ fn quorums_without_repair_are_warned_of() {
             .iter()
             .any(|warning| warning.contains("reads stay stale after it"))
     };
+
     assert!(warns("r = 1, w = 2", "at = 'FRA'"));
     assert!(!warns("r = 2, w = 2", "at = 'FRA'"));
     assert!(!warns("r = 1, w = 2, hints = {}", "at = 'FRA'"));
@@ -130,6 +131,7 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
                 ))
                 .clients("writer", "a", "arrivals.every = '10ms', mix.write = 1")
                 .clients("reader", "c", "arrivals.every = '9ms'");
+
             let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
             let mut old = Vec::new();
             for record in history.records {
@@ -142,6 +144,7 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
                     old.extend((behind >= 1_000).then_some(record.begun.as_nanos() / 1_000_000));
                 }
             }
+
             let first = old.first().copied();
             let last = old.last().copied();
             if serves {

@@ -40,6 +40,7 @@ fn behind(limit: &str) -> Vec<u32> {
         60,early,get,n3
         60,late,get,n3
     "};
+
     let text = HINTS.replace("LIMIT", limit);
     let (_, history) = record_trial(&load_with_file(&text, trace).cases[0], 0).expect("it runs");
     let reads = history
@@ -88,6 +89,7 @@ fn propagation_follows_the_replica_that_a_location_reads() {
             catch_up.serves = {serves}
             outages = [{{ replicas = ["IAD"], at = "1s", for = "5s", noticed_after = "500ms" }}]
         "#};
+
         let found = run_all(&load_with_file(
             &text,
             &format!("time,key,op\n{written},k,set\n"),
@@ -140,6 +142,7 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
         )
         .visibility("")
         .clients("c", "dc", "arrivals.poisson = '50/s'");
+
     let when = "at = '30s', for = '100s', noticed_after = '20s'";
     for text in [
         text.clone()
@@ -181,6 +184,7 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
                 "n1",
                 "arrivals.poisson = '50/s', mix = { read = 1, write = 1 }",
             );
+
         let found = run(&text.text());
         agrees_within(
             0.02,
@@ -294,6 +298,7 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
         .with("timeout = '500ms', outages = [{ replicas = ['b', 'c'], at = '10s', for = '20s' }]")
         .visibility("")
         .clients("c", "a", "arrivals.every = '100ms'");
+
     let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
     for record in history.records {
         let begun = record.begun.as_nanos() as f64 / 1e9;
@@ -321,6 +326,7 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
         ),
         ("quorum = { r = 3, w = 1 }", OpKind::Read),
     ];
+
     for (policy, rejected) in policies {
         let text = scenario()
             .trials(1)
@@ -329,6 +335,7 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             .with("timeout = '500ms', outages = [{ replicas = ['c'], at = '10s', for = '20s', noticed_after = '2s' }]")
             .clients("reader", "a", "arrivals.every = '90ms'")
             .clients("writer", "a", "arrivals.every = '70ms', mix.write = 1");
+
         let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
         let mut seen = Vec::new();
         for record in history.records {
@@ -345,10 +352,12 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
                 expected,
                 "{policy}, {begun} s"
             );
+
             if record.kind == OpKind::Read && (12.0..30.0).contains(&begun) {
                 seen.push(record.version);
             }
         }
+
         seen.dedup();
         assert_eq!(seen.len(), 1, "{policy}: {seen:?}");
     }

@@ -32,6 +32,7 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
         };
         faults.iter().fold(text, add_fault).text()
     };
+
     let served = |faults: &[(&str, f64)]| {
         let trial = trial(&text(faults));
         let site = trial.sites[0].as_deref().expect("it has a server");
@@ -42,11 +43,13 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
             site.busy.next_multiple_of(4_000_000),
         )
     };
+
     let waited: u128 =
         (0..63).map(|k| 6 * k).sum::<u128>() + (0..63).map(|k| 378 - 6 * k).sum::<u128>();
     let expected = (waited, 63 * 16_000_000 + 937 * 4_000_000);
     assert_eq!(served(&[("one", 4.0)]), expected);
     assert_eq!(served(&[("one", 2.0), ("two", 2.0)]), expected);
+
     let warnings = load(&text(&[("one", 4.0)])).warnings().concat();
     assert!(
         warnings.contains("servers of here is 1.60 during `fault.one`"),
@@ -80,6 +83,7 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
             "fault.down",
             "what.site-down.at = 'here', at = '10s', for = '2s'",
         );
+
     let trial = trial(&text.text());
     let reads = trial.namespaces[0].all.op(OpKind::Read);
     let millis = |count: u128| (0..count).map(|k| 100 + 50 * k).sum::<u128>();
@@ -112,6 +116,7 @@ fn remote_clients_get_no_value_from_a_failed_link() {
             "fault.down",
             "what.site-down.at = 'NRT', at = '10s', for = '2s'",
         );
+
     let trial = trial(&text.text());
     let reads = trial.namespaces[0].all.op(OpKind::Read);
     assert_eq!(reads.latency.count(), 9);
@@ -143,6 +148,7 @@ fn a_slow_link_may_have_no_added_delay() {
             "sweep",
             "'fault.slow.what.link-slow.added' = ['0ms', '50ms']",
         );
+
     let scenario = load(&text.text());
     let outcomes =
         experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it runs");

@@ -155,6 +155,7 @@ fn the_curve_follows_the_formula_and_is_the_first_chart() {
             checked += 1;
         }
     }
+
     assert!(checked > 30, "{table}");
 
     let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();

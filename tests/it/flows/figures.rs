@@ -256,6 +256,7 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
     let broken = Run::of(&format!("{cut_off}{fault}"))
         .get(Figure::Broken)
         .unwrap();
+
     assert_eq!(
         (broken.value(), broken.flow.as_deref()),
         (1.0, Some("deploy"))

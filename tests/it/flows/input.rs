@@ -180,6 +180,7 @@ fn a_read_that_silently_requires_nothing_is_pointed_out() {
           client.visitors.steps.2.requires = \"nothing\" to confirm"
         ]
     );
+
     let compared = load(&formatdoc! {"
         {separate}
         [variant.a]
@@ -271,6 +272,7 @@ fn only_the_namespaces_of_a_flow_begin_together() {
         leads(&with_settings(&text, &[waiting, "warmup=30s"])),
         [0.0; 3]
     );
+
     let brief = "client.visitors.steps.2.after=500ms";
     assert_eq!(leads(&with_settings(&text, &[brief])), [0.0; 3]);
     assert_eq!(leads(&with_settings(&text, &[cached])), [21.0, 21.0, 0.0]);

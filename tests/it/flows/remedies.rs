@@ -39,6 +39,7 @@ impl Remedies {
                 .map(|step| step.requirement.map(|it| (it.step, it.keep.is_some())))
                 .collect()
         };
+
         for tested in &ranking.tested {
             let changed = context
                 .single_case
@@ -337,6 +338,7 @@ fn costs_are_found_although_every_flow_breaks() {
         assert!(seconds.contains(&time.after.value), "{time:?}");
         assert_eq!(tested.uncompared, None);
     }
+
     assert!(has_cost(
         remedies.get("read at the primary"),
         Figure::READ_P50
@@ -396,6 +398,7 @@ fn a_partial_remedy_is_not_called_the_best_while_a_better_one_is_uncertain() {
             steps = [{ read = 'kv', key = 'index' }, { read = 'kv', key = 'product' }]
         "},
     );
+
     for (command, verdict) in [
         ("why s.toml --trials 4 -o few", "Probably the best remedy: "),
         ("why s.toml", "Best remedy: "),
@@ -491,6 +494,7 @@ fn steps_that_fail_get_retries_and_nothing_about_versions() {
         arrivals.poisson = '10/s'
         steps = [{ write = 'db' }, { read = 'db' }]
     "});
+
     assert_eq!(remedies.patterns()[0], "# retries within # s");
     remedies.assert_removes_all("# retries within # s");
     assert!(

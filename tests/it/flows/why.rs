@@ -134,6 +134,7 @@ fn explain_in(scenario: &Scenario, query: &WhyQuery) -> Vec<Explained> {
             chart: words(&svg).replace('\u{a0}', " "),
         });
     }
+
     explained
 }
 
@@ -435,6 +436,7 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         text.contains("overlapped"),
         "{text}"
     );
+
     if let Some(age) = flow.flow().keep_needed.filter(|&age| age > Span::ZERO) {
         assert!(
             newer.write.unwrap().committed + age <= newer.operation.ended,

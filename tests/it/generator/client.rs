@@ -108,6 +108,7 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
         ]),
         maybe(20, set("flash.crowd", flash_crowd(context))),
     ]);
+
     let closed = all([set("clients", 2), set("think", context.medium())]);
     instead(
         context.percent(Feature::ClosedLoops),

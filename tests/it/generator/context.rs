@@ -138,6 +138,7 @@ fn features(scenarios: &Scenarios) -> impl Strategy<Value = BTreeMap<Feature, u3
                 features.retain(|feature, _| !group.contains(feature));
             }
         }
+
         features
     })
 }

@@ -22,6 +22,7 @@ pub(super) fn outages(context: &Context) -> Part {
         set("noticed_after", context.short()),
         disk(context),
     ]);
+
     let catch_up = all([set("rate", context.rate(&[200])), set("serves", flag())]);
     let percent_together = if context.allows(Feature::Rarities) {
         70
@@ -64,6 +65,7 @@ fn separate_outages(context: &Context) -> Part {
                 start += down + up_again;
             }
         }
+
         outages
     }))
 }
@@ -135,6 +137,7 @@ fn harm(context: &Context) -> Part {
         set("site-down", site_down.clone()),
         set("site-slow", all([set("at", context.some_cities()), slower])),
     ];
+
     if context.allows(Feature::Rarities) {
         kinds.push(set("site-down", site_down));
         kinds.extend(rare_harms(context));
@@ -218,6 +221,7 @@ pub(crate) fn detours(context: &Context) -> Part {
             all([link, fields("added = '80ms', factor = 3")]),
         ),
     ]);
+
     let link_fault = all([set("what", harm), long_period(context)]);
     for (name, percent) in [("first", 100), ("second", 65), ("third", 35)] {
         settings.push(maybe(

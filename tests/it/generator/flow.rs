@@ -68,6 +68,7 @@ pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> Part {
                 all([first.read(), later(context), requirement(context)]),
             ),
         ]);
+
         let visits = array([
             all([second.read(), retries(context)]),
             all([first.read(), later(context), requirement(context)]),

@@ -55,6 +55,7 @@ fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
         set("visibility", visibility(context)),
         context.rarity(40, set("price", fields(PRICE))),
     ]);
+
     let outages = context.feature(Feature::Outages, fault::outages(context));
     all([
         set(
@@ -176,6 +177,7 @@ fn copy(context: &Context) -> Part {
         maybe(50, set("unordered", flag())),
         maybe(25, set("overwrites", true)),
     ]);
+
     let namespace = all([
         set("replicas", replicas.to_vec()),
         set("replication", replication),
@@ -183,6 +185,7 @@ fn copy(context: &Context) -> Part {
         maybe(30, set("cache.edge.ttl", context.lifetime())),
         set("visibility.delays", probe_delays(context)),
     ]);
+
     let readers = all([
         fields("at = 'edges', namespace = 'copy'"),
         set("arrivals.every", context.ticks(&[4, 10])),

@@ -64,6 +64,7 @@ fn scoped(context: &Context) -> Part {
             maybe(100, set("regions", regions)),
         ]));
     }
+
     all([
         one_of(layouts),
         set("scope", one_of(["all", "local", "each"])),

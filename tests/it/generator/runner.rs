@@ -143,6 +143,7 @@ fn shrink(
             tree.complicate()
         };
     }
+
     silence_panics(false);
 
     smallest

@@ -88,6 +88,7 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         arrivals.poisson = '1/d'
         mix = { write = 1 }
     "};
+
     let fault = indoc! {"
         [fault.rare]
         what.site-down.at = 'IAD'

@@ -44,6 +44,7 @@ fn wrong(looks: InterimAnalyses) -> [f64; 2] {
         wrong[0] += u64::from(TRIALS.iter().any(of_goal));
         wrong[1] += u64::from(TRIALS.iter().any(of_pair));
     }
+
     wrong.map(|wrong| wrong as f64 / RUNS as f64)
 }
 

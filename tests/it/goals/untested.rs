@@ -231,6 +231,7 @@ fn rare_operations_do_not_shorten_an_outage() {
             assert_eq!(checks[1].status, Status::Meets, "{rate}, {seed}");
             assert_eq!(value_of(&checks[1]).is_at_least, is_at_least);
         }
+
         assert!(wrongly_met <= 11, "{wrongly_met} at {rate}");
     }
 }

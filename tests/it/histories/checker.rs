@@ -46,12 +46,14 @@ fn op(line: &str) -> Option<Op> {
     else {
         panic!("{line}")
     };
+
     assert!(["read", "write", "delete"].contains(&what), "{line}");
     match (ok, what) {
         ("ok", _) | ("info", "write" | "delete") => {}
         ("fail", _) => return None,
         _ => panic!("{line}"),
     }
+
     let broken = broken
         .split(' ')
         .filter(|name| !name.is_empty())
@@ -103,10 +105,12 @@ pub(crate) fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
     for (place, op) in ops.iter().enumerate() {
         by_client.entry(&op.client).or_default().push(place);
     }
+
     let writer: BTreeMap<(&str, u32), usize> = (0..ops.len())
         .filter(|&place| ops[place].writes)
         .map(|place| ((ops[place].key.as_str(), ops[place].version), place))
         .collect();
+
     // Whether a client had written or read a newer version than `than` before its operation
     // `until`.
     let newer = |until: usize, than: &Op, writes: bool| {
@@ -118,6 +122,7 @@ pub(crate) fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
                 && before(ops, place, until)
         })
     };
+
     let all = ops.iter().enumerate().map(|(at, op)| {
         let own = if op.writes {
             ["monotonic_writes", "writes_follow_reads"]
@@ -132,6 +137,7 @@ pub(crate) fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
         if op.writes {
             return broken;
         }
+
         let seen = by_client[op.client.as_str()]
             .iter()
             .filter(|&&q| !ops[q].writes && before(ops, q, at));
@@ -143,6 +149,7 @@ pub(crate) fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
                 }
             }
         }
+
         broken
     });
     all.collect()
@@ -180,6 +187,7 @@ fn is_key_linearizable(ops: &[&Op]) -> bool {
         assert!(earlier.is_none(), "values differ: {write:?}");
         begun.insert(&write.value, write.start);
     }
+
     for read in ops.iter().filter(|op| !op.writes) {
         let Some(zone) = zones.get_mut(read.value.as_str()) else {
             return false;
@@ -190,6 +198,7 @@ fn is_key_linearizable(ops: &[&Op]) -> bool {
         zone.end = zone.end.min(i128::from(read.end));
         zone.start = zone.start.max(i128::from(read.start));
     }
+
     let (forward, backward): (Vec<Zone>, Vec<Zone>) =
         zones.values().partition(|zone| zone.end < zone.start);
     let overlap = |a: &Zone, b: &Zone| a.end < b.start && b.end < a.start;

@@ -27,6 +27,7 @@ fn a_history_goes_to_standard_output_or_a_file() {
         Some("client,op,key,value,start_ns,end_ns,ok,version")
     );
     assert!(lines.all(|line| line.starts_with("users/FRA/") || line.starts_with("users/SIN/")));
+
     let into_file = "history export small.toml --trial 2 --out h.csv";
     folder
         .edgelag(into_file)
@@ -36,6 +37,7 @@ fn a_history_goes_to_standard_output_or_a_file() {
         .prints_nothing();
     assert_eq!(folder.text("h.csv"), printed);
     assert_eq!(folder.names("."), ["h.csv", "small.toml"]);
+
     let other = folder
         .edgelag("history export small.toml --trial 3")
         .run()
@@ -64,6 +66,7 @@ fn without_sessions_each_operation_is_a_client() {
         .iter()
         .filter_map(|line| line.split(',').nth(1))
         .collect();
+
     assert_eq!(ops, ["read", "write"]);
     let end = |line: &str| line.split(',').nth(5).map(str::to_owned);
     let start = |line: &str| line.split(',').nth(4).map(str::to_owned);
@@ -92,6 +95,7 @@ fn invalid_exports_are_refused() {
             .prints_nothing()
             .add_stderr_to(&mut messages, args);
     }
+
     messages.assert_eq(stored("histories/command/invalid_exports_are_refused"));
 
     folder
@@ -107,6 +111,7 @@ fn invalid_exports_are_refused() {
         |run, set| run.set(set),
     );
     let refused = run.run().exits(2).prints_nothing();
+
     assert_text_like(
         refused.stderr(),
         str![[r#"
@@ -134,6 +139,7 @@ fn invalid_sessions_are_reported() {
             .prints_nothing()
             .add_stderr_to(&mut messages, sessions);
     }
+
     messages.assert_eq(stored("histories/command/invalid_sessions_are_reported"));
 
     let folder = small("sessions = { users = 5, route_change = 0.1 }");
@@ -152,6 +158,7 @@ error: `route_change` has no effect: these clients have only one location
    = help: add locations to `at`, or remove `route_change`
 
 "#]]);
+
     let folder =
         small("sessions = { users = 5, read_back = { at = \"FRA\", after.constant = \"1s\" } }");
     let idle = folder

@@ -52,6 +52,7 @@ fn random_history(shape: Shape, seed: u64) -> Vec<SessionOp> {
             ended: begun + Span::from_nanos(rng.random_range(1..8)),
         });
     }
+
     history
 }
 
@@ -92,6 +93,7 @@ fn by_definition(history: &[SessionOp], op: &SessionOp) -> (ViolatedGuarantees, 
             has_other_client = true;
         }
     }
+
     (violated.into_iter().collect(), has_other_client)
 }
 
@@ -114,6 +116,7 @@ fn the_search_finds_what_the_definition_says() {
             with_other_client += usize::from(has_other_client);
         }
     }
+
     assert!(with_other_client > 1_000, "{with_other_client}");
 }
 

@@ -45,6 +45,7 @@ fn csv(history: &str) -> String {
             value.replace('-', "")
         );
     }
+
     csv
 }
 
@@ -105,6 +106,7 @@ fn proves(all: &[Op], part: &[usize], guarantee: &str) -> bool {
             .any(|op| is_equal(op) && write.end < op.start && op.end < read.start);
         !read.writes && is_equal(write) && write.start <= read.end && !is_replaced
     };
+
     let lacks = |at: usize| !part.contains(&at) && ops.iter().any(|read| is_source(&all[at], read));
     let has_order = |key| {
         has_order(
@@ -230,6 +232,7 @@ fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
                 proves(&all, &every, name),
                 "{name}: {history}"
             );
+
             if finding.violations > 0 {
                 let among = if repeats && at == 0 { &witness } else { &every };
                 assert!(
@@ -246,6 +249,7 @@ fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
             }
         }
     }
+
     assert!(
         violated.iter().all(|&count| count > 50) && searched > 10,
         "{violated:?} {searched}"
@@ -275,6 +279,7 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
                     .collect(),
             );
         }
+
         for &next in rest
             .iter()
             .filter(|&&at| rest.iter().all(|&other| all[other].end >= all[at].start))
@@ -284,6 +289,7 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
             done.pop();
         }
     }
+
     let mut verdicts = [0; 3];
     for index in 0..600 {
         let history = random_history(index, false, false);
@@ -292,6 +298,7 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
         orders(&mut Vec::new(), &all, &mut possible);
         let findings = findings(&csv(&history));
         let judged: Vec<_> = possible.iter().map(|ops| broken(ops)).collect();
+
         for finding in &findings[1..] {
             let mut violated = judged
                 .iter()
@@ -313,6 +320,7 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
             }
         }
     }
+
     assert!(verdicts.iter().all(|&count| count > 20), "{verdicts:?}");
 }
 

@@ -116,6 +116,7 @@ fn names_in_a_share_are_escaped() {
     fs::create_dir(shard.0.at("results/s-shards/other")).unwrap();
     let other = "results/s-shards/other/trials.edgelag";
     fs::write(shard.0.at(other), joined(&shard.1)).unwrap();
+
     let title = "\u{1b}]0;title\u{7}\u{9b}31m".to_owned();
     for forged in [
         JournalHeader {
@@ -153,6 +154,7 @@ fn trials_with_invalid_dimensions_are_refused() {
         trial
     };
     let (no_slices, nanos): (Vec<u64>, u64) = (Vec::new(), 1_000);
+
     for (what, forged) in [
         ("no namespace", change(&|trial| trial.namespaces.clear())),
         (
@@ -204,6 +206,7 @@ fn trials_with_invalid_dimensions_are_refused() {
         );
         ran.exits(2).prints_nothing();
     }
+
     merge_with(&shard, 1, encode(case, trial, &honest)).exits(0);
 }
 

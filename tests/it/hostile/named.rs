@@ -29,6 +29,7 @@ fn an_export_replaces_regular_files_only() {
             .unwrap()
             .success()
     );
+
     let reader = Command::new("cat")
         .arg(folder.at("pipe"))
         .stdout(std::process::Stdio::piped())
@@ -45,6 +46,7 @@ fn an_export_replaces_regular_files_only() {
             .stdout()
             == history
     );
+
     folder
         .edgelag(EXPORT)
         .arg("/dev/full")
@@ -55,6 +57,7 @@ error: writing /dev/full: No space left on device (os error 28)
 
 "#]]);
     folder.edgelag(EXPORT).arg(".").run().exits(4);
+
     assert_eq!(
         folder.names("."),
         ["h.csv", "link.csv", "pipe", "small.toml", "target.csv"]
@@ -129,6 +132,7 @@ fn read_errors_are_io_failures() {
 error: cannot read the scenario /proc/self/mem: Input/output error (os error 5)
 
 "#]]);
+
     let beside = |setting: &str| folder.edgelag("check small.toml").set(setting).run();
     beside("network.rtt={ matrix = \"/proc/self/mem\" }")
         .exits(4)
@@ -150,6 +154,7 @@ error: cannot read `nowhere.csv`: No such file or directory (os error 2)
   |             ^^^^^^^^^^^^^^^^^^^^^^^^^^
 
 "#]]);
+
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     folder
@@ -180,14 +185,17 @@ fn system_limits_are_failures() {
             .unwrap();
         (ran.status.code(), String::from_utf8(ran.stderr).unwrap())
     };
+
     let (code, said) = limited("-f 8", "run small.toml -q -o out --seed 8");
     assert!(
         code == Some(4) && said.contains("File too large"),
         "{code:?}: {said}"
     );
+
     // Trials that were saved before the failure stay.
     let _ = fs::remove_file(folder.at("out/trials.edgelag"));
     assert!(folder.results("out") == before, "{:?}", folder.names("out"));
+
     let (code, said) = limited(
         "-v 400000",
         // Each key that is written needs memory.
@@ -198,6 +206,7 @@ fn system_limits_are_failures() {
         code == Some(4) && said.contains("memory allocation"),
         "{code:?}: {said}"
     );
+
     // Rust aborts the program in this case. The lock file remains but is not locked.
     assert_eq!(folder.bytes("out/.edgelag.lock"), b"");
     fs::remove_file(folder.at("out/.edgelag.lock")).unwrap();

@@ -37,6 +37,7 @@ fn a_list_of_one_key_is_a_read_past_the_caches() {
         stale += lists.judged.stale;
         failed += lists.failed.iter().sum::<u64>();
     });
+
     assert!(
         stale > 500 && failed > 100,
         "tried on {stale} stale keys and {failed} failures"
@@ -74,6 +75,7 @@ fn each_list_ends_exactly_once() {
         all_lists += lists.started();
         failed += lists.failed.iter().sum::<u64>();
     });
+
     assert!(
         all_lists > 20_000 && failed > 500,
         "tried on {all_lists} lists, {failed} of which failed"

@@ -55,6 +55,7 @@ fn without_observers(mut seen: Observations, other: &Observations) -> String {
             }
         }
     }
+
     format!("{seen:?}")
 }
 
@@ -172,6 +173,7 @@ fn probes_do_not_trigger_read_repair() {
                 .any(|probes| probes.of > 0)
         );
     }
+
     let rate = stale as f64 / reads as f64;
     assert!((rate - 0.151).abs() < 0.015, "{rate}");
     for policy in [
@@ -208,6 +210,7 @@ fn probes_do_not_use_quotas() {
         arrivals.poisson = "2/s"
         mix = { write = 1 }
     "#};
+
     let mut answered = 0;
     let mut failed = 0;
     for trial in trials(text, "", "") {
@@ -215,6 +218,7 @@ fn probes_do_not_use_quotas() {
         answered += writes.latency.count();
         failed += writes.failed.iter().sum::<u64>();
     }
+
     let share = answered as f64 / (answered + failed) as f64;
     assert!((share - 0.992).abs() < 0.003, "{share}");
 }
@@ -251,6 +255,7 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
         at = "10s"
         for = "20s"
     "#};
+
     let answered = |old: &str| -> u64 {
         let probes = &trials(text, "OLD", old)[0].namespaces[0].all.probes;
         probes.iter().flatten().map(|probes| probes.of).sum()

@@ -58,6 +58,7 @@ fn reads_with_leases_are_overdue_by_at_most_a_purge() {
             }
         }
     });
+
     assert!(
         stale_reads > 1_000,
         "the bound was not tried: {stale_reads} stale reads"
@@ -90,6 +91,7 @@ fn lost_purges_change_nothing() {
 
         rows_with_purges += purges.iter().filter(|row| row.estimate.value > 0.0).count();
     });
+
     assert!(
         rows_with_purges >= 40,
         "purges were sent in {rows_with_purges} rows only"
@@ -125,6 +127,7 @@ fn without_expiry_purges_make_no_read_staler() {
                 after += stale_reads_of(purged);
             }
         });
+
     assert!(
         before > 1_000 && after * 4 < before * 3,
         "{before} stale reads without purges, {after} with them"

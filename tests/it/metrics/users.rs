@@ -51,6 +51,7 @@ fn shares_match_the_history() {
     let reads: Vec<&Record> = started.into_iter().filter(is_answered_read).collect();
     let not_found = share(&reads, |record| record.version.is_absent());
     assert_eq!(found.read("not_found", "rate").value, not_found);
+
     // The hottest 1 % of 200 keys are the first two.
     let (hot, others): (Vec<&Record>, Vec<&Record>) =
         reads.into_iter().partition(|record| record.key.0 < 2);
@@ -80,6 +81,7 @@ fn read_backs_match_the_history() {
         let read = history.records.iter().find(is_read_back)?;
         (read.measured && read.status() == Status::Done).then_some(read.version < write.version)
     });
+
     let read_backs: Vec<bool> = read_backs.collect();
     let stale = read_backs.iter().filter(|&&is_stale| is_stale).count();
     assert_eq!(

@@ -52,6 +52,7 @@ fn cities_name_locations() {
             "seed = 7\nrequire = ['stale_rate{location=\"Tokyo\"} < 10%']",
         ),
     ]);
+
     assert_eq!(
         found,
         [
@@ -76,6 +77,7 @@ fn weights_follow_the_population() {
         weights,
     ]);
     let total = 18_804.0 + 9_304.0 + 37_393.0;
+
     for ((name, rate), thousands) in
         found
             .iter()
@@ -128,6 +130,7 @@ error: unknown key `tops`
 
 "#]],
     );
+
     let cloud = "edges = [\"FRA\", \"aws:eu-central-1\"]";
     let weights = "[client.users]\nweights = \"population\"";
     let folder = Folder::empty().file(
@@ -168,6 +171,7 @@ fn places_are_listed() {
         })
         .collect()
     };
+
     assert_eq!(codes("").len(), 344 + 108);
     assert_eq!(codes("nyc"), ["JFK"]);
     let people = |filter: &str| {
@@ -177,6 +181,7 @@ fn places_are_listed() {
             .exits(0)
             .stdout()
     };
+
     assert!(
         people("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n")
             && people("GND").contains(" ~4 k  ")
@@ -186,6 +191,7 @@ fn places_are_listed() {
         codes("DE").iter().all(|code| code != "ADL"),
         "Adelaide is not in Germany"
     );
+
     folder
         .edgelag("list places atlantis")
         .run()
@@ -209,6 +215,7 @@ fn explanations_and_traces_accept_cities() {
             .exits(0)
             .stdout()
     };
+
     assert_eq!(explained("frankfurt"), explained("FRA"));
     folder
         .edgelag("why small.toml --location London")

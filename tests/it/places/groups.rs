@@ -45,6 +45,7 @@ fn lists_can_contain_groups() {
     );
     assert_eq!(with("['JFK', 'edges']"), ["JFK", "FRA", "SIN", "LHR"]);
     assert_eq!(with("['SIN', 'europe']"), ["SIN", "FRA", "LHR"]);
+
     let error = try_load(&TEXT.replace("'JFK', 'aws", "'FRA', 'aws"), "").unwrap_err();
     assert_text(
         &error,
@@ -57,6 +58,7 @@ error: `FRA` is listed twice
 
 "#]],
     );
+
     let error = try_load(&TEXT.replace("'LHR', 'JFK'", "'edges'"), "").unwrap_err();
     assert_text(
         &error,
@@ -79,6 +81,7 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
     let case = &load(&text).cases[0];
     assert_eq!(names(case, &case.populations[0].at), ["FRA", "LHR"]);
     assert_eq!(case.locations.len(), 4, "SIN is not used");
+
     for region in ["europe", "Europe"] {
         let text = format!(
             "{TEXT}fault.f = {{ what.site-down.at = '{region}', at = '1s', for = '1s' }}\n"
@@ -91,6 +94,7 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
         at.sort_unstable();
         assert_eq!(at, ["FRA", "LHR", "aws:eu-north-1"]);
     }
+
     let outage = "replicas = ['europe'], at = '1s', for = '1s'";
     let text = TEXT.replace(
         "keys.count = 1",
@@ -100,6 +104,7 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
     else {
         panic!("replicas are down")
     };
+
     assert_eq!(down[..], [ReplicaIx(0), ReplicaIx(2)]);
     let error = try_load(&TEXT.replace("at = 'edges'", "at = 'south-america'"), "").unwrap_err();
     assert_text(
@@ -154,6 +159,7 @@ fn copies_at_each_edge_follow_the_workload() {
                 client.c = {{ at = {at}, namespace = 'kv', arrivals.poisson = '9/s' }}
                 compare.systems = ['{system}', 'etcd']
             "};
+
             let case = &load(&text).cases[0];
             let replicas = &case.namespaces[0].placement.at;
             let edges = &case.populations[0].at;

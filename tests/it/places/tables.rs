@@ -90,6 +90,7 @@ impl Tables {
                 *sum += value;
             }
         }
+
         sums.into_iter()
             .map(|(key, [all, places])| (key, all, places))
             .collect()

@@ -96,5 +96,6 @@ fn mistakes_are_reported() {
         let text = format!("{POSTGRES}namespace.kv.replicas = {value}");
         messages.add(value.replace('\n', " "), errors_of(&text));
     }
+
     messages.assert_eq(stored("planning/mistakes_in_combinations"));
 }

@@ -82,6 +82,7 @@ fn it_fits_every_preset() {
         assert!(operations < 4e6, "{options}: {operations}");
         assert!(case.populations[0].writes_per_second() > 0.0);
     }
+
     assert!(warnings.is_empty(), "{warnings:#?}");
 }
 

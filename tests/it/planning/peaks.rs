@@ -204,5 +204,6 @@ fn mistakes_are_reported() {
     ] {
         messages.add(new.replace('\n', " "), errors_of(&valid.replace(old, new)));
     }
+
     messages.assert_eq(stored("planning/mistakes_in_peaks"));
 }

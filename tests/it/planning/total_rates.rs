@@ -153,5 +153,6 @@ fn mistakes_are_reported() {
         let heading = keys.replace('\n', ", ");
         messages.add(heading, errors_of(&format!("{FOUR_CITIES}{keys}")));
     }
+
     messages.assert_eq(stored("planning/mistakes_in_total_rates"));
 }

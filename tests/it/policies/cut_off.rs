@@ -57,6 +57,7 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
         here.map(|record| (seconds(record.begun), record.failure))
             .collect()
     };
+
     let here = reads("a");
     for &(begun, failure) in &here {
         let answered = !(10.5..20.0).contains(&begun);
@@ -67,6 +68,7 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
             "{begun} {failure:?}"
         );
     }
+
     let last_failure = |reads: &[(f64, Option<Failure>)]| {
         reads
             .iter()
@@ -74,12 +76,14 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
             .map(|&(begun, _)| begun)
             .fold(0.0, f64::max)
     };
+
     let there = reads("b");
     assert!(
         there
             .iter()
             .any(|&(begun, failure)| failure.is_some() && begun > 10.0)
     );
+
     let healed = last_failure(&there);
     assert!((10.5..12.15).contains(&healed), "{healed}");
     let stale = history
@@ -162,6 +166,7 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
         r2,r4,1
         r3,r4,2
     "};
+
     for policy in [
         "primary-backup = { primary = 'r1', ",
         "consensus = { leader = 'r1', reads = 'local', ",
@@ -180,6 +185,7 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
                 "fault.cut",
                 "what.link-down = { from = 'r2', to = ['r1', 'r3'] }, at = '10s', for = '1h'",
             );
+
         let scenario = load_with_file(&text.text(), round_trips);
         let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
         for record in history.records.iter().filter(|record| !record.writes()) {

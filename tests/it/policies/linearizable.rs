@@ -148,6 +148,7 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
             policy::primary_backup_with(context, &modes, ReadFrom::Nearest)
         },
     ]);
+
     let without_primary = scenarios
         .policies(&[policy::multi_primary, policy::gossip])
         .replace(
@@ -167,5 +168,6 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
             operations += returns.len();
         });
     }
+
     assert!(operations > 20_000, "{operations}");
 }

@@ -40,6 +40,7 @@ fn compare_and_set_and_an_owner_lose_no_update() {
         updates += all;
         retries += tally.all.op(OpKind::Update).retries;
     });
+
     assert!(
         updates > 10_000 && retries > 1_000,
         "{updates} updates, {retries} retries"

@@ -30,6 +30,7 @@ fn published_cards_are_current() {
 fn each_large_deviation_has_a_reason() {
     let cards = published_cards();
     let mut deviations = 0;
+
     // Names of metrics may continue in the next line; a rule ends each row. A table ends with its
     // notes, whose further lines are indented.
     let lines: Vec<&str> = cards.lines().collect();
@@ -60,5 +61,6 @@ fn each_large_deviation_has_a_reason() {
         assert!(note.join(" ").contains("; "), "{line}\n{note:?}");
         deviations += 1;
     }
+
     assert!(deviations > 0);
 }

@@ -25,6 +25,7 @@ fn strongly_consistent_presets_are_never_stale() {
         "consul",
         "consul-consistent",
     ];
+
     for name in strong {
         // Each replica is down in turn, and returns without the writes that it has missed.
         let scenario = load(find(name), &[]);
@@ -40,6 +41,7 @@ fn strongly_consistent_presets_are_never_stale() {
                 4 + 7 * at
             )
         };
+
         let outages: Vec<String> = namespaces[0]
             .placement
             .at
@@ -48,6 +50,7 @@ fn strongly_consistent_presets_are_never_stale() {
             .take(4)
             .map(outage)
             .collect();
+
         // The quorums of Riak are sloppy, so it promises nothing then.
         let outages = if name == "riak" {
             String::new()

@@ -101,6 +101,7 @@ fn leaders_are_replaced_after_the_published_times() {
         // The remote region takes over after "a few seconds".
         ("foundationdb", "IAD", 1.0..4.0),
     ];
+
     for (name, leader, expected) in systems {
         let outage =
             format!("namespace.kv.outages=[{{ replicas = ['{leader}'], at = '5s', for = '30s' }}]");

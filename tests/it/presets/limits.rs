@@ -32,6 +32,7 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
         });
         warnings.collect::<Vec<_>>()
     };
+
     let read = "'50/s'";
     let cloudfront = on("count = 50_000", read, "cloudfront-kvs");
     assert_eq!(
@@ -49,6 +50,7 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
         on("count = 1, size.constant = '2kB'", read, "cloudfront-kvs")[0]
             .contains("values of 2 kB; the limit is 1 KiB")
     );
+
     // These writes arrive at each of two locations.
     assert!(on("count = 200", "'50/s', mix.write = 1", "litefs").is_empty());
     assert!(
@@ -163,6 +165,7 @@ fn a_system_beyond_its_limits_is_not_ranked() {
             .contains("CloudFront KVS is not allowed: it has 50 MB of values; the limit is 5 MB."),
         "{text}"
     );
+
     let is_ranking = |line: &&str| {
         ["Fewest", "Lowest"]
             .iter()
@@ -192,5 +195,6 @@ fn presets_respect_their_own_limits() {
         );
         limited += u32::from(loaded.cases[0].namespaces[0].limits.is_some());
     }
+
     assert!(limited >= 20, "{limited}");
 }

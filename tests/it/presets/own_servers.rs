@@ -17,6 +17,7 @@ fn is_overloaded(preset: &str, location: &str, rate: u32) -> bool {
         "warmup=0s",
         "horizon=200ms",
     ];
+
     let warnings = load(find(preset), &settings).warnings();
     warnings
         .iter()

@@ -30,6 +30,7 @@ fn each_value_of_a_system_has_a_mark() {
             }
         }
     }
+
     assert!(
         unmarked.is_empty(),
         "no citation, ASSUMPTION, FITTED or MEASURED in the line or directly above:\n{}",
@@ -69,6 +70,7 @@ fn each_cited_source_is_listed() {
             }
         }
     }
+
     assert!(unlisted.is_empty(), "{unlisted:?}");
 }
 

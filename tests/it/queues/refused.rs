@@ -36,6 +36,7 @@ fn writes_rejected_by_a_full_backup_are_resent() {
         1.55,there,get,a
         3,there,get,a
     "};
+
     let (_, history) =
         record_trial(&load_with_file(WORLD, trace).cases[0], 0).expect("nothing waits forever");
     let behind: Vec<u32> = history

@@ -30,6 +30,7 @@ pub(super) fn exit_codes() -> String {
     let (_, list) = help
         .split_once("\nExit codes:\n")
         .expect("the help lists exit codes");
+
     let mut codes: Vec<(&str, String)> = Vec::new();
     for line in list.lines().take_while(|line| line.starts_with("  ")) {
         let first = line.trim_start().split(' ').next().unwrap();
@@ -40,10 +41,12 @@ pub(super) fn exit_codes() -> String {
             *meaning = format!("{meaning} {}", line.trim());
         }
     }
+
     assert!(
         codes.len() > 4,
         "exit codes are no longer found in `edgelag run --help`:\n{list}"
     );
+
     let mut page = head(
         "Exit codes",
         "`edgelag run` ends with one of the following codes, and so do the other commands. For \
@@ -51,6 +54,7 @@ pub(super) fn exit_codes() -> String {
          For `history verify`, 1 means that a guarantee is violated, and 3 that one is undecided. \
          `report` ends with 5 if trials are missing, so that the results are partial.",
     );
+
     page += "\n| Code | Meaning |\n|---|---|\n";
     for (code, meaning) in codes {
         let _ = writeln!(page, "| {code} | {} |", cell(&meaning));
@@ -83,6 +87,7 @@ pub(super) fn files() -> String {
     let mut page = head("Files", about);
     page += "\n| File | Content |\n|---|---|\n";
     page += "| `report.html` | The answer with its charts on one page; works offline. |\n";
+
     for table in TABLES {
         let anchor = anchor(table.name);
         let _ = writeln!(
@@ -92,6 +97,7 @@ pub(super) fn files() -> String {
             cell(table.about)
         );
     }
+
     page += "| `*.svg` | The [charts](#charts) of the page, one in each file. With `--png` also as PNG. |\n";
     page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it; \
              all that the page shows; and the SHA-256 of each other file. A file that you have \
@@ -117,6 +123,7 @@ pub(super) fn metrics() -> String {
                  default.\n\n*Independent* names the events that count as independent where a \
                  share is 0 or 1: one late write, for example, makes many stale reads. All other \
                  intervals rest on independent trials.";
+
     let mut page = head("Metrics", about);
     page += "\n| Figure | Label in tables | With a fault or a peak |\n|---|---|---|\n";
     for figure in edgelag_core::case::Figure::all_named() {
@@ -127,6 +134,7 @@ pub(super) fn metrics() -> String {
         };
         page += &format!("| `{}` | {} | {period} |\n", figure.name(), figure.label());
     }
+
     page +=
         "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";
     page += "|---|---|---|---|---|---|---|---|\n";
@@ -144,6 +152,7 @@ pub(super) fn metrics() -> String {
             Independent::Bursts => "bursts of writes",
             Independent::Changes => "changes",
         };
+
         let Metric {
             name,
             meaning,
@@ -151,6 +160,7 @@ pub(super) fn metrics() -> String {
             ops,
             ..
         } = metric;
+
         let ops = ops
             .iter()
             .map(|op| format!("`{op}`"))
@@ -163,12 +173,14 @@ pub(super) fn metrics() -> String {
             stats(metric),
             ops,
         ];
+
         let _ = writeln!(
             page,
             "| `{name}` | {} | {better} | {independent} |",
             cells.join(" | ")
         );
     }
+
     page
 }
 
@@ -181,6 +193,7 @@ fn stats(metric: &Metric) -> String {
             .collect::<Vec<_>>()
             .join(", ")
     };
+
     match (metric.stats, metric.at_locations) {
         (all, at) if all == at => list(all),
         (all, []) => format!("{}; not by location", list(all)),

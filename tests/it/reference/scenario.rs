@@ -55,6 +55,7 @@ pub(super) fn page() -> String {
         anchors: BTreeSet::new(),
         prefix: String::new(),
     };
+
     writer.section(
         &Section {
             path: String::new(),
@@ -64,6 +65,7 @@ pub(super) fn page() -> String {
         "Top level",
     );
     writer.open_sections();
+
     let mut written = BTreeSet::new();
     while let Some((&name, &schema)) = writer
         .shared
@@ -86,6 +88,7 @@ pub(super) fn page() -> String {
         );
         writer.open_sections();
     }
+
     writer.page
 }
 
@@ -105,6 +108,7 @@ impl<'s> Writer<'s> {
             self.anchors.insert(anchor(heading)),
             "two sections are called {heading}"
         );
+
         let is_nested = section.path.replace(".NAME", "").contains('.') || !self.prefix.is_empty();
         let _ = write!(
             self.page,
@@ -119,6 +123,7 @@ impl<'s> Writer<'s> {
             let _ = write!(self.page, "\n{}\n", sentence(&format!("either {kinds}")));
             return;
         }
+
         let later = self.open.len();
         let rows = self.rows(section);
         self.open[later..].reverse();
@@ -142,6 +147,7 @@ impl<'s> Writer<'s> {
             let described = described(property);
             rows += &self.row(&section.path, key, property, described);
         }
+
         for choice in choices(section.schema).into_iter().flatten() {
             let choice = choice.as_object().unwrap();
             match (
@@ -167,6 +173,7 @@ impl<'s> Writer<'s> {
                 }
             }
         }
+
         rows
     }
 
@@ -215,6 +222,7 @@ impl<'s> Writer<'s> {
             let choices = choices.iter().map(|choice| choice.as_object().unwrap());
             let choices =
                 choices.filter(|choice| choice.get("type").is_none_or(|kind| kind != "null"));
+
             // Every number can be uncertain; the page says so once.
             let choices = choices.filter(|choice| {
                 choice
@@ -240,6 +248,7 @@ impl<'s> Writer<'s> {
             });
             return format!("[{what}](#{})", anchor(&self.heading(path)));
         }
+
         let kind = match schema.get("type") {
             Some(Value::Array(kinds)) => kinds[0].as_str(),
             kind => kind.and_then(Value::as_str),

@@ -70,6 +70,7 @@ fn ttl0_strict_own_fetches() {
         seconds: (10, 300),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.0, 0.0),
         Recorded("lat_mean", 58.173_085_6, 0.172_446_778),
@@ -111,6 +112,7 @@ fn ttl0_strict_coalesced() {
         seconds: (10, 1000),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.000_152_860_962, 2.768_582_15e-05),
         Recorded("mean_k", 0.000_152_860_962, 2.768_582_15e-05),
@@ -157,6 +159,7 @@ fn ttl5s_partial_one_key() {
         seconds: (100, 20000),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.607_342_757, 0.002_908_040_57),
         Recorded("mean_k", 1.209_970_48, 0.009_422_099_15),
@@ -206,6 +209,7 @@ fn ttl30s_zipf_three_edges() {
         seconds: (100, 1500),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.498_400_569, 0.001_460_846_75),
         Recorded("mean_k", 2.409_805_82, 0.024_397_431_1),
@@ -254,6 +258,7 @@ fn ttl2s_slow_origin_own_fetches() {
         seconds: (10, 4000),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.065_931_767_9, 0.000_807_752_109),
         Recorded("mean_k", 0.071_029_477, 0.000_890_795_908),
@@ -302,6 +307,7 @@ fn ttl1s_five_replicas_coalesced() {
         seconds: (10, 2000),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.248_612_699, 0.001_457_133_12),
         Recorded("mean_k", 0.369_417_178, 0.003_271_535_47),

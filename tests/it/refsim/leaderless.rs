@@ -57,6 +57,7 @@ fn leaderless_n5r2w2_busy_lognormal() {
         seconds: (2, 120),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.000_289_750_085, 3.744_244_9e-05),
         Recorded("mean_k", 0.000_289_750_085, 3.744_244_9e-05),
@@ -98,6 +99,7 @@ fn leaderless_n3r2w2_strict() {
         seconds: (1, 60),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.0, 0.0),
         Recorded("lat_mean", 18.221_154_9, 0.036_313_251_4),
@@ -134,6 +136,7 @@ fn leaderless_n3r1w1_one_busy_key() {
         seconds: (1, 1000),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.234_809_703, 0.001_367_134_19),
         Recorded("mean_k", 0.276_678_105, 0.001_674_938_31),
@@ -177,6 +180,7 @@ fn leaderless_n3r2w1_zipf_wide_lognormal() {
         seconds: (5, 400),
     }
     .run();
+
     let recorded = [
         Recorded("stale_rate", 0.023_842_675_1, 0.000_458_511_569),
         Recorded("mean_k", 0.024_296_296_3, 0.000_488_516_109),

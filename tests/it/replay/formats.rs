@@ -126,6 +126,7 @@ error: `t.csv`: it has no column 9; its first line has 7 fields
 
 "#]],
     );
+
     let read = load(&format!(", header = false, {help}"), TWITTER, "").expect("all is given");
     assert_eq!(
         begun(&read),
@@ -225,6 +226,7 @@ error: all 2 rows of `t.csv` cannot be replayed
 
 "#]],
     );
+
     let read = load(", unit = \"ms\"", millis, "").expect("the unit is given");
     assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
     let dates = indoc! {"
@@ -234,6 +236,7 @@ error: all 2 rows of `t.csv` cannot be replayed
         2024-05-01T02:00:02+02:00,a,put
     "};
     let read = load("", dates, "").expect("dates are times");
+
     assert_eq!(
         begun(&read),
         [(0, "read", 0), (1_250, "read", 1), (2_000, "write", 0)]
@@ -260,11 +263,13 @@ error: `t.csv` has 1 row that cannot be replayed
 
 "#]],
     );
+
     let read = load("", trace, "skip_bad_rows = true").expect("the other rows are valid");
     assert_eq!(
         begun(&read),
         [(0, "read", 0), (1_000, "read", 1), (5_000, "read", 2)]
     );
+
     let error = load(
         "",
         "time,key\n1,a\n15,x\n3,c\n4,d\n",
@@ -303,6 +308,7 @@ fn keys_are_counted_in_the_trace() {
             at = "SJC"
             namespace = "kv"
         "#};
+
         let load = |clients: &str| try_load(&format!("{text}{clients}"), "time,key\n1,a\n2,b\n");
         let error =
             load("arrivals.poisson = \"1/s\"\n").expect_err("the number of keys is unknown");
@@ -311,6 +317,7 @@ fn keys_are_counted_in_the_trace() {
             load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
         assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
     }
+
     messages.assert_eq(stored("replay/formats/keys_are_counted_in_the_trace"));
 }
 
@@ -339,6 +346,7 @@ fn replays_say_what_their_intervals_cover() {
         )
         .file("replay.toml", &replay)
         .file("both.toml", format!("{replay}{others}"));
+
     for (scenario, is_replay) in [("replay", true), ("both", false)] {
         let text = folder
             .edgelag(&format!("run {scenario}.toml"))

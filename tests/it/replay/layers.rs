@@ -51,6 +51,7 @@ fn a_trace_replaces_inherited_arrivals() {
     let replays = |scenario: Scenario| scenario.cases[0].populations[0].trace.is_some();
     let over = format!("extends = \"base.toml\"\nclient.users.{REPLAYED}");
     assert!(load(&over, &base).is_ok_and(replays));
+
     let variant = format!("{base}[variant.as-it-is]\n[variant.recorded.client.users]\n{REPLAYED}");
     let variants = load(&variant, "").expect("it is right").cases;
     assert!(
@@ -58,6 +59,7 @@ fn a_trace_replaces_inherited_arrivals() {
             .iter()
             .any(|case| case.populations[0].trace.is_some())
     );
+
     let base = formatdoc! {r#"
         {NAMESPACE}[client.users]
         at = ["FRA", "SIN"]
@@ -65,6 +67,7 @@ fn a_trace_replaces_inherited_arrivals() {
         {REPLAYED}"#};
     let over = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
     assert!(load(over, &base).is_ok_and(|scenario| !replays(scenario)));
+
     let both = formatdoc! {r#"
         extends = "base.toml"
         client.users.arrivals.poisson = "7/s"
@@ -94,6 +97,7 @@ fn large_traces_work_with_shares() {
     for row in 0..1_040 {
         writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text");
     }
+
     assert!(trace.len() > 64 << 20);
     let text = formatdoc! {r#"
         {NAMESPACE}client.users = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
@@ -106,12 +110,14 @@ fn large_traces_work_with_shares() {
         .edgelag("run s.toml --quiet --out whole")
         .run()
         .exits(0);
+
     for share in ["1/2", "2/2"] {
         folder
             .edgelag(&format!("run s.toml --quiet --shard {share}"))
             .run()
             .exits(0);
     }
+
     assert!(folder.bytes("results/s-shards/1-of-2/trials.edgelag").len() < 1 << 20);
     folder
         .edgelag("report results/s-shards --quiet --out merged")
@@ -121,6 +127,7 @@ fn large_traces_work_with_shares() {
         folder.text("merged/summary.csv"),
         folder.text("whole/summary.csv")
     );
+
     let folder = folder.file("t.csv", TRACE);
     let error = folder
         .edgelag("report results/s-shards --quiet --out other")
@@ -135,6 +142,7 @@ error: t.csv has changed since the trials were run
 
 "#]],
     );
+
     std::fs::remove_file(folder.at("t.csv")).expect("it was there");
     let error = folder
         .edgelag("report results/s-shards --quiet --out other")
@@ -170,6 +178,7 @@ fn a_sweep_reads_its_trace_once() {
             )))
         }))
     };
+
     for (sweep, times_read, rows) in [
         (
             "\"network.rtt.constant\" = [\"1ms\", \"2ms\", \"3ms\"]",
@@ -183,6 +192,7 @@ fn a_sweep_reads_its_trace_once() {
             .expect("it is right")
             .cases;
         assert_eq!(opened.swap(0, Ordering::Relaxed), times_read);
+
         let traces = cases
             .iter()
             .filter_map(|case| case.populations[0].trace.as_ref());

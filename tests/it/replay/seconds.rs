@@ -24,6 +24,7 @@ fn rows_of_a_second_can_be_spread() {
         namespace = "kv"
         trace = { file = "t.csv", start = "0"MORE }
     "#};
+
     let spread = ", resolution = \"1s\"";
     for (writer, more, stale) in [
         ("SIN", "", 0),
@@ -38,6 +39,7 @@ fn rows_of_a_second_can_be_spread() {
                 trace += &format!("{second},a,get,SIN\n");
             }
         }
+
         let folder = Folder::empty()
             .file("case.toml", text.replace("MORE", more))
             .file("t.csv", trace.clone());
@@ -48,6 +50,7 @@ fn rows_of_a_second_can_be_spread() {
             "{warned}"
         );
         assert!(!warned.contains("ends after"), "{warned}");
+
         let longer = folder
             .edgelag("check case.toml")
             .set("horizon=500s")
@@ -58,6 +61,7 @@ fn rows_of_a_second_can_be_spread() {
             longer.contains("`t.csv` ends after 200 s, but the horizon is 500 s"),
             "{longer}"
         );
+
         let scenario = load_with_file(&text.replace("MORE", more), &trace);
         let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
         let is_stale =
@@ -87,6 +91,7 @@ fn purged_caches_need_no_long_run() {
         namespace = "kv"
         trace = { file = "t.csv" }
     "#};
+
     let rows = (0..1000).map(|second| {
         format!(
             "{second}.5,{},{}\n",
@@ -94,6 +99,7 @@ fn purged_caches_need_no_long_run() {
             if second % 9 == 0 { "set" } else { "get" }
         )
     });
+
     let trace = format!("time,key,op\n{}", rows.collect::<String>());
     for (purge, warned) in [("", true), (", purge = { delay = \"50ms\" }", false)] {
         let warnings = load_with_file(&text.replace("PURGE", purge), &trace).warnings();

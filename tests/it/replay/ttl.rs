@@ -47,13 +47,16 @@ fn entries_expire_by_the_ttl_of_their_row() {
         ("80,FRA,get", "1e-12", Some(false), 0),
         ("80.2,FRA,get", "", Some(false), 0),
     ];
+
     let mut trace = "time,location,operation,key,ttl\n".to_owned();
     for (row, ttl, ..) in ROWS {
         writeln!(trace, "{row},a,{ttl}").expect("a text");
     }
+
     let (_, history) =
         record_trial(&load_with_file(WORLD, &trace).cases[0], 0).expect("nothing waits");
     assert_eq!(history.records.len(), ROWS.len());
+
     for (record, (row, _, is_hit, missed)) in history.records.iter().zip(ROWS) {
         let took = record.ended.since(record.begun).as_nanos();
         if let (Some(is_hit), Outcome::Read { behind, .. }) = (is_hit, record.outcome) {
@@ -82,6 +85,7 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
         writeln!(with, "{at},k{key},{op},7").expect("a text");
         writeln!(without, "{at},k{key},{op}").expect("a text");
     }
+
     let observed = |trace: &str| {
         let (observations, history) =
             record_trial(&load_with_file(&text, trace).cases[0], 0).expect("nothing waits");
@@ -98,6 +102,7 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
         );
         serde_json::to_string(&observations).expect("JSON")
     };
+
     assert_eq!(observed(&with), observed(&without));
     let shorter = with.replace(",7\n", ",3\n");
     assert_ne!(observed(&shorter), observed(&without));
@@ -129,6 +134,7 @@ error: `t.csv` has 1 row that cannot be replayed
 
 "#]],
     );
+
     let mapped = uncached.replace("start = \"0\"", "columns.ttl = \"ttl\"");
     let failure = failed(&mapped, trace);
     assert_text(
@@ -153,6 +159,7 @@ one trial gives no confidence intervals; set `trials` to 2 or more
 the column `ttl` of `t.csv` is ignored: the namespace has no edge cache
 "#]],
     );
+
     let hedged = WORLD.replace(
         "namespace = \"kv\", trace",
         "namespace = \"kv\", hedge.after = \"1s\", trace",
@@ -171,6 +178,7 @@ error: `hedge` cannot be combined with a trace that has a `ttl` column
 
 "#]],
     );
+
     let folder = Folder::empty()
         .file("case.toml", WORLD)
         .file("t.csv", trace.replace("-5", "0"));
@@ -178,6 +186,7 @@ error: `hedge` cannot be combined with a trace that has a `ttl` column
         .edgelag("run case.toml --quiet --out out")
         .run()
         .exits(0);
+
     let manifest: serde_json::Value =
         serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
     assert_eq!(manifest["cases"][0]["traces"][0]["rows_with_ttl"], 1);

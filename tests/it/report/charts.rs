@@ -173,6 +173,7 @@ fn timeline(data: &mut Data) -> Value {
             "points": data.list(Data::pair),
         })
     }
+
     let course = |data: &mut Data| {
         json!({
             "name": data.text(),
@@ -194,6 +195,7 @@ fn setting(data: &mut Data) -> Value {
             "is_chosen": data.flag(),
         })
     };
+
     json!({
         "name": data.text(),
         "quantity": data.quantity(),
@@ -242,6 +244,7 @@ fn story(data: &mut Data) -> Value {
             "label": data.text(),
         })
     }
+
     let lane = |data: &mut Data| json!({ "name": data.text(), "periods": data.list(period) });
     let step = |data: &mut Data| {
         json!({
@@ -251,6 +254,7 @@ fn story(data: &mut Data) -> Value {
             "text": data.text(),
         })
     };
+
     json!({
         "length": data.number(),
         "length_text": data.text(),

@@ -75,6 +75,7 @@ fn the_classes_of_latency_have_the_shares_of_its_distribution() {
         let expected = 1.0 - (-end / 10.0).exp();
         assert!((so_far - expected).abs() < 0.011, "{so_far} up to {end} ms");
     }
+
     assert!((so_far - 1.0).abs() < 0.001, "{so_far}");
     assert!(
         (5..=7).contains(&items(&reads["classes"]).len()),

@@ -57,6 +57,7 @@ fn the_page_is_a_function_of_the_other_files() {
         folder.results("out") == written,
         "made again, it has other bytes"
     );
+
     folder.edgelag("report out").run().exits(0);
     assert!(
         folder.results("out") == written,
@@ -124,6 +125,7 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
             [variant.b]
             extends = 'preset:consul'
         "};
+
     let folder = Folder::with_small()
         .file("bare.toml", "extends = 'preset:etcd'\n")
         .file("own.toml", own)
@@ -246,6 +248,7 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
         let content = PageContent::read(manifest.to_string().as_bytes()).unwrap();
         let page = String::from_utf8(content.to_html()).unwrap();
         assert!(page.contains("&lt;script&gt;"), "{options}");
+
         for raw in [
             "<script",
             "<svg onload",
@@ -280,9 +283,11 @@ fn the_page_allows_no_external_content() {
     let [written] = between(&page, "Content-Security-Policy\" content=\"", "\"")[..] else {
         panic!("there is one policy")
     };
+
     assert_eq!(written, policy);
     // Base64 can spell `http`, but has no colon.
     assert!(!page.contains("http:") && !page.contains("https:"));
+
     for loads in ["<script", "@import", "url(", " style=\"", " onclick=\""] {
         assert!(!page.contains(loads), "{loads}");
     }
@@ -302,6 +307,7 @@ fn names_on_the_page_are_escaped() {
             "<img src=x onerror=alert(1)>" = { latitude = 1, longitude = 2 }
             [network]"#},
     );
+
     let hostile = hostile.replace("namespace.kv", "namespace.\"=HYPERLINK('<b>')\"");
     let hostile = hostile.replace("namespace = \"kv\"", "namespace = \"=HYPERLINK('<b>')\"");
     let text = format!(
@@ -312,6 +318,7 @@ fn names_on_the_page_are_escaped() {
         .edgelag("run --quiet --out out a&b.toml")
         .run()
         .exits(0);
+
     let page = folder.text("out/report.html");
     for raw in [
         "<script>alert",
@@ -321,6 +328,7 @@ fn names_on_the_page_are_escaped() {
     ] {
         assert!(!page.contains(raw), "{raw}");
     }
+
     assert!(
         page.contains("&lt;/title&gt;&lt;script&gt;alert(1)&lt;/script&gt;"),
         "it is shown as it is"
@@ -372,5 +380,6 @@ error: nowhere is not a results folder of edgelag: it is not a folder
             .exits(2)
             .add_stderr_to(&mut messages, manifest);
     }
+
     messages.assert_eq(stored("report/page/folders_without_results_are_refused"));
 }

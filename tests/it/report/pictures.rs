@@ -49,6 +49,7 @@ impl Text {
             Some("end") => x - width,
             _ => x,
         };
+
         // The labels of a horizontal axis hang below their point; all others are centred on it.
         let y = number(attributes, "y");
         let middle = match attribute(attributes, "dy") {
@@ -119,6 +120,7 @@ fn defects(svg: &str) -> Vec<String> {
             }
         }
     }
+
     defects
 }
 

@@ -92,6 +92,7 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
             all.push((name, Selection::of(figure).in_period(period)));
         }
     }
+
     all
 }
 

@@ -291,6 +291,7 @@ fn a_sample_that_is_far_too_large_says_why() {
         let warnings = load(&large(ASKED, namespace, clients)).warnings();
         assert_has(&warnings.join("\n"), &[reason]);
     }
+
     let plain = load(&large(ASKED, QUORUM, "")).warnings();
     assert!(!plain.join("\n").contains("each trial simulates"));
 }

@@ -203,6 +203,7 @@ fn a_storm_is_never_shown_as_recovered() {
         let case = load(&scenario("10min", &rest)).cases.remove(0);
         run_trial(&case, 0, Execution::Direct, 1, &|_| true).map(|_| ())
     };
+
     let retries = "client.users.timeout = '200ms'\nclient.users.retries.retries = 4";
     let hedges = "client.users.hedge.after = '200ms'";
     let caches = "namespace.kv.timeout = '200ms'\nnamespace.kv.cache.edge.ttl = '2s'";

@@ -164,6 +164,7 @@ fn the_read_that_a_run_explains_needs_little_memory() {
     ] {
         command = command.set(setting);
     }
+
     command.run().exits(0);
 }
 

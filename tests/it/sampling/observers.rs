@@ -86,6 +86,7 @@ at = "a"
 arrivals.poisson = "100/s"
 steps = [{ write = "db" }, { read = "db", at = "b", after = "500ms" }]
 "#;
+
     assert!(lab::load(text).cases[0].sample.is_some());
     let trial = lab::trial(text);
     let flows = trial.flows[0].outcomes();

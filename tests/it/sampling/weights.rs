@@ -34,6 +34,7 @@ fn with_weight(case: &Case, execution: Execution, weight: u64) -> Option<Observa
         step.wait_needed = Histogram::default();
         step.wait_unknown = 0;
     }
+
     for tally in &mut found.namespaces {
         tally.thresholds = Thresholds::default();
         tally.spread = SpreadSample::default();
@@ -46,6 +47,7 @@ fn with_weight(case: &Case, execution: Execution, weight: u64) -> Option<Observa
             location.stale_times = StaleTimes::default();
         }
     }
+
     Some(found)
 }
 
@@ -310,6 +312,7 @@ fn a_stretch_is_spread_over_the_slices_of_its_period() {
         );
         waited += latency.sum();
     }
+
     assert_eq!(waited, reads.latency.sum());
 }
 

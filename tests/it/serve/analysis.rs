@@ -35,6 +35,7 @@ fn a_stale_read_is_explained() {
         assert!(!why["events"].as_array().unwrap().is_empty());
         assert!(!why["changes"].as_array().unwrap().is_empty());
         assert!(why["diagram"].as_str().unwrap().contains("<svg"));
+
         let fresh = server.request("GET", "/edgelag/why?id=1").send().unwrap();
         assert_eq!(fresh.status_code, 404);
     }
@@ -54,6 +55,7 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     server.put("CDG", "k", "new");
     server.advance(35.0);
     server.get("NRT", "k");
+
     let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
     let changes = why["changes"].to_string();
     let advice = why["advice"].to_string();
@@ -65,6 +67,7 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
         advice.contains("Durable Object") && advice.contains("no less than 30 s"),
         "{advice}"
     );
+
     let own = json(
         &session_with_a_stale_read("")
             .request("GET", "/edgelag/why?id=3")
@@ -89,6 +92,7 @@ fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
     let bulk = server.request("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/bulk");
     let body = r#"[{"key":"a","value":"1"},{"key":"b","value":"1","expiration_ttl":1}]"#;
     assert_eq!(bulk.with_body(body).send().unwrap().status_code, 400);
+
     server.put("CDG", "user:1", "old");
     server.advance(5.0);
     server
@@ -99,6 +103,7 @@ fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
     server.put("CDG", "user:1", "new");
     server.advance(200.0);
     server.get("NRT", "user:1");
+
     let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
     assert!(
         why["heading"].as_str().unwrap().contains("key user:1:"),

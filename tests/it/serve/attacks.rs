@@ -135,6 +135,7 @@ fn a_long_advance_blocks_neither_requests_nor_the_end() {
         "--clock manual",
     );
     server.put("CDG", "k", "value");
+
     let mut advance = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
     advance
         .write_all(b"POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n")
@@ -145,6 +146,7 @@ fn a_long_advance_blocks_neither_requests_nor_the_end() {
             .unwrap()
     };
     until("time advances", || now() > 1.0);
+
     assert_eq!(server.get("NRT", "k").as_str().unwrap(), "value");
     assert!(now() < 40_000.0);
     server.stop();

@@ -15,9 +15,11 @@ fn a_value_has_metadata_and_expires() {
         .with_header("EL-Location", "CDG")
         .with_header("CF-KV-Metadata", "{\"name\":\"Zoë\"}");
     assert_eq!(put.with_body("value").send().unwrap().status_code, 200);
+
     let found = server.get("CDG", "a%20b%2Fc");
     assert_eq!((found.status_code, found.as_str().unwrap()), (200, "value"));
     assert_eq!(found.header("CF-KV-Metadata"), Some("{\"name\":\"Zoë\"}"));
+
     server.advance(59.0);
     assert_eq!(server.get("CDG", "a%20b%2Fc").status_code, 200);
     server.advance(1.5);
@@ -51,12 +53,14 @@ fn several_keys_are_read_at_once() {
         json(&request.with_body(body.to_string()).send().unwrap())
     };
     let text = read(json!({ "keys": ["b", "a"], "cacheTtl": "60" }));
+
     assert_eq!(text.to_string(), r#"{"b":"{\"theme\":\"dark\"}","a":null}"#);
     let parsed = read(json!({ "keys": ["b"], "type": "json", "withMetadata": true }));
     assert_eq!(
         parsed,
         json!({ "b": { "value": { "theme": "dark" }, "metadata": null } })
     );
+
     let stream = server
         .request("POST", "/bulk/get")
         .with_header("EL-Location", "CDG");
@@ -78,12 +82,14 @@ fn keys_are_listed_in_pages() {
     for key in ["user:3", "other", "user:1", "user:2"] {
         server.put("CDG", key, "x");
     }
+
     server
         .at("CDG", "PUT", "user:2")
         .with_header("CF-KV-Metadata", "{\"a\":1}")
         .with_body("x")
         .send()
         .unwrap();
+
     let list = |query: &str| -> Value {
         let request = server
             .request("GET", &format!("/?{query}"))
@@ -96,6 +102,7 @@ fn keys_are_listed_in_pages() {
         json!([{ "name": "user:1" }, { "name": "user:2", "metadata": "{\"a\":1}" }])
     );
     assert_eq!(first["list_complete"], false);
+
     let cursor = first["cursor"].as_str().unwrap();
     let second = list(&format!("prefix=user%3A&key_count_limit=2&cursor={cursor}"));
     assert_eq!(
@@ -106,6 +113,7 @@ fn keys_are_listed_in_pages() {
         list("prefix=user%3A&key_count_limit=3")["list_complete"],
         true
     );
+
     server.at("CDG", "DELETE", "other").send().unwrap();
     assert_eq!(list("")["keys"].as_array().unwrap().len(), 3);
 }
@@ -124,6 +132,7 @@ fn a_list_lacks_new_keys_that_can_be_read() {
             .unwrap()
             .len()
     };
+
     assert_eq!(count("NRT"), 1);
     server.put("CDG", "b", "x");
     server.advance(5.0);
@@ -135,6 +144,7 @@ fn a_list_lacks_new_keys_that_can_be_read() {
         ),
         (1, 2, 200)
     );
+
     server.advance(56.0);
     assert_eq!(count("NRT"), 2);
 }
@@ -153,15 +163,18 @@ fn limits_are_those_of_workers_kv() {
         );
         request.with_body(vec![b'x'; size]).send().unwrap()
     };
+
     assert_eq!(put("", 25 << 20, 1_024).status_code, 200);
     assert_eq!(put("", (25 << 20) + 1, 1_024).status_code, 413);
     assert_eq!(put("", 1, 1_025).status_code, 413);
+
     let short = put("expiration_ttl=5", 1, 2);
     let reason = "Invalid expiration_ttl of 5. Expiration TTL must be at least 60.";
     assert_eq!(
         (short.status_code, short.reason_phrase.as_str()),
         (400, reason)
     );
+
     let status = |method: &str, path: &str| {
         server
             .request(method, path)
@@ -207,6 +220,7 @@ fn the_scenario_sets_limits() {
             .unwrap()
             .status_code
     };
+
     assert_eq!((put(1_024), put(1_025)), (200, 413));
     let short = server
         .request("GET", "/k?cache_ttl=299")
@@ -307,6 +321,7 @@ fn a_port_stands_for_a_location() {
         [0, 1].map(|port| get(port).header("EL-Latency-Ms").unwrap().to_owned()),
         ["0", "100"]
     );
+
     let missing = server.request("GET", "/k").send().unwrap();
     assert_eq!(missing.status_code, 400, "no header and no port");
 }

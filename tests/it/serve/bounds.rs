@@ -207,6 +207,7 @@ fn an_explanation_cannot_fill_the_memory() {
         &format!("limits.memory = '20MiB'\n{closed_loops}"),
         "--clock manual",
     );
+
     for key in 0..100 {
         server.put("CDG", &key.to_string(), "old");
     }

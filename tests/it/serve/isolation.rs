@@ -20,12 +20,14 @@ fn each_name_of_a_namespace_has_its_own_keys() {
             .send()
             .unwrap()
     };
+
     send("USERS", "PUT", "/k", "user");
     assert_eq!(send("SESSIONS", "GET", "/k", "").status_code, 404);
     assert_eq!(
         json(&send("SESSIONS", "GET", "/", ""))["keys"],
         serde_json::json!([])
     );
+
     send("SESSIONS", "PUT", "/k", "session");
     assert_eq!(send("USERS", "GET", "/k", "").as_str().unwrap(), "user");
     assert_eq!(
@@ -49,6 +51,7 @@ fn each_session_has_its_own_values_and_clock() {
             .unwrap()
             .status_code
     };
+
     let post = |path: &str| {
         json(
             &server
@@ -57,12 +60,14 @@ fn each_session_has_its_own_values_and_clock() {
                 .unwrap(),
         )
     };
+
     server
         .at("CDG", "PUT", "k")
         .with_header("EL-Session", "a")
         .send()
         .unwrap();
     assert_eq!([get("a"), get("b"), get("")], [200, 404, 404]);
+
     let now = |path: &str| post(path)["now"].as_f64().unwrap().round();
     assert_eq!(
         [
@@ -71,6 +76,7 @@ fn each_session_has_its_own_values_and_clock() {
         ],
         [30.0, 1.0]
     );
+
     post("reset?session=a");
     assert_eq!((now("advance?seconds=0&session=a"), get("a")), (0.0, 404));
 }
@@ -87,10 +93,12 @@ fn the_session_that_was_not_used_for_longest_ends() {
             .unwrap()
             .status_code
     };
+
     server.put("CDG", "k", "main");
     for session in 0..256 {
         assert_eq!(at(session, "PUT"), 200);
     }
+
     assert_eq!(
         [at(0, "GET"), at(256, "PUT"), at(0, "GET"), at(1, "GET")],
         [200, 200, 200, 404]
@@ -105,12 +113,14 @@ fn the_session_that_was_not_used_for_longest_ends() {
 fn keys_that_are_gone_do_not_count() {
     let server = Server::of(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
     server.put("CDG", "lasting", "value");
+
     // A long time in caches concerns only its key.
     server
         .request("GET", "/lasting?cache_ttl=86400")
         .with_header("EL-Location", "NRT")
         .send()
         .unwrap();
+
     for round in 0..25 {
         for key in (0..5).map(|number| format!("{round}-{number}")) {
             let put = server
@@ -130,6 +140,7 @@ fn keys_that_are_gone_do_not_count() {
         }
         server.advance(121.0);
     }
+
     assert_eq!(server.get("NRT", "lasting").as_str().unwrap(), "value");
 }
 
@@ -144,6 +155,7 @@ fn replaced_values_do_not_count() {
         .request("GET", "/other?cache_ttl=600")
         .with_header("EL-Location", "NRT");
     assert_eq!(long.send().unwrap().status_code, 200);
+
     server.put("CDG", "other", "new");
     let value = "x".repeat(25 << 20);
     for round in 0..45 {
@@ -174,6 +186,7 @@ fn an_expiration_counts_from_the_real_time() {
             .send()
             .unwrap()
     };
+
     assert_eq!(
         at_paris("PUT", &format!("/k?expiration={}", now + 3_600)).status_code,
         200
@@ -182,6 +195,7 @@ fn an_expiration_counts_from_the_real_time() {
         json(&at_paris("GET", "/"))["keys"][0]["expiration"],
         now + 3_600
     );
+
     server.advance(3_000.0);
     assert_eq!(server.get("CDG", "k").status_code, 200);
     server.advance(601.0);
@@ -201,6 +215,7 @@ fn a_loop_that_waits_for_a_change_ends() {
                 .unwrap()
                 .into_bytes()
         };
+
         server.put("CDG", "first", "old");
         let old = read();
         server.put("CDG", change, "new");

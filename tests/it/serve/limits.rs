@@ -31,6 +31,7 @@ fn concurrent_requests_get_their_own_answers() {
             });
         }
     });
+
     let log = json(&server.request("GET", "/edgelag/log").send().unwrap());
     assert_eq!(
         log.as_array().unwrap().len(),
@@ -58,6 +59,7 @@ fn broken_clients_do_not_disturb_others() {
             stream
         })
         .collect();
+
     server.put("CDG", "k", "whole");
     assert_eq!(server.get("CDG", "k").as_str().unwrap(), "whole");
     drop(broken);
@@ -111,6 +113,7 @@ error: invalid value 'fast' for '--clock <PACE>': use `manual`, `real`, or a fac
 For more information, try '--help'.
 
 "#]]);
+
     let sweep = folder
         .edgelag("serve small.toml")
         .set("sweep.seed=[1,2]")

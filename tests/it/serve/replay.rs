@@ -24,16 +24,19 @@ fn busy_session(options: &str) -> Server {
             "x",
         );
         server.get("NRT", "k%200");
+
         let long = server
             .request("GET", "/k%201?cache_ttl=300")
             .with_header("EL-Location", "NRT");
         assert!(matches!(long.send().unwrap().status_code, 200 | 404));
+
         server.get("CDG", "k%201");
         if round % 7 == 0 {
             server.at("CDG", "DELETE", "k%200").send().unwrap();
         }
         server.advance(9.0);
     }
+
     server
 }
 
@@ -69,6 +72,7 @@ fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
         .filter(|entry| entry["stale"] == true && entry["found"] == true)
         .collect();
     assert!(old_values.len() >= 3, "the session has stale reads");
+
     for read in old_values.iter().rev().take(3) {
         let path = format!("/edgelag/why?id={}", read["id"]);
         let why = json(&server.request("GET", &path).send().unwrap());
@@ -100,6 +104,7 @@ fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
         namespace = "kv"
         trace.file = "t.csv"
     "#};
+
     let clients_in_paris = |text: &str| -> Vec<String> {
         let loaded = scenario::load("live.toml", text.as_bytes(), &[], &|_| {
             Ok(trace.as_str().into())
@@ -114,6 +119,7 @@ fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
             .map(|record| format!("{record:?}"))
             .collect()
     };
+
     let alone = clients_in_paris(SCENARIO);
     assert!(alone.len() > 500);
     assert_eq!(clients_in_paris(&format!("{SCENARIO}{outside}")), alone);

@@ -25,12 +25,14 @@ fn keys_are_put_read_listed_and_deleted() {
         call(&server, "PUT", "/values/user123?expiration_ttl=600", "{}").1["success"],
         true
     );
+
     let pairs = json!([{ "key": "a", "value": "aGk=", "base64": true, "metadata": { "n": 1 } }, { "key": "b", "value": "B" }]);
     let (status, answer) = call(&server, "PUT", "/bulk", &pairs.to_string());
     assert_eq!(
         (status, &answer["result"]["successful_key_count"]),
         (200, &2.into())
     );
+
     let value = server
         .request("GET", &format!("{NAMESPACE}/values/a"))
         .send()
@@ -40,11 +42,13 @@ fn keys_are_put_read_listed_and_deleted() {
         call(&server, "GET", "/metadata/a", "").1["result"],
         json!({ "n": 1 })
     );
+
     let (_, several) = call(&server, "POST", "/bulk/get", r#"{"keys":["b","none"]}"#);
     assert_eq!(
         several["result"]["values"],
         json!({ "b": "B", "none": null })
     );
+
     let query = json!({ "keys": ["a"], "type": "text", "withMetadata": true });
     let (_, described) = call(&server, "POST", "/bulk/get", &query.to_string());
     assert_eq!(
@@ -53,12 +57,14 @@ fn keys_are_put_read_listed_and_deleted() {
     );
     assert_eq!(call(&server, "DELETE", "/bulk", r#"["b"]"#).0, 200);
     assert_eq!(call(&server, "DELETE", "/values/user123", "").0, 200);
+
     let (_, list) = call(&server, "GET", "/keys?prefix=", "");
     assert_eq!(
         list["result"],
         json!([{ "name": "a", "metadata": { "n": 1 } }])
     );
     assert_eq!(list["result_info"], json!({ "count": 1, "cursor": "" }));
+
     let (status, missing) = call(&server, "GET", "/values/user123", "");
     assert_eq!(
         (status, &missing["errors"][0]["code"]),
@@ -88,6 +94,7 @@ fn a_form_contains_value_and_metadata() {
         .with_header("Content-Type", "multipart/form-data; boundary=b")
         .with_body(form);
     assert_eq!(put.send().unwrap().status_code, 200);
+
     let id = NAMESPACE.rsplit('/').next().unwrap();
     let found = server
         .at("CDG", "GET", "k")

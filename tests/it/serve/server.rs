@@ -39,6 +39,7 @@ impl Server {
             let output = child.wait_with_output().unwrap();
             panic!("{first}\n{}", String::from_utf8_lossy(&output.stderr));
         };
+
         let is_last = |line: &String| line == "  sockets = [";
         let lines = output
             .map_while(Result::ok)
@@ -52,6 +53,7 @@ impl Server {
         } else {
             Vec::new()
         };
+
         Server {
             folder,
             address,

@@ -45,6 +45,7 @@ impl Workers {
                  \"kv{at}\")]);\n"
             );
         }
+
         text += &format!("services = [{services}], sockets = [{sockets}]);\n{workers}");
         std::fs::write(server.folder.at("config.capnp"), text).unwrap();
         std::fs::write(server.folder.at("worker.js"), script).unwrap();
@@ -52,11 +53,13 @@ impl Workers {
         command
             .args(["serve", "config.capnp", "--control-fd=1"])
             .current_dir(server.folder.at(""));
+
         let mut child = command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()
             .expect("this test needs workerd in PATH");
+
         // For each socket: {"event":"listen","socket":"s0","port":40123}
         let mut ports = [0; 2];
         let messages = BufReader::new(child.stdout.take().expect("it is a pipe")).lines();
@@ -105,16 +108,19 @@ fn workers_read_old_preferences_elsewhere() {
         let paris = 0;
         let tokyo = 1;
         assert_eq!(workers.get(tokyo, "nobody").status_code, 404);
+
         server.put("CDG", "user123", r#"{"theme":"light","language":"fr"}"#);
         assert_eq!(
             workers.get(tokyo, "user123").as_str().unwrap(),
             r#"{"theme":"light","language":"fr"}"#
         );
+
         workers.change(paris, "user123", r#"{"theme":"dark"}"#);
         assert_eq!(
             workers.get(tokyo, "user123").as_str().unwrap(),
             r#"{"theme":"light","language":"fr"}"#
         );
+
         server.advance(61.0);
         assert_eq!(
             workers.get(tokyo, "user123").as_str().unwrap(),

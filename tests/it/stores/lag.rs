@@ -105,6 +105,7 @@ fn the_propagation_to_a_follower_has_the_distribution_of_its_lag() {
         assert_lags_longer(&found, &what, median, 0.5);
         assert_lags_longer(&found, &what, p90, 0.1);
     }
+
     assert!(busy >= 5, "only {busy} logs were busy");
 }
 

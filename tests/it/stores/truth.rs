@@ -184,6 +184,7 @@ fn discarded_writes_agree_with_the_exported_history() {
             missed_in_real_time += usize::from(missed.iter().any(|one| one.version < read.version));
         }
     });
+
     assert!(
         discarded > 50 && missed_in_real_time > 50,
         "{discarded} {missed_in_real_time}"

@@ -56,6 +56,7 @@ fn formatting_does_not_change_the_content_of_a_scenario() {
             "{}",
             scenario.title
         );
+
         // Variants are not points of a sweep, so their trials are not stored.
         if scenario.variants.is_empty() {
             assert_eq!(
@@ -130,6 +131,7 @@ fn trials_with_another_matrix_are_not_reused() {
             format!("{text}{a},{b},{rtt}\n")
         })
     };
+
     let folder = Folder::empty()
         .file("s.toml", text)
         .file("m.csv", matrix(60));
@@ -141,6 +143,7 @@ fn trials_with_another_matrix_are_not_reused() {
         .edgelag("run s.toml -q --shard 1/2 -o shard")
         .run()
         .exits(0);
+
     let folder = folder.file("m.csv", matrix(80));
     folder
         .edgelag("run s.toml --shard 1/2 -o shard")

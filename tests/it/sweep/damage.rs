@@ -37,6 +37,7 @@ fn damaged_trials_are_run_again() {
         .nth(1)
         .unwrap()
         .0;
+
     let cut = bytes[..bytes.len() - 7].to_vec();
     let changed = |at: usize| {
         let mut bytes = bytes.clone();
@@ -50,6 +51,7 @@ fn damaged_trials_are_run_again() {
     ]
     .concat();
     let doubled = [&bytes[..], &bytes[second..]].concat();
+
     for damaged in [
         cut,
         changed(second + 2),
@@ -63,6 +65,7 @@ fn damaged_trials_are_run_again() {
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), damaged).unwrap();
         let resumed = folder.edgelag("run s.toml").run().exits(0);
+
         // The number of usable trials depends on the damage.
         assert_text_like(
             resumed.stderr(),
@@ -103,6 +106,7 @@ error: results/s/trials.edgelag is damaged, or is not a file of saved trials
   = help: move or delete it, and run this shard again
 
 "#]]);
+
         assert!(folder.bytes(JOURNAL) == bytes, "it is lost");
         folder
             .edgelag("run s.toml --force")

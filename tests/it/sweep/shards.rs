@@ -29,6 +29,7 @@ fn three_shards_give_the_results_of_the_whole_sweep() {
         folder.names("results/s-shards"),
         ["1-of-3", "2-of-3", "3-of-3"]
     );
+
     folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
     let again = folder.edgelag("run s.toml --shard 2/3").run().exits(0);
@@ -39,6 +40,7 @@ fn three_shards_give_the_results_of_the_whole_sweep() {
         "{}",
         again.stdout()
     );
+
     again.stdout_eq(str![[r#"
 shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
 
@@ -49,6 +51,7 @@ shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
         )
         .run()
         .exits(0);
+
     assert!(
         folder.results("m") == expected,
         "the order of folders does not matter"
@@ -65,6 +68,7 @@ fn the_order_of_axes_survives_merging() {
     axes.reverse();
     axes.push("client.users.mix = [{ read = 1 }, { read = 0.9, write = 0.1 }]");
     axes.push("warmup = [\"0s\", \"1s\"]");
+
     let text = format!("{before}[sweep]\n{}\n", axes.join("\n"));
     let expected = undisturbed(&text);
     let folder = Folder::empty().file("s.toml", text);
@@ -74,6 +78,7 @@ fn the_order_of_axes_survives_merging() {
             .run()
             .exits(0);
     }
+
     folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
     let manifest: serde_json::Value =
@@ -93,6 +98,7 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
     let said = folder.edgelag("report results/s-shards").run().exits(5);
     assert!(said.stderr().contains("8 of 12 trials"), "{said:?}");
+
     said.stderr_eq(str![[r#"
 warning: the results are partial: 8 of 12 trials
   = note: 1 shard missing or incomplete: 2 of 3
@@ -105,6 +111,7 @@ warning: the results are partial: 8 of 12 trials
             .text("results/s/run.json")
             .contains("\"partial\": true")
     );
+
     let journal = folder.bytes("away/trials.edgelag");
     fs::create_dir(folder.at("results/s-shards/cut")).unwrap();
     fs::write(
@@ -112,6 +119,7 @@ warning: the results are partial: 8 of 12 trials
         &journal[..journal.len() - 1],
     )
     .unwrap();
+
     let said = folder.edgelag("report results/s-shards").run().exits(5);
     assert!(said.stderr().contains("11 of 12 trials"), "{said:?}");
     said.stderr_eq(str![[r#"
@@ -121,6 +129,7 @@ warning: the results are partial: 11 of 12 trials
   = help: or add their folders to the command
 
 "#]]);
+
     // A complete copy supplies what the other copy lacks.
     folder
         .edgelag("report results/s-shards away")
@@ -130,11 +139,13 @@ warning: the results are partial: 11 of 12 trials
         folder.results("results/s") == undisturbed(FOUR),
         "the bytes differ"
     );
+
     fs::remove_dir_all(folder.at("results/s-shards/cut")).unwrap();
     folder
         .edgelag("run s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
         .run()
         .exits(0);
+
     let said = folder.edgelag("report results/s-shards").run().exits(2);
     said.stderr_eq(str![[r#"
 error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.edgelag are not shards of the same run: their scenarios, seeds or settings differ
@@ -177,6 +188,7 @@ fn partial_results_have_the_rows_of_their_points() {
             .run()
             .exits(0);
     }
+
     folder
         .edgelag("report results/s-shards")
         .run()
@@ -188,6 +200,7 @@ warning: the results are partial: 3 of 12 trials
   = help: or add their folders to the command
 
 "#]]);
+
     let rows = |name: &str| {
         let is_wanted =
             |line: &&str| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,");
@@ -222,6 +235,7 @@ fn schedulers_number_the_shards() {
                 .run()
                 .exits(0);
         }
+
         assert_eq!(folder.names("shards"), ["1-of-2", "2-of-2"], "{variable}");
         folder.edgelag("report shards").run().exits(0);
         assert!(
@@ -229,6 +243,7 @@ fn schedulers_number_the_shards() {
             "{variable}: the bytes differ"
         );
     }
+
     let folder = Folder::empty().file("s.toml", FOUR);
     let task = |shard: &str| folder.edgelag(&format!("run s.toml --shard {shard}"));
     task("auto/2").run().exits(2).stderr_eq(str![[r#"
@@ -247,6 +262,7 @@ error: invalid value 'auto/2' for '--shard <I/N>': HQ_TASK_ID is "3"; expected a
 For more information, try '--help'.
 
 "#]]);
+
     // The count of the Slurm job in which HyperQueue runs is not that of its tasks.
     let nested = task("auto")
         .env("SLURM_ARRAY_TASK_ID", "1")
@@ -282,9 +298,11 @@ warning: the results are partial: 6 of 12 trials
 "#]])
             .stdout()
     };
+
     let notice = "Partial results: only 6 of 12 trials have finished";
     assert!(merged("human").starts_with(notice));
     assert!(merged("markdown").contains(&format!("\n\n- {notice}")));
+
     let json: serde_json::Value = serde_json::from_str(&merged("json")).unwrap();
     assert!(json["partial"] == true && json["verdict"][0] == format!("{notice}."));
     let junit = merged("junit");
@@ -292,6 +310,7 @@ warning: the results are partial: 6 of 12 trials
         junit.contains("errors=\"1\"") && junit.contains(&format!("message=\"{notice}")),
         "{junit}"
     );
+
     let page = folder.text("results/s/report.html");
     assert!(page.contains(notice) && !page.contains("interrupted"));
 }

@@ -40,6 +40,7 @@ fn output(folder: &Folder, program: impl AsRef<Path>, args: &[&str]) -> Option<S
         .args(["-c", r#"PATH="$1:$PATH"; shift; exec "$@""#, "sh"])
         .arg(edgelag)
         .arg(program.as_ref());
+
     let done = command
         .args(args)
         .current_dir(folder.at(""))
@@ -106,6 +107,7 @@ fn before_release_an_interrupted_job_array_gives_the_same_results() {
     )
     .expect("it takes jobs");
     wait_for_end(&folder, &joined);
+
     let outputs = folder
         .names("")
         .into_iter()

@@ -52,6 +52,7 @@ fn junit_has_a_test_for_each_goal() {
         .run()
         .exits(0)
         .stdout();
+
     assert!(
         xml.contains("<testsuite name=\"goals\" tests=\"1\" failures=\"0\" errors=\"0\">"),
         "{xml}"
@@ -89,6 +90,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
             vec![format!("{place}: no alternative fits")]
         };
     }
+
     let kind = match value {
         Value::Null => "null",
         Value::Bool(_) => "boolean",
@@ -98,6 +100,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
         Value::Array(_) => "array",
         Value::Object(_) => "object",
     };
+
     let kinds = match &schema["type"] {
         Value::Array(kinds) => kinds.clone(),
         Value::Null => Vec::new(),
@@ -111,6 +114,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
     {
         found.push(format!("{place}: {kind}, not {kinds:?}"));
     }
+
     let required = schema["required"]
         .as_array()
         .into_iter()
@@ -121,6 +125,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
             .filter(|key| value.get(key).is_none())
             .map(|key| format!("{place}: no {key}")),
     );
+
     for (key, value) in value.as_object().into_iter().flatten() {
         match schema["properties"].get(key) {
             Some(schema) => {
@@ -129,6 +134,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
             None => found.push(format!("{place}: {key} is not described")),
         }
     }
+
     let items = value.as_array().into_iter().flatten();
     found.extend(
         items.flat_map(|item| mismatches(item, &schema["items"], root, &format!("{place}[]"))),
@@ -149,6 +155,7 @@ fn json_results_match_the_published_schema() {
         .says_nothing()
         .stdout();
     let schema: Value = serde_json::from_str(&schema).unwrap();
+
     assert_eq!(schema["title"], "edgelag results");
     for (args, code, field) in [
         ("run goals.toml", 1, "goals"),
@@ -165,6 +172,7 @@ fn json_results_match_the_published_schema() {
             results.get(field).is_some() && results["estimates"].as_array().unwrap().len() > 50,
             "{args}"
         );
+
         let found = mismatches(&results, &schema, &schema, "results");
         assert!(
             found.is_empty(),

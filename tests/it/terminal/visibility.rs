@@ -31,6 +31,7 @@ namespace = "kv"
 arrivals.every = "50s"
 mix.write = 1
 "#;
+
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml").run().exits(0);
     let table = folder.text("results/s/visibility.csv");
@@ -44,6 +45,7 @@ mix.write = 1
             .parse()
             .unwrap()
     };
+
     for (delay, expected) in [("0.1", 1.0), ("1.5", 0.15), ("5.5", 0.55), ("12", 1.0)] {
         // Three standard deviations of 400 writes.
         assert!(

@@ -55,6 +55,7 @@ fn run(folder: &Folder, command: &str) -> Ran {
             .unwrap();
         }
     }
+
     folder
         .edgelag(&command.replace('@', ""))
         .env("COLUMNS", "80")
@@ -80,6 +81,7 @@ fn every_command_fits_80_columns() {
         let messages = ran.stderr();
         assert_ne!(ran.code(), PANIC, "{command}: {messages}");
         assert!(!output.is_empty() || !messages.is_empty(), "{command}");
+
         let wide: Vec<&str> = output
             .lines()
             .chain(messages.lines())
@@ -113,6 +115,7 @@ fn other_widths_are_used() {
             .max()
             .unwrap()
     };
+
     assert!(widest("list metrics", None) > 120);
     assert!((100..=120).contains(&widest("list metrics", Some("120"))));
     assert!(widest("list metrics", Some("60")) <= 60);
@@ -130,6 +133,7 @@ fn hidden_characters_in_names_become_visible() {
     let folder = Folder::empty()
         .file("s.toml", text)
         .file("labels.toml", labels);
+
     for command in [
         "check s.toml",
         "check s.toml --resolved",
@@ -148,6 +152,7 @@ fn hidden_characters_in_names_become_visible() {
             .find(|c| (c.is_control() && *c != '\n') || "\u{202e}\u{e0041}".contains(*c));
         assert!(hidden.is_none(), "{command}: {hidden:?} in\n{printed}");
     }
+
     let title = folder.edgelag("check s.toml").run().exits(0).stdout();
     assert!(title.contains(r"\u{202e} \u{e0041}"), "{title}");
 }

@@ -67,5 +67,6 @@ fn style_sheets_use_only_variables_that_their_page_defines() {
             }
         }
     }
+
     assert_none(wrong);
 }

@@ -278,6 +278,7 @@ fn subsystems_use_lower_subsystems_only() {
             }
         }
     }
+
     assert_none(wrong);
 }
 
@@ -300,6 +301,7 @@ fn the_store_of_serve_knows_nothing_of_http() {
             }
         }
     }
+
     assert_none(wrong);
 }
 
@@ -366,6 +368,7 @@ impl Other {
         self.world.step();
     }
 }";
+
     let found = WorldMethods::in_file(text);
     assert_eq!(found.defined, ["read"]);
     assert_eq!(found.called, ["answer", "step"]);
@@ -435,6 +438,7 @@ fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String
         let members = group
             .split([',', '}'])
             .map(|member| member.trim().split("::").next().unwrap());
+
         for path in members
             .map(|member| format!("{base}{member}"))
             .chain([base.clone()])
@@ -446,6 +450,7 @@ fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String
             used.insert(path);
         }
     }
+
     let is_mutual = |used: &str| MUTUAL.contains(&own) && MUTUAL.contains(&used);
     // A folder's `mod.rs` imports from its files to export them.
     let is_below = |used: &str| used.starts_with(&format!("{own}/"));
@@ -465,12 +470,14 @@ fn no_files_import_each_other_in_a_circle() {
             .trim_end_matches("/lib");
         (name.to_owned(), text)
     });
+
     let files: BTreeMap<String, String> = files.collect();
     let modules: BTreeSet<String> = files.keys().cloned().collect();
     let mut open: BTreeMap<&str, BTreeSet<String>> = files
         .iter()
         .map(|(name, text)| (name.as_str(), imports(name, text, &modules)))
         .collect();
+
     // Removes files that import no remaining file, until only circles and their users remain.
     while let Some(free) = open
         .iter()
@@ -482,6 +489,7 @@ fn no_files_import_each_other_in_a_circle() {
             used.remove(free);
         }
     }
+
     assert_none(
         open.iter()
             .map(|(name, used)| format!("{name} imports {used:?}")),

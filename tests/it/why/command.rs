@@ -44,12 +44,14 @@ fn explanations_are_part_of_the_results() {
             && output.contains("files written to results/small"),
         "{output}"
     );
+
     let names = folder.names("results/small");
     assert!(
         names.contains(&"why.csv".to_owned()) && names.contains(&"why-2.svg".to_owned()),
         "{names:?}"
     );
     assert_eq!(listed(&folder, "results/small"), names);
+
     let changed = ["run.json", "report.html"];
     let kept = |(name, _): &&(String, Vec<u8>)| !changed.contains(&name.as_str());
     for (name, bytes) in before.iter().filter(kept) {
@@ -58,10 +60,12 @@ fn explanations_are_part_of_the_results() {
             "{name}"
         );
     }
+
     let page = folder.text("results/small/report.html");
     assert!(page.contains("✓ Purge on each write"));
     folder.edgelag("report results/small").run().exits(0);
     assert!(folder.text("results/small/report.html") == page);
+
     folder.edgelag("why results/small --at 10s").run().exits(0);
     let names = folder.names("results/small");
     assert!(
@@ -69,6 +73,7 @@ fn explanations_are_part_of_the_results() {
         "{names:?}"
     );
     assert_eq!(listed(&folder, "results/small"), names);
+
     let page = folder.text("results/small/report.html");
     assert_eq!(page.matches("✓ Purge on each write").count(), 1);
     folder.edgelag("run small.toml -q").run().exits(0);
@@ -81,6 +86,7 @@ fn a_scenario_is_explained_without_a_run() {
     let folder = Folder::with_small();
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();
     assert_text(&output, stored("why/small_scenario"));
+
     let names = folder.names("results/small");
     assert_eq!(listed(&folder, "results/small"), names);
     let table = folder.text("results/small/why.csv");
@@ -89,11 +95,13 @@ fn a_scenario_is_explained_without_a_run() {
             .text("results/small/report.html")
             .contains("instead of version")
     );
+
     let again = folder.edgelag("why results/small").run().exits(0).stdout();
     assert_eq!(
         (output, table),
         (again, folder.text("results/small/why.csv"))
     );
+
     folder.edgelag("run small.toml -q").run().exits(0);
     // The run explains one read itself, without remedies.
     assert!(
@@ -106,6 +114,7 @@ fn a_scenario_is_explained_without_a_run() {
             .text("results/small/report.html")
             .contains("✓ Purge on each write")
     );
+
     folder
         .edgelag("why small.toml --seed 8")
         .run()
@@ -135,9 +144,11 @@ fn a_read_can_be_selected_by_its_properties() {
             .exits(0);
         serde_json::from_str(&run.stdout()).unwrap()
     };
+
     let all = json("--each-cause");
     let read = &all["reads"][0];
     assert_eq!(read["pick"], read["cause"]);
+
     let nanos = read["begun_ns"].as_u64().unwrap();
     let location = read["location"].as_str().unwrap();
     let key = &read["key"];
@@ -145,11 +156,13 @@ fn a_read_can_be_selected_by_its_properties() {
         "--location {location} --key {key} --at {}us",
         nanos / 1_000
     ));
+
     for field in ["begun_ns", "overdue_ns", "missed", "sentences"] {
         assert_eq!(same["reads"][0][field], read[field]);
     }
     assert_eq!(same["reads"][0]["pick"], "chosen");
     assert_eq!(same["reads"].as_array().unwrap().len(), 1);
+
     // W = 2, and the second and third acknowledgements arrive simultaneously.
     let committed = read["sentences"][1].as_str().unwrap();
     let places = committed
@@ -159,6 +172,7 @@ fn a_read_can_be_selected_by_its_properties() {
         .split(';')
         .next()
         .unwrap();
+
     assert!(
         places.contains(" and ") && !places.contains(','),
         "{committed}"
@@ -181,6 +195,7 @@ fn keys_of_a_trace_are_named() {
         namespace = "kv"
         trace = { file = "t.csv", start = "0" }
     "#};
+
     let rows = indoc! {"
         time,key,op
         1,8,get
@@ -188,6 +203,7 @@ fn keys_of_a_trace_are_named() {
         2,7,set
         3,7,get
     "};
+
     let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
     for key in ["", " --key 7"] {
         let run = folder
@@ -200,6 +216,7 @@ fn keys_of_a_trace_are_named() {
             run.stdout()
         );
     }
+
     let fresh = folder
         .edgelag("why case.toml --key 8")
         .run()
@@ -234,6 +251,7 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         [sweep]
         "namespace.kv.cache.edge.ttl" = ["500ms", "5s"]
     "#};
+
     let time = |second: u32| format!("2026-03-02T08:00:0{second}Z");
     let rows = [(1, "get"), (2, "set"), (3, "get"), (4, "get"), (5, "get")];
     let rows = rows.map(|(second, op)| format!("{},7,{op}\n", time(second)));
@@ -245,8 +263,10 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         .run()
         .exits(0)
         .stdout();
+
     assert!(explained.contains("FRA at 3.000 s, key 7"), "{explained}");
     assert!(explained.contains("write_through=1"), "{explained}");
+
     // From `date --date=2026-03-02T08:00:01Z +%s` of GNU coreutils.
     assert!(
         explained.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
@@ -264,6 +284,7 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more (2 o
 error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 1772438401 s (2026-03-02T08:00:01Z)
 
 "#]]);
+
     let unmeasured = folder.edgelag(&format!(
         "why case.toml --at {} --set warmup=3500ms -o near",
         time(4)
@@ -296,6 +317,7 @@ fn versions_with_time_stamps_are_counted() {
                 .ok()
         })
         .collect();
+
     assert!(
         numbers.len() > 4 && numbers.iter().all(|number| *number < 150),
         "{text}"
@@ -317,6 +339,7 @@ fn the_name_of_a_key_selects_its_namespace() {
             trace = {{ file = "{name}.csv", start = "0" }}
         "#}
     };
+
     let rows = |[one, other]: [&str; 2]| {
         let operations = [
             (1, one, "get"),
@@ -331,6 +354,7 @@ fn the_name_of_a_key_selects_its_namespace() {
             format!("{text}{time},{key},{op}\n")
         })
     };
+
     let folder = Folder::empty()
         .file(
             "case.toml",
@@ -338,6 +362,7 @@ fn the_name_of_a_key_selects_its_namespace() {
         )
         .file("a.csv", rows(["x", "both"]))
         .file("b.csv", rows(["-y", "both"]));
+
     for (key, of) in [
         ("x", "key x of a"),
         ("-y", "key -y of b"),
@@ -386,6 +411,7 @@ fn invalid_requests_are_reported() {
             .prints_nothing()
             .add_stderr_to(&mut messages, args);
     }
+
     messages.assert_eq(stored("why/command/invalid_requests_are_reported"));
 
     let merging = folder
@@ -415,6 +441,7 @@ fn no_stale_reads_are_not_an_error() {
         .run()
         .exits(0)
         .stdout();
+
     assert_text_like(
         output,
         str![[r#"
@@ -460,11 +487,13 @@ error: in results/small: run.json: invalid, or written by another version of edg
   = help: run the scenario again, or choose another folder with --out
 
 "#]]);
+
     assert!(
         !folder
             .names("results/small")
             .contains(&"why-2.svg".to_owned())
     );
+
     folder
         .edgelag("why results/small -q -o other")
         .run()
@@ -503,6 +532,7 @@ fn results_of_another_version_cause_a_warning() {
         .edgelag("run small.toml -q --trials 1 -o out")
         .run()
         .exits(0);
+
     let manifest_text = folder.text("out/run.json");
     let version = env!("CARGO_PKG_VERSION");
     fs::write(
@@ -515,6 +545,7 @@ warning: the results were written by edgelag 0.0.1, this is [VERSION]; trials ma
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
+
     let mut other: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
     other["edgelag"] = version.into();
     other["cases"][0]["fingerprint"] = "0000000000000000".into();
@@ -548,12 +579,14 @@ fn hostile_names_are_escaped() {
         .replace("\"IAD\"", &c)
         .replace("namespace.kv", &format!("namespace.{a}"))
         .replace("namespace = \"kv\"", &format!("namespace = {a}"));
+
     let folder = Folder::empty().file("small.toml", text);
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();
     assert!(
         output.contains(names[0]) && !output.contains('\u{1b}'),
         "{output}"
     );
+
     let table = folder.text("results/small/why.csv");
     let rows = csv::Reader::from_reader(table.as_bytes())
         .into_records()
@@ -563,6 +596,7 @@ fn hostile_names_are_escaped() {
         row.iter()
             .all(|cell| !cell.starts_with(['=', '+', '-', '@']))
     }));
+
     let diagrams = folder
         .names("results/small")
         .into_iter()
@@ -575,6 +609,7 @@ fn hostile_names_are_escaped() {
         );
         assert_well_formed(&svg);
     }
+
     // The suggested settings are valid.
     let json: Value = serde_json::from_str(
         &folder
@@ -584,6 +619,7 @@ fn hostile_names_are_escaped() {
             .stdout(),
     )
     .unwrap();
+
     let setting = json["remedies"]["tested"][0]["settings"][0]
         .as_str()
         .unwrap();
@@ -609,9 +645,11 @@ fn assert_well_formed(svg: &str) {
             rest = &tail[entity.expect("an entity of XML").len()..];
             continue;
         }
+
         let end = tail.find('>').expect("a tag ends");
         let tag = &tail[1..end];
         assert!(!tag.contains('<'));
+
         match (tag.strip_prefix('/'), tag.ends_with('/')) {
             (Some(name), _) => assert_eq!(open.pop(), Some(name)),
             (None, true) => {}
@@ -619,6 +657,7 @@ fn assert_well_formed(svg: &str) {
         }
         rest = &tail[end + 1..];
     }
+
     assert!(open.is_empty(), "{open:?}");
 }
 
@@ -636,11 +675,13 @@ fn the_number_of_explained_reads_is_limited() {
         let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
         json["reads"].as_array().unwrap().len()
     };
+
     assert_eq!(
         (count(""), count("--count 2"), count("--all-remedies")),
         (1, 2, 1)
     );
     assert_eq!(count("--each-cause"), count("--each-cause --count 9"));
+
     folder
         .edgelag("why small.toml --count 0")
         .run()

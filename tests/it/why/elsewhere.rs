@@ -97,6 +97,7 @@ fn explain(folder: &Folder, read: u64) -> (Vec<String>, String, Value) {
     let lines = rows.map(|row| row.unwrap()[5].to_owned()).collect();
     let page = folder.text("results/hand/report.html");
     assert!(page.contains("served in FRA"));
+
     let json = folder
         .edgelag(&format!("{command} --format json"))
         .run()
@@ -130,6 +131,7 @@ fn a_redirected_read_is_explained() {
         operation(&folder, "reader/SIN/3"),
         (read, read + 100 * MILLIS, Some(0))
     );
+
     let (lines, svg, json) = explain(&folder, read);
     let t = instant(read);
     says(
@@ -138,12 +140,14 @@ fn a_redirected_read_is_explained() {
             "SIN, served in FRA, at {t}, key 0: version 0 instead of version 1, 1 version behind"
         ),
     );
+
     let since = instant(filled);
     let until = instant(filled + 11_500 * MILLIS);
     says(
         &lines,
         &format!("The edge cache in FRA stored version 0 at {since}, valid until {until}."),
     );
+
     let came = instant(read + 50 * MILLIS);
     says(
         &lines,
@@ -152,6 +156,7 @@ fn a_redirected_read_is_explained() {
              routed to FRA, where it arrived at {came}."
         ),
     );
+
     let back = instant(read + 100 * MILLIS);
     says(
         &lines,
@@ -168,12 +173,14 @@ fn a_redirected_read_is_explained() {
         ),
     );
     says(&lines, "(--set 'fault={}').");
+
     assert!(
         words(&svg).contains("An outage redirects the read to Frankfurt."),
         "{svg}"
     );
     assert_eq!(json["served_at"], "FRA");
     assert_eq!(json["location"], "SIN");
+
     let detour = &json["detours"][0];
     assert_eq!(
         (&detour["why"], &detour["fault"], &detour["down_since_ns"]),
@@ -196,6 +203,7 @@ fn a_hedged_read_is_explained() {
         operation(&folder, "reader/SIN/3"),
         (read, read + 300 * MILLIS, Some(0))
     );
+
     let (lines, svg, json) = explain(&folder, read);
     let [t, sent, came, back] = [0, 200, 250, 300].map(|later| instant(read + later * MILLIS));
     says(
@@ -219,6 +227,7 @@ fn a_hedged_read_is_explained() {
         ),
     );
     says(&lines, "(--set 'client.reader={");
+
     assert!(
         words(&svg).contains("Its hedged read to Frankfurt is answered first."),
         "{svg}"

@@ -39,6 +39,7 @@ fn small_files_are_stored_with_the_results() {
         .exits(0)
         .stdout();
     fs::remove_file(folder.at("rtt.csv")).unwrap();
+
     let of_results = folder
         .edgelag("why results/s")
         .run()
@@ -59,6 +60,7 @@ fn compared_scenarios_have_their_own_files() {
         fs::write(folder.at(&format!("{name}/{name}.toml")), with_files()).unwrap();
         fs::write(folder.at(&format!("{name}/rtt.csv")), round_trips).unwrap();
     }
+
     folder
         .edgelag("run a/a.toml b/b.toml -q -o out")
         .run()
@@ -68,6 +70,7 @@ fn compared_scenarios_have_their_own_files() {
         .run()
         .exits(0)
         .stdout();
+
     for name in ["a", "b"] {
         fs::remove_dir_all(folder.at(name)).unwrap();
     }
@@ -92,6 +95,7 @@ fn large_files_are_found_again() {
             if row % 10 == 0 { "set" } else { "get" }
         )
     });
+
     let trace = "time,location,key,op\n".to_owned() + &rows.collect::<String>();
     assert!(trace.len() > 64 << 10);
     let text = SMALL
@@ -102,6 +106,7 @@ fn large_files_are_found_again() {
         .replace("mix = { read = 0.9, write = 0.1 }\n", "");
     let folder = Folder::empty().file("s.toml", text).file("t.csv", &trace);
     folder.edgelag("run s.toml -q").run().exits(0);
+
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     assert_eq!(manifest["inputs"][0]["file"]["path"], "t.csv");
     folder.edgelag("why results/s -q").run().exits(0);

@@ -70,6 +70,7 @@ fn the_explanation_matches_the_calculation_by_hand() {
         .edgelag(&format!("why hand.toml --seed {seed}"))
         .run()
         .exits(0);
+
     let table = folder.text("results/hand/why.csv");
     let rows: Vec<csv::StringRecord> = csv::Reader::from_reader(table.as_bytes())
         .records()
@@ -91,6 +92,7 @@ fn the_explanation_matches_the_calculation_by_hand() {
         };
         format!("{digits} {unit}")
     };
+
     let t = instant(read);
     let overdue = span(read - w);
     let expected = [
@@ -131,12 +133,14 @@ fn the_explanation_matches_the_calculation_by_hand() {
             instant(p + 12_000 * millis)
         ),
     ];
+
     assert_eq!(sentences[..expected.len()], expected);
     let header = table.lines().next().unwrap();
     assert_eq!(
         header,
         "case,namespace,pick,number,kind,sentence,outcome,settings"
     );
+
     let kinds: Vec<(&str, &str)> = rows.iter().map(|row| (&row[2], &row[4])).collect();
     assert_eq!(
         [kinds[0], kinds[1], kinds[8], kinds[9]],
@@ -165,6 +169,7 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
         namespace = "kv"
         arrivals.every = "20s"
     "#};
+
     let folder = Folder::empty().file("hand.toml", format!("{BY_HAND}{more}"));
     let second = 1_000_000_000;
     let fits = |&seed: &u64| {
@@ -174,6 +179,7 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
             && p < f + 2 * second
             && g > p + 9 * second
     };
+
     let seed = (1..100).find(fits).expect("one in fifteen fits");
     let at = begin(&folder, seed, "reader/SIN/0") + 8 * second;
     folder
@@ -182,9 +188,11 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
         ))
         .run()
         .exits(0);
+
     let table = folder.text("results/hand/why.csv");
     let probes = "Probes at other locations at the same moment: fresh in GRU; stale in FRA.";
     assert!(table.contains(probes), "{table}");
+
     let page = folder.text("results/hand/run.json");
     assert!(
         page.contains(&format!("--location SIN --at {}.", at / second)),
@@ -213,6 +221,7 @@ fn a_local_cache_is_part_of_the_explanation() {
         .edgelag(&format!("why hand.toml --seed {seed}"))
         .run()
         .exits(0);
+
     let table = folder.text("results/hand/why.csv");
     let read = instant(p + 12 * second);
     for expected in [

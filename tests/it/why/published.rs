@@ -56,6 +56,7 @@ fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explana
         );
         stale += 1;
     }
+
     stale
 }
 
@@ -127,8 +128,10 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
         "{namespace}/{}",
         number(between(heading, ", key ", ":").split(' ').next().unwrap())
     );
+
     // Sentences count the versions that clocks order; the history has their time stamps.
     let recorded = |text: &str| u64::from(read.facts.numbers.in_history(number(text) as u32));
+
     // The read.
     let begun = find("The read in ");
     let begins = between(begun, " began at ", " s");
@@ -146,6 +149,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
             },
         ))
     };
+
     let behind = number(between(returned, ": ", " version"));
     let rows: Vec<&Row> = answered.iter().filter(|row| row.key == key).collect();
     let is_it = |row: &&&Row| {
@@ -158,10 +162,12 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
         .iter()
         .find(is_it)
         .unwrap_or_else(|| panic!("not in the history: {sentences:?}"));
+
     for text in [returned, heading] {
         check_overdue(text, row);
     }
     assert_eq!(between(heading, " at ", " s, key"), begins);
+
     let newest_text = between(heading, "instead of version ", ",");
     assert_eq!(recorded(newest_text), newest(committed, &key, row.start));
     let behind_text = between(
@@ -170,6 +176,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
         " version",
     );
     assert_eq!(number(behind_text), behind);
+
     // The write that it missed.
     let wrote = sentences[0];
     let missed = recorded(between(wrote, "version ", " of key"));
@@ -180,6 +187,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
     let first = missing
         .min_by_key(|row| (row.end.unwrap_or(u64::MAX), row.version))
         .unwrap();
+
     assert_eq!(
         (first.version, first.end),
         (Some(missed), Some(row.start - row.overdue.unwrap()))
@@ -189,6 +197,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
         instant(first.end.unwrap()),
         between(sentences[1], "committed at ", " s")
     );
+
     if let Some((_, rest)) = sentences[1].split_once("received the answer at ") {
         let answer = rows
             .iter()
@@ -242,8 +251,10 @@ fn check_seen(why: &Why, seen: &str, (row, missed): (&Row, u64), rows: &[&Row]) 
         between(seen, " s, ", " after this one"),
         found.start - row.start,
     );
+
     let is_between = |it: &Row| it.start > row.start && it.start < found.start;
     let is_here = |it: &Row| it.client.split('/').nth(1) == Some(here);
+
     // Users who move may use another location than their home.
     let moves = why
         .trial_context

@@ -32,6 +32,7 @@ fn failed_reads_are_explained() {
         namespace = 'kv'
         arrivals.every = '1s'
     "};
+
     let said = explained(text, "--at 11.891s");
     for sentence in [
         "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: no answer came in \
@@ -41,6 +42,7 @@ fn failed_reads_are_explained() {
     ] {
         assert!(said.contains(sentence), "{sentence}\n{said}");
     }
+
     // Without a time, one of the failed reads is explained.
     assert!(
         explained(text, "").contains("reads failed. The read of key 0 in SIN"),
@@ -68,6 +70,7 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
         arrivals.poisson = '20/s'
         mix = { read = 0.97, write = 0.03 }
     "};
+
     let said = explained(text, "--at 25.948s");
     assert!(said.contains("(write lost in a promotion)"), "{said}");
     assert!(
@@ -107,6 +110,7 @@ fn older_changes_replace_newer_ones() {
         arrivals.poisson = '20/s'
         mix = { read = 1 }
     "};
+
     let explanations = (3..20).map(|second| explained(text, &format!("--at {second}s --force")));
     let replaced = explanations.filter(|said| {
         let is_told = said.contains("because that older change arrived later");

@@ -525,6 +525,7 @@ fn each_mechanism_has_its_remedy() {
         for = '20s'
         noticed_after = '0s'
     "};
+
     let paused = indoc! {"
         [fault.consumer]
         what.changes-paused.namespaces = ['kv']
@@ -576,6 +577,7 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
         namespace = 'kv'
         trace = { file = 't.csv', start = '0' }
     "};
+
     let trace = indoc! {"
         time,location,op,key
         10,a,set,x

@@ -345,6 +345,7 @@ impl Witness<'_> {
                 } => (replica, held, Some(loss)),
                 _ => continue,
             };
+
             if self.name(self.replicas()[replica.index()]) == place {
                 let number = self.number(version);
                 all.push(Stored {
@@ -355,6 +356,7 @@ impl Witness<'_> {
                 });
             }
         }
+
         all
     }
 
@@ -551,6 +553,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
         trial: 0,
         files: &|_| Err("there are no files here".to_owned()),
     };
+
     for pick in picks {
         let reads = [Explanation::of(&trial_context, &history, pick)];
         let why = Why {

@@ -44,6 +44,7 @@ fn faults(browser: &Browser, folder: &Folder, name: &str) -> Vec<String> {
             faults.push(format!("{name} at {} px: {fault}", screen.width));
         }
     }
+
     faults
 }
 
@@ -124,6 +125,7 @@ fn the_pages_of_odd_scenarios_are_readable() {
         run(&folder, Path::new(&file), options);
         all.extend(faults(&browser, &folder, name));
     }
+
     assert!(all.is_empty(), "{}", all.join("\n"));
 }
 

@@ -158,5 +158,6 @@ fn many_namespaces() -> String {
             .replace("\"2s\"", &format!("'{number}s'"));
         write!(text, "[namespace.{name}]{tables}").unwrap();
     }
+
     text
 }

@@ -84,6 +84,7 @@ fn the_witness_is_the_marked_one_and_no_subset_is_smaller() {
                 .into_iter()
                 .find(|it| it.name() == name)
                 .unwrap();
+
             assert_eq!(positions(&finding), expected, "{name}: {marked}");
             let all = ops(&history);
             let every: Vec<usize> = (0..all.len()).collect();

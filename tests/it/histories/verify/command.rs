@@ -51,6 +51,7 @@ Violation of linearizability: The last read returns a value that had been replac
 "#]],
     );
     assert!(words(&folder.text("w.svg")).contains("(key x, line 4)"));
+
     let json = folder
         .edgelag("history verify --history h.csv --format json")
         .run()
@@ -79,6 +80,7 @@ note: no witness to draw in w.svg
         .edgelag("history verify --history h.csv --require monotonic_reads,linearizability")
         .run()
         .exits(1);
+
     // The writes overlap, so only versions would show whether C went back.
     let open = with_history("A w x a 0 3; B w x b 1 3; C r x b 4 5; C r x a 6 7");
     open.edgelag("history verify --history h.csv --require monotonic_reads")
@@ -93,6 +95,7 @@ fn a_trial_and_its_export_have_the_same_result() {
         .edgelag("history export small.toml --trial 2 --out h.csv")
         .run()
         .exits(0);
+
     let of_trial = folder
         .edgelag("history verify small.toml --trial 2")
         .run()
@@ -102,6 +105,7 @@ note: the clients have no `sessions`, so session guarantees show little
 
 "#]])
         .stdout();
+
     assert_eq!(
         folder
             .edgelag("history verify --history h.csv")
@@ -157,6 +161,7 @@ fn invalid_input_is_refused() {
             .prints_nothing()
             .add_stderr_to(&mut messages, row);
     }
+
     messages.assert_eq(stored("histories/verify/command/invalid_input_is_refused"));
 
     let folder = Folder::with_small().file("h.csv", "client,op\n");
@@ -182,6 +187,7 @@ error: cannot read h.csv: line 1: the column `key` is missing
             .exits(2)
             .add_stderr_to(&mut usages, format!("history verify {args}"));
     }
+
     usages.assert_eq(stored(
         "histories/verify/command/invalid_input_is_refused_usage",
     ));
@@ -219,6 +225,7 @@ fn line_ends_and_quotes_hide_no_operation() {
         );
         assert!(text.contains("3. 0.000000040 s to 0.000000050 s"), "{text}");
     }
+
     let unclosed = stale.replacen("ok", "ok,,\"cut", 1);
     verify_rows(&unclosed, "\n", "")
         .exits(2)
@@ -261,6 +268,7 @@ fn a_write_without_an_answer_gets_the_version_of_its_reads() {
         "--require monotonic_writes",
     )
     .exits(3);
+
     // These writes overlap, so their order follows only from their versions.
     let rows = "a,write,x,1,0,,info, / c,write,x,2,0,9,ok,2 / b,read,x,2,10,11,ok,2 / \
                 b,read,x,1,12,13,ok,1";
@@ -313,6 +321,7 @@ fn the_chart_names_each_operation_and_has_a_scale() {
         .edgelag("history verify --history h.csv --chart w.svg")
         .run()
         .exits(1);
+
     let svg = words(&folder.text("w.svg"));
     assert_eq!(
         svg.matches("writes \"light\"").count(),

@@ -40,6 +40,7 @@ fn rows(random: &mut Xoshiro256PlusPlus) -> Vec<Vec<u8>> {
         let row = format!("{client},{op},k,v{version},{start},{end},{status},{version},-");
         rows.push(row.into_bytes());
     }
+
     rows
 }
 

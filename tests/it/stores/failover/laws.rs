@@ -85,6 +85,7 @@ fn no_message_comes_from_a_dead_sender() {
             else {
                 continue;
             };
+
             let left = arrives.earlier_by(one_way);
             if from == to || left <= step.at {
                 continue;
