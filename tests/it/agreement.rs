@@ -1,8 +1,16 @@
 //! Compares independent measurements of the same quantity: sampled thresholds, propagation of
 //! writes, and probes.
 
+use edgelag_core::stats::Estimate;
+
 use crate::lab::{Finding, RESOLUTION, run, standard_error};
 use crate::scenario_text::scenario;
+
+/// How far two independent estimates of a share may be apart: four standard errors, and the
+/// resolution of histograms.
+fn tolerance(first: &Estimate, second: &Estimate) -> f64 {
+    4.0 * standard_error(first).hypot(standard_error(second)) + RESOLUTION
+}
 
 /// Two readers, a writer elsewhere, three replicas, and delays of tens of milliseconds.
 fn store(replication: &str) -> Finding {
@@ -30,27 +38,22 @@ fn thresholds_agree_with_probes() {
     for replication in [
         "quorum = { r = 1, w = 1 }",
         "quorum = { r = 2, w = 1 }",
-        "quorum = { r = 1, w = 1, reads_to = \"nearest\" }",
-        "quorum = { r = 1, w = 1, reads_to = \"random\" }",
-        "quorum = { r = 2, w = 1, coordinator = \"local\", reads_to = \"random\" }",
-        "quorum = { r = 1, w = 2, coordinator = { at = \"b\" } }",
-        "primary-backup = { primary = \"b\", mode = \"asynchronous\" }",
-        "primary-backup = { primary = \"b\", mode = { semi-synchronous = 1 }, read_from = \
-         \"primary\" }",
-        "stores = { ack = \"first\", read = \"race\" }",
-        "stores = { ack = \"first\", read = \"nearest\" }",
+        "quorum = { r = 1, w = 1, reads_to = 'nearest' }",
+        "quorum = { r = 1, w = 1, reads_to = 'random' }",
+        "quorum = { r = 2, w = 1, coordinator = 'local', reads_to = 'random' }",
+        "quorum = { r = 1, w = 2, coordinator = { at = 'b' } }",
+        "primary-backup = { primary = 'b', mode = 'asynchronous' }",
+        "primary-backup = { primary = 'b', mode = { semi-synchronous = 1 }, read_from = 'primary' }",
+        "stores = { ack = 'first', read = 'race' }",
+        "stores = { ack = 'first', read = 'nearest' }",
     ] {
         let found = store(replication);
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
             let drawn = found.fresh_at("threshold", "*", seconds);
             let probed = found.fresh_at("probe", "elsewhere", seconds);
-            let error = standard_error(&drawn).hypot(standard_error(&probed));
-            let apart = (drawn.value - probed.value).abs();
             assert!(
-                apart <= 4.0 * error + RESOLUTION,
-                "{replication} at {seconds} s: threshold {} and probe {}, {error} apart allowed",
-                drawn.value,
-                probed.value
+                (drawn.value - probed.value).abs() <= tolerance(&drawn, &probed),
+                "{replication} at {seconds} s: threshold {drawn:?} and probe {probed:?}"
             );
         }
     }
@@ -72,17 +75,21 @@ fn edge(rules: &str) -> Finding {
     run(&text.text())
 }
 
-fn spread_by(found: &Finding, seconds: f64) -> edgelag_core::stats::Estimate {
+/// The share of writes that have reached a location after this time.
+fn spread_by(found: &Finding, seconds: f64) -> Estimate {
     let nanos = (seconds * 1e9) as u64;
     found.share(|tally| {
-        let mut counts = (0, 0);
+        let mut reached = 0;
+        let mut all = 0;
         for location in tally.locations.iter().flatten() {
             for (time, count) in location.stale_times.sample.ended.buckets() {
-                counts.0 += if time <= nanos { count } else { 0 };
-                counts.1 += count;
+                all += count;
+                if time <= nanos {
+                    reached += count;
+                }
             }
         }
-        counts
+        (reached, all)
     })
 }
 
@@ -99,13 +106,9 @@ fn the_spread_of_writes_agrees_with_probes() {
         for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
             let spread = spread_by(&found, seconds);
             let probed = found.fresh_at("probe", "elsewhere", seconds);
-            let error = standard_error(&spread).hypot(standard_error(&probed));
-            let apart = (spread.value - probed.value).abs();
             assert!(
-                apart <= 4.0 * error + RESOLUTION,
-                "{rules} at {seconds} s: spread {} and probe {}, {error} apart allowed",
-                spread.value,
-                probed.value
+                (spread.value - probed.value).abs() <= tolerance(&spread, &probed),
+                "{rules} at {seconds} s: spread {spread:?} and probe {probed:?}"
             );
         }
     }
@@ -119,12 +122,9 @@ fn without_coalescing_propagation_is_no_faster_than_probes() {
     for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
         let spread = spread_by(&found, seconds);
         let probed = found.fresh_at("probe", "elsewhere", seconds);
-        let error = standard_error(&spread).hypot(standard_error(&probed));
         assert!(
-            spread.value <= probed.value + 4.0 * error + RESOLUTION,
-            "at {seconds} s: spread {} and probe {}",
-            spread.value,
-            probed.value
+            spread.value <= probed.value + tolerance(&spread, &probed),
+            "at {seconds} s: spread {spread:?} and probe {probed:?}"
         );
     }
 }

@@ -5,13 +5,12 @@ mod examples;
 
 use edgelag_report::{Answer, Statement, TableCell, TableRow};
 use indoc::{formatdoc, indoc};
-use serde_json::Value;
 
 use crate::edgelag::{Folder, Ran, SMALL};
 
 /// The answer that `run.json` stores in the results folder `out`.
 pub(crate) fn stored_answer(folder: &Folder) -> Answer {
-    let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let mut manifest = folder.json("out/run.json");
     serde_json::from_value(manifest["answer"].take()).expect("a run has an answer")
 }
 

@@ -2,9 +2,9 @@
 //! arrivals alone if possible.
 
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Stream};
 use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
-use edgelag_scenario::{self as scenario, Scenario};
+use edgelag_scenario as scenario;
 use edgelag_world::record_trial;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -13,11 +13,14 @@ use crate::edgelag::Folder;
 use crate::lab::{load, try_load};
 use crate::snapshot::{Transcript, assert_text, stored};
 
-/// Four standard errors: exceeded once in sixteen thousand cases.
-const FAR: f64 = 4.0;
-
-fn seconds(seconds: u64) -> Time {
-    Time::ZERO + Span::from_nanos(seconds * 1_000_000_000)
+/// Asserts that a Poisson count is within four standard deviations of its mean, which fails once in
+/// sixteen thousand cases.
+#[track_caller]
+fn assert_poisson(what: &str, count: f64, mean: f64) {
+    assert!(
+        (count - mean).abs() < 4.0 * mean.sqrt(),
+        "{what}: {count} of {mean}"
+    );
 }
 
 /// Three cities at longitudes 8.5, 104 and -122 degrees.
@@ -54,15 +57,13 @@ fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> V
     times
 }
 
-fn stream_at<'c>(case: &'c Case, name: &str) -> &'c edgelag_core::case::Stream {
-    let at = case
-        .locations
+fn stream_at<'c>(case: &'c Case, name: &str) -> &'c Stream {
+    let position = case.locations.iter().position(|place| place.name == name);
+    let location = LocationIx(position.expect("it is there") as u16);
+    case.populations[0]
+        .streams
         .iter()
-        .position(|place| place.name == name)
-        .expect("it is there");
-    let mut streams = case.populations[0].streams.iter();
-    streams
-        .find(|stream| stream.location == LocationIx(at as u16))
+        .find(|stream| stream.location == location)
         .expect("clients are there")
 }
 
@@ -120,31 +121,33 @@ fn arrivals_follow_hourly_weights() {
 
     assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
     let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
-    let expected = 0.75 * 2.0 * 86_400.0;
-    assert!(
-        (first - expected).abs() < FAR * expected.sqrt(),
-        "{first} of {expected}"
-    );
+    assert_poisson("the first hour", first, 0.75 * 2.0 * 86_400.0);
 
     // The first arrivals come two and a half hours after the start at 6:34, so a horizon of one
     // hour has none.
-    assert_eq!(process.per_second(seconds(3_600)), 0.0);
+    let one_hour = Time::ZERO + Span::from_nanos(3_600 * 1_000_000_000);
+    assert_eq!(process.per_second(one_hour), 0.0);
 }
 
-fn reads(scenario: &Scenario) -> Vec<(String, u32, f64)> {
-    let case = &scenario.cases[0];
+#[derive(PartialEq)]
+struct Read {
+    location: String,
+    key: u32,
+    /// In seconds.
+    begun: f64,
+}
+
+/// The reads of the first trial.
+fn reads(case: &Case) -> Vec<Read> {
     let (_, history) = record_trial(case, 0).unwrap();
-    let reads = history
+    history
         .records
         .iter()
-        .filter(|record| record.kind == OpKind::Read);
-    reads
-        .map(|r| {
-            (
-                case.locations[r.location].name.clone(),
-                r.key.0,
-                r.begun.as_nanos() as f64 / 1e9,
-            )
+        .filter(|record| record.kind == OpKind::Read)
+        .map(|record| Read {
+            location: case.locations[record.location].name.clone(),
+            key: record.key.0,
+            begun: record.begun.as_nanos() as f64 / 1e9,
         })
         .collect()
 }
@@ -154,21 +157,23 @@ fn reads(scenario: &Scenario) -> Vec<(String, u32, f64)> {
 /// times.
 #[test]
 fn a_flash_crowd_reads_only_its_key_during_its_time() {
-    let clients = "arrivals.poisson = \"2/s\"\n\
-                   flash.goal = { key = 49, at = \"100s\", for = \"400s\", ramp = \"100s\", \
-                   factor = 21 }";
-    let text = three(clients).replace("48h", "600s");
-    let all = reads(&load(&text));
+    let clients = indoc! {r#"
+        arrivals.poisson = "2/s"
+        flash.goal = { key = 49, at = "100s", for = "400s", ramp = "100s", factor = 21 }
+    "#};
+    let scenario = load(&three(clients).replace("48h", "600s"));
+    let mut of_key = reads(&scenario.cases[0]);
+    of_key.retain(|read| read.key == 49);
     let count = |name: &str, from: f64, to: f64| {
-        let here = all
+        of_key
             .iter()
-            .filter(|(at, key, begun)| at == name && *key == 49 && (from..to).contains(begun));
-        here.count() as f64
+            .filter(|read| read.location == name && (from..to).contains(&read.begun))
+            .count() as f64
     };
 
     for name in ["FRA", "SIN", "SJC"] {
         for (from, to, expected) in [
-            (200.0, 400.0, 8_000.0f64),
+            (200.0, 400.0, 8_000.0),
             (100.0, 200.0, 2_000.0),
             (400.0, 500.0, 2_000.0),
             (100.0, 150.0, 500.0),
@@ -176,10 +181,7 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
             // The last of fifty keys receives half a percent of the other reads, by hand 50^-0.9 /
             // Σ i^-0.9.
             let found = count(name, from, to) - 0.0055 * 2.0 * (to - from);
-            assert!(
-                (found - expected).abs() < FAR * expected.sqrt(),
-                "{name} {from}: {found} of {expected}"
-            );
+            assert_poisson(&format!("{name} from {from} s"), found, expected);
         }
         assert!(count(name, 0.0, 100.0) + count(name, 500.0, 600.0) < 20.0);
     }
@@ -243,12 +245,15 @@ fn settings_without_effect_on_rates_do_not_change_results() {
 /// Reads outside a flash crowd keep their keys and times.
 #[test]
 fn a_flash_crowd_does_not_change_other_reads() {
-    let text =
-        |more: &str| three(&format!("arrivals.poisson = \"2/s\"\n{more}")).replace("48h", "300s");
-    let plain = reads(&load(&text("")));
-    let crowded = reads(&load(&text(
-        "flash.x = { key = 3, at = \"100s\", for = \"50s\", extra = \"20/s\" }",
-    )));
+    let [plain, crowded] = [
+        "",
+        r#"flash.x = { key = 3, at = "100s", for = "50s", extra = "20/s" }"#,
+    ]
+    .map(|crowd| {
+        let text = three(&format!("arrivals.poisson = \"2/s\"\n{crowd}"));
+        reads(&load(&text.replace("48h", "300s")).cases[0])
+    });
+
     assert!(crowded.len() > plain.len() + 2_000);
     assert!(plain.iter().all(|read| crowded.contains(read)));
 }
@@ -262,17 +267,18 @@ fn weights_divide_the_rate() {
     let case = &scenario.cases[0];
     let rates = ["FRA", "SIN", "SJC"].map(|name| stream_at(case, name).per_second);
     assert_eq!(rates, [6.0, 2.0, 0.0]);
-    let all = reads(&scenario);
-    let here = all.iter().filter(|(name, ..)| name == "FRA").count() as f64;
-    assert!((here - 12_000.0).abs() < FAR * 12_000.0f64.sqrt(), "{here}");
-    assert!(all.iter().all(|(name, ..)| name != "SJC"));
+
+    let all = reads(case);
+    let in_frankfurt = all.iter().filter(|read| read.location == "FRA").count();
+    assert_poisson("FRA", in_frankfurt as f64, 12_000.0);
+    assert!(all.iter().all(|read| read.location != "SJC"));
 }
 
 /// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
 #[test]
 fn operations_lie_within_bursts() {
-    let clients = "arrivals.bursts = { at = [\"5s\", \"40s\"], for = \"10s\", rate = \"30/s\", \
-                   every = \"100s\" }";
+    let clients =
+        r#"arrivals.bursts = { at = ["5s", "40s"], for = "10s", rate = "30/s", every = "100s" }"#;
     let scenario = load(&three(clients).replace("48h", "945s"));
     let case = &scenario.cases[0];
 
@@ -281,19 +287,14 @@ fn operations_lie_within_bursts() {
     let expected = 30.0 * (9.0 * 20.0 + 10.0 + 5.0);
     assert!((stream_at(case, "FRA").per_second * 945.0 - expected).abs() < 1e-6);
 
-    let all: Vec<f64> = reads(&scenario)
-        .into_iter()
-        .filter(|(at, ..)| at == "FRA")
-        .map(|(.., begun)| begun)
-        .collect();
-    let within =
-        |at: &f64| (5.0..15.0).contains(&(at % 100.0)) || (40.0..50.0).contains(&(at % 100.0));
-    assert!(all.iter().all(within));
-    assert!(
-        (all.len() as f64 - expected).abs() < FAR * expected.sqrt(),
-        "{} of {expected}",
-        all.len()
-    );
+    let mut in_frankfurt = reads(case);
+    in_frankfurt.retain(|read| read.location == "FRA");
+    assert_poisson("FRA", in_frankfurt.len() as f64, expected);
+    for read in in_frankfurt {
+        let second = read.begun % 100.0;
+        let is_in_burst = (5.0..15.0).contains(&second) || (40.0..50.0).contains(&second);
+        assert!(is_in_burst, "{} s", read.begun);
+    }
 }
 
 /// The operation mixes of YCSB's core workloads (Cooper et al., SoCC 2010, table 2). Its updates do
@@ -308,15 +309,11 @@ fn ycsb_mixes_have_the_published_shares() {
         ("D", [0.95, 0.05, 0.0, 0.0]),
         ("F", [0.5, 0.0, 0.5, 0.0]),
     ] {
-        let text = three(&format!(
-            "arrivals.poisson = \"1/s\"\nmix.ycsb = \"{letter}\""
-        ));
-        let latest = "popularity.latest = { zipf = 0.99, every = \"10s\" }";
-        let text = if letter == "D" {
-            text.replace("popularity.zipf = 0.9", latest)
-        } else {
-            text
-        };
+        let mut text = three(&format!("arrivals.poisson = '1/s'\nmix.ycsb = '{letter}'"));
+        if letter == "D" {
+            let latest = "popularity.latest = { zipf = 0.99, every = '10s' }";
+            text = text.replace("popularity.zipf = 0.9", latest);
+        }
         let scenario = load(&text);
         let found = kinds.map(|kind| scenario.cases[0].populations[0].mix.share(kind));
 
@@ -339,46 +336,41 @@ fn errors(clients: &str) -> String {
 #[test]
 fn invalid_arrivals_are_reported() {
     let mut messages = Transcript::default();
-    let mut refused = |clients: &str| messages.add(clients, errors(clients));
+    let poisson = |more: &str| format!("arrivals.poisson = \"1/s\"\n{more}");
+    let regular = |more: &str| format!("arrivals.every = \"1s\"\n{more}");
+    let flash = |more: &str| poisson(&format!(r#"flash.x = {{ at = "1s", for = "9s", {more} }}"#));
 
-    let poisson = "arrivals.poisson = \"1/s\"\n";
-    refused(&format!("{poisson}mix.ycsb = \"E\""));
-    refused(&format!("{poisson}mix.ycsb = \"D\""));
-    refused(&format!("{poisson}mix = {{ ycsb = \"A\", read = 1 }}"));
-    refused("arrivals.every = \"1s\"\nday.sine = { peak = \"20h\", night = 0 }");
-    refused(&format!(
-        "{poisson}day.sine = {{ peak = \"24h\", night = 0 }}"
-    ));
-    refused(&format!("{poisson}day.hourly.weights = [1, 2]"));
-    refused(&format!("{poisson}weights.each = {{ FRA = 1, SIN = 1 }}"));
-    refused(&format!(
-        "{poisson}weights.each = {{ FRA = 1, SIN = 1, SJX = 1 }}"
-    ));
-    refused(&format!(
-        "{poisson}weights.each = {{ FRA = 1, SIN = -1, SJC = 1 }}"
-    ));
-    refused("arrivals.every = \"1s\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }");
-
-    let flash = |more: &str| format!("{poisson}flash.x = {{ at = \"1s\", for = \"9s\", {more} }}");
-    refused(&flash("key = 50, factor = 2"));
-    refused(&flash("key = 1, factor = 2, extra = \"5/s\""));
-    refused(&flash("key = 1, factor = 0.5"));
-    refused(&flash("key = 1, factor = 2").replace("1s", "48h"));
-    refused("arrivals.bursts = { at = [\"50h\", \"60h\"], for = \"10s\", rate = \"30/s\" }");
-    refused(&flash("key = 1, factor = 5, ramp = \"5s\""));
-    refused(&format!(
-        "{}\nmix = {{ write = 1 }}",
-        flash("key = 1, factor = 5")
-    ));
-    refused("arrivals.bursts = { at = [\"5s\", \"9s\"], for = \"10s\", rate = \"30/s\" }");
+    for clients in [
+        poisson(r#"mix.ycsb = "E""#),
+        poisson(r#"mix.ycsb = "D""#),
+        poisson(r#"mix = { ycsb = "A", read = 1 }"#),
+        regular(r#"day.sine = { peak = "20h", night = 0 }"#),
+        poisson(r#"day.sine = { peak = "24h", night = 0 }"#),
+        poisson("day.hourly.weights = [1, 2]"),
+        poisson("weights.each = { FRA = 1, SIN = 1 }"),
+        poisson("weights.each = { FRA = 1, SIN = 1, SJX = 1 }"),
+        poisson("weights.each = { FRA = 1, SIN = -1, SJC = 1 }"),
+        regular("weights.each = { FRA = 1, SIN = 1, SJC = 1 }"),
+        flash("key = 50, factor = 2"),
+        flash(r#"key = 1, factor = 2, extra = "5/s""#),
+        flash("key = 1, factor = 0.5"),
+        flash("key = 1, factor = 2").replace("1s", "48h"),
+        r#"arrivals.bursts = { at = ["50h", "60h"], for = "10s", rate = "30/s" }"#.to_owned(),
+        flash(r#"key = 1, factor = 5, ramp = "5s""#),
+        flash("key = 1, factor = 5") + "\nmix = { write = 1 }",
+        r#"arrivals.bursts = { at = ["5s", "9s"], for = "10s", rate = "30/s" }"#.to_owned(),
+    ] {
+        messages.add(&clients, errors(&clients));
+    }
     messages.assert_eq(stored("arrivals/invalid_arrivals_are_reported"));
+}
 
-    let own = "[locations.own.moon]\n";
-    let text = three(&format!(
-        "{poisson}day.sine = {{ peak = \"20h\", night = 0 }}"
-    ))
-    .replace("at = \"edges\"", "at = \"moon\"")
-    .replace("[namespace.kv]", &format!("{own}[namespace.kv]"));
+#[test]
+fn daily_traffic_needs_a_longitude() {
+    let text = three("arrivals.poisson = \"1/s\"\nday.sine = { peak = \"20h\", night = 0 }")
+        .replace("at = \"edges\"", "at = \"moon\"")
+        .replace("[namespace.kv]", "[locations.own.moon]\n[namespace.kv]");
+
     let failure = try_load(&text, "").expect_err("the longitude is unknown");
     assert_text(
         &failure,

@@ -18,66 +18,81 @@ use snapbox::str;
 
 use crate::edgelag::Folder;
 
-/// Two humps and a heavy tail: 80 % near 10 ms, 18 % near 90 ms, and 2 % from 140 ms on.
-const HUMPS: [(f64, f64, f64); 2] = [(0.8, 10.0, 0.25), (0.18, 90.0, 0.12)];
-const TAIL: (f64, f64, f64) = (0.02, 140.0, 2.5);
+/// A log-normal part of the law of the measured times. Times are in ms.
+struct Hump {
+    weight: f64,
+    median: f64,
+    sigma: f64,
+}
 
-/// The quantile of the law in ms: where its distribution function, from the textbook formulas of
-/// its parts, has this value.
+/// The law has two humps, and a heavy tail with a Pareto distribution.
+const HUMPS: [Hump; 2] = [
+    Hump {
+        weight: 0.8,
+        median: 10.0,
+        sigma: 0.25,
+    },
+    Hump {
+        weight: 0.18,
+        median: 90.0,
+        sigma: 0.12,
+    },
+];
+const TAIL_WEIGHT: f64 = 0.02;
+const TAIL_MIN: f64 = 140.0;
+const TAIL_SHAPE: f64 = 2.5;
+
+/// The distribution function of the law, from the textbook formulas of its parts.
+fn share_below(millis: f64) -> f64 {
+    let mut share = 0.0;
+    for hump in HUMPS {
+        let score = math::ln(millis / hump.median) / hump.sigma;
+        share += hump.weight * math::erfc(-score / std::f64::consts::SQRT_2) / 2.0;
+    }
+    if millis > TAIL_MIN {
+        share += TAIL_WEIGHT * (1.0 - math::pow(TAIL_MIN / millis, TAIL_SHAPE));
+    }
+    share
+}
+
+/// A quantile of the law in ms, by bisection.
 fn law_quantile(share: f64) -> f64 {
-    let below = |x: f64| {
-        let humps = HUMPS.iter().map(|(weight, median, sigma)| {
-            weight * math::erfc(-math::ln(x / median) / sigma / std::f64::consts::SQRT_2) / 2.0
-        });
-        let (weight, min, shape) = TAIL;
-        humps.sum::<f64>()
-            + if x > min {
-                weight * (1.0 - math::pow(min / x, shape))
-            } else {
-                0.0
-            }
-    };
-
     let mut low = 0.0;
     let mut high = 1e6;
     for _ in 0..100 {
         let middle = f64::midpoint(low, high);
-        *(if below(middle) < share {
-            &mut low
+        if share_below(middle) < share {
+            low = middle;
         } else {
-            &mut high
-        }) = middle;
+            high = middle;
+        }
     }
-
     low
 }
 
 /// Samples of the law in nanoseconds.
 fn samples(count: usize) -> Vec<u64> {
-    let millis = Span::from_millis_f64;
-    let part = |weight, of| WeightedSpec {
+    let mut parts = Vec::new();
+    for Hump {
         weight,
-        of: Dist::new(of).unwrap(),
+        median,
+        sigma,
+    } in HUMPS
+    {
+        let median = Span::from_millis_f64(median);
+        let of = Dist::new(DistSpec::Lognormal { median, sigma }).unwrap();
+        parts.push(WeightedSpec { weight, of });
+    }
+    let tail = DistSpec::Pareto {
+        min: Span::from_millis_f64(TAIL_MIN),
+        shape: TAIL_SHAPE,
     };
-    let humps = HUMPS.map(|(weight, median, sigma)| {
-        part(
-            weight,
-            DistSpec::Lognormal {
-                median: millis(median),
-                sigma,
-            },
-        )
+    parts.push(WeightedSpec {
+        weight: TAIL_WEIGHT,
+        of: Dist::new(tail).unwrap(),
     });
 
-    let tail = part(
-        TAIL.0,
-        DistSpec::Pareto {
-            min: millis(TAIL.1),
-            shape: TAIL.2,
-        },
-    );
-
-    let law = Dist::new(DistSpec::Mixture(humps.into_iter().chain([tail]).collect())).unwrap();
+    let law = Dist::new(DistSpec::Mixture(parts)).unwrap();
     let mut rng = RngStream::of_trial(5, 0).rng();
     (0..count)
         .map(|_| law.sample(&mut rng).as_nanos())
@@ -97,16 +112,14 @@ fn stratified_samples(count: u32) -> Vec<u64> {
 
 /// A log of pgbench with one transaction each 10 ms.
 fn log(samples: &[u64]) -> String {
-    let rows = samples.iter().enumerate().map(|(at, nanos)| {
-        let time = at * 10_000;
-        format!(
-            "0 {at} {} 0 {} {}\n",
-            nanos / 1000,
-            1_800_000_000 + time / 1_000_000,
-            time % 1_000_000
-        )
-    });
-    rows.collect()
+    let mut log = String::new();
+    for (number, nanos) in samples.iter().enumerate() {
+        let latency_micros = nanos / 1000;
+        let second = 1_800_000_000 + number / 100;
+        let micros = number % 100 * 10_000;
+        log += &format!("0 {number} {latency_micros} 0 {second} {micros}\n");
+    }
+    log
 }
 
 /// A store in Frankfurt, which needs only what was measured.
@@ -243,44 +256,42 @@ fn no_tail_is_invented() {
     for count in [300, 3_000, 100_000] {
         let samples = samples(count);
         let text = calibrated("pgbench.log", &log(&samples));
-        let fields = text
-            .split("at = ")
-            .skip(1)
-            .filter_map(|rest| rest.split_once(", value = \""));
-        let quantiles = fields.filter_map(|(at, value)| {
-            let value = humantime(value.split('"').next()?);
-            Some((at.parse::<f64>().ok()?, value))
-        });
-        let quantiles: Vec<(f64, f64)> = quantiles.collect();
-        let moments = quantiles
-            .windows(2)
-            .fold((0.0, 0.0), |(mean, squares), ends| {
-                let (from, a) = ends[0];
-                let (to, b) = ends[1];
-                (
-                    mean + (to - from) * (a + b) / 2.0,
-                    squares + (to - from) * (a * a + a * b + b * b) / 3.0,
-                )
-            });
+        let mut mean = 0.0;
+        let mut squares = 0.0;
+        for &[(from, a), (to, b)] in quantile_table(&text).array_windows() {
+            mean += (to - from) * (a + b) / 2.0;
+            squares += (to - from) * (a * a + a * b + b * b) / 3.0;
+        }
 
-        let own = samples.iter().map(|&nanos| nanos as f64 / 1e6);
-        let mean = own.clone().sum::<f64>() / count as f64;
-        let squares = own.map(|millis| millis * millis).sum::<f64>() / count as f64;
+        let millis = samples.iter().map(|&nanos| nanos as f64 / 1e6);
+        let true_mean = millis.clone().sum::<f64>() / count as f64;
+        let true_squares = millis.map(|time| time * time).sum::<f64>() / count as f64;
         assert!(
-            (moments.0 / mean - 1.0).abs() < 0.02,
-            "{count}: mean {} for {mean}",
-            moments.0
+            (mean / true_mean - 1.0).abs() < 0.02,
+            "{count}: mean {mean} for {true_mean}"
         );
         assert!(
-            (moments.1 / squares - 1.0).abs() < 0.1,
-            "{count}: squares {} for {squares}",
-            moments.1
+            (squares / true_squares - 1.0).abs() < 0.1,
+            "{count}: squares {squares} for {true_squares}"
         );
     }
 }
 
+/// The share and the time in ms of each `{ at = …, value = "…" }` in a part of a scenario.
+fn quantile_table(text: &str) -> Vec<(f64, f64)> {
+    let mut points = Vec::new();
+    for entry in text.split("at = ").skip(1) {
+        let Some((share, rest)) = entry.split_once(", value = \"") else {
+            continue;
+        };
+        let (time, _) = rest.split_once('"').unwrap();
+        points.push((share.parse().unwrap(), parse_millis(time)));
+    }
+    points
+}
+
 /// Milliseconds of a time with one unit.
-fn humantime(text: &str) -> f64 {
+fn parse_millis(text: &str) -> f64 {
     let number_end = text.find(|c: char| c.is_ascii_alphabetic()).unwrap();
     let unit = match &text[number_end..] {
         "us" => 1e-3,

@@ -1,4 +1,4 @@
-//! The command line: exit codes (design, section 6), streams and the results folder.
+//! The command line: exit codes, streams and the results folder.
 
 mod options;
 mod replacing;
@@ -47,7 +47,7 @@ fn successful_commands_print_results_only() {
     }
 }
 
-/// BI123: usage on standard error, exit code 2.
+/// Usage on standard error, exit code 2.
 #[test]
 fn no_arguments_give_the_usage() {
     let folder = Folder::empty();
@@ -93,7 +93,6 @@ Start with `edgelag new my.toml`, then `edgelag run my.toml`.
 "#]]);
 }
 
-/// BI125 and other invalid arguments.
 #[test]
 fn invalid_arguments_have_exit_code_2() {
     let folder = Folder::with_small();
@@ -132,7 +131,7 @@ fn invalid_arguments_have_exit_code_2() {
     );
 }
 
-/// BI127: a path may contain bytes that are not UTF-8. Elsewhere such bytes are an error, not a
+/// A path may contain bytes that are not UTF-8. Elsewhere such bytes are an error, not a
 /// panic.
 #[cfg(target_os = "linux")]
 #[test]
@@ -165,7 +164,7 @@ error: cannot read the scenario �.toml: No such file or directory (os error 2)
     folder.edgelag("").arg(odd).run().exits(2);
 }
 
-/// BI117: control characters are shown as escapes.
+/// Control characters are shown as escapes.
 #[test]
 fn control_characters_in_arguments_are_escaped() {
     let folder = Folder::with_small();
@@ -187,7 +186,7 @@ fn control_characters_in_arguments_are_escaped() {
     }
 }
 
-/// BI090: a full disk behind standard output is reported as an error.
+/// A full disk behind standard output is reported as an error.
 #[cfg(target_os = "linux")]
 #[test]
 fn a_full_standard_output_is_a_failure() {
@@ -234,7 +233,7 @@ fn a_broken_pipe_is_no_failure() {
     }
 }
 
-/// BI092: files are complete even if all standard streams are closed.
+/// Files are complete even if all standard streams are closed.
 #[test]
 fn closed_streams_do_not_affect_files() {
     let folder = Folder::with_small();
@@ -255,8 +254,7 @@ fn closed_streams_do_not_affect_files() {
 /// A complete results folder: exactly the files that its manifest lists.
 #[track_caller]
 fn assert_complete(folder: &Folder, out: &str) -> Value {
-    let manifest: Value =
-        serde_json::from_slice(&folder.bytes(&format!("{out}/run.json"))).unwrap();
+    let manifest = folder.json(&format!("{out}/run.json"));
     let files = manifest["files"].as_array().unwrap().iter();
     let mut files: Vec<String> = files
         .map(|name| name.as_str().unwrap().to_owned())
@@ -298,8 +296,8 @@ mix = { read = 0.8, write = 0.2 }
 "namespace.kv.cache.edge.ttl" = ["1s", "3s"]
 "#;
 
-/// Results do not depend on the machine (design, section 3): not on threads, and (BI098) not on the
-/// language, time zone or other environment variables.
+/// Results do not depend on the machine: not on threads, and not on the language, time zone or
+/// other environment variables.
 #[test]
 fn results_do_not_depend_on_threads_or_environment() {
     let folder = Folder::empty().file("busy.toml", BUSY);

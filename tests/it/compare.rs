@@ -6,18 +6,16 @@ mod mistakes;
 mod one_answer;
 mod systems;
 
-use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{LocationTally, NamespaceTally};
+use edgelag_core::observe::NamespaceTally;
 use edgelag_experiment::{self as experiment, CaseTrials};
 use edgelag_scenario::{self as scenario, Scenario, Workloads};
-use edgelag_world::Execution;
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 use snapbox::str;
 
-use crate::edgelag::{Folder, SMALL};
-use crate::lab;
+use crate::edgelag::{Folder, SMALL, TableRow};
+use crate::lab::{self, outcomes};
 use crate::snapshot::assert_text;
 
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
@@ -38,17 +36,20 @@ const QUORUMS: &str = r#"
 "namespace.kv.replication" = { quorum = { r = 2, w = 2 } }
 "#;
 
-/// The cells of a table without its header. Assumes cells without quotes.
+/// The rows of `comparison.csv` in a results folder.
 #[track_caller]
-fn cells(text: &str, header: &str) -> Vec<Vec<String>> {
-    let (first, rows) = text.split_once('\n').expect("it has a header");
-    assert_eq!(first.trim_end(), header);
-    rows.lines()
-        .map(|row| row.split(',').map(str::to_owned).collect())
-        .collect()
+fn comparison(folder: &Folder, results: &str) -> Vec<TableRow> {
+    let name = format!("{results}/comparison.csv");
+    assert_eq!(folder.text(&name).lines().next(), Some(HEADER));
+    folder.table(&name)
 }
 
-/// Issue 4, point 8: identical variants have a difference of exactly 0.
+/// Whether a row is about this metric of the reads at all locations.
+fn is_of_all_reads(row: &TableRow, metric: &str) -> bool {
+    row["location"] == "*" && row["op"] == "read" && row["metric"] == metric
+}
+
+/// Identical variants have a difference of exactly 0.
 #[test]
 fn identical_variants_have_no_difference() {
     let twins = with("[variant.a]\n[variant.b]\n");
@@ -65,24 +66,15 @@ fn identical_variants_have_no_difference() {
         };
         assert_eq!(ran.stderr(), warning);
 
-        let rows = cells(
-            &folder.text(&format!("results/{out}/comparison.csv")),
-            HEADER,
-        );
+        let rows = comparison(&folder, &format!("results/{out}"));
         assert!(rows.len() > 50, "{}", rows.len());
-
         for row in rows {
-            assert_eq!(row[8], row[9], "{row:?}");
-            assert_eq!(row[10], "0", "{row:?}");
-            assert!(
-                ["0", ""].contains(&row[11].as_str()) && row[11] == row[12],
-                "{row:?}"
-            );
-            assert_eq!(
-                (row[13].as_str(), row[14].as_str()),
-                ("identical", ""),
-                "{row:?}"
-            );
+            assert_eq!(row["value_a"], row["value_b"], "{row:?}");
+            assert_eq!(row["difference"], "0", "{row:?}");
+            assert!(["0", ""].contains(&row["ci_lo"].as_str()), "{row:?}");
+            assert_eq!(row["ci_lo"], row["ci_hi"], "{row:?}");
+            assert_eq!(row["verdict"], "identical", "{row:?}");
+            assert_eq!(row["trials_needed"], "", "{row:?}");
         }
 
         assert!(
@@ -93,25 +85,41 @@ fn identical_variants_have_no_difference() {
     }
 }
 
-fn run(scenario: &Scenario) -> Vec<CaseTrials<'_>> {
-    experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("two threads start")
+/// The operations of a trial.
+#[derive(Debug, Default, PartialEq)]
+struct Arrivals {
+    /// Of each kind at each location that has clients, in the order of the case.
+    by_location: Vec<u64>,
+    reads_by_time: Vec<u64>,
+    writes_by_time: Vec<u64>,
 }
 
-/// Arrivals of a trial: operations by kind at each location, and by slice of time.
-fn arrivals(tally: &NamespaceTally) -> (Vec<Vec<u64>>, Vec<(u64, u64)>) {
-    let count = |place: &LocationTally| OpKind::ALL.map(|op| place.op(op).latency.count()).to_vec();
-    let at_places = tally.locations.iter().flatten().map(|place| count(place));
-    let slices = tally.timeline.iter().zip(&tally.all.timeline);
-    let slices = slices.map(|(slice, reads)| (reads.stale.of, slice.counts.writes));
-    (at_places.collect(), slices.collect())
+fn arrivals(tally: &NamespaceTally) -> Arrivals {
+    let mut arrivals = Arrivals::default();
+    for location in tally.locations.iter().flatten() {
+        let counts = OpKind::ALL.map(|op| location.op(op).latency.count());
+        arrivals.by_location.extend(counts);
+    }
+    for (slice, reads) in tally.timeline.iter().zip(&tally.all.timeline) {
+        arrivals.reads_by_time.push(reads.stale.of);
+        arrivals.writes_by_time.push(slice.counts.writes);
+    }
+    arrivals
 }
 
-/// Common random numbers: variants differ only in how they handle the same operations over the same
-/// links. Here the variants share only two locations.
+/// The small scenario with variants, on a network with random delays.
+fn on_the_backbone(variants: &str) -> Scenario {
+    lab::load_with(
+        &with(variants),
+        &["network.rtt.geo.profile=backbone".to_owned()],
+    )
+}
+
+/// Common random numbers: variants differ only in how they handle the same operations. Here the
+/// variants share only two locations.
 #[test]
-fn variants_have_the_same_arrivals_and_links() {
-    let text = with(
-        r#"
+fn variants_have_the_same_arrivals() {
+    let scenario = on_the_backbone(indoc! {r#"
         [variant.cached]
         [variant.strict]
         "namespace.kv.cache" = {}
@@ -121,48 +129,44 @@ fn variants_have_the_same_arrivals_and_links() {
         "namespace.kv.replicas" = ["IAD", "GRU"]
         [variant.preset]
         extends = "preset:primary-backup"
-        "#,
-    );
+    "#});
 
-    let scenario = lab::load_with(&text, &["network.rtt.geo.profile=backbone".to_owned()]);
-    let outcomes = run(&scenario);
+    let outcomes = outcomes(&scenario);
     for other in &outcomes[1..] {
         assert_eq!(other.numbers, [0, 1, 2, 3]);
-        for (a, b) in outcomes[0].trials.iter().zip(&other.trials) {
-            let a = arrivals(&a.namespaces[0]);
-            let b = arrivals(&b.namespaces[0]);
-            assert_eq!(a.1, b.1, "{}", other.case.label);
-            // Locations without clients have no counts. The others are in the order of the case.
-            assert_eq!(a.0, b.0, "{}", other.case.label);
-            assert!(a.0.iter().flatten().sum::<u64>() > 500);
+        for (first_trial, other_trial) in outcomes[0].trials.iter().zip(&other.trials) {
+            let expected = arrivals(&first_trial.namespaces[0]);
+            assert_eq!(
+                arrivals(&other_trial.namespaces[0]),
+                expected,
+                "{}",
+                other.case.label
+            );
+            assert!(expected.by_location.iter().sum::<u64>() > 500);
         }
     }
+}
 
-    // The same operations take the same time between two locations without a cache.
-    let quorum = |w: u32| {
-        let text = with(&formatdoc! {r#"
-            [variant.one]
-            "namespace.kv.replication.quorum.w" = {w}
-            [variant.two]
-            "namespace.kv.replication.quorum.w" = {w}
-            "namespace.kv.cache" = {{}}
-        "#});
-        lab::load_with(&text, &["network.rtt.geo.profile=backbone".to_owned()])
-    };
-
-    let scenario = quorum(2);
-    let outcomes = run(&scenario);
-    let writes = |outcome: &CaseTrials| -> Vec<u128> {
-        let trials = outcome.trials.iter();
-        trials
+/// Writes do not pass caches, so over the same links they take the same time with and without one.
+#[test]
+fn variants_have_the_same_links() {
+    let scenario = on_the_backbone(indoc! {r#"
+        [variant.one]
+        "namespace.kv.replication.quorum.w" = 2
+        [variant.two]
+        "namespace.kv.replication.quorum.w" = 2
+        "namespace.kv.cache" = {}
+    "#});
+    let write_times = |outcome: &CaseTrials| -> Vec<u128> {
+        outcome
+            .trials
+            .iter()
             .map(|trial| trial.namespaces[0].all.op(OpKind::Write).latency.sum())
             .collect()
     };
-    assert_eq!(
-        writes(&outcomes[0]),
-        writes(&outcomes[1]),
-        "writes do not pass caches"
-    );
+
+    let outcomes = outcomes(&scenario);
+    assert_eq!(write_times(&outcomes[0]), write_times(&outcomes[1]));
 }
 
 #[test]
@@ -194,17 +198,15 @@ fn verdicts_appear_in_text_tables_and_json() {
     assert_eq!(all["variants"], serde_json::json!(["weak", "strict"]));
 
     let rows = all["comparison"].as_array().unwrap();
-    let table = cells(&folder.text("results/q/comparison.csv"), HEADER);
+    let table = comparison(&folder, "results/q");
     assert_eq!(rows.len(), table.len());
 
     let of = |metric: &str, stat: &str| {
-        let found = rows.iter().find(|row| {
-            (&row["metric"], &row["stat"], &row["location"], &row["op"])
-                == (&metric.into(), &stat.into(), &"*".into(), &"read".into())
-        });
-        found.unwrap_or_else(|| panic!("no {metric}"))
+        rows.iter()
+            .filter(|row| row["location"] == "*" && row["op"] == "read")
+            .find(|row| row["metric"] == metric && row["stat"] == stat)
+            .unwrap_or_else(|| panic!("no {metric}"))
     };
-
     let number = |row: &Value, key: &str| row[key].as_f64().unwrap();
     let stale = of("stale_rate", "rate");
     assert_eq!(stale["verdict"], "b lower");
@@ -222,18 +224,17 @@ fn verdicts_appear_in_text_tables_and_json() {
     );
 
     // The values match the summary.
-    let summary = folder.text("results/q/summary.csv");
-    let value = |case: &str| {
-        let row = summary
-            .lines()
-            .find(|row| row.starts_with(&format!("q,{case},kv,*,read,stale_rate,")));
-        row.unwrap().split(',').nth(7).unwrap().to_owned()
-    };
-    let row = table
+    let summary = folder.table("results/q/summary.csv");
+    let compared = table
         .iter()
-        .find(|row| row[3] == "stale_rate" && row[1] == "*" && row[2] == "read")
+        .find(|row| is_of_all_reads(row, "stale_rate"))
         .unwrap();
-    assert_eq!(row[8..10], [value("weak"), value("strict")]);
+    for (case, column) in [("weak", "value_a"), ("strict", "value_b")] {
+        let summarised = summary
+            .iter()
+            .find(|row| row["case"] == case && is_of_all_reads(row, "stale_rate"));
+        assert_eq!(compared[column], summarised.unwrap()["value"]);
+    }
 }
 
 /// Differences that are not significant show the number of additional trials needed.
@@ -249,24 +250,22 @@ fn differences_have_a_direction_or_need_more_trials() {
 
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml").run().exits(0).says_nothing();
-    let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
-    let of = |b: &str, metric: &str| {
-        let found = rows
-            .iter()
-            .find(|row| row[7] == b && row[1] == "*" && row[2] == "read" && row[3] == metric);
-        found.unwrap_or_else(|| panic!("no {metric} of {b}"))
+    let rows = comparison(&folder, "results/s");
+    let of = |variant: &str, metric: &str| {
+        rows.iter()
+            .find(|row| row["b"] == variant && is_of_all_reads(row, metric))
+            .unwrap_or_else(|| panic!("no {metric} of {variant}"))
     };
 
-    assert_eq!(of("busy", "operations")[13], "b higher");
-    assert_eq!(of("busy", "origin_requests")[13], "b higher");
-    assert_eq!(of("busy", "hit_ratio")[13], "b higher");
+    for metric in ["operations", "origin_requests", "hit_ratio"] {
+        assert_eq!(of("busy", metric)["verdict"], "b higher", "{metric}");
+    }
 
     let alike = of("alike", "stale_rate");
-    assert_eq!(alike[13], "no significant difference");
-    assert!(alike[14].parse::<u64>().unwrap() >= 1);
+    assert_eq!(alike["verdict"], "no significant difference");
+    assert!(alike["trials_needed"].parse::<u64>().unwrap() >= 1);
 }
 
-/// Results do not depend on threads (design, section 3).
 #[test]
 fn comparisons_do_not_depend_on_threads() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
@@ -306,16 +305,15 @@ fn the_manifest_lists_each_variant() {
         .run()
         .exits(0);
 
-    let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
-    let names = |of: &str, key: &str| -> Vec<String> {
-        let all = manifest[of].as_array().unwrap().iter();
-        all.map(|arm| arm[key].as_str().unwrap().to_owned())
+    let manifest = folder.json("results/s/run.json");
+    let names = |list: &str, key: &str| -> Vec<&str> {
+        let entries = manifest[list].as_array().unwrap();
+        entries
+            .iter()
+            .map(|entry| entry[key].as_str().unwrap())
             .collect()
     };
-    assert_eq!(
-        (names("cases", "case"), names("variants", "name")),
-        (names("variants", "name"), names("cases", "case"))
-    );
+    assert_eq!(names("cases", "case"), names("variants", "name"));
 
     let resolved = manifest["variants"][1]["resolved"].as_str().unwrap();
     // The weights of the scenario replace those of the preset completely.
@@ -346,13 +344,18 @@ fn the_manifest_lists_each_variant() {
     );
 }
 
-/// Files and presets with common settings, and with the seed and trials of the first.
-#[test]
-fn several_files_are_run_with_one_seed() {
+/// A folder with `small.toml` and `other.toml`, which differ in seed, trials and TTL.
+fn two_files() -> Folder {
     let other = SMALL
         .replace("seed = 7\ntrials = 4\n", "seed = 8\ntrials = 9\n")
         .replace("ttl = \"2s\"", "ttl = \"1s\"");
-    let folder = Folder::with_small().file("other.toml", other);
+    Folder::with_small().file("other.toml", other)
+}
+
+/// Seed and trials are those of the first file.
+#[test]
+fn several_files_are_run_with_one_seed() {
+    let folder = two_files();
     let ran = folder.edgelag("run small.toml other.toml").run().exits(0);
     assert_text(
         ran.stderr(),
@@ -363,8 +366,7 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
 "#]],
     );
 
-    let manifest: Value =
-        serde_json::from_str(&folder.text("results/small-vs-other/run.json")).unwrap();
+    let manifest = folder.json("results/small-vs-other/run.json");
     assert_eq!(manifest["cases"][1]["trials"], 4);
     assert!(
         manifest["variants"][1]["resolved"]
@@ -376,7 +378,11 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
         manifest.get("resolved").is_none(),
         "there is no one scenario"
     );
+}
 
+#[test]
+fn settings_apply_to_all_files() {
+    let folder = two_files();
     let settings = "--seed 3 --trials 2 --set namespace.kv.cache.edge.ttl=4s -o out";
     let ran = folder
         .edgelag(&format!("run small.toml other.toml {settings}"))
@@ -390,12 +396,16 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
         ran.stdout()
     );
 
-    let rows = cells(&folder.text("out/comparison.csv"), HEADER);
+    let rows = comparison(&folder, "out");
     assert!(
-        rows.iter().all(|row| row[13] == "identical"),
+        rows.iter().all(|row| row["verdict"] == "identical"),
         "the setting makes them the same"
     );
+}
 
+#[test]
+fn a_preset_is_compared_with_a_file_at_their_common_locations() {
+    let folder = Folder::with_small();
     let ran = folder
         .edgelag("run preset:dynamo-quorum small.toml --trials 2 --allow-different-workloads")
         .run()
@@ -407,12 +417,8 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
          s, `small` from 2 s to 22 s\n"
     );
 
-    // Compares only common locations: FRA and SIN.
-    let rows = cells(
-        &folder.text("results/dynamo-quorum-vs-small/comparison.csv"),
-        HEADER,
-    );
-    let mut places: Vec<&str> = rows.iter().map(|row| row[1].as_str()).collect();
+    let rows = comparison(&folder, "results/dynamo-quorum-vs-small");
+    let mut places: Vec<&str> = rows.iter().map(|row| row["location"].as_str()).collect();
     places.sort_unstable();
     places.dedup();
     assert_eq!(places, ["*", "FRA", "SIN"]);
@@ -518,8 +524,8 @@ note: not compared, because the other variant has no namespace of that name: `lo
 "#]],
     );
 
-    let rows = cells(&folder.text("results/small-vs-two/comparison.csv"), HEADER);
-    assert!(rows.iter().all(|row| row[0] == "kv"));
+    let rows = comparison(&folder, "results/small-vs-two");
+    assert!(rows.iter().all(|row| row["namespace"] == "kv"));
 }
 
 /// `run` and `check` accept variants too.
@@ -549,8 +555,8 @@ fn variants_are_cases_of_a_run() {
         )
         .run()
         .exits(0);
-    let rows = cells(&folder.text("out/comparison.csv"), HEADER);
-    assert!(rows.iter().all(|row| row[13] == "identical"));
+    let rows = comparison(&folder, "out");
+    assert!(rows.iter().all(|row| row["verdict"] == "identical"));
 }
 
 /// The library gives the same result without files.
@@ -566,7 +572,7 @@ fn the_library_compares_scenarios_without_files() {
     let scenario =
         scenario::load_side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any)
             .unwrap();
-    let outcomes = run(&scenario);
+    let outcomes = outcomes(&scenario);
     let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
 
     assert!(
@@ -589,15 +595,10 @@ fn settings_override_variants() {
         {ttl} = '5s'
     "});
     let scenario = lab::load_with(&text, &[format!("{ttl}=30s")]);
-    let ttl_of = |case: &Case| {
-        case.namespaces[0]
-            .edge
-            .as_ref()
-            .map(|edge| edge.ttl.mean.as_secs_f64())
-    };
 
-    assert_eq!(
-        scenario.cases.iter().map(ttl_of).collect::<Vec<_>>(),
-        [Some(30.0); 2]
-    );
+    assert_eq!(scenario.cases.len(), 2);
+    for case in &scenario.cases {
+        let edge = case.namespaces[0].edge.as_ref().expect("it has a cache");
+        assert_eq!(edge.ttl.mean.as_secs_f64(), 30.0, "{}", case.label);
+    }
 }

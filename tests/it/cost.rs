@@ -8,6 +8,7 @@ mod systems;
 use edgelag_core::base::RngStream;
 use edgelag_core::case::MetricName;
 use edgelag_core::model::price::{CostItem, ItemPrice, PriceSpec};
+use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{self as experiment, CaseTrials, Summary};
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
@@ -21,6 +22,10 @@ use crate::repository::has_extension;
 
 fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
     experiment::run(&scenario.cases, 2, execution, &|_| true).expect("it applies")
+}
+
+fn summary(scenario: &Scenario, execution: Execution) -> Summary {
+    experiment::summarise(&run(scenario, execution))
 }
 
 fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
@@ -92,14 +97,14 @@ const OWN: &str = indoc! {"
 /// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and
 /// 259,200 deletions. The price list includes 10 million reads, then 0.50 per million; 1 million
 /// writes, then 5.00; 1 million deletions; and 1 of 3 GB, then 0.50. The other list charges 0.40
-/// per million for all but 5 million reads. Without a cache all
-/// reads go to the replicas, and each transfers 1 MB twice: 25,920 GB. Its requests have units of
-/// 300 kB, so each read is four. Three replicas store 9 GB and are billed for 7.776 million writes.
+/// per million for all but 5 million reads. Without a cache all reads go to the replicas, and each
+/// transfers 1 MB twice: 25,920 GB. Its requests have units of 300 kB, so each read is four. Three
+/// replicas store 9 GB and are billed for 7.776 million writes.
 #[test]
 fn costs_match_a_calculation_by_hand() {
     let scenario = load(&in_step(&format!("{LISTED}{OWN}")));
     for execution in [Execution::General, Execution::Direct] {
-        let summary = experiment::summarise(&run(&scenario, execution));
+        let summary = summary(&scenario, execution);
         for (namespace, part, expected) in [
             ("listed", "reads", 7.96),
             ("listed", "writes", 7.96),
@@ -128,10 +133,8 @@ fn costs_match_a_calculation_by_hand() {
         let whole = summary
             .find("*", "*", "cost", "per_month")
             .expect("it is there");
-        assert_eq!(
-            (whole.interval, whole.trials),
-            (Some((whole.value, whole.value)), 3)
-        );
+        assert_eq!(whole.interval, Some((whole.value, whole.value)));
+        assert_eq!(whole.trials, 3);
     }
 }
 
@@ -140,7 +143,7 @@ fn costs_match_a_calculation_by_hand() {
 /// the Pareto sizes, one in 42 has the greatest size, which is 1.8 · 10^10 GB.
 #[test]
 fn sums_of_huge_sizes_do_not_overflow() {
-    let summary = |size: &str| {
+    let with_sizes = |size: &str| {
         let own = OWN
             .replace("size.constant = '1MB'", size)
             .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
@@ -151,10 +154,10 @@ fn sums_of_huge_sizes_do_not_overflow() {
             cache.bytes = '1MB'
         "};
         let scenario = load(&in_step(&format!("{own}{site}")));
-        experiment::summarise(&run(&scenario, Execution::General))
+        summary(&scenario, Execution::General)
     };
 
-    let constant = summary("size.constant = '1000000000GB'");
+    let constant = with_sizes("size.constant = '1000000000GB'");
     for (part, expected) in [
         ("origin_bytes", 2_592e13 * 0.01),
         ("egress", 2_592e13 * 0.09),
@@ -164,7 +167,7 @@ fn sums_of_huge_sizes_do_not_overflow() {
         assert!((found / expected - 1.0).abs() < 1e-3, "{part}: {found}");
     }
 
-    let pareto = summary("size.pareto = { shape = 0.1, min = '1kB' }");
+    let pareto = with_sizes("size.pareto = { shape = 0.1, min = '1kB' }");
     let found = cost(&pareto, "own", "storage");
     assert!(found > 10.0 * 1.8e10 * 3.0 * 0.02, "{found}");
 }
@@ -183,11 +186,7 @@ fn hits_count_as_egress_once() {
     );
 
     for execution in [Execution::General, Execution::Direct] {
-        let found = cost(
-            &experiment::summarise(&run(&scenario, execution)),
-            "own",
-            "egress",
-        );
+        let found = cost(&summary(&scenario, execution), "own", "egress");
         assert!((found - 11.0 * 2_592.0).abs() < 1e-6, "{found}");
     }
 }
@@ -210,11 +209,7 @@ fn rejected_writes_cost_nothing() {
     ]
     .map(str::to_owned);
     let scenario = load_with(&in_step(&refused.replace("listed", "own")), &settings);
-    let found = cost(
-        &experiment::summarise(&run(&scenario, Execution::General)),
-        "own",
-        "writes",
-    );
+    let found = cost(&summary(&scenario, Execution::General), "own", "writes");
     assert!((found - 1_000.0 * 2_160.0).abs() < 1e-6, "{found}");
 }
 
@@ -222,19 +217,11 @@ fn rejected_writes_cost_nothing() {
 #[test]
 fn monthly_cost_does_not_depend_on_the_horizon() {
     let text = in_step(LISTED);
-    let costs = ["510s", "1010s", "2010s"].map(|horizon| {
+    for horizon in ["510s", "1010s", "2010s"] {
         let scenario = load_with(&text, &[format!("horizon='{horizon}'")]);
-        cost(
-            &experiment::summarise(&run(&scenario, Execution::Direct)),
-            "listed",
-            "*",
-        )
-    });
-
-    assert!(
-        costs.iter().all(|cost| (cost - 16.92).abs() < 1e-9),
-        "{costs:?}"
-    );
+        let found = cost(&summary(&scenario, Execution::Direct), "listed", "*");
+        assert!((found - 16.92).abs() < 1e-9, "{horizon}: {found}");
+    }
 }
 
 /// Student's interval of five costs, each calculated by hand from the reads of a trial; t(4, 0.975)
@@ -249,17 +236,17 @@ fn the_interval_follows_from_the_costs_of_trials() {
     .map(str::to_owned);
     let scenario = load_with(&text, &settings);
     let outcomes = run(&scenario, Execution::Direct);
-    let read = edgelag_core::model::workload::OpKind::Read;
-    let reads = outcomes[0]
-        .trials
-        .iter()
-        .map(|trial| trial.namespaces[0].all.op(read).judged.reads);
-    let costs: Vec<f64> = reads
-        .map(|reads| (reads as f64 * 2_592.0 - 10e6) * 0.5e-6)
-        .collect();
+
+    let mut costs = Vec::new();
+    for trial in &outcomes[0].trials {
+        let reads = trial.namespaces[0].all.op(OpKind::Read).judged.reads;
+        let reads_of_a_month = reads as f64 * 2_592.0;
+        costs.push((reads_of_a_month - 10e6) * 0.5e-6);
+    }
     let mean = costs.iter().sum::<f64>() / 5.0;
     let deviation = (costs.iter().map(|cost| (cost - mean).powi(2)).sum::<f64>() / 4.0).sqrt();
     let half = 2.776_445 * deviation / 5f64.sqrt();
+
     let summary = experiment::summarise(&outcomes);
     let found = summary
         .find("listed", "reads", "cost", "per_month")
@@ -292,17 +279,18 @@ fn cost_increases_with_usage() {
         assert_eq!(*item, CostItem::Reads);
         assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");
 
-        let mut before = (0.0, 0.0);
+        let mut used = 0.0;
         for _ in 0..40 {
-            let used = before.0 + rng.random_range(0.0..1_000_000.0);
-            let cost = tariff.cost(used);
-            let most = (used - before.0) / 1e6 * 9.0;
+            let more = rng.random_range(0.0..1_000_000.0);
+            let increase = tariff.cost(used + more) - tariff.cost(used);
+            let most = more / 1e6 * 9.0;
             assert!(
-                (0.0..=most + 1e-9).contains(&(cost - before.1)),
-                "{index}: {text}: {cost} at {used}"
+                (0.0..=most + 1e-9).contains(&increase),
+                "{index}: {text}: {increase} for {more} after {used}"
             );
-            before = (used, cost);
+            used += more;
         }
+        assert_eq!(tariff.cost(0.0), 0.0, "{index}: {text}");
     }
 }
 
@@ -368,11 +356,12 @@ fn costs_are_reported_and_compared() {
             price.base_per_month = 1"},
     );
 
-    let text = in_step(&priced).replace("'listed'", "'<script>alert(1)</script>'");
-    let text = text.replace(
-        "[namespace.listed]",
-        "[namespace.'<script>alert(1)</script>']",
-    );
+    let text = in_step(&priced)
+        .replace("'listed'", "'<script>alert(1)</script>'")
+        .replace(
+            "[namespace.listed]",
+            "[namespace.'<script>alert(1)</script>']",
+        );
     let text = formatdoc! {"
         {text}[variant.'=as it is']
         [variant.longer.namespace.'<script>alert(1)</script>'.cache.edge]

@@ -7,31 +7,36 @@ mod seldom;
 
 use edgelag_api::pipeline::{Detail, MemoryStore, Pipeline};
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{self as experiment, Summary};
+use edgelag_experiment::{self as experiment, Compared, Scope, Summary};
 use edgelag_world::Execution;
 
-use crate::lab::{FindByName, load_with, measure};
+use crate::lab::{FindByName, load_with, measure, outcomes};
 use crate::scenario_text::{ScenarioText, scenario};
 
 const SEEDS: u32 = 400;
 /// With these, 93 % and 97 % are 2.9 standard errors from 95 %.
 const MANY_SEEDS: u32 = 1000;
 
+/// The stale rate of [`behind_a_ttl`] with 0.05 writes/s.
+const STALE_RATE: f64 = 0.661_221_634_957;
+
+fn covers(interval: Option<(f64, f64)>, truth: f64) -> bool {
+    let (low, high) = interval.expect("several trials have an interval");
+    (low..=high).contains(&truth)
+}
+
 /// The number of seeds whose interval contains each true value.
 fn held<const N: usize>(
     text: &str,
-    of: impl Fn(&Summary) -> [Estimate; N],
+    figures: impl Fn(&Summary) -> [Estimate; N],
     truth: [f64; N],
 ) -> [u32; N] {
     let mut held = [0; N];
     for seed in 1..=SEEDS {
         let scenario = load_with(text, &[format!("seed={seed}")]);
-        let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-            .expect("two threads start");
-        let found = of(&experiment::summarise(&outcomes));
-        for ((estimate, truth), held) in found.iter().zip(truth).zip(&mut held) {
-            let (lo, hi) = estimate.interval.expect("ten trials have an interval");
-            *held += u32::from(lo <= truth && truth <= hi);
+        let found = figures(&experiment::summarise(&outcomes(&scenario)));
+        for figure in 0..N {
+            held[figure] += u32::from(covers(found[figure].interval, truth[figure]));
         }
     }
     held
@@ -70,13 +75,75 @@ fn intervals_of_rates_contain_the_true_value() {
         ["stale_rate", "hit_ratio"]
             .map(|metric| summary.find("kv", "read", metric, "rate").unwrap())
     };
-    let [stale, hits] = held(
-        &behind_a_ttl("3600s", "0.05/s").text(),
-        figures,
-        [0.661_221_634_957, 30.0 / 31.0],
-    );
+    let text = behind_a_ttl("3600s", "0.05/s").text();
+    let [stale, hits] = held(&text, figures, [STALE_RATE, 30.0 / 31.0]);
     promised("stale rate", stale);
     promised("hit ratio", hits);
+}
+
+/// Two variants that differ in the TTL of `kv` and in the latency of `plain`.
+const TWO_VARIANTS: &str = r#"
+trials = 10
+warmup = "600s"
+horizon = "3600s"
+locations.own = { edge = {}, origin = {} }
+network.rtt.constant = "0ms"
+network.legs.request = "0ms"
+network.legs.read_request.exponential.mean = "10ms"
+[namespace.kv]
+keys.count = 1
+replicas = ["origin"]
+replication.quorum = { r = 1, w = 1 }
+cache.edge = { ttl = "60s" }
+visibility.writes = 0
+[namespace.plain]
+keys.count = 1
+replicas = ["origin"]
+replication.quorum = { r = 1, w = 1, coordinator = "local" }
+visibility.writes = 0
+[client.readers]
+at = "edge"
+namespace = "kv"
+arrivals.poisson = "0.5/s"
+[client.writers]
+at = "origin"
+namespace = "kv"
+arrivals.poisson = "0.05/s"
+mix = { write = 1 }
+[client.others]
+at = "edge"
+namespace = "plain"
+arrivals.poisson = "0.5/s"
+[variant.long]
+[variant.short]
+namespace.kv.cache.edge.ttl = "20s"
+network.legs.read_request.exponential.mean = "12ms"
+"#;
+
+/// The intervals of one difference, over all seeds.
+#[derive(Debug, Default)]
+struct Intervals {
+    held: u32,
+    /// The sum of their half-widths.
+    paired: f64,
+    /// The same if the variants were independent.
+    unpaired: f64,
+}
+
+impl Intervals {
+    fn add(&mut self, row: &Compared, truth: f64) {
+        self.held += u32::from(covers(row.difference.interval, truth));
+
+        let (low, high) = row.difference.interval.unwrap();
+        self.paired += (high - low) / 2.0;
+        self.unpaired += half_width(row.a.estimate).hypot(half_width(row.b.estimate));
+    }
+}
+
+fn half_width(estimate: Estimate) -> f64 {
+    estimate
+        .interval
+        .map_or(0.0, |(_, high)| high - estimate.value)
 }
 
 /// Stale reads behind a TTL T with read rate l and write rate m: of the 1 + l T reads of a cycle, l
@@ -87,44 +154,6 @@ fn intervals_of_rates_contain_the_true_value() {
 #[test]
 #[ignore = "slow: 18 s"]
 fn intervals_of_differences_contain_the_true_value() {
-    let text = r#"
-        trials = 10
-        warmup = "600s"
-        horizon = "3600s"
-        locations.own = { edge = {}, origin = {} }
-        network.rtt.constant = "0ms"
-        network.legs.request = "0ms"
-        network.legs.read_request.exponential.mean = "10ms"
-        [namespace.kv]
-        keys.count = 1
-        replicas = ["origin"]
-        replication.quorum = { r = 1, w = 1 }
-        cache.edge = { ttl = "60s" }
-        visibility.writes = 0
-        [namespace.plain]
-        keys.count = 1
-        replicas = ["origin"]
-        replication.quorum = { r = 1, w = 1, coordinator = "local" }
-        visibility.writes = 0
-        [client.readers]
-        at = "edge"
-        namespace = "kv"
-        arrivals.poisson = "0.5/s"
-        [client.writers]
-        at = "origin"
-        namespace = "kv"
-        arrivals.poisson = "0.05/s"
-        mix = { write = 1 }
-        [client.others]
-        at = "edge"
-        namespace = "plain"
-        arrivals.poisson = "0.5/s"
-        [variant.long]
-        [variant.short]
-        namespace.kv.cache.edge.ttl = "20s"
-        network.legs.read_request.exponential.mean = "12ms"
-    "#;
-
     let stale = |ttl: f64| 0.5 * (ttl - (1.0 - (-0.05 * ttl).exp()) / 0.05) / (1.0 + 0.5 * ttl);
     let wanted = [
         ("kv", "stale_rate", "rate", stale(20.0) - stale(60.0)),
@@ -132,48 +161,27 @@ fn intervals_of_differences_contain_the_true_value() {
         ("plain", "latency", "p50", 0.002 * std::f64::consts::LN_2),
     ];
 
-    let mut held = [0; 3];
-    let mut paired = [0.0; 3];
-    let mut unpaired = [0.0; 3];
+    let mut found: [Intervals; 3] = Default::default();
     for seed in 1..=SEEDS {
-        let scenario = load_with(text, &[format!("seed={seed}")]);
-        let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-            .expect("two threads start");
+        let scenario = load_with(TWO_VARIANTS, &[format!("seed={seed}")]);
+        let outcomes = outcomes(&scenario);
         let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
-        for (at, (namespace, metric, stat, truth)) in wanted.into_iter().enumerate() {
-            let of_it = |row: &&experiment::Compared| {
-                *row.a.scope() == experiment::Scope::of_namespace(namespace)
-                    && row.a.measure() == measure("read", metric, stat)
-            };
-            let row = comparison.rows.iter().find(of_it).expect("it was measured");
-            let (lo, hi) = row
-                .difference
-                .interval
-                .expect("ten trials have an interval");
-            held[at] += u32::from(lo <= truth && truth <= hi);
 
-            let half = |row: &experiment::Row| {
-                row.estimate
-                    .interval
-                    .map_or(0.0, |(_, hi)| hi - row.estimate.value)
-            };
-            paired[at] += (hi - lo) / 2.0;
-            unpaired[at] += half(&row.a).hypot(half(&row.b));
+        for (intervals, (namespace, metric, stat, truth)) in found.iter_mut().zip(wanted) {
+            let row = comparison.rows.iter().find(|row| {
+                *row.a.scope() == Scope::of_namespace(namespace)
+                    && row.a.measure() == measure("read", metric, stat)
+            });
+            intervals.add(row.expect("it was measured"), truth);
         }
     }
 
-    for (at, (_, metric, stat, _)) in wanted.into_iter().enumerate() {
-        println!(
-            "{metric} {stat}: {} held, {} as wide",
-            held[at],
-            paired[at] / unpaired[at]
-        );
-        promised(&format!("difference of {metric} {stat}"), held[at]);
+    for (intervals, (_, metric, stat, _)) in found.iter().zip(wanted) {
+        println!("{metric} {stat}: {intervals:?}");
+        promised(&format!("difference of {metric} {stat}"), intervals.held);
         assert!(
-            paired[at] < 0.95 * unpaired[at],
-            "{metric}: {} of {}",
-            paired[at],
-            unpaired[at]
+            intervals.paired < 0.95 * intervals.unpaired,
+            "{metric}: {intervals:?}"
         );
     }
 }
@@ -229,7 +237,7 @@ fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run()
         let (lo, hi) = stale.interval.expect("four trials have an interval");
 
         assert!(hi - lo <= 0.04, "{lo} to {hi}");
-        held += u32::from(lo <= 0.661_221_634_957 && 0.661_221_634_957 <= hi);
+        held += u32::from(covers(stale.interval, STALE_RATE));
         trials += stale.trials;
     }
 

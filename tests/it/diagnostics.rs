@@ -1,5 +1,4 @@
-//! Exact error messages for invalid scenarios. Numbers such as BI049 refer to
-//! `reference/bad_inputs.csv`.
+//! Exact error messages for invalid scenarios.
 
 mod capacity;
 mod faults;
@@ -62,7 +61,6 @@ error: unknown key `horizn`
     );
 }
 
-/// BI026
 #[test]
 fn a_missing_unit() {
     says(
@@ -80,7 +78,6 @@ error: `2` has no unit
     );
 }
 
-/// BI049
 #[test]
 fn more_acknowledgements_than_replicas() {
     says(
@@ -96,7 +93,6 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
     );
 }
 
-/// BI055
 #[test]
 fn an_unknown_location() {
     says(
@@ -140,7 +136,6 @@ error: several cities are called `San Jose`
     );
 }
 
-/// BI001
 #[test]
 fn an_empty_file() {
     says(

@@ -74,45 +74,39 @@ fn draws_follow_their_distribution() {
     follows("normal", normal, || standard_normal(&mut rng));
 
     let unit = units(1.0);
-    times_follow(
-        DistSpec::Lognormal {
-            median: unit,
-            sigma: 0.7,
-        },
-        |x| normal(x.ln() / 0.7),
-    );
-    times_follow(
-        DistSpec::Weibull {
-            scale: unit,
-            shape: 1.7,
-        },
-        |x| -(-x.powf(1.7)).exp_m1(),
-    );
-    times_follow(
-        DistSpec::Pareto {
-            min: unit,
-            shape: 2.5,
-        },
-        |x| 1.0 - x.powf(-2.5),
-    );
+    let lognormal = DistSpec::Lognormal {
+        median: unit,
+        sigma: 0.7,
+    };
+    times_follow(lognormal, |x| normal(x.ln() / 0.7));
 
-    // With shape 3 and mean 1, 3 x is the sum of three exponential values; with shape 1/2, x is the
-    // square of a normal value.
-    let three = |x: f64| 1.0 - (-3.0 * x).exp() * (1.0 + 3.0 * x + 4.5 * x * x);
-    times_follow(
-        DistSpec::Gamma {
-            shape: 3.0,
-            mean: unit,
-        },
-        three,
-    );
-    times_follow(
-        DistSpec::Gamma {
-            shape: 0.5,
-            mean: unit,
-        },
-        |x| 2.0 * normal(x.sqrt()) - 1.0,
-    );
+    let weibull = DistSpec::Weibull {
+        scale: unit,
+        shape: 1.7,
+    };
+    times_follow(weibull, |x| -(-x.powf(1.7)).exp_m1());
+
+    let pareto = DistSpec::Pareto {
+        min: unit,
+        shape: 2.5,
+    };
+    times_follow(pareto, |x| 1.0 - x.powf(-2.5));
+
+    // With shape 3 and mean 1, 3 x is the sum of three exponential values.
+    let erlang = DistSpec::Gamma {
+        shape: 3.0,
+        mean: unit,
+    };
+    times_follow(erlang, |x| {
+        1.0 - (-3.0 * x).exp() * (1.0 + 3.0 * x + 4.5 * x * x)
+    });
+
+    // With shape 1/2, x is the square of a normal value.
+    let chi_square = DistSpec::Gamma {
+        shape: 0.5,
+        mean: unit,
+    };
+    times_follow(chi_square, |x| 2.0 * normal(x.sqrt()) - 1.0);
 }
 
 /// The same for distributions with limits or with several parts.
@@ -120,17 +114,16 @@ fn draws_follow_their_distribution() {
 #[ignore = "slow: 4 s"]
 fn draws_of_combined_distributions_follow_them() {
     let [one, two, three] = [1.0, 2.0, 3.0].map(units);
-    times_follow(
-        DistSpec::Uniform {
-            min: one,
-            max: three,
-        },
-        |x| (x - 1.0) / 2.0,
-    );
+    let uniform = DistSpec::Uniform {
+        min: one,
+        max: three,
+    };
+    times_follow(uniform, |x| (x - 1.0) / 2.0);
 
     // Without the values below 0.
     let positive = |x: f64| (normal(x - 1.0) - normal(-1.0)) / (1.0 - normal(-1.0));
     times_follow(DistSpec::Normal { mean: one, sd: one }, positive);
+
     let exponential = |mean| Dist::new(DistSpec::Exponential { mean }).unwrap();
     let shifted = DistSpec::Shifted {
         by: one,
@@ -181,20 +174,21 @@ fn keys_follow_the_law_of_zipf() {
         let weight = |rank: u32| f64::from(rank).powf(-exponent);
         let total: f64 = (1..=count).map(weight).sum();
         let mut chi_square = 0.0;
-        let mut parts = 0.0;
-        let mut pool = (0.0, 0.0);
+        let mut pools: f64 = 0.0;
+        let mut drawn_in_pool = 0.0;
+        let mut expected_in_pool = 0.0;
         for (rank, drawn) in (1..).zip(counts) {
-            pool = (
-                pool.0 + f64::from(drawn),
-                pool.1 + f64::from(DRAWS) * weight(rank) / total,
-            );
-            if pool.1 >= 1_000.0 {
-                chi_square += (pool.0 - pool.1).powi(2) / pool.1;
-                (parts, pool) = (parts + 1.0, (0.0, 0.0));
+            drawn_in_pool += f64::from(drawn);
+            expected_in_pool += f64::from(DRAWS) * weight(rank) / total;
+            if expected_in_pool >= 1_000.0 {
+                chi_square += (drawn_in_pool - expected_in_pool).powi(2) / expected_in_pool;
+                pools += 1.0;
+                drawn_in_pool = 0.0;
+                expected_in_pool = 0.0;
             }
         }
 
-        let freedom: f64 = parts - 1.0;
+        let freedom = pools - 1.0;
         let off = (chi_square - freedom) / (2.0 * freedom).sqrt();
         assert!(
             off.abs() < 5.0,

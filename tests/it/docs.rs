@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::repository::root;
 
@@ -14,12 +14,10 @@ fn pages() -> Vec<PathBuf> {
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
-            match path.is_dir() {
-                true => folders.push(path),
-                false if path.extension().is_some_and(|extension| extension == "md") => {
-                    pages.push(path);
-                }
-                false => {}
+            if path.is_dir() {
+                folders.push(path);
+            } else if path.extension().is_some_and(|extension| extension == "md") {
+                pages.push(path);
             }
         }
     }
@@ -30,12 +28,15 @@ fn pages() -> Vec<PathBuf> {
 /// The text without fenced code blocks.
 fn prose(text: &str) -> String {
     let mut is_code = false;
-    let lines = text.lines().filter(|line| {
-        let is_fence = line.trim_start().starts_with("```");
-        is_code ^= is_fence;
-        !is_code && !is_fence
-    });
-    lines.collect::<Vec<_>>().join("\n")
+    let mut lines = Vec::new();
+    for line in text.lines() {
+        if line.trim_start().starts_with("```") {
+            is_code = !is_code;
+        } else if !is_code {
+            lines.push(line);
+        }
+    }
+    lines.join("\n")
 }
 
 /// The targets of `[text](target)` and `![text](target)`, and the sources of pictures in HTML.
@@ -43,12 +44,12 @@ fn links(text: &str) -> Vec<String> {
     let mut links = Vec::new();
     for (start, end) in [("](", ')'), (" src=\"", '"'), (" srcset=\"", '"')] {
         for rest in text.split(start).skip(1) {
-            let target = rest.split_once(end).map(|(target, _)| target);
-            links.extend(
-                target
-                    .and_then(|target| target.split_whitespace().next())
-                    .map(str::to_owned),
-            );
+            let Some((inside, _)) = rest.split_once(end) else {
+                continue;
+            };
+            if let Some(target) = inside.split_whitespace().next() {
+                links.push(target.to_owned());
+            }
         }
     }
     links
@@ -56,19 +57,26 @@ fn links(text: &str) -> Vec<String> {
 
 /// The anchors of a page's headings, as GitHub and mdBook make them.
 fn anchors(text: &str) -> BTreeSet<String> {
-    let headings = text
-        .lines()
-        .filter(|line| line.starts_with('#'))
-        .map(|line| line.trim_start_matches('#').trim());
-    let anchor = |heading: &str| {
-        let kept = heading
-            .to_lowercase()
-            .chars()
-            .filter(|c| c.is_alphanumeric() || " -_".contains(*c))
-            .collect::<String>();
-        kept.replace(' ', "-")
+    let mut anchors = BTreeSet::new();
+    for heading in text.lines().filter(|line| line.starts_with('#')) {
+        let mut anchor = heading.trim_start_matches('#').trim().to_lowercase();
+        anchor.retain(|letter| letter.is_alphanumeric() || " -_".contains(letter));
+        anchors.insert(anchor.replace(' ', "-"));
+    }
+    anchors
+}
+
+/// Whether the file of a relative link exists, and has its anchor.
+fn leads_somewhere(page: &Path, link: &str) -> bool {
+    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let target = match file {
+        "" => page.to_owned(),
+        _ => page.parent().unwrap().join(file),
     };
-    headings.map(anchor).collect()
+    if !target.exists() {
+        return false;
+    }
+    anchor.is_empty() || anchors(&prose(&fs::read_to_string(target).unwrap())).contains(anchor)
 }
 
 #[test]
@@ -77,24 +85,14 @@ fn every_link_leads_somewhere() {
     let mut count = 0;
     for page in pages() {
         let text = fs::read_to_string(&page).unwrap();
-        for link in links(&prose(&text))
-            .iter()
-            .filter(|link| !link.contains("://"))
-        {
+        for link in links(&prose(&text)) {
+            if link.contains("://") {
+                continue;
+            }
             count += 1;
-            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            let target = if file.is_empty() {
-                page.clone()
-            } else {
-                page.parent().unwrap().join(file)
-            };
-            let has_anchor =
-                || anchors(&prose(&fs::read_to_string(&target).unwrap())).contains(anchor);
-            if !target.exists() || !anchor.is_empty() && !has_anchor() {
-                broken.push(format!(
-                    "{}: {link}",
-                    page.strip_prefix(root()).unwrap().display()
-                ));
+            if !leads_somewhere(&page, &link) {
+                let name = page.strip_prefix(root()).unwrap().display();
+                broken.push(format!("{name}: {link}"));
             }
         }
     }
@@ -142,6 +140,28 @@ fn architecture_names_existing_files() {
 
     assert!(count > 50, "only {count} names were found");
     assert!(missing.is_empty(), "{missing:?}");
+}
+
+/// The guide names the tests that support its claims. These must stay where it says.
+#[test]
+fn pages_name_existing_tests() {
+    let mut missing = Vec::new();
+    let mut count = 0;
+    for page in pages() {
+        let prose = prose(&fs::read_to_string(&page).unwrap());
+        for name in prose
+            .split('`')
+            .filter(|code| code.starts_with("tests/it/"))
+        {
+            count += 1;
+            if !root().join(name).exists() {
+                missing.push(format!("{}: {name}", page.display()));
+            }
+        }
+    }
+
+    assert!(count > 10, "only {count} names were found");
+    assert!(missing.is_empty(), "\n{}", missing.join("\n"));
 }
 
 /// A figure in a sentence would go out of date unnoticed. Those in blocks are generated.

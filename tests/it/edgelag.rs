@@ -1,5 +1,6 @@
 //! Runs the built command in a temporary folder.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs;
 use std::io::Write;
@@ -38,6 +39,9 @@ namespace = "kv"
 arrivals.poisson = "20/s"
 mix = { read = 0.9, write = 0.1 }
 "#;
+
+/// The cells of a row of a CSV file, by the names of their columns.
+pub(crate) type TableRow = BTreeMap<String, String>;
 
 /// A temporary folder, removed at the end of the test. `EDGELAG_KEEP=1` keeps it for inspection.
 #[derive(Debug)]
@@ -79,6 +83,20 @@ impl Folder {
         String::from_utf8(self.bytes(name)).expect("results are UTF-8")
     }
 
+    /// The content of a JSON file in the folder.
+    #[track_caller]
+    pub(crate) fn json(&self, name: &str) -> serde_json::Value {
+        serde_json::from_slice(&self.bytes(name)).expect("it is JSON")
+    }
+
+    /// The rows of a CSV file in the folder.
+    #[track_caller]
+    pub(crate) fn table(&self, name: &str) -> Vec<TableRow> {
+        let bytes = self.bytes(name);
+        let rows: Result<_, _> = csv::Reader::from_reader(&bytes[..]).deserialize().collect();
+        rows.expect("it is CSV")
+    }
+
     /// The bytes of a file in the folder.
     #[track_caller]
     pub(crate) fn bytes(&self, name: &str) -> Vec<u8> {
@@ -99,8 +117,8 @@ impl Folder {
     /// Names and bytes of all files of a results folder.
     #[track_caller]
     pub(crate) fn results(&self, name: &str) -> Vec<(String, Vec<u8>)> {
-        let names = self.names(name).into_iter();
-        names
+        self.names(name)
+            .into_iter()
             .map(|file| (file.clone(), self.bytes(&format!("{name}/{file}"))))
             .collect()
     }
@@ -225,6 +243,12 @@ impl Ran {
     /// Standard output.
     pub(crate) fn stdout(&self) -> String {
         String::from_utf8(self.output.stdout.clone()).expect("it prints UTF-8")
+    }
+
+    /// Standard output as JSON.
+    #[track_caller]
+    pub(crate) fn json(&self) -> serde_json::Value {
+        serde_json::from_slice(&self.output.stdout).expect("it prints JSON")
     }
 
     /// Standard output with each sentence on one line: further lines of a sentence are indented.

@@ -4,7 +4,6 @@ mod settings;
 mod shortcuts;
 
 use edgelag_core::case::Obstacle;
-use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
 use edgelag_report::{Bundle, Extent};
 use edgelag_scenario::Scenario;
@@ -13,19 +12,19 @@ use edgelag_world::{Execution, run_trial};
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
-use crate::edgelag::{Folder, SMALL};
+use crate::edgelag::Folder;
 use crate::generator::Scenarios;
-use crate::lab::load;
+use crate::lab::{load, without_events};
 use crate::repository::has_extension;
 
 /// All result files: tables, charts, and `run.json` without what describes the execution.
-struct Left {
+struct Output {
     files: Vec<(String, Vec<u8>)>,
     manifest: Value,
     events: u64,
 }
 
-fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
+fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
     let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true)
         .unwrap_or_else(|why| panic!("{why}"));
     let results = experiment::Results::of(&outcomes);
@@ -41,7 +40,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
     }
 
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
-    Left {
+    Output {
         files: bundle.report().tables(),
         manifest,
         events,
@@ -49,11 +48,61 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
 }
 
 #[track_caller]
-fn assert_same(a: &Left, b: &Left, what: &str) {
-    assert_eq!(a.manifest, b.manifest, "{what}");
-    for ((name, a), (_, b)) in a.files.iter().zip(&b.files) {
-        assert!(a == b, "{name} differs: {what}");
+fn assert_same(first: &Output, second: &Output, what: &str) {
+    assert_eq!(first.manifest, second.manifest, "{what}");
+    for ((name, bytes), (_, other_bytes)) in first.files.iter().zip(&second.files) {
+        assert!(bytes == other_bytes, "{name} differs: {what}");
     }
+}
+
+/// How many of eight trials with a flash crowd the direct execution leaves to the general one.
+fn repeated_trials(servers: u32) -> usize {
+    let scenario = load(&formatdoc! {r#"
+        trials = 8
+        seed = 5
+        horizon = "20s"
+        network.rtt.constant = "10ms"
+        [namespace.kv]
+        keys.count = 10
+        replicas = ["FRA"]
+        replication.single = {{}}
+        [client.users]
+        at = "FRA"
+        namespace = "kv"
+        arrivals.poisson = "50/s"
+        mix = {{ read = 0.9, write = 0.1 }}
+        flash.crowd = {{ key = 0, at = "10s", for = "2s", ramp = "0s", extra = "400/s" }}
+        [site.all]
+        at = "replicas"
+        servers = {servers}
+        service.replica_read.exponential.mean = "40ms"
+        service.replica_write.exponential.mean = "40ms"
+    "#});
+    let case = &scenario.cases[0];
+    assert_eq!(Obstacle::of_case(case), []);
+
+    let mut repeated = 0;
+    for trial in 0..8 {
+        let [general, direct] = [Execution::General, Execution::Direct].map(|execution| {
+            run_trial(case, trial, execution, 1, &|_| true).expect("it exceeds no limit")
+        });
+        let what = format!("{servers} servers, trial {trial}");
+        assert_eq!(without_events(&general), without_events(&direct), "{what}");
+
+        // Computed reads have fewer events.
+        if general.events == direct.events {
+            repeated += 1;
+        } else {
+            let site = general
+                .sites
+                .iter()
+                .flatten()
+                .next()
+                .expect("it has servers");
+            assert_eq!(site.most_queued, 0, "{what}");
+        }
+    }
+    repeated
 }
 
 /// A flash crowd needs about 18 servers for two seconds, and hardly ever 50. With fewer and fewer
@@ -61,61 +110,7 @@ fn assert_same(a: &Left, b: &Left, what: &str) {
 /// waited, and a few others, as the rule is coarse.
 #[test]
 fn trials_with_waiting_requests_are_repeated() {
-    let without_events = |of: Observations| format!("{:?}", Observations { events: 0, ..of });
-    let repeated = [80, 36, 32, 28, 24].map(|servers| {
-        let text = formatdoc! {r#"
-            trials = 8
-            seed = 5
-            horizon = "20s"
-            network.rtt.constant = "10ms"
-            [namespace.kv]
-            keys.count = 10
-            replicas = ["FRA"]
-            replication.single = {{}}
-            [client.users]
-            at = "FRA"
-            namespace = "kv"
-            arrivals.poisson = "50/s"
-            mix = {{ read = 0.9, write = 0.1 }}
-            flash.crowd = {{ key = 0, at = "10s", for = "2s", ramp = "0s", extra = "400/s" }}
-            [site.all]
-            at = "replicas"
-            servers = {servers}
-            service.replica_read.exponential.mean = "40ms"
-            service.replica_write.exponential.mean = "40ms"
-        "#};
-
-        let scenario = load(&text);
-        let case = &scenario.cases[0];
-        assert_eq!(Obstacle::of_case(case), []);
-
-        let is_repeated = |&trial: &u32| {
-            let [general, direct] = [Execution::General, Execution::Direct].map(|execution| {
-                run_trial(case, trial, execution, 1, &|_| true).expect("it exceeds no limit")
-            });
-
-            // Computed reads have fewer events.
-            let is_repeated = general.events == direct.events;
-            let site = general
-                .sites
-                .iter()
-                .flatten()
-                .next()
-                .expect("it has servers");
-            assert!(
-                is_repeated || site.most_queued == 0,
-                "{servers} servers, trial {trial}"
-            );
-            assert_eq!(
-                without_events(general),
-                without_events(direct),
-                "{servers} servers, trial {trial}"
-            );
-            is_repeated
-        };
-        (0..8).filter(is_repeated).count()
-    });
-
+    let repeated = [80, 36, 32, 28, 24].map(repeated_trials);
     assert!(
         repeated.is_sorted() && repeated[0] == 0 && repeated[4] == 8,
         "{repeated:?}"
@@ -236,25 +231,21 @@ fn results_do_not_depend_on_threads_within_a_trial() {
 /// The manifest states the execution of each case, and which reads it simulated message by message.
 #[test]
 fn the_manifest_names_the_execution() {
-    let case = |more: &[&str]| -> Value {
+    let case = |options: &str| -> Value {
         let folder = Folder::with_small();
-        let command = folder.edgelag("run small.toml --quiet --out out");
-        more.iter()
-            .fold(command, super::edgelag::Edgelag::arg)
+        folder
+            .edgelag(&format!("run small.toml --quiet --out out {options}"))
             .run()
             .exits(0);
-        let manifest: Value =
-            serde_json::from_slice(&folder.bytes("out/run.json")).expect("it is JSON");
-        manifest["cases"][0].clone()
+        folder.json("out/run.json")["cases"][0].clone()
     };
 
-    assert_eq!(
-        (&case(&[])["execution"], &case(&[])["message_by_message"]),
-        (&"direct".into(), &Value::Null)
-    );
-    assert_eq!(case(&["--execution", "general"])["execution"], "general");
+    let usual = case("");
+    assert_eq!(usual["execution"], "direct");
+    assert_eq!(usual["message_by_message"], Value::Null);
+    assert_eq!(case("--execution general")["execution"], "general");
 
-    let quota = case(&["--set", "namespace.kv.quota.requests=1000/s"]);
+    let quota = case("--set namespace.kv.quota.requests=1000/s");
     assert_eq!(
         quota["message_by_message"][0],
         "namespace `kv` has a quota for reads"
@@ -267,14 +258,25 @@ fn the_manifest_names_the_execution() {
 #[test]
 #[ignore = "slow: 5 s"]
 fn sampling_all_writes_takes_seconds() {
-    let text = SMALL
-        .replace("\"FRA\", \"SIN\"]", "\"FRA\", \"SIN\", \"GRU\", \"NRT\", \"SYD\", \"JNB\", \"LHR\", \"SJC\"]")
-        .replace("keys.count = 5", "keys = { count = 1_000, popularity.zipf = 0.99 }\nvisibility = { writes = 1, delays = [\"0s\"] }")
-        .replace("20/s", "400/s")
-        .replace("ttl = \"2s\"", "ttl = \"10s\"")
-        .replace("trials = 4", "trials = 1")
-        .replace("horizon = \"22s\"", "horizon = \"62s\"")
-        .replace("read = 0.9, write = 0.1", "read = 0.5, write = 0.5");
+    let text = indoc! {r#"
+        seed = 7
+        trials = 1
+        warmup = "2s"
+        horizon = "62s"
+        locations.edges = ["FRA", "SIN", "GRU", "NRT", "SYD", "JNB", "LHR", "SJC"]
+        network.rtt.constant = "80ms"
+        [namespace.kv]
+        keys = { count = 1_000, popularity.zipf = 0.99 }
+        visibility = { writes = 1, delays = ["0s"] }
+        replicas = ["FRA", "IAD", "SIN"]
+        replication.quorum = { r = 1, w = 2 }
+        cache.edge.ttl = "10s"
+        [client.users]
+        at = "edges"
+        namespace = "kv"
+        arrivals.poisson = "400/s"
+        mix = { read = 0.5, write = 0.5 }
+    "#};
 
     let folder = Folder::empty().file("s.toml", text);
     for execution in ["general", "direct"] {
@@ -301,18 +303,10 @@ fn groups_have_the_same_results_by_key_and_in_order_of_time() {
             return;
         }
 
-        let observed = |by_key| {
-            let observations =
-                run_by_location(sample.case(), 0, by_key).expect("it exceeds no limit");
-            format!(
-                "{:?}",
-                Observations {
-                    events: 0,
-                    ..observations
-                }
-            )
-        };
-        assert!(observed(false) == observed(true), "the counts differ");
+        let [in_time_order, by_key] = [false, true].map(|by_key| {
+            without_events(&run_by_location(sample.case(), 0, by_key).expect("it exceeds no limit"))
+        });
+        assert!(in_time_order == by_key, "the counts differ");
         compared += 1;
     });
 

@@ -89,7 +89,7 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
         unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
 
         for (op, broken) in returns.iter().zip(broken(&returns)) {
-            assert_eq!(op.reported.2, broken, "{op:?}");
+            assert_eq!(op.reported.broken, broken, "{op:?}");
             for (count, guarantee) in violations.iter_mut().zip(GUARANTEES) {
                 *count += usize::from(broken.contains(guarantee));
             }
@@ -97,8 +97,8 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
 
         for (at, op) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
             let (behind, overdue) = missed(&commits, at);
-            assert_eq!(op.reported.0, behind.to_string(), "{op:?}");
-            assert_eq!(op.reported.1, overdue.to_string(), "{op:?}");
+            assert_eq!(op.reported.missed_versions, behind.to_string(), "{op:?}");
+            assert_eq!(op.reported.overdue_nanos, overdue.to_string(), "{op:?}");
             stale += usize::from(behind > 0);
         }
     });
@@ -163,7 +163,7 @@ fn a_single_replica_is_linearizable() {
     scenarios.check(100, |sample| {
         let [returns, _] = histories(sample.case());
         assert!(is_linearizable(&returns));
-        assert!(returns.iter().all(|op| op.reported.2.is_empty()));
+        assert!(returns.iter().all(|op| op.reported.broken.is_empty()));
         operations += returns.len();
     });
     assert!(operations > 10_000, "{operations}");
@@ -201,7 +201,7 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
             }
 
             for op in &returns {
-                let broken = &op.reported.2;
+                let broken = &op.reported.broken;
                 assert!(!broken.contains("read_your_writes"), "{op:?}");
                 went_back += usize::from(broken.contains("monotonic_reads"));
             }

@@ -126,8 +126,7 @@ fn the_page_takes_no_markup_from_a_manifest() {
     const FORGED: &str = "</text></svg><svg x='>' onload='forged()'><script>forged()</script>";
 
     let folder = results().file("out/notes.svg", "secret");
-    let mut manifest: serde_json::Value =
-        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let mut manifest = folder.json("out/run.json");
     let period = serde_json::json!({ "from": -1e308, "to": 1e308, "tone": "old", "label": FORGED });
     let step =
         |lane: u64| serde_json::json!({ "at": 0, "lane": lane, "tone": "old", "text": FORGED });
@@ -220,8 +219,7 @@ fn pipes_in_the_place_of_files_are_refused() {
 fn a_forged_manifest_removes_no_other_files() {
     let folder = results();
     fs::write(folder.at("out/thesis.tex"), MINE).unwrap();
-    let mut manifest: serde_json::Value =
-        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let mut manifest = folder.json("out/run.json");
     manifest["files"]
         .as_array_mut()
         .unwrap()

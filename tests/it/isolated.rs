@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use edgelag_world::{Execution, run_trial};
 use indoc::formatdoc;
 
-use crate::lab::{Finding, TRIALS, load, run, standard_error};
+use crate::lab::{Finding, TRIALS, agrees, load, run, standard_error};
 
 /// Writers at three locations, two of them with replicas. All messages arrive long before the next
 /// write.
@@ -51,18 +51,18 @@ fn store(replication: &str, isolated_writes: u64) -> String {
 const POLICIES: [&str; 13] = [
     "quorum = { r = 1, w = 1 }",
     "quorum = { r = 2, w = 1 }",
-    "quorum = { r = 1, w = 2, coordinator = \"local\" }",
-    "quorum = { r = 1, w = 1, reads_to = \"nearest\" }",
-    "quorum = { r = 2, w = 1, coordinator = \"local\", reads_to = \"random\" }",
-    "quorum = { r = 1, w = 2, coordinator = { at = \"SIN\" } }",
-    "primary-backup = { primary = \"FRA\", mode = \"asynchronous\" }",
-    "primary-backup = { primary = \"FRA\", mode = { semi-synchronous = 1 } }",
-    "primary-backup = { primary = \"SIN\", mode = \"synchronous\" }",
-    "primary-backup = { primary = \"SIN\", read_from = \"primary\" }",
-    "stores = { ack = \"first\", read = \"race\" }",
-    "stores = { ack = { k = 2 }, read = \"nearest\" }",
-    "stores = { ack = \"first\", read = \"nearest\", repair = { missed = 0.2, \
-     after.exponential.mean = \"200ms\" } }",
+    "quorum = { r = 1, w = 2, coordinator = 'local' }",
+    "quorum = { r = 1, w = 1, reads_to = 'nearest' }",
+    "quorum = { r = 2, w = 1, coordinator = 'local', reads_to = 'random' }",
+    "quorum = { r = 1, w = 2, coordinator = { at = 'SIN' } }",
+    "primary-backup = { primary = 'FRA', mode = 'asynchronous' }",
+    "primary-backup = { primary = 'FRA', mode = { semi-synchronous = 1 } }",
+    "primary-backup = { primary = 'SIN', mode = 'synchronous' }",
+    "primary-backup = { primary = 'SIN', read_from = 'primary' }",
+    "stores = { ack = 'first', read = 'race' }",
+    "stores = { ack = { k = 2 }, read = 'nearest' }",
+    "stores = { ack = 'first', read = 'nearest', repair = { missed = 0.2, \
+     after.exponential.mean = '200ms' } }",
 ];
 
 /// The number of sampled reads.
@@ -83,37 +83,33 @@ fn isolated_writes_show_what_writes_of_the_traffic_show() {
         assert_eq!(drawn(&isolated), 25_000 * u64::from(TRIALS));
 
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
-            let [a, b] =
-                [&followed, &isolated].map(|found| found.fresh_at("threshold", "*", seconds));
-            let apart = (a.value - b.value).abs();
-            let error = standard_error(&a).hypot(standard_error(&b));
-            println!(
-                "{replication} at {seconds} s: {} and {}, z = {:.2}",
-                a.value,
-                b.value,
+            let expected = followed.fresh_at("threshold", "*", seconds);
+            let found = isolated.fresh_at("threshold", "*", seconds);
+            let apart = (expected.value - found.value).abs();
+            let error = standard_error(&expected).hypot(standard_error(&found));
+
+            let comparison = format!(
+                "{replication} at {seconds} s: {} for {}, z = {:.2}",
+                found.value,
+                expected.value,
                 apart / error
             );
-
-            assert!(
-                apart <= 4.0 * error,
-                "{replication} at {seconds} s: {} and {}",
-                a.value,
-                b.value
-            );
+            println!("{comparison}");
+            assert!(apart <= 4.0 * error, "{comparison}");
         }
     }
 }
 
-/// Sampling takes most of the time of such a trial. It reports progress and can be interrupted.
+/// Sampling takes most of the time of such a trial.
 #[test]
-fn sampling_reports_progress_and_can_be_interrupted() {
-    let of = |isolated_writes| load(&store(POLICIES[0], isolated_writes)).cases.remove(0);
+fn sampling_reports_progress() {
+    let scenario = load(&store(POLICIES[0], 1_000_000));
     let parts = Mutex::new(Vec::new());
     let on_progress = |part| {
         parts.lock().expect("nobody panics").push(part);
         true
     };
-    assert!(run_trial(&of(1_000_000), 0, Execution::General, 1, &on_progress).is_ok());
+    assert!(run_trial(&scenario.cases[0], 0, Execution::General, 1, &on_progress).is_ok());
 
     let parts = parts.into_inner().expect("nobody panics");
     assert!(
@@ -121,14 +117,26 @@ fn sampling_reports_progress_and_can_be_interrupted() {
         "{parts:?}"
     );
     assert!((parts.iter().sum::<f64>() - 1.0).abs() < 0.02, "{parts:?}");
+}
 
-    let most = Mutex::new(0.001);
-    let stop = |part| {
-        let mut left = most.lock().expect("nobody panics");
-        *left -= part;
-        *left > 0.0
+#[test]
+fn sampling_can_be_interrupted() {
+    let scenario = load(&store(POLICIES[0], 900_000_000));
+    let done = Mutex::new(0.0);
+    let stop_after_a_thousandth = |part: f64| {
+        let mut done = done.lock().expect("nobody panics");
+        *done += part;
+        *done < 0.001
     };
-    assert!(run_trial(&of(900_000_000), 0, Execution::General, 1, &stop).is_err());
+
+    let trial = run_trial(
+        &scenario.cases[0],
+        0,
+        Execution::General,
+        1,
+        &stop_after_a_thousandth,
+    );
+    assert!(trial.is_err());
 }
 
 /// Each write commits immediately at a replica whose answers to reads take one second. The other
@@ -214,9 +222,6 @@ fn isolated_writes_take_measured_round_trips() {
         mix = {{ read = 1, write = 1 }}
     "});
 
-    crate::lab::agrees(
-        "fresh at the commit",
-        found.fresh_at("threshold", "*", 0.0),
-        7.0 / 9.0,
-    );
+    let fresh = found.fresh_at("threshold", "*", 0.0);
+    agrees("fresh at the commit", fresh, 7.0 / 9.0);
 }

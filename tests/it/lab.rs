@@ -60,7 +60,7 @@ pub(crate) fn try_load(text: &str, file: &str) -> Result<Scenario, String> {
     loaded.map_err(|failure| failure.to_string())
 }
 
-/// Round trips in milliseconds from a leader to five locations, including its own (entry E8).
+/// Round trips in milliseconds from a leader to five locations, including its own.
 const RTT_CSV: &str = indoc! {"
     from,to,rtt_ms
     r1,r1,0
@@ -91,6 +91,13 @@ pub(crate) fn trial(text: &str) -> Observations {
     trials(text).remove(0)
 }
 
+/// All measurements of a trial as a text, but for the number of events, in which executions differ.
+pub(crate) fn without_events(observations: &Observations) -> String {
+    let mut observations = observations.clone();
+    observations.events = 0;
+    format!("{observations:?}")
+}
+
 /// The estimates of a scenario of one case.
 #[track_caller]
 pub(crate) fn rows(text: &str) -> Vec<Row> {
@@ -99,6 +106,12 @@ pub(crate) fn rows(text: &str) -> Vec<Row> {
         Ok(outcomes) => all_rows(&outcomes),
         Err(error) => panic!("{error}\n{text}"),
     }
+}
+
+/// The trials of all cases.
+#[track_caller]
+pub(crate) fn outcomes(scenario: &Scenario) -> Vec<CaseTrials<'_>> {
+    experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("the trials end")
 }
 
 /// The estimates of all cases.
@@ -167,9 +180,7 @@ pub(crate) fn run_by(execution: Execution, text: &str) -> Finding {
 
 /// Runs all cases of a scenario.
 pub(crate) fn run_all(scenario: &Scenario) -> Vec<Finding> {
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-        .expect("two threads start");
-    outcomes.into_iter().map(Finding::of).collect()
+    outcomes(scenario).into_iter().map(Finding::of).collect()
 }
 
 impl Finding {

@@ -15,9 +15,7 @@ use std::collections::BTreeMap;
 
 use edgelag_core::case::Obstacle;
 use edgelag_core::model::workload::OpKind;
-use edgelag_experiment as experiment;
 use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
-use edgelag_world::Execution;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::{self, Finding};
@@ -89,8 +87,7 @@ fn each_runs() {
         }
 
         let scenario = load(preset, &settings);
-        let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-            .expect("two threads start");
+        let outcomes = lab::outcomes(&scenario);
         for trial in &outcomes[0].trials {
             let all = &trial.namespaces[0].all;
             let of: u64 = OpKind::ALL

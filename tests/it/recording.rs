@@ -5,8 +5,7 @@ use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::truth::Cause;
 use edgelag_experiment::recording::{
-    Held, MAX_STEPS, MessageKind, RecordedMessage, Recording, RecordingError, RecordingSelector,
-    StoreKind, record,
+    MAX_STEPS, Recording, RecordingError, RecordingSelector, StoreKind, record,
 };
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Step, StepKind};
@@ -50,34 +49,58 @@ const BY_HAND: &str = indoc! {"
     trace = { file = 't.csv', start = '0' }
 "};
 
-/// Purpose, sender, receiver, times of sending and arrival in milliseconds, and version of each
-/// message.
-type MessageFacts<'r> = (MessageKind, &'r str, &'r str, i64, Option<i64>, Option<u32>);
+fn millis(nanos: i64) -> i64 {
+    nanos / 1_000_000
+}
 
-fn messages(recording: &Recording) -> Vec<MessageFacts<'_>> {
-    let name = |location: u16| recording.locations[usize::from(location)].name.as_str();
-    let millis = |nanos: i64| nanos / 1_000_000;
-    let message = |message: &RecordedMessage| {
-        let &RecordedMessage {
-            kind,
-            from,
-            to,
-            sent_ns,
-            arrives_ns,
-            version,
-            ..
-        } = message;
+fn name(recording: &Recording, location: u16) -> &str {
+    &recording.locations[usize::from(location)].name
+}
 
-        (
-            kind,
-            name(from),
-            name(to),
-            millis(sent_ns),
-            arrives_ns.map(millis),
-            version,
-        )
-    };
-    recording.messages.iter().map(message).collect()
+/// A line for each message, with times in milliseconds.
+fn messages(recording: &Recording) -> Vec<String> {
+    let mut lines = Vec::new();
+    for message in &recording.messages {
+        let from = name(recording, message.from);
+        let to = name(recording, message.to);
+        let sent = millis(message.sent_ns);
+        let arrives = millis(message.arrives_ns.expect("none is lost"));
+        let mut line = format!(
+            "{:?} from {from} at {sent} to {to} at {arrives}",
+            message.kind
+        );
+        if let Some(version) = message.version {
+            line += &format!(" with version {version}");
+        }
+        lines.push(line);
+    }
+    lines
+}
+
+/// A version in a store, with times in milliseconds.
+#[derive(Debug, PartialEq)]
+struct Content {
+    version: u32,
+    from: i64,
+    until: i64,
+    expires: Option<i64>,
+}
+
+/// What the first store of a kind holds after 9 s.
+fn contents(recording: &Recording, kind: StoreKind) -> Vec<Content> {
+    let store = recording.stores.iter().find(|store| store.kind == kind);
+    store
+        .expect("it has content")
+        .held
+        .iter()
+        .map(|held| Content {
+            version: held.version,
+            from: millis(held.from_ns),
+            until: millis(held.until_ns),
+            expires: held.expires_ns.map(millis),
+        })
+        .skip_while(|content| content.until <= 9_000)
+        .collect()
 }
 
 /// The first read stores the initial value at 10.1 s until 20.1 s. The write reaches the replica at
@@ -95,59 +118,42 @@ fn a_recording_matches_the_calculation_by_hand() {
 
     let scenario = load_with_file(BY_HAND, trace);
     let recording = record_between(&scenario.cases[0], at(9_000), at(25_000));
-    let [a, b, c] = ["a", "b", "c"];
     let expected = [
-        (MessageKind::Request, b, a, 10_000, Some(10_050), None),
-        (MessageKind::Answer, a, b, 10_050, Some(10_100), Some(0)),
-        (MessageKind::Write, c, a, 12_000, Some(12_050), Some(1)),
-        (
-            MessageKind::Confirmation,
-            a,
-            c,
-            12_050,
-            Some(12_100),
-            Some(1),
-        ),
-        (MessageKind::Request, b, a, 21_000, Some(21_050), None),
-        (MessageKind::Answer, a, b, 21_050, Some(21_100), Some(1)),
+        "Request from b at 10000 to a at 10050",
+        "Answer from a at 10050 to b at 10100 with version 0",
+        "Write from c at 12000 to a at 12050 with version 1",
+        "Confirmation from a at 12050 to c at 12100 with version 1",
+        "Request from b at 21000 to a at 21050",
+        "Answer from a at 21050 to b at 21100 with version 1",
     ];
-
     assert_eq!(messages(&recording), expected);
-    let held = |kind| {
-        let store = recording
-            .stores
-            .iter()
-            .find(|store| store.kind == kind)
-            .expect("it has content");
-        let millis = |held: &Held| {
-            let times = [Some(held.from_ns), Some(held.until_ns), held.expires_ns];
-            (
-                held.version,
-                times.map(|time| time.map(|nanos| nanos / 1_000_000)),
-            )
-        };
 
-        store
-            .held
-            .iter()
-            .map(millis)
-            .skip_while(|(_, [_, until, _])| *until <= Some(9_000))
-            .collect::<Vec<_>>()
+    let first_entry = Content {
+        version: 0,
+        from: 10_100,
+        until: 21_100,
+        expires: Some(20_100),
     };
-
+    let second_entry = Content {
+        version: 1,
+        from: 21_100,
+        until: 25_000,
+        expires: Some(31_100),
+    };
     assert_eq!(
-        held(StoreKind::Edge),
-        [
-            (0, [Some(10_100), Some(21_100), Some(20_100)]),
-            (1, [Some(21_100), Some(25_000), Some(31_100)])
-        ]
+        contents(&recording, StoreKind::Edge),
+        [first_entry, second_entry]
     );
 
-    let replica = held(StoreKind::Replica);
-    assert_eq!(
-        (replica[0].0, replica[0].1[1], replica[1]),
-        (0, Some(12_050), (1, [Some(12_050), Some(25_000), None]))
-    );
+    let replica = contents(&recording, StoreKind::Replica);
+    assert_eq!((replica[0].version, replica[0].until), (0, 12_050));
+    let written = Content {
+        version: 1,
+        from: 12_050,
+        until: 25_000,
+        expires: None,
+    };
+    assert_eq!(replica[1], written);
 
     let reads = recording
         .operations
@@ -192,24 +198,19 @@ fn a_read_at_another_location_has_messages_there_and_back() {
     let scenario = load_with_file(&format!("{BY_HAND}{outage}"), trace);
     let recording = record_between(&scenario.cases[0], at(12_000), at(18_000));
     let expected = [
-        (MessageKind::Request, "b", "c", 13_000, Some(13_050), None),
-        (MessageKind::Answer, "c", "b", 13_050, Some(13_100), Some(0)),
+        "Request from b at 13000 to c at 13050",
+        "Answer from c at 13050 to b at 13100 with version 0",
     ];
-
     assert_eq!(messages(&recording), expected);
-    let caches = recording
+
+    let caches: Vec<&str> = recording
         .stores
         .iter()
-        .filter(|store| store.kind == StoreKind::Edge);
-    let caches: Vec<&str> = caches
-        .map(|cache| {
-            recording.locations[usize::from(cache.location)]
-                .name
-                .as_str()
-        })
+        .filter(|store| store.kind == StoreKind::Edge)
+        .map(|cache| name(&recording, cache.location))
         .collect();
-
     assert_eq!(caches, ["c"]);
+
     let faults: Vec<_> = recording
         .faults
         .iter()
@@ -292,21 +293,11 @@ fn the_default_recording_has_an_instructive_stale_read() {
         read.location
     );
 
-    let fresh = |operation: &&_| {
-        let operation: &edgelag_experiment::recording::RecordedOperation = operation;
-        operation.kind == "read" && operation.location == read.location && operation.behind == 0
-    };
-    let fresh: Vec<_> = recording
-        .operations
-        .iter()
-        .filter(fresh)
-        .map(|operation| operation.begun_ns)
-        .collect();
-
-    assert!(
-        fresh.iter().any(|&begun| begun > read.begun_ns),
-        "no later read is fresh"
-    );
+    let is_fresh_later = recording.operations.iter().any(|other| {
+        let is_read_there = other.kind == "read" && other.location == read.location;
+        is_read_there && other.begun_ns > read.begun_ns && other.behind == 0
+    });
+    assert!(is_fresh_later, "no later read is fresh");
     assert!((5..200).contains(&recording.operations.len()) && !recording.is_cut);
 }
 

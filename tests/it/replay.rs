@@ -6,15 +6,14 @@ mod layers;
 mod seconds;
 mod ttl;
 
-use std::fmt::Write;
-use std::io::Write as _;
+use std::io::Write;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::{self as scenario, Scenario};
-use edgelag_world::{History, Outcome, record_trial};
+use edgelag_world::{History, Outcome, Record, record_trial};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use indoc::{formatdoc, indoc};
@@ -24,6 +23,10 @@ use crate::edgelag::Folder;
 use crate::lab::{load, load_with_file, try_load};
 use crate::repository::root;
 use crate::snapshot::{Transcript, assert_text, stored};
+
+/// Clients that replay `t.csv`.
+const TRACE: &str = r#"trace.file = "t.csv""#;
+const ONE_ROW: &str = "time,location,key\n1,FRA,a\n";
 
 /// Three cities on a deterministic network, without clients. The two uneven delays prevent one from
 /// being a multiple of another.
@@ -49,24 +52,37 @@ fn world(clients: &str) -> String {
 }
 
 fn history(scenario: &Scenario) -> History {
-    record_trial(&scenario.cases[0], 0).unwrap().1
+    let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
+    history
+}
+
+/// All operations of a trial as a text, for comparisons.
+fn records(scenario: &Scenario) -> String {
+    format!("{:?}", history(scenario).records)
+}
+
+fn stale_reads(history: &History) -> usize {
+    history
+        .records
+        .iter()
+        .filter(|record| matches!(record.outcome, Outcome::Read { behind: 1.., .. }))
+        .count()
+}
+
+fn location<'s>(scenario: &'s Scenario, record: &Record) -> &'s str {
+    &scenario.cases[0].locations[record.location].name
 }
 
 /// The history of a trial as a trace.
 fn exported(scenario: &Scenario, history: &History) -> String {
     let mut csv = "time,location,operation,key\n".to_owned();
     for record in &history.records {
-        let place = &scenario.cases[0].locations[record.location].name;
+        let place = location(scenario, record);
         let nanos = record.begun.as_nanos();
         let seconds = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
-        let _ = writeln!(
-            csv,
-            "{seconds},{place},{},number {}",
-            record.kind.name(),
-            record.key.0
-        );
+        let op = record.kind.name();
+        csv += &format!("{seconds},{place},{op},number {}\n", record.key.0);
     }
-
     csv
 }
 
@@ -85,12 +101,8 @@ fn replaying_a_history_reproduces_the_run() {
         &trace,
     );
     let after = history(&replayed);
-    let stale = before
-        .records
-        .iter()
-        .filter(|r| matches!(r.outcome, Outcome::Read { behind: 1.., .. }))
-        .count();
 
+    let stale = stale_reads(&before);
     assert!(
         before.records.len() > 8_000 && stale > 100,
         "{} operations, {stale} stale",
@@ -98,31 +110,38 @@ fn replaying_a_history_reproduces_the_run() {
     );
     assert_eq!(before.records.len(), after.records.len());
 
-    for (a, b) in before.records.iter().zip(&after.records) {
-        let fields = |r: &edgelag_world::Record| {
-            (
-                r.kind, r.begun, r.ended, r.version, r.outcome, r.cause, r.measured,
-            )
-        };
-        assert_eq!(fields(a), fields(b));
-        let name = |scenario: &Scenario, r: &edgelag_world::Record| {
-            scenario.cases[0].locations[r.location].name.clone()
-        };
-        assert_eq!(name(&synthetic, a), name(&replayed, b));
+    for (original, replay) in before.records.iter().zip(&after.records) {
+        assert_eq!(location(&synthetic, original), location(&replayed, replay));
+        assert_eq!(original.kind, replay.kind);
+        assert_eq!(original.begun, replay.begun);
+        assert_eq!(original.ended, replay.ended);
+        assert_eq!(original.version, replay.version);
+        assert_eq!(original.outcome, replay.outcome);
+        assert_eq!(original.cause, replay.cause);
+        assert_eq!(original.measured, replay.measured);
     }
 }
 
-fn begun(scenario: &Scenario) -> Vec<(u64, String, &'static str, u32)> {
-    let case = &scenario.cases[0];
-    let fields = |r: &edgelag_world::Record| {
-        (
-            r.begun.as_nanos(),
-            case.locations[r.location].name.clone(),
-            r.kind.name(),
-            r.key.0,
-        )
-    };
-    history(scenario).records.iter().map(fields).collect()
+/// An operation that a row of a trace has started.
+#[derive(Debug, PartialEq)]
+struct Begun<'s> {
+    nanos: u64,
+    location: &'s str,
+    op: &'static str,
+    key: u32,
+}
+
+fn begun(scenario: &Scenario) -> Vec<Begun<'_>> {
+    history(scenario)
+        .records
+        .iter()
+        .map(|record| Begun {
+            nanos: record.begun.as_nanos(),
+            location: location(scenario, record),
+            op: record.kind.name(),
+            key: record.key.0,
+        })
+        .collect()
 }
 
 /// By hand: a column mapping, milliseconds, a start time, a scale of two, operation names of other
@@ -133,24 +152,30 @@ fn rows_follow_the_configured_format() {
     let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\n\
                  GET,1000,FRA,\"a, b\",x\r\nset,1000.5,SIN,b,\r\n\r\n\
                  del,1000.5,SIN,\"a, b\",\"y\"\r\nget,1000.5,SJC,c,\r\nget,60000,FRA,late,";
-    let columns = "columns = { time = \"when\", location = \"where\", operation = \"op\", key = \
-                   \"the key\" }";
-    let text = world(&format!(
-        "trace = {{ file = \"t.csv\", unit = \"ms\", start = \"1000\", time_scale = 2, {columns} }}"
-    ));
+    let text = world(indoc! {r#"
+        [client.users.trace]
+        file = "t.csv"
+        unit = "ms"
+        start = "1000"
+        time_scale = 2
+        columns = { time = "when", location = "where", operation = "op", key = "the key" }
+    "#});
     let scenario = load_with_file(&text, trace);
+
     let expected = [
         (0, "FRA", "read", 0),
         (1_000_000, "SIN", "write", 1),
         (1_000_000, "SIN", "delete", 0),
         (1_000_000, "SJC", "read", 2),
-    ];
-    let expected: Vec<_> = expected
-        .into_iter()
-        .map(|(at, place, kind, key)| (at, place.to_owned(), kind, key))
-        .collect();
-
+    ]
+    .map(|(nanos, location, op, key)| Begun {
+        nanos,
+        location,
+        op,
+        key,
+    });
     assert_eq!(begun(&scenario), expected);
+
     // The last row begins at 118 s.
     let warnings = scenario.warnings().join("\n");
     assert!(
@@ -178,15 +203,17 @@ fn missing_columns_are_sampled() {
     }
 
     let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
-    let all = begun(&load_with_file(&text, &trace));
-    assert_eq!((all.len(), all[0].0), (8_000, 0));
-    assert!(all.iter().all(|(.., kind, _)| *kind == "read"));
-
-    let of = |name: &str| all.iter().filter(|(_, place, ..)| place == name).count() as f64;
-    // Four standard deviations of a share of 3/4.
+    let scenario = load_with_file(&text, &trace);
+    let all = begun(&scenario);
+    assert_eq!((all.len(), all[0].nanos), (8_000, 0));
     assert!(
-        (of("FRA") - 6_000.0).abs() < 4.0 * (8_000.0f64 * 0.75 * 0.25).sqrt() && of("SJC") == 0.0
+        all.iter()
+            .all(|row| row.op == "read" && row.location != "SJC")
     );
+
+    let in_frankfurt = all.iter().filter(|row| row.location == "FRA").count() as f64;
+    let standard_deviation = (8_000.0f64 * 0.75 * 0.25).sqrt();
+    assert!((in_frankfurt - 6_000.0).abs() < 4.0 * standard_deviation);
 }
 
 /// Keys have their first size in the trace. By hand, 3 · 10 + 2 · 7 bytes in 90 s come from the
@@ -224,7 +251,7 @@ const BAD: &str = indoc! {"
 #[test]
 fn invalid_rows_are_reported_and_may_be_skipped() {
     let folder = Folder::empty()
-        .file("case.toml", world("trace.file = \"t.csv\""))
+        .file("case.toml", world(TRACE))
         .file("t.csv", BAD);
     let error = folder.edgelag("check case.toml").run().exits(2).stderr();
     assert_text(
@@ -262,8 +289,7 @@ warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed
 
 "#]]);
 
-    let manifest: serde_json::Value =
-        serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
+    let manifest = folder.json("out/run.json");
     let trace = &manifest["cases"][0]["traces"][0];
     assert_eq!(
         (trace["rows"].as_u64(), trace["rows_skipped"].as_u64()),
@@ -285,7 +311,7 @@ fn at_most_ten_invalid_rows_are_shown() {
         trace += &format!("{row},FRA,a\n{row},X{row},a\n");
     }
 
-    let failure = refused("trace.file = \"t.csv\"", &trace);
+    let failure = refused(TRACE, &trace);
     assert_text(
         &failure,
         str![[r#"
@@ -332,11 +358,11 @@ fn ignored_columns_are_reported() {
         20,FRA,a,get,x,9
     "});
     let kinds: Vec<_> = begun(&scenario)
-        .into_iter()
-        .map(|(at, _, kind, _)| (at, kind))
+        .iter()
+        .map(|row| (row.nanos, row.op))
         .collect();
-
     assert_eq!(kinds, [(10_000_000_000, "write"), (20_000_000_000, "read")]);
+
     let warning = "the columns `city`, `age` of `t.csv` are ignored";
     assert!(
         scenario.warnings().contains(&warning.to_owned()),
@@ -367,7 +393,7 @@ fn a_quote_ends_with_its_line() {
         7
     "#};
 
-    let failure = refused("trace.file = \"t.csv\"", trace);
+    let failure = refused(TRACE, trace);
     assert_text(
         failure,
         str![[r#"
@@ -387,10 +413,19 @@ error: `t.csv` has 5 rows that cannot be replayed
 "#]],
     );
 
-    let text =
-        world("trace.file = \"t.csv\"").replace("trials = 1", "trials = 1\nskip_bad_rows = true");
-    assert_eq!(begun(&load_with_file(&text, trace)).len(), 2);
+    assert_eq!(
+        begun(&load_with_file(&skipping_bad_rows(TRACE), trace)).len(),
+        2
+    );
+}
 
+fn skipping_bad_rows(clients: &str) -> String {
+    world(clients).replace("trials = 1", "trials = 1\nskip_bad_rows = true")
+}
+
+#[test]
+fn skipping_must_leave_a_row() {
+    let text = skipping_bad_rows(TRACE);
     let failure = try_load(&text, "time,location,key\n1,,a\n2,,b\n").expect_err("no row is left");
     assert_text(
         &failure,
@@ -429,41 +464,50 @@ error: cannot read `/dev/null`: it is not a regular file
 
 #[test]
 fn invalid_trace_settings_are_reported() {
-    let one = "time,location,key\n1,FRA,a\n";
-
     let mut messages = Transcript::default();
-    for (clients, trace) in [
-        ("", one),
-        ("trace.file = \"t.csv\"\narrivals.poisson = \"1/s\"", one),
-        ("trace.file = \"t.csv\"\nmix = { read = 1 }", one),
-        (
-            "trace.file = \"t.csv\"\nday.sine = { peak = \"9h\", night = 0.1 }",
-            one,
-        ),
-        (
-            "trace.file = \"t.csv\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }",
-            one,
-        ),
-        ("trace.file = \"t.csv\"", ""),
-        ("trace.file = \"t.csv\"", "time,location,key\n"),
-        ("trace.file = \"t.csv\"", "ts,location,key\n1,FRA,a\n"),
-        ("trace.file = \"t.csv\"", "ts,key\n"),
-        ("trace.file = \"t.csv\"", "time;location;key\n1;FRA;a\n"),
-        ("trace.file = \"t.csv\"", "time\tkey\n"),
-        ("trace.file = \"t.csv\"", "BZh91AY\n"),
-        ("trace.file = \"t.csv\"", "time,\"key\n"),
-        ("trace = { file = \"t.csv\", columns.key = \"id\" }", one),
-        ("trace = { file = \"t.csv\", start = \"noon\" }", one),
-        ("trace = { file = \"t.csv\", time_scale = 0 }", one),
-    ] {
+    let mut add = |clients: &str, trace: &str| {
         messages.add(format!("{clients}, with {trace}"), refused(clients, trace));
+    };
+
+    add("", ONE_ROW);
+    for conflicting in [
+        r#"arrivals.poisson = "1/s""#,
+        "mix = { read = 1 }",
+        r#"day.sine = { peak = "9h", night = 0.1 }"#,
+        "weights.each = { FRA = 1, SIN = 1, SJC = 1 }",
+    ] {
+        add(&format!("{TRACE}\n{conflicting}"), ONE_ROW);
+    }
+    for file in [
+        "",
+        "time,location,key\n",
+        "ts,location,key\n1,FRA,a\n",
+        "ts,key\n",
+        "time;location;key\n1;FRA;a\n",
+        "time\tkey\n",
+        "BZh91AY\n",
+        "time,\"key\n",
+    ] {
+        add(TRACE, file);
+    }
+    for option in [
+        r#"columns.key = "id""#,
+        r#"start = "noon""#,
+        "time_scale = 0",
+    ] {
+        add(
+            &format!(r#"trace = {{ file = "t.csv", {option} }}"#),
+            ONE_ROW,
+        );
     }
 
     messages.assert_eq(stored("replay/invalid_trace_settings_are_reported"));
+}
 
-    let without_trace = world("arrivals.poisson = \"1/s\"\n[limits]\n");
-    let text = without_trace.replace("trials = 1", "trials = 1\nskip_bad_rows = true");
-    let failure = try_load(&text, one).expect_err("there is no trace");
+#[test]
+fn skipping_needs_a_trace() {
+    let text = skipping_bad_rows("arrivals.poisson = \"1/s\"\n[limits]\n");
+    let failure = try_load(&text, ONE_ROW).expect_err("there is no trace");
     assert_text(
         failure,
         str![[r#"
@@ -475,12 +519,12 @@ error: `skip_bad_rows` has no effect: no client replays a trace
 
 "#]],
     );
+}
 
+#[test]
+fn a_namespace_needs_all_keys_of_its_traces() {
     let many: String = (0..41).map(|key| format!("{key},FRA,k{key}\n")).collect();
-    let failure = refused(
-        "trace.file = \"t.csv\"",
-        &format!("time,location,key\n{many}"),
-    );
+    let failure = refused(TRACE, &format!("time,location,key\n{many}"));
     assert_text(
         &failure,
         str![[r#"
@@ -494,10 +538,13 @@ error: the traces of this namespace name 41 keys, but it has only 40
 
 "#]],
     );
+}
 
-    let long = format!("{one}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
+#[test]
+fn lines_have_at_most_64_kib() {
+    let long = format!("{ONE_ROW}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
     assert_text(
-        refused("trace.file = \"t.csv\"", &long),
+        refused(TRACE, &long),
         str![[r#"
 error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
   --> case.toml:16:1
@@ -536,64 +583,50 @@ fn long_traces_are_replayed_from_their_file() {
                 (row % 5).to_string(),
                 "SIN".into(),
             ];
-            let _ = writeln!(trace, "{}", fields[..columns.split(',').count()].join(","));
+            trace += &fields[..columns.split(',').count()].join(",");
+            trace.push('\n');
         }
 
-        let load = || {
-            load_with_file(
-                &world("trace = { file = \"t.csv\", start = \"9\" }"),
-                &trace,
-            )
-        };
-        let records = |scenario: &Scenario| format!("{:?}", history(scenario).records);
-        let in_memory = records(&load());
+        let text = world(r#"trace = { file = "t.csv", start = "9" }"#);
+        let in_memory = records(&load_with_file(&text, &trace));
+        let from_file = records(&without_rows(load_with_file(&text, &trace)));
         assert!(in_memory.len() > 100_000, "{columns}");
-        assert!(in_memory == records(&without_rows(load())), "{columns}");
+        assert!(in_memory == from_file, "{columns}");
     }
+}
+
+/// A scenario whose trace is [`ONE_ROW`] while it is loaded, and another text afterwards.
+fn with_changing_trace(later: &'static str) -> Scenario {
+    let opened = Arc::new(AtomicU32::new(0));
+    let file = SourceFile::new(move || {
+        // Loading reads the file once.
+        let is_loading = opened.fetch_add(1, Ordering::Relaxed) == 0;
+        let text = if is_loading { ONE_ROW } else { later };
+        Ok(Box::new(text.as_bytes()))
+    });
+    scenario::load("case", world(TRACE).as_bytes(), &[], &|_| Ok(file.clone()))
+        .expect("it is right")
 }
 
 /// If the file has another row when read again, an error is reported.
 #[test]
 fn a_trace_that_changes_is_an_error() {
-    let changed = [
+    for later in [
         "time,location,key\n1,FRA,a\n2,FRA,b\n",
         "time,location,key\n1,SIN,a\n",
         "time\n",
         "time,location,key\n1,FRA,z\n",
-    ];
+    ] {
+        let short = with_changing_trace(later);
+        let long = without_rows(with_changing_trace(later));
+        for scenario in [short, long] {
+            let case = &scenario.cases[0];
+            let trace = case.populations[0].trace.as_ref().expect("it is replayed");
+            assert_eq!(trace.broken_reason(), None);
 
-    for (later, is_long) in changed
-        .into_iter()
-        .flat_map(|later| [(later, false), (later, true)])
-    {
-        let opened = Arc::new(AtomicU32::new(0));
-        let beside = SourceFile::new(move || {
-            // Loading reads the file once.
-            let is_loading = opened.fetch_add(1, Ordering::Relaxed) < 1;
-            let text = if is_loading {
-                "time,location,key\n1,FRA,a\n"
-            } else {
-                later
-            };
-            Ok(Box::new(text.as_bytes()))
-        });
-
-        let files = |_: &str| Ok(beside.clone());
-        let text = world("trace.file = \"t.csv\"");
-        let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
-        let scenario = if is_long {
-            without_rows(scenario)
-        } else {
-            scenario
-        };
-        let trace = scenario.cases[0].populations[0]
-            .trace
-            .as_ref()
-            .expect("it is replayed");
-
-        assert_eq!(trace.broken_reason(), None);
-        record_trial(&scenario.cases[0], 0).expect("nothing waits");
-        assert!(trace.broken_reason().is_some(), "{later}");
+            record_trial(case, 0).expect("nothing waits");
+            assert!(trace.broken_reason().is_some(), "{later}");
+        }
     }
 }
 
@@ -602,13 +635,10 @@ fn a_trace_that_changes_is_an_error() {
 fn a_trace_can_be_compressed() {
     let mut trace = "time,location,key,operation\n".to_owned();
     for row in 0..2_000 {
-        let _ = writeln!(
-            trace,
-            "{},SIN,{},{}",
-            row / 30,
-            row * 7 % 31,
-            ["get", "get", "set"][row % 3]
-        );
+        let time = row / 30;
+        let key = row * 7 % 31;
+        let op = ["get", "get", "set"][row % 3];
+        trace += &format!("{time},SIN,{key},{op}\n");
     }
 
     let mut packer = GzEncoder::new(Vec::new(), Compression::default());
@@ -619,8 +649,8 @@ fn a_trace_can_be_compressed() {
     let text = world("trace.file = \"t.csv.gz\"");
     let files = |_: &str| Ok(packed.clone());
     let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
-    let plain = load_with_file(&world("trace.file = \"t.csv\""), &trace);
-    let records = |scenario: &Scenario| format!("{:?}", history(scenario).records);
+
+    let plain = load_with_file(&world(TRACE), &trace);
     assert!(records(&scenario) == records(&plain));
 }
 
@@ -641,8 +671,8 @@ fn traces_of_a_namespace_share_its_keys() {
     };
     let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
     let all: Vec<_> = begun(&scenario)
-        .into_iter()
-        .map(|(.., kind, key)| (kind, key))
+        .iter()
+        .map(|row| (row.op, row.key))
         .collect();
     assert_eq!(all, [("read", 0), ("write", 1), ("read", 1)]);
 }

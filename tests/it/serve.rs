@@ -12,7 +12,7 @@ mod server;
 mod workerd;
 
 use indoc::indoc;
-use server::{Server, json};
+use server::{MANUAL, Server, json};
 
 /// One replica, in Paris. A message between the cities takes 50 ms, and edge caches keep values for
 /// a minute.
@@ -32,12 +32,17 @@ namespace = "kv"
 arrivals.poisson = "1/s"
 "#;
 
+/// [`SCENARIO`] with a further line in the table of its namespace.
+fn with_namespace_line(line: &str) -> String {
+    SCENARIO.replace("keys.count", &format!("{line}\nkeys.count"))
+}
+
 /// By hand: Tokyo fetches the value in 100 ms and keeps it for 60 s from then on. So it returns the
 /// old value until 60 s after the fetch, while Paris, where nobody has read before, returns the new
 /// one.
 #[test]
 fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     server.put("CDG", "user123", "light");
     let first = server.get("NRT", "user123");
     assert_eq!(
@@ -80,7 +85,7 @@ fn errors_of_the_store_have_status_500() {
         at = '10s'
         for = '10s'"};
     let text = format!("{SCENARIO}{fault}");
-    let server = Server::of(&text, "--clock manual --no-traffic");
+    let server = Server::of(&text, MANUAL);
     server.put("CDG", "user123", "light");
 
     server.advance(11.0);
@@ -96,7 +101,7 @@ fn errors_of_the_store_have_status_500() {
 /// minute.
 #[test]
 fn not_found_is_cached() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     assert_eq!(server.get("NRT", "new").status_code, 404);
     server.put("CDG", "new", "here");
     let stale = server.get("NRT", "new");
@@ -125,7 +130,7 @@ fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
 /// puts are 10 s apart, and the read 20 s later.
 #[test]
 fn the_log_judges_each_read() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     server.put("CDG", "k", "1");
     server.get("NRT", "k");
     server.put("CDG", "k", "2");
@@ -134,12 +139,7 @@ fn the_log_judges_each_read() {
     server.advance(20.0);
     server.get("NRT", "k");
 
-    let log = json(
-        &server
-            .request("GET", "/edgelag/log?since=4")
-            .send()
-            .unwrap(),
-    );
+    let log = json(&server.call("GET", "/edgelag/log?since=4"));
     let read = &log[0];
     assert_eq!(
         (&read["operation"], &read["location"], &read["key"]),
@@ -174,11 +174,7 @@ fn two_manual_sessions_are_identical() {
             server.advance(7.0);
         }
 
-        server
-            .request("GET", "/edgelag/log")
-            .send()
-            .unwrap()
-            .into_bytes()
+        server.call("GET", "/edgelag/log").into_bytes()
     };
 
     let log = session();

@@ -3,16 +3,14 @@
 //! unless stated.
 
 use edgelag_experiment::{self as experiment, TheoryRow, beside_theory};
-use edgelag_world::Execution;
 
-use crate::lab::{load, measure};
+use crate::lab::{self, load, measure};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// The rows of theory of a scenario with one case.
 fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     let scenario = load(&text.text());
-    let outcomes =
-        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let outcomes = lab::outcomes(&scenario);
     beside_theory(
         &scenario.cases[0],
         &experiment::summarise(&outcomes).cases()[0],

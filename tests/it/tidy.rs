@@ -128,6 +128,39 @@ fn the_simulation_has_no_interior_mutability() {
     assert_none(wrong);
 }
 
+/// All simulated shares must take their number of independent chances from one module. Otherwise
+/// one event that affects many operations could count as many independent ones, and bounds would be
+/// too narrow. Shares of real measurements are not simulated.
+#[test]
+fn independent_chances_are_counted_in_one_module() {
+    let mut makers_of_shares = Vec::new();
+    for (name, text) in files("src", &["rs"]) {
+        if name.starts_with("src/core/stats") || name.starts_with("src/measurements") {
+            continue;
+        }
+        if names_from_stats(&text).any(|used| used == "share" || used == "sampled_share") {
+            makers_of_shares.push(name);
+        }
+    }
+    assert_eq!(
+        makers_of_shares,
+        ["src/experiment/trials/effective_sample.rs"]
+    );
+}
+
+/// The names that a file takes from the module `stats`, by `stats::name` or by `stats::{a, b}`.
+fn names_from_stats(text: &str) -> impl Iterator<Item = &str> {
+    let ends_a_name = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    text.split("stats::").skip(1).flat_map(move |rest| {
+        let end = if rest.starts_with('{') {
+            rest.find('}')
+        } else {
+            rest.find(ends_a_name)
+        };
+        rest[..end.unwrap_or(rest.len())].split(ends_a_name)
+    })
+}
+
 #[test]
 fn every_file_has_a_module_comment() {
     let all = files("src", &["rs"])

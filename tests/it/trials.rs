@@ -4,22 +4,25 @@ use indoc::formatdoc;
 
 use crate::edgelag::{Folder, SMALL};
 
-/// The value and the number of operations in each row about stale reads over all locations.
-fn stale_reads(table: &str) -> Vec<(f64, f64)> {
-    let mut reader = csv::Reader::from_reader(table.as_bytes());
-    let header = reader.headers().unwrap().clone();
-    let column = |name: &str| header.iter().position(|it| it == name).unwrap();
-    let rows = reader.records().map(Result::unwrap);
-    let rows = rows.filter(|row| {
-        ["location", "op", "metric"].map(|it| &row[column(it)]) == ["*", "read", "stale_rate"]
-    });
-    rows.map(|row| {
-        (
-            row[column("value")].parse().unwrap(),
-            row[column("n")].parse().unwrap(),
-        )
-    })
-    .collect()
+/// A row about the stale reads at all locations.
+#[derive(Debug, PartialEq)]
+struct StaleReads {
+    share: f64,
+    reads: f64,
+}
+
+fn stale_reads(folder: &Folder, table: &str) -> Vec<StaleReads> {
+    folder
+        .table(table)
+        .iter()
+        .filter(|row| {
+            row["location"] == "*" && row["op"] == "read" && row["metric"] == "stale_rate"
+        })
+        .map(|row| StaleReads {
+            share: row["value"].parse().unwrap(),
+            reads: row["n"].parse().unwrap(),
+        })
+        .collect()
 }
 
 /// By definition, a share over all trials is the mean of their shares, weighted by their reads. A
@@ -36,27 +39,20 @@ fn single_trials_add_up_to_the_summary() {
         .run()
         .exits(0);
 
-    let trials = stale_reads(&folder.text("three/trials.csv"));
-    let [(share, reads)] = stale_reads(&folder.text("three/summary.csv"))[..] else {
+    let trials = stale_reads(&folder, "three/trials.csv");
+    assert_eq!(trials.len(), 3);
+    assert_ne!(trials[0], trials[1]);
+
+    let [all] = &stale_reads(&folder, "three/summary.csv")[..] else {
         panic!("one namespace")
     };
-    assert_eq!(
-        (trials.len(), trials.iter().map(|trial| trial.1).sum()),
-        (3, reads)
-    );
-    assert!(
-        (trials
-            .iter()
-            .map(|(share, reads)| share * reads)
-            .sum::<f64>()
-            / reads
-            / share
-            - 1.0)
-            .abs()
-            < 1e-4
-    );
-    assert_eq!(trials[..1], stale_reads(&folder.text("one/summary.csv")));
-    assert!(trials[0] != trials[1] && !folder.at("one/trials.csv").exists());
+    let reads: f64 = trials.iter().map(|trial| trial.reads).sum();
+    let stale: f64 = trials.iter().map(|trial| trial.share * trial.reads).sum();
+    assert_eq!(reads, all.reads);
+    assert!((stale / reads / all.share - 1.0).abs() < 1e-4);
+
+    assert_eq!(trials[..1], stale_reads(&folder, "one/summary.csv"));
+    assert!(!folder.at("one/trials.csv").exists());
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Uncertain numbers: `{ low = …, mid = …, high = … }`.
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::{count_stale, load, load_with, measure, run, try_load};
+use crate::lab::{self, count_stale, load, load_with, measure, run, try_load};
 use crate::scenario_text::{ScenarioText, scenario};
 use crate::snapshot::{Transcript, assert_text, stored};
 use edgelag_core::case::MetricName;
@@ -66,7 +66,7 @@ fn futures_count_equally_whatever_their_traffic() {
         .text()
         .replace("1000s", "5000s");
     let scenario = load(&text.replace("'20/s'", "{ low = '0.2/s', mid = '2/s', high = '20/s' }"));
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
+    let outcomes = lab::outcomes(&scenario);
     let summary = experiment::summarise(&outcomes);
     let stale = summary.cases()[0]
         .sensitivities
@@ -92,7 +92,7 @@ fn a_fault_with_an_uncertain_start_differs_between_trials() {
         .table("fault.down", &fault)
         .text();
     let scenario = load(&text.replace("1000s", "200s"));
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
+    let outcomes = lab::outcomes(&scenario);
     let faults = experiment::Faults::of(&outcomes[0]);
     let found: Vec<f64> = faults[0].intervals.iter().map(|fault| fault.from).collect();
     assert_eq!(found, scenario.cases[0].uncertainty.inputs[0].numbers);
@@ -115,7 +115,7 @@ fn the_variance_is_attributed_to_the_inputs() {
         );
 
     let scenario = load(&text.text().replace("1000s", "20s"));
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
+    let outcomes = lab::outcomes(&scenario);
     let summary = experiment::summarise(&outcomes);
     let reads = summary.cases()[0]
         .sensitivities

@@ -106,11 +106,13 @@ fn a_chart_shows_both() {
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
         .file("measured.csv", table(as_modelled, 50_000));
-    folder
+    let ran = folder
         .edgelag("validate s.toml measured.csv --chart new/chart.svg")
         .run()
         .exits(0)
         .stdout_eq(stored("validate/agreement"));
+    let verdict = "The simulation fits your measurements: 12 values agree.";
+    assert!(ran.stdout().starts_with(verdict));
 
     let chart = folder.text("new/chart.svg");
     assert!(chart.contains("The simulation fits your measurements"));
@@ -145,88 +147,133 @@ fn a_chart_of_many_values_shows_those_that_differ_and_counts_the_rest() {
     assert!(chart.contains("Only in the table: 16 agreeing values."));
 }
 
-#[test]
-fn differences_have_their_reasons() {
-    let cases: [(Law, u32, i32, &str, &str); 8] = [
-        (
-            as_modelled,
-            50_000,
-            0,
-            "The simulation fits your measurements: 12 values agree.",
-            "",
-        ),
-        (
-            as_modelled,
-            20,
-            3,
-            "Too few samples to tell",
-            "Measure for longer",
-        ),
-        // A cache answers 30 % of the reads in Singapore within 1 ms.
-        (
-            |round_trip, share| match share {
-                _ if round_trip == 0.0 => as_modelled(0.0, share),
-                _ if share < 0.3 => 1.0,
-                _ => as_modelled(round_trip, (share - 0.3) / 0.7),
-            },
-            50_000,
-            1,
-            "The simulation does not fit in one place only: reads in SIN.",
-            "Something nearer answers a part of the reads, 25 % or more",
-        ),
-        // One server at 95 % of its capacity: the time in the system is exponential with 10 ms /
-        // (1 - 0.95).
-        (
-            |round_trip, share| round_trip + exponential(200.0, share),
-            50_000,
-            1,
-            "The store was saturated while you measured",
-            "Requests waited there for 132 ms on average",
-        ),
-        (
-            |round_trip, share| as_modelled(1.5 * round_trip, share),
-            50_000,
-            1,
-            "in one place only: reads in SIN",
-            "All take longer than predicted, by the same time: check the round",
-        ),
-        (
-            |round_trip, share| as_modelled(round_trip + 15.0, share),
-            50_000,
-            1,
-            "does not fit: reads in FRA, reads in SIN",
-            "All take longer than predicted, by the same time: check how long",
-        ),
-        // A lost packet is sent again after 200 ms.
-        (
-            |round_trip, share| {
-                as_modelled(round_trip, share) + if share > 0.98 { 200.0 } else { 0.0 }
-            },
-            50_000,
-            1,
-            "does not fit: reads in FRA, reads in SIN",
-            "Only the slowest requests differ",
-        ),
-        (
-            |round_trip, share| 1e3 * as_modelled(round_trip, share),
-            50_000,
-            1,
-            "reads in FRA, reads in SIN",
-            "Another unit?",
-        ),
-    ];
+/// The conclusion of `validate`.
+struct Conclusion {
+    exit_code: i32,
+    /// A part of its first line.
+    verdict: &'static str,
+    /// A part of any line.
+    reason: &'static str,
+}
 
-    for (law, count, code, verdict, reason) in cases {
-        let output = validated(&table(law, count))
-            .exits(code)
-            .stdout()
-            .replace("\n  ", " ");
-        assert!(
-            output.lines().next().unwrap().contains(verdict),
-            "no {verdict}\n{output}"
-        );
+impl Conclusion {
+    /// Validates a table with this number of samples of a law.
+    #[track_caller]
+    fn assert_follows_from(&self, count: u32, law: Law) {
+        let Conclusion {
+            exit_code,
+            verdict,
+            reason,
+        } = *self;
+        let output = validated(&table(law, count)).exits(exit_code).sentences();
+        let first_line = output.lines().next().unwrap();
+        assert!(first_line.contains(verdict), "no {verdict}\n{output}");
         assert!(output.contains(reason), "no {reason}\n{output}");
     }
+}
+
+#[test]
+fn few_samples_decide_nothing() {
+    let conclusion = Conclusion {
+        exit_code: 3,
+        verdict: "Too few samples to tell",
+        reason: "Measure for longer",
+    };
+    conclusion.assert_follows_from(20, as_modelled);
+}
+
+/// A cache answers 30 % of the reads in Singapore within 1 ms.
+#[test]
+fn a_cache_that_the_scenario_lacks_is_recognised() {
+    let conclusion = Conclusion {
+        exit_code: 1,
+        verdict: "The simulation does not fit in one place only: reads in SIN.",
+        reason: "Something nearer answers a part of the reads, 25 % or more",
+    };
+    conclusion.assert_follows_from(50_000, |round_trip, share| {
+        if round_trip == 0.0 {
+            as_modelled(0.0, share)
+        } else if share < 0.3 {
+            1.0
+        } else {
+            as_modelled(round_trip, (share - 0.3) / 0.7)
+        }
+    });
+}
+
+/// One server at 95 % of its capacity: the time in the system is exponential with a mean of
+/// 10 ms / (1 − 0.95).
+#[test]
+fn a_saturated_store_is_recognised() {
+    let conclusion = Conclusion {
+        exit_code: 1,
+        verdict: "The store was saturated while you measured",
+        reason: "Requests waited there for 132 ms on average",
+    };
+    conclusion.assert_follows_from(50_000, |round_trip, share| {
+        round_trip + exponential(200.0, share)
+    });
+}
+
+#[test]
+fn a_longer_round_trip_is_recognised() {
+    let conclusion = Conclusion {
+        exit_code: 1,
+        verdict: "in one place only: reads in SIN",
+        reason: "All take longer than predicted, by the same time: check the round",
+    };
+    conclusion.assert_follows_from(50_000, |round_trip, share| {
+        as_modelled(1.5 * round_trip, share)
+    });
+}
+
+#[test]
+fn a_slower_store_is_recognised() {
+    let conclusion = Conclusion {
+        exit_code: 1,
+        verdict: "does not fit: reads in FRA, reads in SIN",
+        reason: "All take longer than predicted, by the same time: check how long",
+    };
+    conclusion.assert_follows_from(50_000, |round_trip, share| {
+        as_modelled(round_trip + 15.0, share)
+    });
+}
+
+/// A lost packet is sent again after 200 ms.
+#[test]
+fn a_longer_tail_is_recognised() {
+    let conclusion = Conclusion {
+        exit_code: 1,
+        verdict: "does not fit: reads in FRA, reads in SIN",
+        reason: "Only the slowest requests differ",
+    };
+    conclusion.assert_follows_from(50_000, |round_trip, share| {
+        let resending = if share > 0.98 { 200.0 } else { 0.0 };
+        as_modelled(round_trip, share) + resending
+    });
+}
+
+#[test]
+fn another_unit_is_recognised() {
+    let conclusion = Conclusion {
+        exit_code: 1,
+        verdict: "reads in FRA, reads in SIN",
+        reason: "Another unit?",
+    };
+    conclusion.assert_follows_from(50_000, |round_trip, share| {
+        1e3 * as_modelled(round_trip, share)
+    });
+}
+
+/// 5,000 requests of k6 with the quantiles of the model. Multiples of the prime 7,919 shuffle them.
+fn k6_requests(round_trip: f64) -> String {
+    let mut log = "metric_name,timestamp,metric_value,expected_response,method\n".to_owned();
+    for request in 0..5_000u32 {
+        let rank = (request + 2_500) * 7_919 % 5_000;
+        let millis = as_modelled(round_trip, (f64::from(rank) + 0.5) / 5e3);
+        log += &format!("http_req_duration,{request},{millis},true,GET\n");
+    }
+    log
 }
 
 /// Other names of columns, places and units, one file for each place, and single requests of k6.
@@ -237,17 +284,6 @@ fn the_same_measurements_have_many_forms() {
             .map(|share| format!("{:.0}", 1e3 * as_modelled(round_trip, share)))
             .join(";")
     });
-    let k6 = |round_trip: f64| {
-        let row = |at: u32| {
-            let millis = as_modelled(
-                round_trip,
-                (f64::from((at + 2500) * 7919 % 5000) + 0.5) / 5e3,
-            );
-            format!("http_req_duration,{at},{millis},true,GET\n")
-        };
-        let rows: String = (0..5000).map(row).collect();
-        format!("metric_name,timestamp,metric_value,expected_response,method\n{rows}")
-    };
 
     let table = |rows: &str| format!("Region;Method;Requests;Median (us);P90 [µs]\n{rows}");
     let folder = Folder::empty()
@@ -258,8 +294,8 @@ fn the_same_measurements_have_many_forms() {
         )
         .file("from-fra.csv", table(&format!(";GET;9000;{fra}\n")))
         .file("from-sin.csv", table(&format!(";GET;9000;{sin}\n")))
-        .file("k6-fra.csv", k6(0.0))
-        .file("k6-sin.csv", k6(80.0));
+        .file("k6-fra.csv", k6_requests(0.0))
+        .file("k6-sin.csv", k6_requests(80.0));
 
     for (files, values) in [
         ("all.csv --place east=SIN", "4 values agree"),
@@ -288,6 +324,24 @@ error: the scenario has no location `east`
 "#]]);
 }
 
+/// 55 minutes with 10 reads a second, of which each eleventh is a miss.
+fn nginx_log() -> String {
+    let mut log = String::new();
+    for read in 0..33_000u32 {
+        let minute = read / 600;
+        let second = read / 10 % 60;
+        let status = if read.is_multiple_of(11) {
+            "MISS"
+        } else {
+            "HIT"
+        };
+        let date = format!("01/Jan/2026:00:{minute:02}:{second:02} +0000");
+        log += &format!(r#"10.0.0.1 - - [{date}] "GET /1 HTTP/1.1" 200 9 "-" "-" {status} -"#);
+        log.push('\n');
+    }
+    log
+}
+
 /// One key that expires after 1 s and is read 10 times a second: of 11 reads, 10 are hits (Jung et
 /// al., INFOCOM 2003).
 #[test]
@@ -295,34 +349,19 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
     let scenario = SCENARIO
         .replace("count = 5", "count = 1")
         .replace("200/s", "10/s")
-        .replace("\"SIN\"", "");
-    let scenario = scenario.replace("[site.store]", "cache.edge.ttl = \"1s\"\n[site.store]");
-    let folder = Folder::empty().file(
-        "s.toml",
-        scenario.replace("horizon = \"201s\"", "horizon = \"3001s\""),
-    );
-    let folder = folder
-        .file(
-            "good.csv",
-            "location,requests,cache hits,origin/s,stale reads\nFRA,90000,81500,0.92,0 %\n",
-        )
-        .file(
-            "bad.csv",
-            "location,requests,hit ratio,origin/s,stale reads\nFRA,90000,0.8,2,0\n",
-        );
+        .replace("\"SIN\"", "")
+        .replace("[site.store]", "cache.edge.ttl = '1s'\n[site.store]")
+        .replace("201s", "3001s");
+    let good = "location,requests,cache hits,origin/s,stale reads\nFRA,90000,81500,0.92,0 %\n";
+    let bad = "location,requests,hit ratio,origin/s,stale reads\nFRA,90000,0.8,2,0\n";
+    let folder = Folder::empty()
+        .file("s.toml", scenario)
+        .file("good.csv", good)
+        .file("bad.csv", bad)
+        .file("nginx-fra.log", nginx_log());
 
     folder.edgelag("validate s.toml good.csv").run().exits(0);
-    let line = |at: u32| {
-        let minute = at / 600;
-        let second = at / 10 % 60;
-        let status = if at.is_multiple_of(11) { "MISS" } else { "HIT" };
-        format!(
-            "10.0.0.1 - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"GET /1 HTTP/1.1\" 200 \
-             9 \"-\" \"-\" {status} -\n"
-        )
-    };
 
-    let folder = folder.file("nginx-fra.log", (0..33_000).map(line).collect::<String>());
     // Reads during a fetch would miss, too.
     let at_once = folder
         .edgelag("validate s.toml nginx-fra.log")
@@ -345,96 +384,106 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
     assert_text(bad, stored("validate/markdown"));
 }
 
-/// Writes reach the replica in Singapore after 100 ms. It is read each 50 ms, so a read is stale if
-/// the last write is younger: by hand, 2 of 20 after each write. In a simulation with a round trip
-/// of 200 ms, the same happens. The scenario's own clients would hardly see a stale read, as they
-/// rarely write.
-#[test]
-fn operations_of_a_probe_are_repeated() {
-    let scenario = SCENARIO.replace(
-        "[\"FRA\"]\nreplication.single = {}",
-        "[\"FRA\", \"SIN\"]\nreplication.primary-backup = { primary = \"FRA\", mode = \
-         \"asynchronous\" }",
-    );
+const HISTORY_HEADER: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 
-    let mut history = "client,op,key,value,start_ns,end_ns,ok,version\n".to_owned();
-    for (write, read) in (1..=100).flat_map(|write| (0..20).map(move |read| (write, read))) {
-        let at = write * 1_000 + read * 50;
-        if read == 0 {
-            history += &format!("writer,write,k,,{at}000000,{at}000000,ok,{write}\n");
-        }
-        let version = if read < 2 { write - 1 } else { write };
-        history += &format!(
-            "SIN,read,k,,{}000000,{}000000,ok,{version}\n",
-            at + 10,
-            at + 10
+/// A folder with a scenario and the history of a probe. Writes reach the replica in Singapore after
+/// 100 ms. It is read each 50 ms, so a read is stale if the last write is younger: by hand, 2 of 20
+/// after each write. The scenario's own clients would see no stale read, as they do not write.
+fn with_probe() -> Folder {
+    let scenario = SCENARIO
+        .replace(r#"replicas = ["FRA"]"#, "replicas = ['FRA', 'SIN']")
+        .replace(
+            "single = {}",
+            "primary-backup = { primary = 'FRA', mode = 'asynchronous' }",
         );
-    }
 
-    let folder = Folder::empty()
+    let mut history = HISTORY_HEADER.to_owned();
+    for write in 1..=100 {
+        let millis = write * 1_000;
+        history += &format!("writer,write,k,,{millis}000000,{millis}000000,ok,{write}\n");
+        for read in 0..20 {
+            let millis = write * 1_000 + read * 50 + 10;
+            let version = if read < 2 { write - 1 } else { write };
+            history += &format!("SIN,read,k,,{millis}000000,{millis}000000,ok,{version}\n");
+        }
+    }
+    Folder::empty()
         .file("s.toml", scenario)
-        .file("probe.csv", history);
-    let run = |options: &str| {
-        folder
-            .edgelag(&format!("validate s.toml probe.csv {options}"))
-            .run()
-    };
-    run("").exits(2).stderr_eq(str![[r#"
+        .file("probe.csv", history)
+}
+
+/// Validates the probe with a writer in Frankfurt and this round trip.
+fn validate_probe(round_trip: &str, options: &str) -> Ran {
+    with_probe()
+        .edgelag(&format!(
+            "validate s.toml probe.csv --place writer=FRA {options}"
+        ))
+        .set(&format!("network.rtt.constant={round_trip}"))
+        .run()
+}
+
+#[test]
+fn the_clients_of_a_probe_need_locations() {
+    let ran = with_probe().edgelag("validate s.toml probe.csv").run();
+    ran.exits(2).stderr_eq(str![[r#"
 error: the scenario has no location `writer`
   = help: name one of its locations: --place 'writer=LOCATION'
 
 "#]]);
+}
 
-    let same = run("--place writer=FRA --set network.rtt.constant=200ms")
-        .exits(0)
-        .stdout();
+/// With a round trip of 200 ms, the simulation does what the probe has seen.
+#[test]
+fn operations_of_a_probe_are_repeated() {
+    let same = validate_probe("200ms", "").exits(0).stdout();
     assert!(
         same.contains("SIN stale reads") && same.contains("0 points ✓"),
         "{same}"
     );
 
-    let slower = run("--place writer=FRA --set network.rtt.constant=800ms")
-        .exits(1)
-        .stdout();
+    let slower = validate_probe("800ms", "").exits(1).stdout();
     assert!(
         slower.contains("not fit: SIN stale reads, SIN write visible."),
         "{slower}"
     );
+}
 
-    // Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need
-    // 45 ms to arrive.
-    let far = |more: &str| {
-        run(&format!(
-            "--place writer=FRA --set network.rtt.constant=300ms {more}"
-        ))
-        .stdout()
-    };
-    assert!(
-        far("").contains(" 5 points")
-            && far("--set client.users.access=45ms").contains(" 0 points ✓")
-    );
+/// Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need 45 ms
+/// to arrive.
+#[test]
+fn repeated_operations_have_the_access_delay_of_the_clients() {
+    let direct = validate_probe("300ms", "").stdout();
+    assert!(direct.contains(" 5 points"), "{direct}");
 
-    // The middle value, whatever the seed; and a horizon that is not that of the file.
+    let delayed = validate_probe("300ms", "--set client.users.access=45ms").stdout();
+    assert!(delayed.contains(" 0 points ✓"), "{delayed}");
+}
+
+/// This holds for any seed, and for a horizon that is not that of the file.
+#[test]
+fn a_probe_is_repeated_with_the_middle_of_an_uncertain_number() {
+    let certain = validate_probe("200ms", "").exits(0).stdout();
+    let uncertain = r#"{low="1ms",mid="200ms",high="2s"}"#;
     for seed in 1..4 {
-        let uncertain = format!(
-            "--place writer=FRA --seed {seed} --set horizon=20s --set \
-             network.rtt.constant={{low=\"1ms\",mid=\"200ms\",high=\"2s\"}}"
-        );
-        let ran = run(&uncertain).exits(0);
+        let ran = validate_probe(uncertain, &format!("--seed {seed} --set horizon=20s")).exits(0);
         assert!(!ran.stderr().contains("replay"), "{}", ran.stderr());
-        assert_eq!(ran.stdout(), same);
+        assert_eq!(ran.stdout(), certain);
     }
+}
 
-    // No write arrives, so its delay is unknown, which is no agreement.
-    let never = run("--place writer=FRA --set network.rtt.constant=500s").exits(1);
-    let never = never.stdout();
-    let without_prediction = never.lines().filter(|line| line.contains(" none "));
-    assert_eq!(without_prediction.count(), 2, "{never}");
-    assert!(!never.contains('✓'), "{never}");
+/// No write arrives, so its delay is unknown.
+#[test]
+fn an_unknown_delay_is_no_agreement() {
+    let output = validate_probe("500s", "").exits(1).stdout();
+    let without_prediction = output.lines().filter(|line| line.contains(" none "));
+    assert_eq!(without_prediction.count(), 2, "{output}");
+    assert!(!output.contains('✓'), "{output}");
+}
 
-    let header = "client,op,key,value,start_ns,end_ns,ok,version\n";
-    let folder = folder.file("empty.csv", header);
-    folder
+#[test]
+fn a_history_without_reads_is_refused() {
+    with_probe()
+        .file("empty.csv", HISTORY_HEADER)
         .edgelag("validate s.toml empty.csv")
         .run()
         .exits(2)
@@ -474,8 +523,7 @@ fn a_simulation_can_be_nearer_than_the_store() {
             .edgelag(&format!("validate s.toml {options}"))
             .run()
             .exits(1)
-            .stdout();
-        let output = output.replace("\n  ", " ");
+            .sentences();
         assert!(
             output.contains("answers these reads from a nearby cache or replica"),
             "{output}"
@@ -569,13 +617,11 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
             trials: 1,
             n: 0,
         };
-        let location = "IAD".to_owned();
-        let stat = "p99".to_owned();
         let measured = Observation {
-            location,
+            location: "IAD".to_owned(),
             operation: "write",
             metric: "latency",
-            stat,
+            stat: "p99".to_owned(),
             estimate: estimate(value, half),
         };
 

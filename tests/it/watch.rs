@@ -129,8 +129,7 @@ fn trials_are_added_to_the_points_of_a_sweep() {
         "{message}"
     );
 
-    let run: serde_json::Value =
-        serde_json::from_str(&folder.text("out/run.json")).expect("it is JSON");
+    let run = folder.json("out/run.json");
     let trials = run["cases"]
         .as_array()
         .unwrap()

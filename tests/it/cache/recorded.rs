@@ -1,21 +1,10 @@
 //! Trials whose operations are recorded have the same measurements as others.
 
-use edgelag_core::observe::Observations;
 use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::formatdoc;
 
 use super::POLICIES;
-use crate::lab::load;
-
-fn without_events(observations: &Observations) -> String {
-    format!(
-        "{:?}",
-        Observations {
-            events: 0,
-            ..observations.clone()
-        }
-    )
-}
+use crate::lab::{load, without_events};
 
 /// With writes, expiring entries, deleted values, and replicas at two of three locations.
 #[test]

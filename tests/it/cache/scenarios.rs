@@ -6,7 +6,7 @@ use edgelag_world::Execution;
 
 use crate::generator::part::{all, fields, one_of, set};
 use crate::generator::{Feature, Scenarios};
-use crate::lab::{all_rows, load, metric_named};
+use crate::lab::{self, all_rows, load, metric_named};
 
 fn run(text: &str) -> (Vec<Row>, Vec<(u64, u64)>) {
     let scenario = load(text);
@@ -113,8 +113,7 @@ const SHARED: &str = r#"
 fn namespaces_share_the_capacity_of_a_location() {
     for policy in super::POLICIES {
         let scenario = load(&SHARED.replace("POLICY", policy));
-        let outcomes =
-            experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it applies");
+        let outcomes = lab::outcomes(&scenario);
         for trial in &outcomes[0].trials {
             for (tier, locations) in [(0, 3), (1, 1)] {
                 let bytes = |at: usize| -> Vec<u128> {

@@ -1,5 +1,6 @@
 //! Caches start in their steady state, so no warm-up is needed.
 
+use edgelag_core::base::Time;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
@@ -13,12 +14,13 @@ fn run(text: &ScenarioText) -> Finding {
 
 /// The share of stale reads in the first sixtieth of the horizon.
 fn stale_at_first(found: &Finding) -> f64 {
-    let (stale, all) = found
-        .each(|tally| tally.all.timeline[0].stale)
-        .fold((0, 0), |(stale, all), slice| {
-            (stale + slice.hits, all + slice.of)
-        });
-    stale as f64 / all as f64
+    let mut stale = 0;
+    let mut reads = 0;
+    for slice in found.each(|tally| tally.all.timeline[0].stale) {
+        stale += slice.hits;
+        reads += slice.of;
+    }
+    stale as f64 / reads as f64
 }
 
 /// Mean number of requests to the replicas per trial.
@@ -99,41 +101,34 @@ fn replica_lag_starts_in_steady_state() {
     let backup = "primary-backup = { primary = 'IAD', fan_out.pull = '60s' }";
     let found = run(&reads_and_writes("50/s", "IAD FRA", backup).times("0s", "60s"));
     let expected = 1.0 - (1.0 - (-3.0f64).exp()) / 3.0;
-    agrees_within(
-        0.05,
-        "stale",
-        found.read("stale_rate", "rate"),
-        expected,
-        0.0,
-    );
+    let stale = found.read("stale_rate", "rate");
+    agrees_within(0.05, "stale", stale, expected, 0.0);
 }
 
 /// Hits λT/(1 + λT) and stale reads λ(T − (1 − exp(−μT))/μ)/(1 + λT), as in `closed_forms`, in the
 /// first sixtieth of 600 s alone. This time is much shorter than the longer TTLs.
 #[test]
 fn closed_forms_hold_from_the_start() {
+    let read_rate = 0.5;
+    let write_rate = 0.05;
     for ttl in [1, 5, 20, 60, 300] {
         let found = run(&one_tier(ttl).times("0s", "600s"));
-        let t = f64::from(ttl);
-        let l = 0.5;
-        let m = 0.05;
+        let ttl = f64::from(ttl);
+        let reads_per_cycle = 1.0 + read_rate * ttl;
+
         let hits = found.share(|tally| {
             let edge = tally.all.timeline[0].first;
             (edge.hits, edge.of)
         });
-        agrees_within(
-            0.1,
-            &format!("hits, {ttl} s"),
-            hits,
-            l * t / (1.0 + l * t),
-            0.0,
-        );
+        let expected = read_rate * ttl / reads_per_cycle;
+        agrees_within(0.1, &format!("hits, {ttl} s"), hits, expected, 0.0);
 
         let stale = found.share(|tally| {
             let stale = tally.all.timeline[0].stale;
             (stale.hits, stale.of)
         });
-        let expected = l * (t - (1.0 - (-m * t).exp()) / m) / (1.0 + l * t);
+        let stale_time = ttl - (1.0 - (-write_rate * ttl).exp()) / write_rate;
+        let expected = read_rate * stale_time / reads_per_cycle;
         agrees_within(0.2, &format!("stale, {ttl} s"), stale, expected, 0.0);
     }
 }
@@ -155,13 +150,8 @@ fn bounded_caches_start_full() {
     let hits = |text: ScenarioText| run(&text).read("hit_ratio", "rate");
     let first = hits(text.clone().times("0s", "60s"));
     let later = hits(text.top_level("start = 'cold'").times("30min", "31min"));
-    agrees_within(
-        0.01,
-        "hits",
-        first,
-        later.value,
-        4.0 * standard_error(&later),
-    );
+    let slack = 4.0 * standard_error(&later);
+    agrees_within(0.01, "hits", first, later.value, slack);
 }
 
 /// In an empty cache the first read of each key misses.
@@ -248,32 +238,34 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
     assert!(at("10000s").contains("ttl=6h"));
 }
 
+/// The seconds by which a trial starts before its measurement, with these lines for the clients and
+/// these fields for the edge caches. The TTL is 60 s.
+fn lead(clients: &str, cache: &str, more: &str) -> f64 {
+    let text = formatdoc! {"
+        horizon = '100s'
+        locations.edges = ['FRA', 'SIN']
+        network.rtt.constant = '20ms'
+        site.edge = {{ at = 'edges', cache = {{ {cache} }} }}
+        [namespace.kv]
+        keys = {{ count = 5_000, size = '100B' }}
+        replicas = ['IAD']
+        replication.single = {{}}
+        cache.edge.ttl = '60s'
+        [client.users]
+        at = 'edges'
+        namespace = 'kv'
+        {clients}
+        {more}
+    "};
+    let begins = load(&text).cases[0].namespaces[0].begins;
+    Time::ZERO.since(begins).as_secs_f64()
+}
+
 /// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the
 /// popularity of the namespace. Where these do not describe the reads, trials must still start one
 /// TTL early.
 #[test]
 fn only_plain_reads_through_lru_caches_start_later() {
-    let lead = |clients: &str, cache: &str, more: &str| {
-        let text = formatdoc! {"
-            horizon = '100s'
-            locations.edges = ['FRA', 'SIN']
-            network.rtt.constant = '20ms'
-            site.edge = {{ at = 'edges', cache = {{ {cache} }} }}
-            [namespace.kv]
-            keys = {{ count = 5_000, size = '100B' }}
-            replicas = ['IAD']
-            replication.single = {{}}
-            cache.edge.ttl = '60s'
-            [client.users]
-            at = 'edges'
-            namespace = 'kv'
-            {clients}
-            {more}"};
-        edgelag_core::base::Time::ZERO
-            .since(load(&text).cases[0].namespaces[0].begins)
-            .as_secs_f64()
-    };
-
     let poisson = "arrivals.poisson = '200/s'";
     let small = "entries = 100";
     let large = indoc! {"

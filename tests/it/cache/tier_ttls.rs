@@ -1,83 +1,76 @@
 //! TTLs of two cache tiers: set together by a sweep, and checked against each other.
 
+use edgelag_core::case::Case;
+use edgelag_scenario::Scenario;
+
 use crate::lab::{load, try_load};
 use crate::snapshot::{Transcript, stored};
 
-const TEXT: &str =
-    "extends = \"preset:workers-kv\"\nnamespace.kv.cache.edge.refresh_ahead = '1s'\n";
-const BOTH: &str = "keys = [\"namespace.kv.cache.edge.ttl\", \"namespace.kv.cache.upper.ttl\"]";
+const TEXT: &str = r#"extends = "preset:workers-kv"
+namespace.kv.cache.edge.refresh_ahead = '1s'
+"#;
+const BOTH: &str = r#"keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]"#;
 
-/// One axis sets both keys. Alone, the TTL of the edge has little effect, because that of the upper
-/// tier stays at 60 s.
+fn with_sweep(entry: &str) -> Scenario {
+    load(&format!("{TEXT}sweep = {{ {entry} }}\n"))
+}
+
+/// The TTLs of the edge and of the upper tier, in seconds.
+fn ttls(case: &Case) -> [f64; 2] {
+    let edge = case.namespaces[0].edge.as_ref().unwrap();
+    let upper = case.namespaces[0].upper.as_ref().unwrap();
+    [
+        edge.ttl.mean.as_secs_f64(),
+        upper.rules.ttl.mean.as_secs_f64(),
+    ]
+}
+
+fn warns_of_the_upper_tier(scenario: &Scenario) -> bool {
+    scenario
+        .warnings()
+        .iter()
+        .any(|warning| warning.starts_with("the upper tier's TTL of 1m limits"))
+}
+
 #[test]
 fn a_sweep_can_set_several_keys_to_the_same_value() {
-    let sweep = |entry: &str| load(&format!("{TEXT}sweep = {{ {entry} }}\n"));
     for values in [
         "['30s', '60s', '90s']",
         "{ from = '30s', to = '90s', steps = 3 }",
     ] {
-        let scenario = sweep(&format!(
+        let scenario = with_sweep(&format!(
             "ttl = {{ {BOTH}, values = {values} }}, seed = [1, 2]"
         ));
-        let labels: Vec<&str> = scenario
-            .cases
-            .iter()
-            .map(|case| case.label.as_str())
-            .collect();
+        assert_eq!(scenario.axes.len(), 2);
+        assert_eq!(scenario.axes[0].numbers.len(), 3);
+        assert!(!warns_of_the_upper_tier(&scenario));
+
+        let labels: Vec<&String> = scenario.cases.iter().map(|case| &case.label).collect();
         assert_eq!(
             labels[..3],
             ["ttl=30s seed=1", "ttl=30s seed=2", "ttl=60s seed=1"]
         );
-
         for (case, seconds) in scenario.cases.iter().step_by(2).zip([30.0, 60.0, 90.0]) {
-            let namespace = &case.namespaces[0];
-            let ttls = [
-                &namespace.edge,
-                &namespace.upper.as_ref().map(|upper| upper.rules.clone()),
-            ]
-            .map(|rules| rules.as_ref().unwrap().ttl.mean.as_secs_f64());
-            assert_eq!(ttls, [seconds, seconds], "{}", case.label);
+            assert_eq!(ttls(case), [seconds, seconds], "{}", case.label);
         }
-
-        assert_eq!(
-            (scenario.axes.len(), scenario.axes[0].numbers.len()),
-            (2, 3)
-        );
 
         // A case can be run again by its own settings.
         let again = scenario
             .single_case(0, 0)
             .load_with(&[], &|_| Err("no files".to_owned()))
             .unwrap();
-        assert_eq!(
-            again.namespaces[0]
-                .upper
-                .as_ref()
-                .unwrap()
-                .rules
-                .ttl
-                .mean
-                .as_secs_f64(),
-            30.0
-        );
-        assert!(!limits(&scenario.warnings()), "{:?}", scenario.warnings());
+        assert_eq!(ttls(&again), [30.0, 30.0]);
     }
-
-    let edge_alone = sweep("\"namespace.kv.cache.edge.ttl\" = ['30s', '60s']");
-    assert!(
-        limits(&edge_alone.warnings()),
-        "{:?}",
-        edge_alone.warnings()
-    );
-
-    let longer = sweep("\"namespace.kv.cache.edge.ttl\" = ['60s', '90s']");
-    assert!(!limits(&longer.warnings()), "{:?}", longer.warnings());
 }
 
-fn limits(warnings: &[String]) -> bool {
-    warnings
-        .iter()
-        .any(|warning| warning.starts_with("the upper tier's TTL of 1m limits"))
+/// A shorter TTL of the edge has little effect, because that of the upper tier stays at 60 s.
+#[test]
+fn a_sweep_of_the_edge_alone_is_warned_of() {
+    let shorter = with_sweep("'namespace.kv.cache.edge.ttl' = ['30s', '60s']");
+    assert!(warns_of_the_upper_tier(&shorter));
+
+    let longer = with_sweep("'namespace.kv.cache.edge.ttl' = ['60s', '90s']");
+    assert!(!warns_of_the_upper_tier(&longer));
 }
 
 #[test]
@@ -116,10 +109,7 @@ fn a_short_ttl_is_reported_where_the_user_set_it() {
             "case.toml:4:17",
         ),
     ] {
-        let loaded = edgelag_scenario::load("case.toml", text.as_bytes(), &[], &|_| {
-            Err("no files".to_owned())
-        });
-        let error = loaded.unwrap_err().to_string();
+        let error = try_load(&text, "").unwrap_err();
         assert!(error.starts_with("error: `refresh_ahead` is "), "{error}");
         assert!(error.lines().nth(1).unwrap().contains(line), "{error}");
     }

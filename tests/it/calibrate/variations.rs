@@ -19,20 +19,13 @@ use crate::snapshot::{Transcript, assert_text, stored};
 fn line_ends_and_a_truncated_end_change_nothing() {
     for (name, text) in samples() {
         let whole = calibrated(name, &text);
-        assert_eq!(
-            calibrated(name, &text.replace('\n', "\r\n")),
-            whole,
-            "{name}"
-        );
-        assert_eq!(
-            calibrated(name, &format!("\u{feff}{text}")),
-            whole,
-            "{name}"
-        );
-        assert!(
-            calibrated(name, &text[..text.len() - 20]).contains(" samples: "),
-            "{name}"
-        );
+        let from_windows = calibrated(name, &text.replace('\n', "\r\n"));
+        let marked = calibrated(name, &format!("\u{feff}{text}"));
+        let truncated = calibrated(name, &text[..text.len() - 20]);
+
+        assert_eq!(from_windows, whole, "{name}");
+        assert_eq!(marked, whole, "{name}");
+        assert!(truncated.contains(" samples: "), "{name}");
     }
 }
 
@@ -57,28 +50,25 @@ fn the_encoding_changes_nothing() {
 }
 
 #[test]
-fn files_are_unpacked_and_others_refused() {
+fn compressed_files_are_unpacked() {
     let (_, text) = &samples()[0];
     let mut packed = GzEncoder::new(Vec::new(), Compression::default());
     packed.write_all(text.as_bytes()).unwrap();
     let folder = Folder::empty()
         .file("k6", text)
         .file("k6.gz", packed.finish().unwrap());
-    let folder = folder
+
+    let plain = folder.edgelag("calibrate k6").run().exits(0).stdout();
+    let unpacked = folder.edgelag("calibrate k6.gz").run().exits(0).stdout();
+    assert_eq!(unpacked.replace("k6.gz", "k6"), plain);
+}
+
+#[test]
+fn other_files_are_refused() {
+    let folder = Folder::empty()
         .file("empty", "")
         .file("noise", [0xFF, 0, 7, 200].repeat(99))
         .file("text", "Dear Sir\n");
-    let plain = folder.edgelag("calibrate k6").run().exits(0).stdout();
-
-    assert_eq!(
-        folder
-            .edgelag("calibrate k6.gz")
-            .run()
-            .exits(0)
-            .stdout()
-            .replace("k6.gz", "k6"),
-        plain
-    );
 
     let mut messages = Transcript::default();
     for name in ["empty", "noise", "text", "none", "."] {
@@ -89,9 +79,7 @@ fn files_are_unpacked_and_others_refused() {
             .prints_nothing()
             .add_stderr_to(&mut messages, name);
     }
-    messages.assert_eq(stored(
-        "calibrate/variations/files_are_unpacked_and_others_refused",
-    ));
+    messages.assert_eq(stored("calibrate/variations/other_files_are_refused"));
 
     assert!(!folder.at("out.toml").exists());
 }
@@ -100,17 +88,16 @@ fn files_are_unpacked_and_others_refused() {
 /// 5 s.
 #[test]
 fn a_warm_up_is_left_out() {
-    let times = millis().chain(millis()).enumerate();
-    let text = times.fold(String::new(), |text, (at, time)| {
-        let time = (time % 10 + if at < 50 { 60 } else { 1 }) * 1000;
-        format!(
-            "{text}0 {at} {time} 0 {} {}\n",
-            1_800_000_000 + at / 10,
-            at % 10 * 100_000
-        )
-    });
+    let mut log = String::new();
+    for (number, time) in millis().chain(millis()).enumerate() {
+        let least = if number < 50 { 60 } else { 1 };
+        let latency_micros = (least + time % 10) * 1000;
+        let second = 1_800_000_000 + number / 10;
+        let micros = number % 10 * 100_000;
+        log += &format!("0 {number} {latency_micros} 0 {second} {micros}\n");
+    }
 
-    let text = calibrated("pgbench", &text);
+    let text = calibrated("pgbench", &log);
     assert!(
         text.contains("were slower than the rest (warm-up)"),
         "{text}"
@@ -126,15 +113,17 @@ fn a_warm_up_is_left_out() {
 /// and all later ones for nine. Only the last one is fast, because the others have finished.
 #[test]
 fn times_of_a_saturated_server_are_refused() {
-    let text = (0..400).fold("response-time,offset\n".to_owned(), |text, at: usize| {
-        let waiting = if at == 399 { 1 } else { at.min(9) + 1 };
-        let start = at.saturating_sub(9);
-        format!(
-            "{text}{:.3},{:.3}\n",
-            waiting as f64 * 0.01,
-            start as f64 * 0.01
-        )
-    });
+    let mut text = "response-time,offset\n".to_owned();
+    for request in 0..400u32 {
+        let in_system = if request == 399 {
+            1
+        } else {
+            request.min(9) + 1
+        };
+        let latency = f64::from(in_system) * 0.01;
+        let start = f64::from(request.saturating_sub(9)) * 0.01;
+        text += &format!("{latency:.3},{start:.3}\n");
+    }
 
     assert_text(
         refused(&text),
@@ -156,14 +145,12 @@ fn refused(text: &str) -> String {
 
 /// An answer of Prometheus with these labels and values.
 fn prometheus(series: &[(&str, &str)]) -> String {
-    let one = |(labels, value): &(&str, &str)| {
-        format!("{{\"metric\":{{{labels}}},\"value\":[1,\"{value}\"]}}")
-    };
-    let all: Vec<String> = series.iter().map(one).collect();
-    format!(
-        "{{\"status\":\"success\",\"data\":{{\"resultType\":\"vector\",\"result\":[{}]}}}}",
-        all.join(",")
-    )
+    let series: Vec<String> = series
+        .iter()
+        .map(|(labels, value)| format!(r#"{{"metric":{{{labels}}},"value":[1,"{value}"]}}"#))
+        .collect();
+    let series = series.join(",");
+    format!(r#"{{"status":"success","data":{{"resultType":"vector","result":[{series}]}}}}"#)
 }
 
 #[test]
@@ -316,19 +303,21 @@ fn a_client_time_is_reduced_by_the_round_trip() {
 /// another. Each key is used four times, so all are equally popular.
 #[test]
 fn logs_have_traffic_by_place_and_keys() {
-    let text = (0..400).fold(String::new(), |text, at| {
-        let place = if at % 4 == 0 { 2 } else { 1 };
-        let word = if at % 4 == 1 { "PUT" } else { "GET" };
-        let minute = at / 4 / 60;
-        let second = at / 4 % 60;
-        format!(
-            "{text}10.0.0.{place} - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"{word} \
-             /{} HTTP/1.1\" 200 512\n",
-            at % 100
-        )
-    });
+    let mut log = String::new();
+    for request in 0..400 {
+        let address = if request % 4 == 0 {
+            "10.0.0.2"
+        } else {
+            "10.0.0.1"
+        };
+        let method = if request % 4 == 1 { "PUT" } else { "GET" };
+        let second = request / 4;
+        let date = format!("01/Jan/2026:00:{:02}:{:02} +0000", second / 60, second % 60);
+        let key = request % 100;
+        log += &format!("{address} - - [{date}] \"{method} /{key} HTTP/1.1\" 200 512\n");
+    }
 
-    let folder = Folder::empty().file("access.log", text);
+    let folder = Folder::empty().file("access.log", log);
     let text = folder
         .edgelag("calibrate access.log --place 10.0.0.1=FRA")
         .run()

@@ -36,7 +36,7 @@ fn agrees_with(found: &Finding, hits: f64) {
     );
 }
 
-/// Entry C1-public: 3 of 8 keys.
+/// The cache holds 3 of 8 keys.
 #[test]
 #[ignore = "slow: 5 s"]
 fn caches_of_three_keys_match_exact_hit_ratios() {
@@ -47,7 +47,7 @@ fn caches_of_three_keys_match_exact_hit_ratios() {
     );
 }
 
-/// Entry C1-public2: 4 of 10 keys.
+/// The cache holds 4 of 10 keys.
 #[test]
 #[ignore = "slow: 5 s"]
 fn caches_of_four_keys_match_exact_hit_ratios() {
@@ -61,7 +61,7 @@ fn caches_of_four_keys_match_exact_hit_ratios() {
     assert_eq!(fifo.figure("*", "cache_entries", "mean").value, 4.0);
 }
 
-/// Entry C2-public: 500 of 10,000 keys; Che's approximation of LRU within 0.003.
+/// The cache holds 500 of 10,000 keys; Che's approximation of LRU within 0.003.
 #[test]
 #[ignore = "slow: 7 s"]
 fn large_caches_match_known_hit_ratios() {

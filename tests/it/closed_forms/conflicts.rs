@@ -82,7 +82,7 @@ fn updates_are_lost_while_clients_think() {
 
 /// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes
 /// D = 0.3 from read to commit. The other's commit falls into that time with probability λD/(1 +
-/// λD) (entry H4).
+/// λD).
 #[test]
 #[ignore = "slow: 3 s"]
 fn concurrent_updates_are_lost_in_a_closed_loop() {
@@ -120,8 +120,7 @@ fn later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64) -> f64 {
 const PAIRS: u64 = 400_000;
 
 /// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of
-/// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2
-/// (entry H5).
+/// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2.
 #[test]
 fn a_later_write_may_have_an_earlier_timestamp() {
     let exponential =

@@ -4,7 +4,7 @@ use super::edge_and_origin;
 use crate::lab::{agrees, run};
 use crate::scenario_text::scenario;
 
-/// Entry A1 of the closed forms: λ/(1 + λT) fetches per second for λ = 0.5 and T = 60, so 0.016129
+/// A cache makes λ/(1 + λT) fetches per second for λ = 0.5 and T = 60, so 0.016129
 /// · 2,592,000 in a month of 30 days. At 1,000 USD per million after the first 10,000, this costs
 /// 31.806 USD.
 #[test]

@@ -1,17 +1,17 @@
 //! The effects of faults, compared with exact results.
 
 use edgelag_core::base::{RngStream, Time};
-use edgelag_core::model::faults::{Fault, Occurrence};
+use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{self as experiment, Status};
 use edgelag_world::Execution;
 
-use crate::lab::{FindByName, agrees, load, millis, run, run_by};
+use crate::lab::{self, FindByName, agrees, load, millis, run, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1.
-/// A read needs three of them: entry E6, Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take
-/// no time, and Poisson arrivals see time averages.
+/// A read needs three of them: Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take no time,
+/// and Poisson arrivals see time averages.
 #[test]
 fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
     let text = scenario()
@@ -35,8 +35,31 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
     agrees("timed out", found.read("timed_out", "rate"), 1.0 - 0.991_44);
 }
 
-/// Entry E7: three replicas with mean up times of 1000 s and down times of 10 s, both exponential.
-/// The mean time until two of them are down is 17,500 s.
+/// The first time in a trial at which two faults are in progress, or else the horizon.
+fn first_overlap(case: &Case, trial: u32) -> Time {
+    let rng_stream = RngStream::of_trial(1, trial);
+    let mut changes = Vec::new();
+    for (number, fault) in (0u16..).zip(&case.faults) {
+        let own_stream = rng_stream.substream(number.into());
+        for occurrence in fault.occurrences(number, own_stream, case.horizon) {
+            changes.push((occurrence.from, 1));
+            changes.push((occurrence.until, -1));
+        }
+    }
+    changes.sort_unstable();
+
+    let mut in_progress = 0;
+    for (time, change) in changes {
+        in_progress += change;
+        if in_progress == 2 {
+            return time;
+        }
+    }
+    case.horizon
+}
+
+/// Three replicas fail at the rate λ = 0.001/s and return at the rate μ = 0.1/s. By the Markov
+/// chain, the mean time until two of them are down is (5λ + μ) / (6λ²) = 17,500 s.
 #[test]
 #[ignore = "slow: 5 s"]
 fn a_quorum_is_first_lost_after_the_expected_time() {
@@ -54,30 +77,10 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
     let case = &scenario.cases[0];
     assert_eq!(case.faults.len(), 3);
 
-    let first_loss = |trial: u32| {
-        let rng_stream = RngStream::of_trial(1, trial);
-        let windows = |(at, fault): (u16, &Fault)| {
-            fault.occurrences(at, rng_stream.substream(at.into()), case.horizon)
-        };
-        let mut changes: Vec<(Time, i32)> = (0..)
-            .zip(&case.faults)
-            .flat_map(windows)
-            .flat_map(|Occurrence { from, until, .. }| [(from, 1), (until, -1)])
-            .collect();
-        changes.sort_unstable();
-
-        let mut down = 0;
-        let lost = changes.iter().find(|(_, change)| {
-            down += change;
-            down == 2
-        });
-        lost.map_or(case.horizon, |&(at, _)| at)
-            .since(Time::ZERO)
-            .as_secs_f64()
-    };
-
     let trials = 4_000;
-    let times: Vec<f64> = (0..trials).map(first_loss).collect();
+    let times: Vec<f64> = (0..trials)
+        .map(|trial| first_overlap(case, trial).since(Time::ZERO).as_secs_f64())
+        .collect();
     let mean = times.iter().sum::<f64>() / f64::from(trials);
     let variance =
         times.iter().map(|time| (time - mean).powi(2)).sum::<f64>() / f64::from(trials - 1);
@@ -153,17 +156,12 @@ fn a_link_with_slow_requests_and_lossy_answers() {
     assert_eq!((fastest, slowest), (Some(45_000_000), Some(45_000_000)));
 }
 
-/// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key
-/// every 20 s, about 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is
-/// read: 10,000 (1 − e^−0.3) = 2,592 in the first slice. The ratio of the busiest slices after and
-/// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
-/// error 0.005). Operations fail while the cache is down, and none fails afterwards.
-#[test]
-fn a_cold_cache_causes_an_origin_surge() {
-    let text = scenario()
+/// Reads of ten thousand keys through a cache, which is down from 147 s to 150 s and then empty.
+fn cold_restart(horizon: &str) -> ScenarioText {
+    scenario()
         .seed(10)
         .trials(10)
-        .times("20s", "180s")
+        .times("20s", horizon)
         .keys("count = 10_000")
         .replicas("origin", "single = {}")
         .with("cache.edge.ttl = '10s'")
@@ -171,9 +169,17 @@ fn a_cold_cache_causes_an_origin_surge() {
         .table(
             "fault.restart",
             "what.site-down.at = 'edge', at = '147s', for = '3s'",
-        );
+        )
+}
 
-    let found = run(&text.text());
+/// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key
+/// every 20 s, about 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is
+/// read: 10,000 (1 − e^−0.3) = 2,592 in the first slice. The ratio of the busiest slices after and
+/// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
+/// error 0.005). Operations fail while the cache is down, and none fails afterwards.
+#[test]
+fn a_cold_cache_causes_an_origin_surge() {
+    let found = run(&cold_restart("180s").text());
     let failed = found.read("unavailable", "rate");
     assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
 
@@ -187,22 +193,10 @@ fn a_cold_cache_causes_an_origin_surge() {
 /// restart decides.
 #[test]
 fn the_largest_surge_counts() {
-    let text = scenario()
-        .seed(10)
-        .trials(10)
-        .times("20s", "280s")
-        .keys("count = 10_000")
-        .replicas("origin", "single = {}")
-        .with("cache.edge.ttl = '10s'")
-        .clients("users", "edge", "arrivals.poisson = '1000/s'")
-        .table(
-            "fault.restart",
-            "what.site-down.at = 'edge', at = '147s', for = '3s'",
-        )
-        .table(
-            "fault.nothing",
-            "what.site-slow = { at = 'edge', added = '1ms' }, at = '200s', for = '1s'",
-        );
+    let text = cold_restart("280s").table(
+        "fault.nothing",
+        "what.site-slow = { at = 'edge', added = '1ms' }, at = '200s', for = '1s'",
+    );
     let surge = run(&text.text()).figure("*", "origin_surge", "mean");
     assert!(surge.value > 1.4, "{surge:?}");
 }
@@ -230,8 +224,8 @@ fn a_fault_without_extra_requests_causes_no_surge() {
 }
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
-/// before the fault and stale ever after, in each trial. Goals on recovery are missed, and the median is
-/// beyond the horizon.
+/// before the fault and stale ever after, in each trial. Goals on recovery are missed, and the
+/// median is beyond the horizon.
 #[test]
 fn a_goal_on_recovery_is_missed_without_recovery() {
     let text = scenario()
@@ -255,8 +249,7 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
         );
 
     let scenario = load(&text.text());
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
-        .expect("two threads start");
+    let outcomes = lab::outcomes(&scenario);
     let results = experiment::Results::of(&outcomes);
     let find = |metric, stat| {
         results
@@ -265,13 +258,8 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
             .expect("there is a fault")
     };
 
-    assert_eq!(
-        (
-            find("recovered", "rate").value,
-            find("recovery", "p50").value
-        ),
-        (0.0, f64::INFINITY)
-    );
+    assert_eq!(find("recovered", "rate").value, 0.0);
+    assert_eq!(find("recovery", "p50").value, f64::INFINITY);
 
     // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of
     // fresh reads.
@@ -329,23 +317,19 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
 /// and hardly any is answered from an expired entry.
 #[test]
 fn an_outage_that_the_coordinator_does_not_see_is_none() {
-    let stale_after = |more: &str| {
-        let cache = format!("cache.edge = {{ ttl = '1s'{more} }}");
+    let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
+    let [plain, with_fallback] = ["ttl = '1s'", "ttl = '1s', stale_if_error = '1h'"].map(|rules| {
         let text = scenario()
             .seed(3)
             .times("0s", "60s")
             .keys("count = 5")
-            .network("rtt.constant = '10ms'");
-        let text = text
+            .network("rtt.constant = '10ms'")
             .replicas("a b c", "quorum = { r = 2, w = 2, coordinator.at = 'a' }")
-            .with(&cache);
-        let fault = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
-        let text = text
-            .table("fault.link", fault)
+            .with(&format!("cache.edge = {{ {rules} }}"))
+            .table("fault.link", cut)
             .readers("edge", "20/s")
-            .writers("a", "5/s")
-            .text();
-        run(&text).read("stale_rate", "rate").value
-    };
-    assert!((stale_after(", stale_if_error = '1h'") - stale_after("")).abs() < 0.01);
+            .writers("a", "5/s");
+        run(&text.text()).read("stale_rate", "rate").value
+    });
+    assert!((with_fallback - plain).abs() < 0.01);
 }

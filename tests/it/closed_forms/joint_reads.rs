@@ -1,6 +1,6 @@
 //! Reads of several keys with one request, whose latency is that of the slowest key.
 
-use crate::lab::{agrees, run};
+use crate::lab::{Finding, agrees, run};
 use crate::scenario_text::scenario;
 
 /// Each of 2,000 keys is read at λ = 0.2/s through a cache with T = 10 s, k = 5 keys at a time. A
@@ -34,10 +34,9 @@ fn the_slowest_key_determines_the_latency() {
     agrees("keys", found.read("operations", "rate"), 400.0);
 }
 
-/// Keys that are answered by the replica alone take an exponential time of mean m. The latest of k
-/// = 4 takes m(1 + 1/2 + 1/3 + 1/4). The request itself has one delay of 3 ms in each direction.
-#[test]
-fn a_request_ends_with_the_last_of_its_answers() {
+/// Requests for four keys, each of which the replica answers after an exponential time of mean
+/// m = 20 ms. The clients have these further fields.
+fn four_keys_at_once(fields: &str) -> Finding {
     let text = scenario()
         .seed(20)
         .times("0s", "1000s")
@@ -50,40 +49,22 @@ fn a_request_ends_with_the_last_of_its_answers() {
         .clients(
             "readers",
             "edge",
-            "arrivals.poisson = '20/s', keys_per_read = 4, access = '3ms'",
+            &format!("arrivals.poisson = '20/s', keys_per_read = 4, {fields}"),
         );
-
-    let found = run(&text.text());
-    agrees(
-        "latency",
-        found.read("latency", "mean"),
-        0.006 + 0.02 * (25.0 / 12.0),
-    );
+    run(&text.text())
 }
 
-/// The same keys, with a client that gives up after 2m. It needs all of them in time: (1 −
-/// e^(−2))^4.
+/// The latest of four keys takes m(1 + 1/2 + 1/3 + 1/4). The request itself has one delay of 3 ms
+/// in each direction.
+#[test]
+fn a_request_ends_with_the_last_of_its_answers() {
+    let latency = four_keys_at_once("access = '3ms'").read("latency", "mean");
+    agrees("latency", latency, 0.006 + 0.02 * (25.0 / 12.0));
+}
+
+/// A client that gives up after 2m needs all keys in time: (1 − e^(−2))^4.
 #[test]
 fn a_request_fails_with_the_last_of_its_answers() {
-    let text = scenario()
-        .seed(20)
-        .times("0s", "1000s")
-        .keys("count = 50")
-        .network("legs.request.exponential.mean = '20ms'")
-        .replicas(
-            "origin",
-            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
-        )
-        .clients(
-            "readers",
-            "edge",
-            "arrivals.poisson = '20/s', keys_per_read = 4, timeout = '40ms'",
-        );
-
-    let found = run(&text.text());
-    agrees(
-        "answered",
-        found.read("availability", "rate"),
-        0.558_973_154_307_191_4,
-    );
+    let answered = four_keys_at_once("timeout = '40ms'").read("availability", "rate");
+    agrees("answered", answered, 0.558_973_154_307_191_4);
 }

@@ -2,9 +2,9 @@
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::truth::Cause;
-use edgelag_world::record_trial;
+use edgelag_world::{Record, record_trial};
 
-use crate::lab::{agrees, agrees_within, load, run};
+use crate::lab::{Finding, agrees, agrees_within, load, run};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// A primary that sends each write to its backup after `lag`.
@@ -20,6 +20,22 @@ fn primary_and_backup(lag: &str) -> ScenarioText {
 const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, at = '2s', for = '500ms'";
 const OUTAGE: &str = "outages = [{ replicas = ['a'], at = '2s', for = '500ms', disk = 'lost' }]";
 
+fn at(millis: u64) -> Time {
+    Time::ZERO + Span::from_nanos(millis * 1_000_000)
+}
+
+/// The operations of the first trial.
+fn records(text: &ScenarioText) -> Vec<Record> {
+    let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("nothing waits");
+    history.records
+}
+
+#[track_caller]
+fn assert_mean_lost_writes(found: &Finding, expected: f64) {
+    let lost = found.ratio(|tally| (tally.lost_writes as f64, 1));
+    agrees_within(0.02, "lost writes", lost, expected, 0.0);
+}
+
 /// With a constant lag L and Poisson writes of rate λ, λL writes have committed but not left the
 /// primary. Here these are 2000, although later writes overwrite all ten keys.
 #[test]
@@ -29,13 +45,13 @@ fn a_failover_loses_the_writes_of_the_lag() {
         .keys("count = 10")
         .writers("w", "2000/s");
     let by_site = run(&text.clone().table("fault.disk", SITE_DOWN).text());
-    let lost = by_site.ratio(|tally| (tally.lost_writes as f64, 1));
-    agrees_within(0.02, "lost writes", lost, 2000.0, 0.0);
+    assert_mean_lost_writes(&by_site, 2000.0);
+
     // The server alone may fail, too.
     let by_outage = run(&text.with(OUTAGE).text());
-    let counts =
-        |found: &crate::lab::Finding| found.each(|tally| tally.lost_writes).collect::<Vec<_>>();
-    assert_eq!(counts(&by_site), counts(&by_outage));
+    let [of_site, of_outage] =
+        [by_site, by_outage].map(|found| found.each(|tally| tally.lost_writes).collect::<Vec<_>>());
+    assert_eq!(of_site, of_outage);
 }
 
 /// The primary is down from 2 s on, and its backup is promoted after 500 ms. The writes of the lag
@@ -53,18 +69,9 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
         .writers("w", "2000/s");
 
     let found = run(&text.text());
-    agrees_within(
-        0.02,
-        "lost writes",
-        found.ratio(|tally| (tally.lost_writes as f64, 1)),
-        2000.0,
-        0.0,
-    );
-    agrees(
-        "answered",
-        found.write("availability", "rate"),
-        1.0 - 0.4 / 4.0,
-    );
+    assert_mean_lost_writes(&found, 2000.0);
+    let answered = found.write("availability", "rate");
+    agrees("answered", answered, 1.0 - 0.4 / 4.0);
 }
 
 /// A primary that is down sends nothing. So its backup has the same version from 2 s on, until the
@@ -75,16 +82,16 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
     let text = primary_and_backup("1s")
         .times("0s", "8s")
         .keys("count = 1")
-        .with(outage);
-    let text = text.writers("w", "50/s").readers("b", "100/s").text();
-    let (_, history) = record_trial(&load(&text).cases[0], 0).expect("nothing waits");
-    let at = |millis: u64| Time::ZERO + Span::from_nanos(millis * 1_000_000);
-    let versions = |from, until| {
-        let reads = history
-            .records
+        .with(outage)
+        .writers("w", "50/s")
+        .readers("b", "100/s");
+    let records = records(&text);
+    let versions = |from, until| -> Vec<_> {
+        records
             .iter()
-            .filter(|read| !read.writes() && read.begun > from && read.ended < until);
-        reads.map(|read| read.version.number()).collect::<Vec<_>>()
+            .filter(|read| !read.writes() && read.begun > from && read.ended < until)
+            .map(|read| read.version.number())
+            .collect()
     };
 
     let meanwhile = versions(at(2_200), at(5_000));
@@ -103,32 +110,25 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
 /// the disk with the writes is destroyed.
 #[test]
 fn reads_that_miss_a_lost_write_have_their_own_cause() {
-    let text = primary_and_backup("1h").times("0s", "4s").with(OUTAGE);
-    let text = text.writers("w", "20/s").readers("b", "50/s").text();
-    let (_, history) = record_trial(&load(&text).cases[0], 0).expect("nothing waits");
-    let destroyed = Time::ZERO + Span::from_nanos(2_000_000_000);
-    let causes = |is_later: bool| {
-        let reads = history
-            .records
-            .iter()
-            .filter(|read| (read.ended > destroyed) == is_later);
-        reads.filter_map(|read| read.cause).collect::<Vec<_>>()
-    };
+    let text = primary_and_backup("1h")
+        .times("0s", "4s")
+        .with(OUTAGE)
+        .writers("w", "20/s")
+        .readers("b", "50/s");
 
-    let before = causes(false);
-    let after = causes(true);
-    assert!(
-        before.len() > 50 && after.len() > 50,
-        "{} {}",
-        before.len(),
-        after.len()
-    );
-    assert!(
-        before.iter().all(|&cause| cause == Cause::ReplicaBehind),
-        "{before:?}"
-    );
-    assert!(
-        after.iter().all(|&cause| cause == Cause::LostWrite),
-        "{after:?}"
-    );
+    let mut before = 0;
+    let mut after = 0;
+    for read in records(&text) {
+        let Some(cause) = read.cause else {
+            continue;
+        };
+        if read.ended <= at(2_000) {
+            assert_eq!(cause, Cause::ReplicaBehind);
+            before += 1;
+        } else {
+            assert_eq!(cause, Cause::LostWrite);
+            after += 1;
+        }
+    }
+    assert!(before > 50 && after > 50, "{before} {after}");
 }

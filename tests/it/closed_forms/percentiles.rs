@@ -17,26 +17,28 @@ fn served(time: &str) -> Finding {
     run(&text.text())
 }
 
+/// Compares statistics of the latency of reads with values in ms, within a relative tolerance.
+#[track_caller]
+fn assert_latencies(found: &Finding, tolerance: f64, expected: &[(&str, f64)]) {
+    for &(stat, value) in expected {
+        let latency = millis(found.read("latency", stat));
+        agrees_within(tolerance, stat, latency, value, RESOLUTION * value);
+    }
+}
+
 /// The log-normal distribution through both has sigma = ln(80 / 12) / 2.326348 and the mean 12
 /// exp(sigma² / 2).
 #[test]
 fn two_percentiles_define_a_log_normal_distribution() {
     let found = served("{ p50 = '12ms', p99 = '80ms' }");
-    for (stat, expected) in [
+    let expected = [
         ("p50", 12.0),
         ("p90", 34.124_1),
         ("p99", 80.0),
         ("p99.9", 149.152_4),
         ("mean", 16.733_6),
-    ] {
-        agrees_within(
-            0.01,
-            stat,
-            millis(found.read("latency", stat)),
-            expected,
-            RESOLUTION * expected,
-        );
-    }
+    ];
+    assert_latencies(&found, 0.01, &expected);
 }
 
 /// Two humps with the same percentiles as above have another mean. It leaves the percentiles as
@@ -47,15 +49,11 @@ fn a_mean_is_met_as_well() {
         let found = served(&format!(
             "{{ p50 = '12ms', p99 = '80ms', mean = '{mean}ms'{more} }}"
         ));
-        for (stat, expected) in [("p50", 12.0), ("p99", 80.0), ("mean", mean)] {
-            agrees_within(
-                0.01,
-                stat,
-                millis(found.read("latency", stat)),
-                expected,
-                RESOLUTION * expected,
-            );
-        }
+        assert_latencies(
+            &found,
+            0.01,
+            &[("p50", 12.0), ("p99", 80.0), ("mean", mean)],
+        );
     }
 }
 
@@ -72,18 +70,12 @@ fn measured_round_trips_leave_other_pairs_alone() {
         .seed(4)
         .times("0s", "100s")
         .network(network)
-        .replicas("here", "single = {}");
-    let found = run(&text.readers("other", "500/s").writers("far", "1/s").text());
+        .replicas("here", "single = {}")
+        .readers("other", "500/s")
+        .writers("far", "1/s");
 
-    for (stat, expected) in [("p50", 67.133_9), ("p99", 265.534_1)] {
-        agrees_within(
-            0.005,
-            stat,
-            millis(found.read("latency", stat)),
-            expected,
-            RESOLUTION * expected,
-        );
-    }
+    let found = run(&text.text());
+    assert_latencies(&found, 0.005, &[("p50", 67.133_9), ("p99", 265.534_1)]);
 }
 
 /// A round trip is uniform between 100 and 200 ms, so 10 % of the reads take more than 190 ms.
@@ -107,19 +99,12 @@ fn a_request_and_its_answer_take_a_measured_round_trip() {
 
     for text in [direct, asked, upper] {
         let found = run(&text.readers("far", "500/s").text());
-        for (stat, expected) in [
+        let expected = [
             ("p50", 150.0),
             ("p90", 190.0),
             ("p99", 199.0),
             ("mean", 150.0),
-        ] {
-            agrees_within(
-                0.005,
-                stat,
-                millis(found.read("latency", stat)),
-                expected,
-                RESOLUTION * expected,
-            );
-        }
+        ];
+        assert_latencies(&found, 0.005, &expected);
     }
 }

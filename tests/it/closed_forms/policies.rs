@@ -70,7 +70,7 @@ fn later(estimate: Estimate, by: f64) -> Estimate {
     }
 }
 
-/// Rounds until all n nodes have a write, by the exact Markov chain (entry G1). Each informed node
+/// Rounds until all n nodes have a write, by the exact Markov chain. Each informed node
 /// pushes to one other node, or each node exchanges with one other.
 #[test]
 #[ignore = "slow: 25 s"]
@@ -89,7 +89,7 @@ fn gossip_in_rounds_matches_its_markov_chain() {
     }
 }
 
-/// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds (entry G1).
+/// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds.
 #[test]
 #[ignore = "slow: 22 s"]
 fn independent_gossip_takes_harmonic_time() {
@@ -107,7 +107,7 @@ fn independent_gossip_takes_harmonic_time() {
 }
 
 /// A broadcast reaches all nodes after the longest of n = 10 exponential delays with rate 0.05. The
-/// mean is H(10)/rate, the 99th percentile −ln(1 − 0.99^(1/10))/rate (entry G2).
+/// mean is H(10)/rate, the 99th percentile −ln(1 − 0.99^(1/10))/rate.
 #[test]
 #[ignore = "slow: 3 s"]
 fn a_broadcast_takes_its_longest_delay() {
@@ -145,7 +145,7 @@ fn five_sites(replicas: &str, policy: &str) -> ScenarioText {
 }
 
 /// Round trips from the leader are 0, 11, 69, 78 and 139 ms. A write commits with the third of
-/// five, to the nanosecond (entry E8). The client is at the leader, so it gets its answer at the
+/// five, to the nanosecond. The client is at the leader, so it gets its answer at the
 /// same time.
 #[test]
 fn the_leader_of_a_log_waits_for_a_majority() {

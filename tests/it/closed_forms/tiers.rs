@@ -6,11 +6,12 @@
 //! the replica at every multiple of 27 s. All 27 reads of such a cycle return the value that the
 //! replica held at its start.
 
+use edgelag_core::truth::Cause;
+use edgelag_world::Execution;
+
 use super::edge_and_origin;
 use crate::lab::{agrees, agrees_within, run, run_by};
 use crate::scenario_text::ScenarioText;
-use edgelag_core::truth::Cause;
-use edgelag_world::Execution;
 
 /// Writes per second.
 const WRITES: f64 = 0.05;
@@ -46,6 +47,35 @@ fn every_tier_answers_its_share() {
     }
 }
 
+/// The share of reads whose first missed write falls between two seconds of their cycle. Both are
+/// functions of the second of the read.
+fn first_write_between(from: fn(u32) -> u32, until: fn(u32) -> u32) -> f64 {
+    let unwritten = |seconds: u32| (-WRITES * f64::from(seconds)).exp();
+    let sum: f64 = (0..27)
+        .map(|read| unwritten(from(read)) - unwritten(until(read)))
+        .sum();
+    sum / 27.0
+}
+
+/// For a read at a second of the cycle, writes before this second are blamed on the upper cache.
+fn upper_until(read: u32) -> u32 {
+    match read {
+        20.. => 0,
+        _ if read % 9 < 7 => read / 9 * 9,
+        // The entry of the edge has expired, but the upper cache still has the value.
+        _ => read / 3 * 3,
+    }
+}
+
+/// The same for the upper cache or the edge cache.
+fn edge_until(read: u32) -> u32 {
+    if read < 20 || read % 9 < 7 {
+        read / 3 * 3
+    } else {
+        0
+    }
+}
+
 /// The read at second a = 9i + 3j + k of a cycle is stale if a write committed since its start: in
 /// the first 9i seconds, when only the upper cache held the value; in the next 3j, when the edge
 /// cache held it; or in the last k. The first write comes between x and y with probability exp(−μx)
@@ -56,35 +86,19 @@ fn the_cause_is_a_tier_that_still_holds_the_overwritten_value() {
     let found = run(&regular("28000s")
         .writers("origin", &format!("{WRITES}/s"))
         .text());
-    let expected = |from: fn(u32) -> u32, to: fn(u32) -> u32| -> f64 {
-        let unwritten = |seconds: u32| (-WRITES * f64::from(seconds)).exp();
-        (0..27)
-            .map(|a| unwritten(from(a)) - unwritten(to(a)))
-            .sum::<f64>()
-            / 27.0
-    };
-
-    // Writes before these seconds are blamed on the upper cache, and on it or the edge cache.
-    let upper_until: fn(u32) -> u32 = |a| match a {
-        20.. => 0,
-        _ if a % 9 < 7 => a / 9 * 9,
-        // The entry of the edge has expired, but the upper cache still has the value.
-        _ => a / 3 * 3,
-    };
-    let edge_until: fn(u32) -> u32 = |a| if a < 20 || a % 9 < 7 { a / 3 * 3 } else { 0 };
-
-    agrees_within(
-        0.05,
-        "stale",
-        found.read("stale_rate", "rate"),
-        expected(|_| 0, |a| a),
-        0.0,
-    );
+    let stale = first_write_between(|_| 0, |read| read);
+    agrees_within(0.05, "stale", found.read("stale_rate", "rate"), stale, 0.0);
 
     for (cause, share) in [
-        (Cause::UpperCache, expected(|_| 0, upper_until)),
-        (Cause::EdgeCache, expected(upper_until, edge_until)),
-        (Cause::LocalCache, expected(edge_until, |a| a)),
+        (Cause::UpperCache, first_write_between(|_| 0, upper_until)),
+        (
+            Cause::EdgeCache,
+            first_write_between(upper_until, edge_until),
+        ),
+        (
+            Cause::LocalCache,
+            first_write_between(edge_until, |read| read),
+        ),
     ] {
         let point = found
             .curves
@@ -130,19 +144,12 @@ fn each_process_has_its_own_cache() {
 /// here 4 · (1/4)².
 #[test]
 fn a_full_local_cache_evicts() {
-    let text =
-        edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '100s', entries = 1 }");
-    let text = text
+    let text = edge_and_origin("3000s", "ttl = '0s'")
+        .with("cache.local = { ttl = '100s', entries = 1 }")
         .keys("count = 4, popularity = 'uniform'")
         .readers("edge", "10/s");
-    let found = run(&text.text());
-    agrees_within(
-        0.01,
-        "local hits",
-        found.read("hit_ratio", "rate"),
-        0.25,
-        0.0,
-    );
+    let hits = run(&text.text()).read("hit_ratio", "rate");
+    agrees_within(0.01, "local hits", hits, 0.25, 0.0);
 }
 
 /// A background refresh of an edge cache is an ordinary request: the upper cache answers it from a
@@ -168,17 +175,12 @@ fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
             .clients("readers", "edge", "arrivals.every = '1s'")
             .writers("origin", &format!("{WRITES}/s"));
         let found = run(&text.text());
-        let stale = (1..=period)
-            .map(|age| 1.0 - (-WRITES * f64::from(age)).exp())
-            .sum::<f64>();
 
-        agrees_within(
-            0.05,
-            refresh,
-            found.read("stale_rate", "rate"),
-            stale / f64::from(period),
-            0.0,
-        );
+        let stale_per_period: f64 = (1..=period)
+            .map(|age| 1.0 - (-WRITES * f64::from(age)).exp())
+            .sum();
+        let stale = stale_per_period / f64::from(period);
+        agrees_within(0.05, refresh, found.read("stale_rate", "rate"), stale, 0.0);
 
         let requests = found
             .each(|tally| tally.all.origin_requests as f64)

@@ -353,7 +353,7 @@ fn results() -> Folder {
 /// The manifest must have the checksum of each other file of `out`.
 #[track_caller]
 fn assert_checksums(folder: &Folder) {
-    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     let mut expected = serde_json::Map::new();
     for (name, content) in folder.results("out") {
         if name != "run.json" {

@@ -8,7 +8,7 @@ use super::assert_complete;
 use crate::edgelag::{Edgelag, Folder, interrupted, until};
 use crate::repository::has_extension;
 
-/// BI088: no folder can be created below a regular file, not even by root.
+/// No folder can be created below a regular file, not even by root.
 #[test]
 fn an_invalid_output_folder_is_an_io_error_before_the_run() {
     let folder = Folder::with_small();
@@ -84,7 +84,7 @@ fn a_rerun_removes_the_files_of_earlier_versions() {
     assert!(!folder.at("out/map.svg").exists());
 }
 
-/// BI086: a folder with other files is refused unless forced. Even then only edgelag's own files
+/// A folder with other files is refused unless forced. Even then only edgelag's own files
 /// are replaced.
 #[test]
 fn a_foreign_folder_is_left_alone() {
@@ -132,7 +132,7 @@ fn long_run(folder: &Folder) -> Edgelag {
     folder.edgelag("run small.toml -o out --threads 2 --trials 4000 --set horizon=2000s")
 }
 
-/// BI096: a second run into the same folder is refused and does not affect the first.
+/// A second run into the same folder is refused and does not affect the first.
 #[test]
 fn two_runs_do_not_share_a_folder() {
     let folder = Folder::with_small();
@@ -154,7 +154,7 @@ error: opening out: another run is writing to this folder
     assert_complete(&folder, "out");
 }
 
-/// BI094: Ctrl-C and termination give exit code 128 + the signal. Finished trials are kept,
+/// Ctrl-C and termination give exit code 128 + the signal. Finished trials are kept,
 /// and `report` makes partial results of them.
 #[test]
 fn an_interrupted_run_keeps_what_it_has() {

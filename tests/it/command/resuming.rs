@@ -115,7 +115,7 @@ fn a_search_doubles_the_trials_of_its_finalists_until_they_are_precise() {
         "{message}"
     );
 
-    let manifest: serde_json::Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     let trials = |case: usize| manifest["cases"][case]["trials"].as_u64().unwrap();
     assert_eq!(trials(0), 64);
     assert!(trials(1) < 64);

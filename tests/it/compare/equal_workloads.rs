@@ -50,37 +50,27 @@ fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
 
 #[test]
 fn equal_workloads_may_be_written_differently() {
-    for replacements in [
-        [("\"22/s\"", "\"1320/min\"")].as_slice(),
-        &[("\"FRA\", \"IAD\"", "\"Washington\", \"Frankfurt\"")],
-        &[("read = 0.9, write = 0.1", "read = 9, write = 1")],
-        &[(
-            "read = 0.6, write = 0.3, delete = 0.1",
-            "read = 6, write = 3, delete = 1",
-        )],
-        &[
-            (
-                "what.cut-off.at = \"SIN\"",
-                "what.cut-off.at = [\"Singapore\"]",
-            ),
-            ("\"5s\"", "\"5000ms\""),
-        ],
-        &[(
-            "keys.count = 50",
-            "keys = { count = 50, popularity = \"uniform\" }",
-        )],
-        &[
-            ("at = \"edges\"", "at = [\"SIN\", \"FRA\"]"),
-            ("locations.edges = [\"FRA\", \"SIN\"]\n", ""),
-        ],
-        // The system is no part of the workload.
-        &[(
-            "replicas = [\"IAD\"]",
-            "replicas = [\"FRA\"]\ncache.edge.ttl = \"5s\"",
-        )],
-    ] {
-        assert_eq!(compare_with(replacements), Ok(()), "{replacements:?}");
+    #[track_caller]
+    fn assert_equal(replacements: &[(&str, &str)]) {
+        assert_eq!(compare_with(replacements), Ok(()));
     }
+
+    assert_equal(&[("22/s", "1320/min")]);
+    assert_equal(&[(r#""FRA", "IAD""#, r#""Washington", "Frankfurt""#)]);
+    assert_equal(&[("read = 0.9, write = 0.1", "read = 9, write = 1")]);
+    assert_equal(&[("0.6, write = 0.3, delete = 0.1", "6, write = 3, delete = 1")]);
+    assert_equal(&[(r#"at = "SIN""#, r#"at = ["Singapore"]"#), ("5s", "5000ms")]);
+    assert_equal(&[(
+        "keys.count = 50",
+        "keys = { count = 50, popularity = 'uniform' }",
+    )]);
+    assert_equal(&[
+        (r#"at = "edges""#, r#"at = ["SIN", "FRA"]"#),
+        (r#"locations.edges = ["FRA", "SIN"]"#, ""),
+    ]);
+
+    // The system is no part of the workload.
+    assert_equal(&[(r#"["IAD"]"#, "['FRA']\ncache.edge.ttl = '5s'")]);
 }
 
 /// The error lists the keys that differ, with both values as written, and no others.

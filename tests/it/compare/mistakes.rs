@@ -1,7 +1,6 @@
 //! Exact error messages for invalid comparisons.
 
 use indoc::indoc;
-use serde_json::Value;
 use snapbox::{IntoData, str};
 
 use super::with;
@@ -312,7 +311,7 @@ fn an_interrupted_comparison_pairs_completed_trials() {
         folder.edgelag("report out").run().code() == 5
     });
 
-    let manifest: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     let trials: Vec<u64> = manifest["cases"]
         .as_array()
         .unwrap()

@@ -1,10 +1,10 @@
 //! One workload on several systems, and comparisons of unlike scenarios.
 
+use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario as scenario;
 use edgelag_scenario::Setting;
 use indoc::{formatdoc, indoc};
-use serde_json::Value;
 use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
@@ -35,6 +35,15 @@ fn load(text: &str, settings: &[&str]) -> Result<scenario::Scenario, scenario::t
     })
 }
 
+/// The locations of the replicas of the only namespace.
+fn replica_names(case: &Case) -> Vec<&str> {
+    let replicas = &case.namespaces[0].placement.at;
+    replicas
+        .iter()
+        .map(|&at| case.locations[at].name.as_str())
+        .collect()
+}
+
 /// Each system brings its own storage. Everything else comes from the workload, so all systems get
 /// the same operations.
 #[test]
@@ -42,47 +51,21 @@ fn systems_share_the_workload_and_keep_their_storage() {
     let on = r#"compare.systems=["workers-kv", "dynamodb-mrec", "cosmos-session"]"#;
     let loaded = load(WORKLOAD, &[on]).unwrap();
     for case in &loaded.cases {
+        let system = &case.label;
+        let preset = scenario::presets()
+            .iter()
+            .find(|preset| preset.name == system.as_str());
+        let alone = load(preset.unwrap().text, &[]).unwrap().cases.remove(0);
+
         let namespace = &case.namespaces[0];
-        let alone = load(
-            scenario::presets()
-                .iter()
-                .find(|it| it.name == case.label)
-                .unwrap()
-                .text,
-            &[],
-        )
-        .unwrap();
-
-        let stored = &alone.cases[0].namespaces[0];
-        let names = |case: &edgelag_core::case::Case,
-                     namespace: &edgelag_core::case::Namespace|
-         -> Vec<String> {
-            namespace
-                .placement
-                .at
-                .iter()
-                .map(|at| case.locations[*at].name.clone())
-                .collect()
-        };
-
-        assert_eq!(
-            names(case, namespace),
-            names(&alone.cases[0], stored),
-            "{}",
-            case.label
-        );
+        let stored = &alone.namespaces[0];
+        assert_eq!(replica_names(case), replica_names(&alone), "{system}");
         assert_eq!(
             format!("{:?}", namespace.policy),
             format!("{:?}", stored.policy),
-            "{}",
-            case.label
+            "{system}"
         );
-        assert_eq!(
-            namespace.edge.is_some(),
-            stored.edge.is_some(),
-            "{}",
-            case.label
-        );
+        assert_eq!(namespace.edge.is_some(), stored.edge.is_some(), "{system}");
         assert_eq!(namespace.name, "preferences");
         assert_eq!(namespace.catalogue.count(), 5);
 
@@ -98,18 +81,19 @@ fn systems_share_the_workload_and_keep_their_storage() {
 /// Every preset with one namespace stores the keys of clients who are elsewhere.
 #[test]
 fn presets_take_workloads_of_other_places() {
-    let one = scenario::presets().iter().filter(|it| {
-        it.text.matches("\n[namespace.").count() < 2 || !it.text.contains("\n[change-stream")
-    });
-    let names: Vec<String> = one.map(|it| format!("{:?}", it.name)).collect();
-    let on = format!("compare.systems=[{}]", names.join(","));
-    let loaded = load(WORKLOAD, &[&on, "locations.edges=[\"AKL\",\"LIM\"]"]);
-    assert_eq!(
-        loaded
-            .map(|it| it.cases.len())
-            .map_err(|error| error.to_string()),
-        Ok(names.len())
-    );
+    let mut names = Vec::new();
+    for preset in scenario::presets() {
+        let namespaces = preset.text.matches("\n[namespace.").count();
+        if namespaces < 2 || !preset.text.contains("\n[change-stream") {
+            names.push(preset.name);
+        }
+    }
+
+    let on = format!("compare.systems={names:?}");
+    match load(WORKLOAD, &[&on, "locations.edges=['AKL', 'LIM']"]) {
+        Ok(loaded) => assert_eq!(loaded.cases.len(), names.len()),
+        Err(error) => panic!("{error}"),
+    }
 }
 
 /// IAD and aws:us-east-1 are one place, but each system knows only one of them. A fault can name
@@ -117,42 +101,27 @@ fn presets_take_workloads_of_other_places() {
 #[test]
 fn a_region_fails_under_all_its_names() {
     let on = r#"compare.systems=["redis-replicas","dynamodb-mrec"]"#;
-    let with_fault = |at: &str| {
-        let fault = format!("fault.region={{what.site-down.at={at},at=\"5s\",for=\"5s\"}}");
-        load(WORKLOAD, &[on, "locations.edges=[\"IAD\"]", &fault])
-            .expect("both are known")
-            .warnings()
-    };
-    let leaves_up = |warnings: &[String]| {
-        warnings
-            .iter()
-            .filter(|text| text.contains("same place"))
-            .count()
-    };
-    assert_eq!(leaves_up(&with_fault(r#""IAD""#)), 1);
-    assert_eq!(leaves_up(&with_fault(r#"["IAD","aws:us-east-1"]"#)), 0);
+    for (at, expected) in [("'IAD'", 1), ("['IAD', 'aws:us-east-1']", 0)] {
+        let fault = format!("fault.region = {{ what.site-down.at = {at}, at = '5s', for = '5s' }}");
+        let scenario = load(WORKLOAD, &[on, "locations.edges = ['IAD']", &fault]);
+
+        let mut warnings = scenario.expect("both are known").warnings();
+        warnings.retain(|warning| warning.contains("same place"));
+        assert_eq!(warnings.len(), expected, "{at}");
+    }
 }
 
 /// A workload needs no namespace: each system defines those that the clients name.
 #[test]
 fn systems_define_the_namespaces_that_clients_name() {
-    let (head, clients) = WORKLOAD.split_at(WORKLOAD.find("[client").expect("it has clients"));
-    let head = &head[..head.find("[namespace").expect("it has a namespace")];
+    let text = WORKLOAD.replace("[namespace.preferences]\nkeys.count = 5\n", "");
+    assert!(!text.contains("[namespace"));
     let on = r#"compare.systems=["workers-kv", "dynamodb-mrec"]"#;
-    let loaded = load(
-        &format!("{head}{clients}"),
-        &[on, "namespace.preferences.keys.count=7"],
-    )
-    .unwrap();
+    let loaded = load(&text, &[on, "namespace.preferences.keys.count=7"]).unwrap();
 
     for case in &loaded.cases {
-        assert_eq!(
-            (
-                case.namespaces[0].name.as_str(),
-                case.namespaces[0].catalogue.count()
-            ),
-            ("preferences", 7)
-        );
+        assert_eq!(case.namespaces[0].name, "preferences");
+        assert_eq!(case.namespaces[0].catalogue.count(), 7);
     }
 }
 
@@ -175,24 +144,18 @@ fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
         .exits(0)
         .says_nothing();
 
-    let cells = |name: &str| {
-        let table = folder.text(&format!("{name}/summary.csv"));
-        let rows = table
-            .lines()
-            .map(|line| line.split_once(',').unwrap().1.to_owned());
-        rows.collect::<Vec<_>>()
-    };
-    assert_eq!(cells("a"), cells("b"));
+    let [by_option, by_key] = ["a/summary.csv", "b/summary.csv"].map(|name| {
+        let mut rows = folder.table(name);
+        for row in &mut rows {
+            row.remove("scenario");
+        }
+        rows
+    });
+    assert_eq!(by_option, by_key);
 
-    let manifest: Value = serde_json::from_str(&folder.text("a/run.json")).unwrap();
-    assert!(
-        manifest["command"]
-            .as_str()
-            .unwrap()
-            .contains(" --on etcd,mine.toml "),
-        "{}",
-        manifest["command"]
-    );
+    let manifest = folder.json("a/run.json");
+    let command = manifest["command"].as_str().unwrap();
+    assert!(command.contains(" --on etcd,mine.toml "), "{command}");
     folder.edgelag("why a --quiet").run().exits(0);
 }
 
@@ -209,10 +172,9 @@ fn results_of_systems_do_not_replace_those_of_the_scenario() {
     assert_eq!(folder.names("results"), ["small", "small-on-systems"]);
 }
 
-/// `check --on` shows what `compare --on` would complain about, and the merged scenario of each
-/// system.
+/// `check --on` shows what `run --on` would complain about.
 #[test]
-fn check_accepts_systems() {
+fn check_refuses_the_systems_that_run_refuses() {
     let folder = Folder::with_small().file(
         "app.toml",
         format!("{WORKLOAD}[fault.cut]\nwhat.cut-off.at = \"SIN\"\n"),
@@ -228,8 +190,12 @@ fn check_accepts_systems() {
         assert_eq!(check, compare);
         assert!(check.starts_with("error: "), "{check}");
     }
+}
 
-    let folder = folder.file("app.toml", WORKLOAD);
+/// `check --on` has the notes of `run --on`, and shows the merged scenario of each system.
+#[test]
+fn check_accepts_systems() {
+    let folder = Folder::with_small().file("app.toml", WORKLOAD);
     let on = "app.toml --on etcd,small.toml --set horizon=3s";
     let [check, compare] =
         ["check", "run"].map(|command| folder.edgelag(&format!("{command} {on}")).run().exits(0));
@@ -304,16 +270,16 @@ fn results_contain_the_files_of_the_workload() {
     let text = format!("{WORKLOAD}[network]\nrtt.matrix = \"rtt.csv\"\n");
     let folder = Folder::with_small()
         .file("app.toml", text)
-        .file("other.toml", SMALL);
-    let folder = folder.file(
-        "rtt.csv",
-        indoc! {"
-            from,to,rtt_ms
-            FRA,SIN,150
-            FRA,IAD,90
-            IAD,SIN,220
-        "},
-    );
+        .file("other.toml", SMALL)
+        .file(
+            "rtt.csv",
+            indoc! {"
+                from,to,rtt_ms
+                FRA,SIN,150
+                FRA,IAD,90
+                IAD,SIN,220
+            "},
+        );
 
     folder
         .edgelag("run app.toml --on small.toml,other.toml -o out")
@@ -323,8 +289,6 @@ fn results_contain_the_files_of_the_workload() {
     folder.edgelag("why out --quiet").run().exits(0);
 }
 
-/// The traps of people who compared presets: different workloads, and a scenario that hides the
-/// system of a variant.
 #[test]
 fn unlike_scenarios_are_not_compared_unawares() {
     let folder = Folder::with_small();
@@ -347,7 +311,10 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
    = help: to compare them anyway: --allow-different-workloads
 
 "#]]);
+}
 
+#[test]
+fn a_scenario_that_hides_the_system_of_a_variant_is_warned_of() {
     let text = formatdoc! {r#"
         {SMALL}[variant.current]
         [variant.mrec]
@@ -442,14 +409,15 @@ fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
 
 #[test]
 fn costs_of_a_reduced_load_come_with_advice() {
-    let has_advice = |setting: &str| {
-        let on = r#"compare.systems=["dynamodb-mrec", "redis-replicas"]"#;
-        let notes = load(WORKLOAD, &[on, setting]).unwrap().notes;
-        notes
-            .iter()
-            .any(|note| note.contains("multiply those of requests and traffic"))
-    };
-    assert!(has_advice("client.people.arrivals.poisson=\"1/s\"") && !has_advice("horizon=\"9s\""));
+    let on = r#"compare.systems=["dynamodb-mrec", "redis-replicas"]"#;
+    for (setting, is_reduced) in [
+        ("client.people.arrivals.poisson='1/s'", true),
+        ("horizon='9s'", false),
+    ] {
+        let notes = load(WORKLOAD, &[on, setting]).unwrap().notes.join("\n");
+        let has_advice = notes.contains("multiply those of requests and traffic");
+        assert_eq!(has_advice, is_reduced, "{notes}");
+    }
 }
 
 /// It must not matter whether the file or a setting gives users their sessions.

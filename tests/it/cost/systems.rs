@@ -1,11 +1,10 @@
 //! Monthly costs of systems in presets, calculated by hand from the prices of their providers.
 
 use edgelag_experiment as experiment;
-use edgelag_world::Execution;
 use indoc::formatdoc;
 
 use super::cost;
-use crate::lab::load_with;
+use crate::lab::{self, load_with};
 
 /// The monthly cost of parts of a preset with ten reads and one write per second, and a deletion
 /// every ten seconds, measured for 1,000 s. A month is 2,592 times as long: 25.92 million reads,
@@ -38,8 +37,7 @@ fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str,
     ];
 
     let scenario = load_with(&text, &settings.map(str::to_owned));
-    let outcomes =
-        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let outcomes = lab::outcomes(&scenario);
     let summary = experiment::summarise(&outcomes);
     for &(part, dollars) in expected {
         let found = cost(&summary, "kv", part);

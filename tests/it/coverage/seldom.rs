@@ -1,6 +1,7 @@
 //! Coverage of intervals for rare events. A single event affects many operations, and most seeds
 //! see few events.
 
+use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Scope, Summary};
 
 use super::{SEEDS, behind_a_ttl, held};
@@ -19,10 +20,7 @@ fn at_least_promised(what: &str, held: u32) {
     );
 }
 
-fn availability<const N: usize>(
-    namespaces: [&str; N],
-    summary: &Summary,
-) -> [edgelag_core::stats::Estimate; N] {
+fn availability<const N: usize>(namespaces: [&str; N], summary: &Summary) -> [Estimate; N] {
     namespaces.map(|namespace| {
         summary
             .find(namespace, "read", "availability", "rate")
@@ -162,18 +160,13 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
 
     let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
     let figures = |summary: &Summary| {
-        let refused = summary
-            .get(
-                "",
-                &Scope::ALL.at("here"),
-                measure("*", "overloaded", "rate"),
-            )
-            .expect("it has a queue")
-            .estimate;
-        let answered = summary
-            .find("kv", "read", "availability", "rate")
-            .expect("it may fail");
-        [refused, answered]
+        let refused = summary.get(
+            "",
+            &Scope::ALL.at("here"),
+            measure("*", "overloaded", "rate"),
+        );
+        let [answered] = availability(["kv"], summary);
+        [refused.expect("it has a queue").estimate, answered]
     };
 
     let [refused, answered] = held(&text.text(), figures, [truth, 1.0 - truth]);

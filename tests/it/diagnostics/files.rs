@@ -133,7 +133,7 @@ error: cannot read `/dev/zero`: it is not a regular file
 "#]]);
 }
 
-/// BI115, BI117: names that a spreadsheet or a browser could execute are escaped.
+/// Names that a spreadsheet or a browser could execute are escaped.
 #[test]
 fn names_are_escaped_for_each_file_format() {
     let names = [

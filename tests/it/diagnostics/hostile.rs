@@ -1,5 +1,4 @@
-//! The hostile inputs of `reference/bad_inputs.csv`, with their BI numbers. Each must be refused
-//! quickly, with exit code 2 and a helpful message.
+//! Hostile inputs. Each must be refused quickly, with exit code 2 and a helpful message.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -13,62 +12,62 @@ type Bad = (&'static str, &'static [(&'static str, &'static str)]);
 
 const BAD: &[Bad] = &[
     // Syntax
-    ("BI003 truncated", &[("[client.users]", "[client.\"use")]),
-    ("BI005 key twice", &[("seed = 7", "seed = 7\nseed = 8")]),
-    ("BI005 table twice", &[("mix =", "[network]\n#")]),
-    ("BI007 unknown key", &[("seed = 7", "duration = \"60s\"")]),
-    ("BI009 wrong type", &[("seed = 7", "seed = [1]")]),
-    ("BI013 lone CR", &[("seed = 7\n", "seed = 7\r")]),
-    ("BI017 NUL", &[("namespace.kv", "namespace.\"k\\u0000v\"")]),
+    ("truncated", &[("[client.users]", "[client.\"use")]),
+    ("key twice", &[("seed = 7", "seed = 7\nseed = 8")]),
+    ("table twice", &[("mix =", "[network]\n#")]),
+    ("unknown key", &[("seed = 7", "duration = \"60s\"")]),
+    ("wrong type", &[("seed = 7", "seed = [1]")]),
+    ("lone CR", &[("seed = 7\n", "seed = 7\r")]),
+    ("NUL", &[("namespace.kv", "namespace.\"k\\u0000v\"")]),
     ("wrong type of table", &[("keys.count = 5", "keys = 5")]),
     // Units and numbers
-    ("BI028 ambiguous M", &[("\"80ms\"", "\"5M\"")]),
+    ("ambiguous M", &[("\"80ms\"", "\"5M\"")]),
     (
-        "BI028 bits for bytes",
+        "bits for bytes",
         &[("keys.count = 5", "keys = { count = 5, size = \"3Mb\" }")],
     ),
     (
-        "BI030 nothing to simulate",
+        "nothing to simulate",
         &[("warmup = \"2s\"", ""), ("\"22s\"", "\"0s\"")],
     ),
-    ("BI032 infinity", &[("\"20/s\"", "\"inf/s\"")]),
-    ("BI032 NaN", &[("\"20/s\"", "\"nan/s\"")]),
-    ("BI036 overflow", &[("\"22s\"", "\"1000000y\"")]),
-    ("BI038 negative rate", &[("\"20/s\"", "\"-1/s\"")]),
-    ("BI038 negative time", &[("\"80ms\"", "\"-80ms\"")]),
+    ("infinity", &[("\"20/s\"", "\"inf/s\"")]),
+    ("NaN", &[("\"20/s\"", "\"nan/s\"")]),
+    ("overflow", &[("\"22s\"", "\"1000000y\"")]),
+    ("negative rate", &[("\"20/s\"", "\"-1/s\"")]),
+    ("negative time", &[("\"80ms\"", "\"-80ms\"")]),
     (
-        "BI042 share beyond 1",
+        "share beyond 1",
         &[("keys.count = 5", "keys = { count = 5, existing = 5 }")],
     ),
     (
-        "BI042 percent",
+        "percent",
         &[(
             "keys.count = 5",
             "keys = { count = 5, existing = \"101%\" }",
         )],
     ),
     (
-        "BI044 zipf 1e6",
+        "zipf 1e6",
         &[(
             "keys.count = 5",
             "keys = { count = 5, popularity.zipf = 1e6 }",
         )],
     ),
     (
-        "BI044 zipf < 0",
+        "zipf < 0",
         &[(
             "keys.count = 5",
             "keys = { count = 5, popularity.zipf = -1.0 }",
         )],
     ),
     (
-        "BI044 zipf nan",
+        "zipf nan",
         &[(
             "keys.count = 5",
             "keys = { count = 5, popularity.zipf = nan }",
         )],
     ),
-    ("BI046 comma", &[("\"20/s\"", "\"0,5/s\"")]),
+    ("comma", &[("\"20/s\"", "\"0,5/s\"")]),
     (
         "seed above i64",
         &[("seed = 7", "seed = 9223372036854775808")],
@@ -175,10 +174,10 @@ const BAD: &[Bad] = &[
         )],
     ),
     // Consistency
-    ("BI049 R = 0", &[("r = 1", "r = 0")]),
-    ("BI051 N as stated", &[("r = 1", "n = 5, r = 1")]),
+    ("R = 0", &[("r = 1", "r = 0")]),
+    ("N as stated", &[("r = 1", "n = 5, r = 1")]),
     (
-        "BI065 case",
+        "case",
         &[(
             "mix =",
             indoc! {r#"
@@ -190,7 +189,7 @@ const BAD: &[Bad] = &[
         )],
     ),
     (
-        "BI065 case beyond ASCII",
+        "case beyond ASCII",
         &[(
             "[network]",
             indoc! {r#"
@@ -201,7 +200,7 @@ const BAD: &[Bad] = &[
         )],
     ),
     (
-        "BI065 decomposed",
+        "decomposed",
         &[("[network]", "[locations.own]\n\"e\u{301}\" = {}\n[network]")],
     ),
     (
@@ -266,15 +265,15 @@ const BAD: &[Bad] = &[
     ),
     // Hostile size
     (
-        "BI075 1e15 events",
+        "1e15 events",
         &[("\"20/s\"", "\"1e9/s\""), ("\"22s\"", "\"30d\"")],
     ),
     (
-        "BI075 period of 1 ns",
+        "period of 1 ns",
         &[("arrivals.poisson = \"20/s\"", "arrivals.every = \"1ns\"")],
     ),
     (
-        "BI075 1e18 apart",
+        "1e18 apart",
         &[
             (
                 "mix =",
@@ -301,30 +300,27 @@ const BAD: &[Bad] = &[
     ),
     // Names and paths
     (
-        "BI067 long name",
+        "long name",
         &[(
             "users",
             "uuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuu",
         )],
     ),
     (
-        "BI082 traversal",
+        "traversal",
         &[("client.users", "client.\"../../etc/cron.d/x\"")],
     ),
-    ("BI082 parent", &[("client.users", "client.\"..\"")]),
+    ("parent", &[("client.users", "client.\"..\"")]),
     (
-        "BI117 escape",
+        "escape",
         &[("client.users", "client.\"\\u001b]0;pwn\\u0007\"")],
     ),
-    ("BI119 bidi", &[("client.users", "client.\"fra\u{202e}\"")]),
-    (
-        "BI119 zero width",
-        &[("client.users", "client.\"fra\u{200b}\"")],
-    ),
-    ("BI115 tab", &[("client.users", "client.\"\\t=1\"")]),
+    ("bidi", &[("client.users", "client.\"fra\u{202e}\"")]),
+    ("zero width", &[("client.users", "client.\"fra\u{200b}\"")]),
+    ("tab", &[("client.users", "client.\"\\t=1\"")]),
     ("blank name", &[("client.users", "client.\" \"")]),
     (
-        "BI121 not expanded",
+        "not expanded",
         &[("rtt.constant = \"80ms\"", "rtt.matrix = \"$HOME/x\"")],
     ),
 ];
@@ -338,66 +334,61 @@ fn hostile_scenarios_are_refused() {
     messages.assert_eq(stored("diagnostics/hostile/hostile_scenarios_are_refused"));
 }
 
-/// Unusual but valid scenarios.
-#[test]
-fn unusual_scenarios_are_accepted() {
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml -o plain").run().exits(0);
-    let plain = folder.bytes("plain/summary.csv");
-    let odd: [(&str, String); 7] = [
-        ("BI011 byte order mark", format!("\u{feff}{SMALL}")),
-        ("CR LF", SMALL.replace('\n', "\r\n")),
-        (
-            "BI034 a rate of 5e-324",
-            small(&[("\"20/s\"", "\"5e-324/s\"")]),
-        ),
-        (
-            "BI040 nobody writes",
-            small(&[("write = 0.1", "write = 0")]),
-        ),
-        ("BI053 TTL 0", small(&[("ttl = \"2s\"", "ttl = \"0s\"")])),
-        ("nobody reads", small(&[("read = 0.9", "read = 0")])),
-        (
-            "no probes",
-            small(&[("[client", "visibility.delays = []\n[client")]),
-        ),
-    ];
+/// Runs an unusual but valid scenario. Returns its summary, which has no undefined numbers, and
+/// this number of rows with an interval that has no upper end.
+#[track_caller]
+fn summary_of(text: &str, unbounded_rows: usize) -> String {
+    let folder = Folder::empty().file("small.toml", text);
+    folder.edgelag("run small.toml -o out").run().exits(0);
 
-    for (case, text) in odd {
-        let folder = Folder::empty().file("small.toml", text);
-        let ran = folder.edgelag("run small.toml -o out").run();
-        assert_eq!(ran.code(), 0, "{case}: {}", ran.stderr());
-        let summary = folder.text("out/summary.csv");
-        assert!(!summary.contains("NaN"), "{case}: {summary}");
-
-        // Without reads no cache is filled, so no write meets the TTL. The maximum is then "at
-        // least 0 s", overall and in both cities: an interval without an upper end.
-        let unbounded_rows = if case == "nobody reads" { 3 } else { 0 };
-        for text in ["inf", ",stale_for,max,0,s,0,inf,"] {
-            let count = summary.matches(text).count();
-            assert_eq!(count, unbounded_rows, "{case}: {summary}");
-        }
-
-        if case.starts_with("BI011") || case == "CR LF" {
-            assert_eq!(summary.as_bytes(), plain, "{case}");
-        }
-        let row = |op: &str, metric: &str| {
-            let row = summary
-                .lines()
-                .find(|row| row.contains(&format!(",kv,*,{op},{metric},rate,")));
-            row.map(|row| row.split(',').nth(7).unwrap().to_owned())
-        };
-        match case {
-            "BI040 nobody writes" => assert_eq!(row("read", "stale_rate").as_deref(), Some("0")),
-            "BI053 TTL 0" => assert_eq!(row("read", "hit_ratio").as_deref(), Some("0")),
-            "nobody reads" => assert_eq!(row("read", "stale_rate"), None),
-            _ => {}
-        }
+    let summary = folder.text("out/summary.csv");
+    assert!(!summary.contains("NaN"), "{summary}");
+    for text in ["inf", ",stale_for,max,0,s,0,inf,"] {
+        assert_eq!(summary.matches(text).count(), unbounded_rows, "{summary}");
     }
+    summary
 }
 
-/// BI069: an interval needs two trials. With one trial the cell is empty, and a warning explains
-/// it.
+/// The cell with the value of a share of all reads, if the summary has its row.
+fn share_of_reads<'s>(summary: &'s str, metric: &str) -> Option<&'s str> {
+    let (_, cells) = summary.split_once(&format!(",kv,*,read,{metric},rate,"))?;
+    cells.split(',').next()
+}
+
+#[test]
+fn a_byte_order_mark_and_windows_line_ends_change_nothing() {
+    let plain = summary_of(SMALL, 0);
+    assert_eq!(summary_of(&format!("\u{feff}{SMALL}"), 0), plain);
+    assert_eq!(summary_of(&SMALL.replace('\n', "\r\n"), 0), plain);
+}
+
+#[test]
+fn the_least_rate_and_no_probes_are_accepted() {
+    summary_of(&small(&[("20/s", "5e-324/s")]), 0);
+    summary_of(&small(&[("[client", "visibility.delays = []\n[client")]), 0);
+}
+
+#[test]
+fn without_writes_no_read_is_stale() {
+    let summary = summary_of(&small(&[("write = 0.1", "write = 0")]), 0);
+    assert_eq!(share_of_reads(&summary, "stale_rate"), Some("0"));
+}
+
+#[test]
+fn a_ttl_of_zero_gives_no_hits() {
+    let summary = summary_of(&small(&[("ttl = \"2s\"", "ttl = \"0s\"")]), 0);
+    assert_eq!(share_of_reads(&summary, "hit_ratio"), Some("0"));
+}
+
+/// Without reads no cache is filled, so no write meets the TTL. The longest time of staleness is
+/// then "at least 0 s", overall and in both cities.
+#[test]
+fn without_reads_there_is_no_stale_rate() {
+    let summary = summary_of(&small(&[("read = 0.9", "read = 0")]), 3);
+    assert_eq!(share_of_reads(&summary, "stale_rate"), None);
+}
+
+/// An interval needs two trials. With one trial the cell is empty, and a warning explains it.
 #[test]
 fn one_trial_has_no_interval() {
     let folder = Folder::with_small();
@@ -410,16 +401,15 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
 
-    for row in folder.text("out/summary.csv").lines().skip(1) {
-        let cells: Vec<&str> = row.split(',').collect();
+    for row in folder.table("out/summary.csv") {
         // Events that never occurred have an upper bound even with one trial.
-        if cells[7] != "0" {
-            assert_eq!(cells[9..11], ["", ""], "{row}");
+        if row["value"] != "0" {
+            assert_eq!([&row["ci_lo"], &row["ci_hi"]], ["", ""], "{row:?}");
         }
     }
 }
 
-/// BI015: the message names the invalid byte and its offset. Nothing is replaced silently.
+/// The message names the invalid byte and its offset. Nothing is replaced silently.
 #[test]
 fn bytes_that_are_not_utf8() {
     let mut bytes = SMALL.as_bytes().to_vec();
@@ -439,7 +429,7 @@ error: byte 0xFF at offset 10 is not valid UTF-8
 "#]]);
 }
 
-/// BI019 and other inputs that aim to exhaust time or memory are refused within seconds.
+/// Inputs that aim to exhaust time or memory are refused within seconds.
 #[test]
 fn hostile_sizes_are_refused_quickly() {
     let refused = |text: String| {
@@ -475,7 +465,7 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
     );
 }
 
-/// BI079: the number of points is refused before any allocation.
+/// The number of points is refused before any allocation.
 #[test]
 fn a_sweep_of_a_million_points_is_refused() {
     let hundred: Vec<String> = (1..=100).map(|i| i.to_string()).collect();
@@ -498,7 +488,7 @@ error: the sweep has 1000000 points; the limit is 1000
 "#]]);
 }
 
-/// BI073: more location names than the limit are refused.
+/// More location names than the limit are refused.
 #[test]
 fn too_many_locations_are_refused() {
     let own: String = (0..5_001).map(|i| format!("l{i} = {{}}\n")).collect();

@@ -14,60 +14,56 @@ use crate::edgelag::{Folder, SMALL};
 use crate::lab::try_load;
 use crate::snapshot::{Transcript, assert_text, stored};
 
-/// A list, or a table for each number.
+/// The arrivals and the mix of [`SMALL`], which a trace replaces.
+const ARRIVALS: &str = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
+
+/// Joins the entries for the numbers below `count`.
 fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
     (0..count).map(entry).collect()
+}
+
+fn with_unknown_locations(count: usize) -> String {
+    let names = each(count, |number| format!("\"x{number}\","));
+    small(&[("at = \"edges\"", &format!("at = [{names}]"))])
+}
+
+fn with_own_locations(count: usize) -> String {
+    let locations = each(count, |number| {
+        let degrees = number % 180;
+        format!("p{number} = {{ latitude = 1, longitude = {degrees}.5 }}\n")
+    });
+    format!("{SMALL}[locations.own]\n{locations}")
 }
 
 /// Without limits, each of these took from ten seconds to minutes and up to a gigabyte, because
 /// time grew quadratically.
 #[test]
 fn counts_beyond_their_limits_are_refused_at_once() {
-    let goals = each(4_000, |i| {
-        format!("\"latency{{op=\\\"read\\\"}}.p99 < {}ms\",", i + 1)
+    let goals = each(4_000, |number| {
+        format!(r#""latency{{op=\"read\"}}.p99 < {}ms","#, number + 1)
     });
-    let bad_goals = each(30_000, |i| format!("\"x{i} < 1ms\","));
-    let names = each(16_000, |i| format!("\"x{i}\","));
-    let outage = |i| {
+    let bad_goals = each(30_000, |number| format!("\"x{number} < 1ms\","));
+    let outages = each(4_000, |millis| {
         formatdoc! {r#"
             [[namespace.kv.outages]]
             replicas = ["FRA"]
-            at = "{i}ms"
+            at = "{millis}ms"
             for = "1ms"
         "#}
-    };
-
-    let own = |count| {
-        each(count, |i| {
-            format!("p{i} = {{ latitude = 1, longitude = {}.5 }}\n", i % 180)
-        })
-    };
-    let seeds = each(1_000, |i| format!("{i},"));
+    });
+    let variants = each(20_000, |number| format!("[variant.v{number}]\n"));
+    let seeds = each(1_000, |seed| format!("{seed},"));
+    let sweep = format!("[sweep]\nseed = [{seeds}]\n");
 
     let mut messages = Transcript::default();
     for (case, text) in [
         ("goals", format!("require = [{goals}]\n{SMALL}")),
         ("invalid goals", format!("require = [{bad_goals}]\n{SMALL}")),
-        (
-            "locations of clients",
-            small(&[("at = \"edges\"", &format!("at = [{names}]"))]),
-        ),
-        ("outages", SMALL.to_owned() + &each(4_000, outage)),
-        (
-            "variants",
-            SMALL.to_owned() + &each(20_000, |i| format!("[variant.v{i}]\n")),
-        ),
-        (
-            "own locations",
-            format!("{SMALL}[locations.own]\n{}", own(14_000)),
-        ),
-        (
-            "values of a sweep",
-            format!(
-                "{SMALL}[locations.own]\n{}[sweep]\nseed = [{seeds}]\n",
-                own(1_900)
-            ),
-        ),
+        ("locations of clients", with_unknown_locations(16_000)),
+        ("outages", format!("{SMALL}{outages}")),
+        ("variants", format!("{SMALL}{variants}")),
+        ("own locations", with_own_locations(14_000)),
+        ("values of a sweep", with_own_locations(1_900) + &sweep),
     ] {
         let folder = Folder::empty().file("s.toml", text);
         let errors = folder
@@ -88,8 +84,7 @@ fn counts_beyond_their_limits_are_refused_at_once() {
 /// Shows the first twenty errors and counts the others.
 #[test]
 fn at_most_twenty_errors_are_shown() {
-    let names = each(1_000, |i| format!("\"x{i}\","));
-    let text = small(&[("at = \"edges\"", &format!("at = [{names}]"))]);
+    let text = with_unknown_locations(1_000);
     let errors = try_load(&text, "").map(drop).expect_err("they are unknown");
     assert_eq!(errors.matches("error: unknown location").count(), 20);
     assert!(
@@ -102,10 +97,7 @@ fn at_most_twenty_errors_are_shown() {
 /// A line is not read further once it exceeds the maximum length.
 #[test]
 fn a_long_line_of_a_trace_is_refused() {
-    let text = small(&[(
-        "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }",
-        "trace.file = \"t.csv\"",
-    )]);
+    let text = small(&[(ARRIVALS, "trace.file = \"t.csv\"")]);
     let long = || {
         let line = std::io::repeat(b'x').take(16 << 20);
         Ok(Box::new(b"time,key\n1,a\n2,".chain(line)) as Box<dyn Read + Send>)
@@ -133,14 +125,13 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
 #[test]
 fn a_pipe_is_refused() {
     let trace = "trace.file = \"pipe\"";
-    let arrivals = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
     let folder = Folder::empty()
         .file(
             "matrix.toml",
             small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"pipe\"")]),
         )
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
-        .file("trace.toml", small(&[(arrivals, trace)]));
+        .file("trace.toml", small(&[(ARRIVALS, trace)]));
 
     let pipes = [folder.at("pipe"), folder.at("pipe.toml")];
     let made = Command::new("mkfifo")

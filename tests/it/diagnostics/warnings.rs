@@ -192,8 +192,7 @@ fn results_contain_the_warnings() {
     );
 
     folder.edgelag("run s.toml").run().exits(0);
-    let manifest: serde_json::Value =
-        serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    let manifest = folder.json("results/s/run.json");
     assert!(manifest.get("warnings").is_none());
 }
 

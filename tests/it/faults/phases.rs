@@ -14,7 +14,7 @@ use indoc::{formatdoc, indoc};
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, Scenarios};
-use crate::lab::{load, load_with};
+use crate::lab::{self, load, load_with};
 
 /// One server with 5 ms per read gets 50 reads per second, and 400 for a minute.
 pub(crate) const BURST: &str = r#"
@@ -107,7 +107,7 @@ fn site_down(name: &str, site: &str, from: u32, seconds: u32) -> String {
 fn summary(text: &str, settings: &[&str]) -> CaseSummary {
     let settings: Vec<String> = settings.iter().map(|&text| text.to_owned()).collect();
     let scenario = load_with(text, &settings);
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
+    let outcomes = lab::outcomes(&scenario);
     experiment::summarise(&outcomes).cases()[0].clone()
 }
 

@@ -7,8 +7,24 @@ use edgelag_world::Execution;
 use snapbox::str;
 
 use crate::lab::{load, trial};
-use crate::scenario_text::{ScenarioText, scenario};
+use crate::scenario_text::scenario;
 use crate::snapshot::assert_text;
+
+/// A server with simultaneous faults, each with a name and the factor by which it slows the server.
+fn slow_server(faults: &[(&str, f64)]) -> String {
+    let mut text = scenario()
+        .trials(1)
+        .times("0s", "10s")
+        .replicas("here", "single = {}")
+        .clients("users", "here", "arrivals.every = '10ms'")
+        .table("site.store", "at = 'here', service.replica_read = '4ms'");
+    for (name, factor) in faults {
+        let slow = format!("what.site-slow = {{ at = 'here', factor = {factor:?} }}");
+        let fields = format!("{slow}, at = '1s', for = '1004ms'");
+        text = text.table(&format!("fault.{name}"), &fields);
+    }
+    text.text()
+}
 
 /// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of
 /// 1,004 ms with factor 4. It then starts 63 requests, whatever the phase. Request k, counted from
@@ -16,41 +32,24 @@ use crate::snapshot::assert_text;
 /// 6 ms less than the one before. Factors of simultaneous faults multiply.
 #[test]
 fn a_slow_server_delays_requests_started_during_the_fault() {
-    let text = |faults: &[(&str, f64)]| {
-        let text = scenario()
-            .trials(1)
-            .times("0s", "10s")
-            .replicas("here", "single = {}")
-            .clients("users", "here", "arrivals.every = '10ms'")
-            .table("site.store", "at = 'here', service.replica_read = '4ms'");
-        let add_fault = |text: ScenarioText, &(name, factor): &(&str, f64)| {
-            let slow = format!("what.site-slow = {{ at = 'here', factor = {factor:?} }}");
-            text.table(
-                &format!("fault.{name}"),
-                &format!("{slow}, at = '1s', for = '1004ms'"),
-            )
-        };
-        faults.iter().fold(text, add_fault).text()
-    };
+    let waited_during: u128 = (0..63).map(|k| 6 * k).sum();
+    let waited_after: u128 = (0..63).map(|k| 378 - 6 * k).sum();
+    let busy_nanos = 63 * 16_000_000 + 937 * 4_000_000;
 
-    let served = |faults: &[(&str, f64)]| {
-        let trial = trial(&text(faults));
+    for faults in [&[("one", 4.0)][..], &[("one", 2.0), ("two", 2.0)]] {
+        let trial = trial(&slow_server(faults));
         let site = trial.sites[0].as_deref().expect("it has a server");
         assert_eq!(site.waits.count(), 1_000);
+        assert_eq!(site.waits.sum() / 1_000_000, waited_during + waited_after);
         // The last service can end after the horizon, which cuts off less than 4 ms.
-        (
-            site.waits.sum() / 1_000_000,
-            site.busy.next_multiple_of(4_000_000),
-        )
-    };
+        assert_eq!(site.busy.next_multiple_of(4_000_000), busy_nanos);
+    }
+}
 
-    let waited: u128 =
-        (0..63).map(|k| 6 * k).sum::<u128>() + (0..63).map(|k| 378 - 6 * k).sum::<u128>();
-    let expected = (waited, 63 * 16_000_000 + 937 * 4_000_000);
-    assert_eq!(served(&[("one", 4.0)]), expected);
-    assert_eq!(served(&[("one", 2.0), ("two", 2.0)]), expected);
-
-    let warnings = load(&text(&[("one", 4.0)])).warnings().concat();
+/// The load is 16 ms of service in every 10 ms.
+#[test]
+fn a_server_that_a_fault_overloads_is_warned_of() {
+    let warnings = load(&slow_server(&[("one", 4.0)])).warnings().concat();
     assert!(
         warnings.contains("servers of here is 1.60 during `fault.one`"),
         "{warnings}"
@@ -152,13 +151,9 @@ fn a_slow_link_may_have_no_added_delay() {
     let scenario = load(&text.text());
     let outcomes =
         experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it runs");
-    let slowest = |case: usize| {
-        let latency = &outcomes[case].trials[0].namespaces[0]
-            .all
-            .op(OpKind::Read)
-            .latency;
-        latency.max().expect("there are reads") as f64 / 1e6
-    };
-    assert!((slowest(0) / 80.0 - 1.0).abs() < 0.01, "{} ms", slowest(0));
-    assert!((slowest(1) / 180.0 - 1.0).abs() < 0.01, "{} ms", slowest(1));
+    for (case, expected) in [(0, 80.0), (1, 180.0)] {
+        let reads = outcomes[case].trials[0].namespaces[0].all.op(OpKind::Read);
+        let slowest = reads.latency.max().expect("there are reads") as f64 / 1e6;
+        assert!((slowest / expected - 1.0).abs() < 0.01, "{slowest} ms");
+    }
 }

@@ -2,7 +2,6 @@
 
 use edgelag_report::Answer;
 use indoc::indoc;
-use serde_json::Value;
 
 use crate::answers::{answer_to, number_after, verdict};
 use crate::edgelag::Folder;
@@ -158,7 +157,7 @@ fn the_curve_follows_the_formula_and_is_the_first_chart() {
 
     assert!(checked > 30, "{table}");
 
-    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     let plot = &manifest["illustrations"]["charts"][0]["plot"]["needed_time"];
     assert_eq!(plot["present"]["at"], 300.0);
     assert_eq!(plot["limit"]["at"], 0.5);
@@ -459,7 +458,7 @@ fn each_of_two_charts_shows_the_flows_that_its_time_saves() {
     let folder = Folder::empty().file("s.toml", ROTATION);
     folder.edgelag("run s.toml -o out -q").run().exits(0);
 
-    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     let charts = &manifest["illustrations"]["charts"];
     for (position, chosen) in [(0, 3_600.0), (1, 1_800.0)] {
         let plot = &charts[position]["plot"]["needed_time"];

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::assessed::{EXACT, requiring};
 use crate::edgelag::Folder;
@@ -67,7 +67,7 @@ fn names_with_special_characters_are_escaped() {
             .contains("<b>\"q\"</b>")
     );
 
-    let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    let manifest = folder.json("results/s/run.json");
     assert_eq!(
         manifest["goals"],
         json!({ "meets": 0, "undecided": 0, "misses": 1 })

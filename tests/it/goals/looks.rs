@@ -8,44 +8,64 @@ use rand::RngExt;
 const TRIALS: [usize; 5] = [4, 8, 16, 32, 64];
 const RUNS: u64 = 3_000;
 
+const TRUE_MEAN: f64 = 100.0;
+
 /// A standard normal value (Box and Muller).
 fn normal(rng: &mut impl RngExt) -> f64 {
-    let (u, v): (f64, f64) = (rng.random(), rng.random());
-    (-2.0 * (1.0 - u).ln()).sqrt() * (std::f64::consts::TAU * v).cos()
+    let radius = (-2.0 * (1.0 - rng.random::<f64>()).ln()).sqrt();
+    let angle = std::f64::consts::TAU * rng.random::<f64>();
+    radius * angle.cos()
+}
+
+/// The values of all 64 trials.
+fn series(rng: &mut impl RngExt) -> Vec<f64> {
+    (0..64).map(|_| TRUE_MEAN + normal(rng)).collect()
 }
 
 fn mean(values: &[f64]) -> SampledEstimate {
     sampled_ratio(&values.iter().map(|&value| (value, 1)).collect::<Vec<_>>()).unwrap()
 }
 
-/// The share of runs in which any interim analysis of two series with the same mean, 100, gives a
-/// wrong verdict: that the first lies on one side of 100, as a goal would ask, or that one is
-/// better than the other.
-fn wrong(looks: InterimAnalyses) -> [f64; 2] {
-    let mut wrong = [0; 2];
+fn excludes(interval: Option<(f64, f64)>, truth: f64) -> bool {
+    let (low, high) = interval.expect("several trials have an interval");
+    truth < low || high < truth
+}
+
+/// The shares of runs in which any interim analysis of two series with the same mean gives a wrong
+/// verdict.
+#[derive(Debug)]
+struct ErrorRates {
+    /// The verdict is that the first series lies on one side of its true mean.
+    of_goals: f64,
+    /// The verdict is that one series is better than the other.
+    of_comparisons: f64,
+}
+
+fn error_rates(analyses: InterimAnalyses) -> ErrorRates {
+    let mut wrong_goals = 0;
+    let mut wrong_comparisons = 0;
     for run in 0..RUNS {
         let mut rng = RngStream::of_trial(run, 0).rng();
-        let [a, b] = [(); 2].map(|()| {
-            (0..64)
-                .map(|_| 100.0 + normal(&mut rng))
-                .collect::<Vec<_>>()
-        });
-        let leaves_out = |(lo, hi): (f64, f64), truth: f64| truth < lo || hi < truth;
-        let at =
-            |count: usize| [&a, &b].map(|all| mean(&all[..count]).with_interim_interval(looks));
-        let of_goal = |&count: &usize| leaves_out(at(count)[0].estimate.interval.unwrap(), 100.0);
-        let of_pair = |&count: &usize| {
-            let [a, b] = at(count);
-            leaves_out(
-                difference(&a, &b, Outcomes::MayDiffer).interval.unwrap(),
-                0.0,
-            )
-        };
-        wrong[0] += u64::from(TRIALS.iter().any(of_goal));
-        wrong[1] += u64::from(TRIALS.iter().any(of_pair));
+        let first_series = series(&mut rng);
+        let second_series = series(&mut rng);
+
+        let mut goal_is_wrong = false;
+        let mut comparison_is_wrong = false;
+        for trials in TRIALS {
+            let first = mean(&first_series[..trials]).with_interim_interval(analyses);
+            let second = mean(&second_series[..trials]).with_interim_interval(analyses);
+            let gap = difference(&first, &second, Outcomes::MayDiffer);
+            goal_is_wrong |= excludes(first.estimate.interval, TRUE_MEAN);
+            comparison_is_wrong |= excludes(gap.interval, 0.0);
+        }
+        wrong_goals += u32::from(goal_is_wrong);
+        wrong_comparisons += u32::from(comparison_is_wrong);
     }
 
-    wrong.map(|wrong| wrong as f64 / RUNS as f64)
+    ErrorRates {
+        of_goals: f64::from(wrong_goals) / RUNS as f64,
+        of_comparisons: f64::from(wrong_comparisons) / RUNS as f64,
+    }
 }
 
 /// Student's interval is exact for normal values, so by Bonferroni's inequality at most 5 % of runs
@@ -53,15 +73,15 @@ fn wrong(looks: InterimAnalyses) -> [f64; 2] {
 /// points. Without the adjustment more than twice 5 % would.
 #[test]
 fn five_interim_analyses_err_in_at_most_one_of_twenty_runs() {
-    let adjusted = wrong(InterimAnalyses::new(5));
-    assert!(
-        adjusted
-            .iter()
-            .all(|&share| (0.015..=0.062).contains(&share)),
-        "{adjusted:?}"
-    );
-    let not = wrong(InterimAnalyses::ONE);
-    assert!(not.iter().all(|&share| share > 0.1), "{not:?}");
+    let adjusted = error_rates(InterimAnalyses::new(5));
+    for rate in [adjusted.of_goals, adjusted.of_comparisons] {
+        assert!((0.015..=0.062).contains(&rate), "{adjusted:?}");
+    }
+
+    let unadjusted = error_rates(InterimAnalyses::ONE);
+    for rate in [unadjusted.of_goals, unadjusted.of_comparisons] {
+        assert!(rate > 0.1, "{unadjusted:?}");
+    }
 }
 
 /// By hand: t(3) is 3.18245 at 97.5 % and 4.17653 at 98.75 % (tables). For two analyses the

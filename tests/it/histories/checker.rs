@@ -13,8 +13,15 @@ pub(crate) struct Op {
     pub(crate) start: u64,
     pub(crate) end: u64,
     pub(crate) version: u32,
-    /// The program's verdict: missed versions, nanoseconds overdue, violated guarantees.
-    pub(crate) reported: (String, String, BTreeSet<String>),
+    pub(crate) reported: Reported,
+}
+
+/// The program's verdict on an operation. Numbers are empty for writes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Reported {
+    pub(crate) missed_versions: String,
+    pub(crate) overdue_nanos: String,
+    pub(crate) broken: BTreeSet<String>,
 }
 
 /// Reads an export with `--judged`. Omits operations without effect.
@@ -68,7 +75,11 @@ fn op(line: &str) -> Option<Op> {
         // The time of completion is unknown.
         end: if ok == "info" { u64::MAX } else { time(end) },
         version: version.parse().expect("a number"),
-        reported: (behind.to_owned(), overdue.to_owned(), broken),
+        reported: Reported {
+            missed_versions: behind.to_owned(),
+            overdue_nanos: overdue.to_owned(),
+            broken,
+        },
     })
 }
 
@@ -83,76 +94,105 @@ fn time(nanos: &str) -> u64 {
 /// get. Such a write is not missed.
 pub(crate) fn missed(ops: &[Op], at: usize) -> (u64, u64) {
     let read = &ops[at];
-    let newer =
-        |w: &Op| w.writes && w.key == read.key && w.version > read.version && w.end <= read.start;
-    let missed = (0..ops.len()).filter(|&w| newer(&ops[w]) && !before(ops, at, w));
-    let commits: Vec<u64> = missed.map(|w| ops[w].end).collect();
-    (
-        commits.len() as u64,
-        commits.iter().min().map_or(0, |first| read.start - first),
-    )
+    let mut count = 0;
+    let mut overdue = 0;
+    for (place, op) in ops.iter().enumerate() {
+        let is_newer = op.writes && op.key == read.key && op.version > read.version;
+        if is_newer && op.end <= read.start && !before(ops, at, place) {
+            count += 1;
+            overdue = overdue.max(read.start - op.end);
+        }
+    }
+    (count, overdue)
 }
 
 /// Whether one operation of a client had completed when another one began.
-fn before(ops: &[Op], a: usize, b: usize) -> bool {
-    let at = |place: usize| (ops[place].start, ops[place].end, place);
-    ops[a].client == ops[b].client && ops[a].end <= ops[b].start && at(a) < at(b)
+fn before(ops: &[Op], first: usize, second: usize) -> bool {
+    let order = |place: usize| (ops[place].start, ops[place].end, place);
+    ops[first].client == ops[second].client
+        && ops[first].end <= ops[second].start
+        && order(first) < order(second)
 }
 
 /// The guarantees that each operation violated.
 pub(crate) fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
-    let mut by_client: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (place, op) in ops.iter().enumerate() {
-        by_client.entry(&op.client).or_default().push(place);
+    let sessions = Sessions::of(ops);
+    (0..ops.len()).map(|at| sessions.broken_by(at)).collect()
+}
+
+/// A history, with the places of its operations by client and of its writes by key and version.
+struct Sessions<'h> {
+    ops: &'h [Op],
+    by_client: BTreeMap<&'h str, Vec<usize>>,
+    writes: BTreeMap<(&'h str, u32), usize>,
+}
+
+impl<'h> Sessions<'h> {
+    fn of(ops: &'h [Op]) -> Sessions<'h> {
+        let mut by_client: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut writes = BTreeMap::new();
+        for (place, op) in ops.iter().enumerate() {
+            by_client.entry(&op.client).or_default().push(place);
+            if op.writes {
+                writes.insert((op.key.as_str(), op.version), place);
+            }
+        }
+        Sessions {
+            ops,
+            by_client,
+            writes,
+        }
     }
 
-    let writer: BTreeMap<(&str, u32), usize> = (0..ops.len())
-        .filter(|&place| ops[place].writes)
-        .map(|place| ((ops[place].key.as_str(), ops[place].version), place))
-        .collect();
+    /// The operations that the same client had completed when this one began.
+    fn earlier(&self, at: usize) -> impl Iterator<Item = &Op> {
+        self.by_client[self.ops[at].client.as_str()]
+            .iter()
+            .filter(move |&&place| before(self.ops, place, at))
+            .map(|&place| &self.ops[place])
+    }
 
-    // Whether a client had written or read a newer version than `than` before its operation
-    // `until`.
-    let newer = |until: usize, than: &Op, writes: bool| {
-        by_client[ops[until].client.as_str()].iter().any(|&place| {
-            let op = &ops[place];
-            op.key == than.key
-                && op.writes == writes
-                && op.version > than.version
-                && before(ops, place, until)
-        })
-    };
+    /// Those earlier operations that had a newer version of the key of `than`.
+    fn earlier_and_newer(&self, at: usize, than: &Op) -> impl Iterator<Item = &Op> {
+        self.earlier(at)
+            .filter(move |op| op.key == than.key && op.version > than.version)
+    }
 
-    let all = ops.iter().enumerate().map(|(at, op)| {
-        let own = if op.writes {
-            ["monotonic_writes", "writes_follow_reads"]
-        } else {
-            ["read_your_writes", "monotonic_reads"]
-        };
-        let own = [true, false]
-            .into_iter()
-            .zip(own)
-            .filter(|&(writes, _)| newer(at, op, writes));
-        let mut broken: BTreeSet<String> = own.map(|(_, name)| name.to_owned()).collect();
+    fn broken_by(&self, at: usize) -> BTreeSet<String> {
+        let op = &self.ops[at];
+        let mut broken = BTreeSet::new();
+        for newer in self.earlier_and_newer(at, op) {
+            let guarantee = match (newer.writes, op.writes) {
+                (true, true) => "monotonic_writes",
+                (false, true) => "writes_follow_reads",
+                (true, false) => "read_your_writes",
+                (false, false) => "monotonic_reads",
+            };
+            broken.insert(guarantee.to_owned());
+        }
         if op.writes {
             return broken;
         }
 
-        let seen = by_client[op.client.as_str()]
-            .iter()
-            .filter(|&&q| !ops[q].writes && before(ops, q, at));
-        let seen = seen.filter_map(|&q| writer.get(&(ops[q].key.as_str(), ops[q].version)));
-        for &write in seen.filter(|&&w| ops[w].client != op.client) {
-            for (writes, name) in [(true, "monotonic_writes"), (false, "writes_follow_reads")] {
-                if newer(write, op, writes) {
-                    broken.insert(name.to_owned());
-                }
+        // A client that has seen the write of another one must also see what preceded that write.
+        for read in self.earlier(at).filter(|earlier| !earlier.writes) {
+            let Some(&seen) = self.writes.get(&(read.key.as_str(), read.version)) else {
+                continue;
+            };
+            if self.ops[seen].client == op.client {
+                continue;
+            }
+            for newer in self.earlier_and_newer(seen, op) {
+                let guarantee = if newer.writes {
+                    "monotonic_writes"
+                } else {
+                    "writes_follow_reads"
+                };
+                broken.insert(guarantee.to_owned());
             }
         }
-
         broken
-    });
-    all.collect()
+    }
 }
 
 /// The zone of a value: the earliest end and the latest start of its write and reads.
@@ -160,6 +200,19 @@ pub(crate) fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
 struct Zone {
     end: i128,
     start: i128,
+}
+
+impl Zone {
+    fn is_forward(&self) -> bool {
+        self.end < self.start
+    }
+
+    /// Whether two forward zones overlap, or a backward one lies in a forward one.
+    fn conflicts_with(&self, other: &Zone) -> bool {
+        (self.is_forward() || other.is_forward())
+            && self.end < other.start
+            && other.end < self.start
+    }
 }
 
 /// Whether a history is linearizable: for each key, some order of operations, each between its
@@ -199,38 +252,38 @@ fn is_key_linearizable(ops: &[&Op]) -> bool {
         zone.start = zone.start.max(i128::from(read.start));
     }
 
-    let (forward, backward): (Vec<Zone>, Vec<Zone>) =
-        zones.values().partition(|zone| zone.end < zone.start);
-    let overlap = |a: &Zone, b: &Zone| a.end < b.start && b.end < a.start;
-    let inside = |b: &Zone, f: &Zone| f.end < b.start && b.end < f.start;
-    let pairs = forward
-        .iter()
-        .enumerate()
-        .flat_map(|(at, a)| forward[at + 1..].iter().map(move |b| (a, b)));
-    let forward_overlap = { pairs }.any(|(a, b)| overlap(a, b));
-    !forward_overlap
-        && !backward
+    let zones: Vec<Zone> = zones.into_values().collect();
+    for (place, zone) in zones.iter().enumerate() {
+        if zones[..place]
             .iter()
-            .any(|b| forward.iter().any(|f| inside(b, f)))
+            .any(|other| zone.conflicts_with(other))
+        {
+            return false;
+        }
+    }
+    true
 }
 
 /// Histories written by hand: `r` or `w`, value, start, end.
 fn by_hand(history: &[(char, u32, u64, u64)]) -> Vec<Op> {
-    let op = |(at, &(what, version, start, end)): (usize, &(char, u32, u64, u64))| Op {
-        client: at.to_string(),
-        writes: what == 'w',
-        key: "k".to_owned(),
-        value: if version == 0 {
-            String::new()
-        } else {
-            version.to_string()
-        },
-        start,
-        end,
-        version,
-        reported: Default::default(),
-    };
-    history.iter().enumerate().map(op).collect()
+    let mut ops = Vec::new();
+    for &(what, version, start, end) in history {
+        let value = match version {
+            0 => String::new(),
+            _ => version.to_string(),
+        };
+        ops.push(Op {
+            client: ops.len().to_string(),
+            writes: what == 'w',
+            key: "k".to_owned(),
+            value,
+            start,
+            end,
+            version,
+            reported: Reported::default(),
+        });
+    }
+    ops
 }
 
 /// Each of these has a valid order, such as write 1, read 1, write 2, read 2.

@@ -1,11 +1,9 @@
-//! `edgelag history verify`, compared with the naive checker and with a search through all orders and all
-//! subsets.
+//! `edgelag history verify`, compared with the naive checker and with a search through all orders
+//! and all subsets.
 
 mod by_hand;
 mod command;
 mod damaged;
-
-use std::collections::BTreeSet;
 
 use edgelag_measurements::{Finding, History, verify};
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
@@ -14,7 +12,7 @@ use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
-use super::checker::{Op, broken, is_linearizable, parse};
+use super::checker::{Op, Reported, broken, is_linearizable, parse};
 use super::{NO_DELETES, failure, with_users};
 use crate::generator::part::fields;
 use crate::generator::policy::{self, Reads};
@@ -40,10 +38,8 @@ fn csv(history: &str) -> String {
         } else {
             (end, "ok")
         };
-        csv += &format!(
-            "{client},{op},{key},{},{start},{end},{ok},{version}\n",
-            value.replace('-', "")
-        );
+        let value = value.replace('-', "");
+        csv += &format!("{client},{op},{key},{value},{start},{end},{ok},{version}\n");
     }
 
     csv
@@ -51,20 +47,24 @@ fn csv(history: &str) -> String {
 
 /// The same operations for the naive checker.
 fn ops(history: &str) -> Vec<Op> {
-    let op = |line: &str| {
+    let mut ops = Vec::new();
+    for line in csv(history).lines().skip(1) {
         let cells: Vec<&str> = line.split(',').collect();
-        Op {
-            client: cells[0].to_owned(),
-            writes: cells[1] != "read",
-            key: cells[2].to_owned(),
-            value: cells[3].to_owned(),
-            start: cells[4].parse().unwrap(),
-            end: cells[5].parse().unwrap_or(NEVER),
-            version: cells[7].parse().unwrap_or(0),
-            reported: (String::new(), String::new(), BTreeSet::new()),
-        }
-    };
-    csv(history).lines().skip(1).map(op).collect()
+        let [client, op, key, value, start, end, _, version] = cells[..] else {
+            panic!("{line}")
+        };
+        ops.push(Op {
+            client: client.to_owned(),
+            writes: op != "read",
+            key: key.to_owned(),
+            value: value.to_owned(),
+            start: start.parse().unwrap(),
+            end: end.parse().unwrap_or(NEVER),
+            version: version.parse().unwrap_or(0),
+            reported: Reported::default(),
+        });
+    }
+    ops
 }
 
 fn findings(csv: &str) -> Vec<Finding> {
@@ -82,14 +82,33 @@ fn positions(finding: &Finding) -> Vec<usize> {
     positions
 }
 
-/// The definition of linearizability: tries all orders of the operations on one key.
+/// The definition of linearizability: tries all orders of the operations on one key, which has this
+/// value before them.
 fn has_order(rest: &[&Op], value: &str) -> bool {
-    rest.iter().all(|op| op.end == NEVER)
-        || rest.iter().enumerate().any(|(at, op)| {
-            let is_next =
-                rest.iter().all(|other| other.end >= op.start) && (op.writes || op.value == value);
-            is_next && has_order(&[&rest[..at], &rest[at + 1..]].concat(), &op.value)
-        })
+    if rest.iter().all(|op| op.end == NEVER) {
+        return true;
+    }
+
+    for (at, op) in rest.iter().enumerate() {
+        let may_be_next = rest.iter().all(|other| other.end >= op.start);
+        if may_be_next && (op.writes || op.value == value) {
+            let others = [&rest[..at], &rest[at + 1..]].concat();
+            if has_order(&others, &op.value) {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+/// Whether a read can have returned this write: it has the value, has begun in time, and no write
+/// of the same value lies wholly between the two.
+fn is_source(all: &[Op], write: &Op, read: &Op) -> bool {
+    let writes_the_value = |op: &Op| op.writes && op.key == read.key && op.value == read.value;
+    let is_replaced = all
+        .iter()
+        .any(|op| writes_the_value(op) && write.end < op.start && op.end < read.start);
+    !read.writes && writes_the_value(write) && write.start <= read.end && !is_replaced
 }
 
 /// Whether some operations prove a violation. For linearizability they must include the writes that
@@ -99,38 +118,31 @@ fn proves(all: &[Op], part: &[usize], guarantee: &str) -> bool {
     if guarantee != "linearizability" {
         return broken(&ops).iter().any(|broken| broken.contains(guarantee));
     }
-    let is_source = |write: &Op, read: &Op| {
-        let is_equal = |op: &Op| op.writes && op.key == read.key && op.value == read.value;
-        let is_replaced = all
-            .iter()
-            .any(|op| is_equal(op) && write.end < op.start && op.end < read.start);
-        !read.writes && is_equal(write) && write.start <= read.end && !is_replaced
-    };
 
-    let lacks = |at: usize| !part.contains(&at) && ops.iter().any(|read| is_source(&all[at], read));
-    let has_order = |key| {
-        has_order(
-            &ops.iter().filter(|op| op.key == key).collect::<Vec<_>>(),
-            "",
-        )
-    };
-    !(0..all.len()).any(lacks) && !ops.iter().all(|op| has_order(op.key.as_str()))
+    for (at, write) in all.iter().enumerate() {
+        if !part.contains(&at) && ops.iter().any(|read| is_source(all, write, read)) {
+            return false;
+        }
+    }
+    ops.iter().any(|op| {
+        let of_key: Vec<&Op> = ops.iter().filter(|other| other.key == op.key).collect();
+        !has_order(&of_key, "")
+    })
 }
 
 /// The size of the smallest subset of the operations at `among` that proves a violation.
 fn smallest(all: &[Op], among: &[usize], guarantee: &str) -> Option<usize> {
-    let subset = |bits: u32| {
-        (0..among.len())
-            .filter(move |at| bits >> at & 1 == 1)
-            .map(|at| among[at])
-            .collect()
-    };
-    let mut subsets: Vec<Vec<usize>> = (0..1 << among.len()).map(subset).collect();
+    let mut subsets: Vec<Vec<usize>> = vec![Vec::new()];
+    for &place in among {
+        for mut subset in subsets.clone() {
+            subset.push(place);
+            subsets.push(subset);
+        }
+    }
+
     subsets.sort_by_key(Vec::len);
-    subsets
-        .iter()
-        .find(|part| proves(all, part, guarantee))
-        .map(Vec::len)
+    let first = subsets.iter().find(|part| proves(all, part, guarantee))?;
+    Some(first.len())
 }
 
 /// What an operation of a random history writes or reads.
@@ -185,10 +197,8 @@ fn random_history(index: u64, repeats: bool, has_versions: bool) -> String {
             };
             let last = writes[writes.len() - 1];
             let any = *writes.choose(&mut rng).unwrap();
-            (
-                "r",
-                *[initial, last, last, any, any].choose(&mut rng).unwrap(),
-            )
+            let returned = *[initial, last, last, any, any].choose(&mut rng).unwrap();
+            ("r", returned)
         };
 
         let value = match written.value {
@@ -219,11 +229,13 @@ fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
         let history = random_history(index, repeats, has_versions);
         let all = ops(&history);
         let every: Vec<usize> = (0..all.len()).collect();
-        for (at, finding) in findings(&csv(&history))
-            .iter()
-            .enumerate()
-            .take(if has_versions { 5 } else { 1 })
-        {
+        let mut findings = findings(&csv(&history));
+        if !has_versions {
+            // Only linearizability, the first, is always decided without them.
+            findings.truncate(1);
+        }
+
+        for (at, finding) in findings.iter().enumerate() {
             let name = finding.name();
             let witness = positions(finding);
             assert_eq!(finding.undecided, None, "{name}: {history}");
@@ -256,80 +268,77 @@ fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
     );
 }
 
+/// Adds the history with the versions of each order of its writes that begins with those at `done`
+/// and agrees with their times.
+fn add_orders(all: &[Op], done: &[usize], orders: &mut Vec<Vec<Op>>) {
+    let rest: Vec<usize> = (0..all.len())
+        .filter(|at| all[*at].writes && !done.contains(at))
+        .collect();
+    if rest.is_empty() {
+        let mut numbered = all.to_vec();
+        for op in &mut numbered {
+            let place = done.iter().position(|&at| all[at].value == op.value);
+            op.version = place.map_or(0, |place| place as u32 + 1);
+        }
+        orders.push(numbered);
+    }
+
+    for &next in &rest {
+        if rest.iter().all(|&other| all[other].end >= all[next].start) {
+            add_orders(all, &[done, &[next]].concat(), orders);
+        }
+    }
+}
+
 /// The naive checker judges each order of the writes that agrees with their times. A violation must
 /// be in all of them, and a guarantee that holds needs one without a violation.
 #[test]
 fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
-    fn orders(done: &mut Vec<usize>, all: &[Op], found: &mut Vec<Vec<Op>>) {
-        let rest: Vec<usize> = (0..all.len())
-            .filter(|at| all[*at].writes && !done.contains(at))
-            .collect();
-        if rest.is_empty() {
-            let version = |op: &Op| {
-                done.iter()
-                    .position(|&at| all[at].value == op.value)
-                    .map_or(0, |at| at + 1)
-            };
-            found.push(
-                all.iter()
-                    .map(|op| Op {
-                        version: version(op) as u32,
-                        ..op.clone()
-                    })
-                    .collect(),
-            );
-        }
-
-        for &next in rest
-            .iter()
-            .filter(|&&at| rest.iter().all(|&other| all[other].end >= all[at].start))
-        {
-            done.push(next);
-            orders(done, all, found);
-            done.pop();
-        }
-    }
-
-    let mut verdicts = [0; 3];
+    let mut undecided = 0;
+    let mut held = 0;
+    let mut violated = 0;
     for index in 0..600 {
         let history = random_history(index, false, false);
         let all = ops(&history);
-        let mut possible = Vec::new();
-        orders(&mut Vec::new(), &all, &mut possible);
-        let findings = findings(&csv(&history));
-        let judged: Vec<_> = possible.iter().map(|ops| broken(ops)).collect();
+        let mut orders = Vec::new();
+        add_orders(&all, &[], &mut orders);
+        let judged: Vec<_> = orders.iter().map(|ops| broken(ops)).collect();
 
-        for finding in &findings[1..] {
-            let mut violated = judged
+        for finding in &findings(&csv(&history))[1..] {
+            let name = finding.name();
+            let is_always_violated = judged
                 .iter()
-                .map(|ops| ops.iter().any(|it| it.contains(finding.name())));
-            match (finding.violations, finding.undecided) {
-                (0, Some(_)) => verdicts[0] += 1,
-                (0, None) => {
-                    assert!(
-                        violated.any(|it| !it) || touches(&history),
-                        "{}: {history}",
-                        finding.name()
-                    );
-                    verdicts[1] += 1;
-                }
-                _ => {
-                    assert!(violated.all(|it| it), "{}: {history}", finding.name());
-                    verdicts[2] += 1;
-                }
+                .all(|order| order.iter().any(|broken| broken.contains(name)));
+
+            if finding.violations > 0 {
+                assert!(is_always_violated, "{name}: {history}");
+                violated += 1;
+            } else if finding.undecided.is_none() {
+                assert!(!is_always_violated || touches(&all), "{name}: {history}");
+                held += 1;
+            } else {
+                undecided += 1;
             }
         }
     }
 
-    assert!(verdicts.iter().all(|&count| count > 20), "{verdicts:?}");
+    assert!(
+        undecided > 20 && held > 20 && violated > 20,
+        "{undecided} undecided, {held} held, {violated} violated"
+    );
 }
 
 /// Whether an operation begins when another one of its client ends. Without versions, they may
 /// count as overlapping.
-fn touches(history: &str) -> bool {
-    let all = ops(history);
-    let pairs = (0..all.len()).flat_map(|a| (0..all.len()).map(move |b| (a, b)));
-    { pairs }.any(|(a, b)| a != b && all[a].client == all[b].client && all[a].end == all[b].start)
+fn touches(all: &[Op]) -> bool {
+    for (place, op) in all.iter().enumerate() {
+        for (other_place, other) in all.iter().enumerate() {
+            if place != other_place && op.client == other.client && op.end == other.start {
+                return true;
+            }
+        }
+    }
+    false
 }
 
 /// The history of a trial, as CSV with the verdicts of the simulation.

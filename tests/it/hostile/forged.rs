@@ -4,12 +4,13 @@ use std::fs;
 
 use edgelag_command::JournalHeader;
 use edgelag_command::args::Shard;
-use edgelag_core::observe::{Observations, SpreadSample};
+use edgelag_core::base::LocationIx;
+use edgelag_core::observe::Observations;
 use edgelag_experiment::{CaseId, decode, encode};
 use sha2::{Digest, Sha256};
 use snapbox::str;
 
-use crate::edgelag::Folder;
+use crate::edgelag::{Folder, Ran};
 use crate::snapshot::assert_text;
 
 const JOURNAL: &str = "results/s-shards/1-of-1/trials.edgelag";
@@ -26,55 +27,64 @@ fn entries(bytes: &[u8]) -> Vec<Vec<u8>> {
     entries
 }
 
+/// A trial file with these entries, each with its length and checksum.
 fn joined(entries: &[Vec<u8>]) -> Vec<u8> {
-    let entry = |bytes: &Vec<u8>| {
-        let length = (bytes.len() as u64).to_le_bytes();
+    let mut bytes = Vec::new();
+    for entry in entries {
+        let length = (entry.len() as u64).to_le_bytes();
         let checksum = Sha256::new()
             .chain_update(length)
-            .chain_update(bytes)
+            .chain_update(entry)
             .finalize();
-        [b"edgelag1", &length[..], &checksum[..16], bytes].concat()
-    };
-    entries.iter().flat_map(entry).collect()
+        bytes.extend([b"edgelag1", &length[..], &checksum[..16], entry].concat());
+    }
+    bytes
 }
 
-/// A shard and its entries, starting with the header.
-fn shard() -> (Folder, Vec<Vec<u8>>) {
-    let folder = Folder::empty().file("s.toml", crate::sweep::FOUR);
-    folder.edgelag("run s.toml -q --shard 1/1").run().exits(0);
-    let entries = entries(&folder.bytes(JOURNAL));
-    (folder, entries)
+/// The only shard of a run, as the program has written it.
+struct SavedShard {
+    folder: Folder,
+    /// The header, and then the trials.
+    entries: Vec<Vec<u8>>,
 }
 
-/// Merges shares after replacing one entry.
-fn merge_with(
-    (folder, entries): &(Folder, Vec<Vec<u8>>),
-    at: usize,
-    entry: Vec<u8>,
-) -> crate::edgelag::Ran {
-    let mut entries = entries.clone();
-    entries[at] = entry;
-    fs::write(folder.at(JOURNAL), joined(&entries)).unwrap();
-    folder.edgelag("report results/s-shards -q").run()
+impl SavedShard {
+    fn new() -> SavedShard {
+        let folder = Folder::empty().file("s.toml", crate::sweep::FOUR);
+        folder.edgelag("run s.toml -q --shard 1/1").run().exits(0);
+        let entries = entries(&folder.bytes(JOURNAL));
+        SavedShard { folder, entries }
+    }
+
+    fn header(&self) -> JournalHeader {
+        postcard::from_bytes(&self.entries[0]).unwrap()
+    }
+
+    fn report_with_header(&self, header: &JournalHeader) -> Ran {
+        self.report_with_entry(0, postcard::to_stdvec(header).unwrap())
+    }
+
+    /// Runs `report` after replacing one entry.
+    fn report_with_entry(&self, position: usize, entry: Vec<u8>) -> Ran {
+        let mut entries = self.entries.clone();
+        entries[position] = entry;
+        fs::write(self.folder.at(JOURNAL), joined(&entries)).unwrap();
+        self.folder.edgelag("report results/s-shards -q").run()
+    }
 }
 
 /// The scenario name determines the results folder, so it must not lead outside `results`.
 #[test]
 fn a_share_cannot_choose_the_results_folder() {
-    let shard = shard();
-    let header: JournalHeader = postcard::from_bytes(&shard.1[0]).unwrap();
-    for scenario in [
-        "../outside",
-        "..",
-        "",
-        "a/b",
-        shard.0.at("outside").to_str().unwrap(),
-    ] {
-        let forged = JournalHeader {
+    let shard = SavedShard::new();
+    let absolute = shard.folder.at("outside");
+
+    for scenario in ["../outside", "..", "", "a/b", absolute.to_str().unwrap()] {
+        let ran = shard.report_with_header(&JournalHeader {
             scenario: scenario.to_owned(),
-            ..header.clone()
-        };
-        let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());
+            ..shard.header()
+        });
+
         let errors = ran.exits(2).prints_nothing().stderr();
         let name = format!("`{scenario}`");
         assert_text(
@@ -85,21 +95,19 @@ error: `[NAME]` is not a valid folder name
 
 "#]],
         );
-        assert_eq!(shard.0.names("."), ["results", "s.toml"], "{scenario}");
-        assert_eq!(shard.0.names("results"), ["s-shards"], "{scenario}");
+        assert_eq!(shard.folder.names("."), ["results", "s.toml"], "{scenario}");
+        assert_eq!(shard.folder.names("results"), ["s-shards"], "{scenario}");
     }
 }
 
 #[test]
 fn invalid_shares_are_refused() {
-    let shard = shard();
-    let header: JournalHeader = postcard::from_bytes(&shard.1[0]).unwrap();
+    let shard = SavedShard::new();
     for (number, count) in [(0, 0), (0, 1), (2, 1), (1, u32::MAX)] {
-        let forged = JournalHeader {
+        let ran = shard.report_with_header(&JournalHeader {
             shard: Some(Shard { number, count }),
-            ..header.clone()
-        };
-        let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());
+            ..shard.header()
+        });
         ran.exits(2).stderr_eq(str![[r#"
 error: results/s-shards/1-of-1/trials.edgelag is damaged, or is not a file of saved trials
   = help: move or delete it, and run this shard again
@@ -111,11 +119,11 @@ error: results/s-shards/1-of-1/trials.edgelag is damaged, or is not a file of sa
 /// Control characters are escaped.
 #[test]
 fn names_in_a_share_are_escaped() {
-    let shard = shard();
-    let header: JournalHeader = postcard::from_bytes(&shard.1[0]).unwrap();
-    fs::create_dir(shard.0.at("results/s-shards/other")).unwrap();
-    let other = "results/s-shards/other/trials.edgelag";
-    fs::write(shard.0.at(other), joined(&shard.1)).unwrap();
+    let shard = SavedShard::new();
+    let header = shard.header();
+    let other = shard.folder.at("results/s-shards/other");
+    fs::create_dir(&other).unwrap();
+    fs::write(other.join("trials.edgelag"), joined(&shard.entries)).unwrap();
 
     let title = "\u{1b}]0;title\u{7}\u{9b}31m".to_owned();
     for forged in [
@@ -132,7 +140,7 @@ fn names_in_a_share_are_escaped() {
             ..header
         },
     ] {
-        let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap()).exits(2);
+        let ran = shard.report_with_header(&forged).exits(2);
         let is_harmless = ran.stderr().chars().all(|c| c == '\n' || !c.is_control());
         assert!(is_harmless, "{:?}", ran.stderr());
     }
@@ -146,74 +154,57 @@ fn forged<T: serde::de::DeserializeOwned>(like: &impl serde::Serialize) -> T {
 /// Invalid dimensions, which would cause a panic.
 #[test]
 fn trials_with_invalid_dimensions_are_refused() {
-    let shard = shard();
-    let (case, trial, honest): (CaseId, u32, Observations) = decode(&shard.1[1]).unwrap();
-    let change = |change: &dyn Fn(&mut Observations)| {
-        let mut trial = honest.clone();
-        change(&mut trial);
-        trial
-    };
-    let (no_slices, nanos): (Vec<u64>, u64) = (Vec::new(), 1_000);
+    const SLICE_NANOS: u64 = 1_000;
+    const NO_SLICES: &[u64] = &[];
 
-    for (what, forged) in [
-        ("no namespace", change(&|trial| trial.namespaces.clear())),
-        (
-            "a place too few",
-            change(&|trial| drop(trial.namespaces[0].locations.pop())),
-        ),
-        (
-            "coarse for fine",
-            change(&|trial| {
-                let place = trial.namespaces[0]
-                    .locations
-                    .iter()
-                    .flatten()
-                    .next()
-                    .unwrap()
-                    .clone();
-                trial.namespaces[0].all = *place;
-            }),
-        ),
-        (
-            "no slices",
-            change(&|trial| trial.namespaces[0].timeline = forged(&(nanos, 1.0f64, &no_slices))),
-        ),
-        (
-            "a pulse",
-            change(&|trial| {
-                trial.namespaces[0].fine_timeline = Some(forged(&(nanos, nanos, &no_slices)));
-            }),
-        ),
-        (
-            "a fault",
-            change(&|trial| trial.faults = forged(&Vec::from([(7u16, 0u64, 1u64)]))),
-        ),
-        (
-            "a write from nowhere",
-            change(&|trial| {
-                let mut write = trial.namespaces[0].spread.by_time_taken()[0].clone();
-                write.from = edgelag_core::base::LocationIx(77);
-                let spread: SpreadSample = forged(&Vec::from([write]));
-                trial.namespaces[0].spread = spread;
-            }),
-        ),
-    ] {
-        let ran = merge_with(&shard, 1, encode(case, trial, &forged));
+    let shard = SavedShard::new();
+    let (case, number, honest): (CaseId, u32, Observations) = decode(&shard.entries[1]).unwrap();
+    let assert_refused = |what: &str, forge: fn(&mut Observations)| {
+        let mut trial = honest.clone();
+        forge(&mut trial);
+
+        let ran = shard.report_with_entry(1, encode(case, number, &trial));
+        let errors = ran.stderr();
         assert!(
-            ran.stderr().contains("does not match its scenario"),
-            "{what}: {}",
-            ran.stderr()
+            errors.contains("does not match its scenario"),
+            "{what}: {errors}"
         );
         ran.exits(2).prints_nothing();
-    }
+    };
 
-    merge_with(&shard, 1, encode(case, trial, &honest)).exits(0);
+    assert_refused("no namespace", |trial| trial.namespaces.clear());
+    assert_refused("a place too few", |trial| {
+        trial.namespaces[0].locations.pop();
+    });
+    assert_refused("coarse for fine", |trial| {
+        let namespace = &mut trial.namespaces[0];
+        let location = namespace.locations.iter().flatten().next().unwrap();
+        namespace.all = *location.clone();
+    });
+    assert_refused("no slices", |trial| {
+        trial.namespaces[0].timeline = forged(&(SLICE_NANOS, 1.0f64, NO_SLICES));
+    });
+    assert_refused("a pulse", |trial| {
+        trial.namespaces[0].fine_timeline = Some(forged(&(SLICE_NANOS, SLICE_NANOS, NO_SLICES)));
+    });
+    assert_refused("a fault", |trial| {
+        trial.faults = forged(&Vec::from([(7u16, 0u64, 1u64)]));
+    });
+    assert_refused("a write from nowhere", |trial| {
+        let mut write = trial.namespaces[0].spread.by_time_taken()[0].clone();
+        write.from = LocationIx(77);
+        trial.namespaces[0].spread = forged(&Vec::from([write]));
+    });
+
+    shard
+        .report_with_entry(1, encode(case, number, &honest))
+        .exits(0);
 }
 
 /// Of three copies of a shard, the one in the middle lacks the trial in which the others differ.
 #[test]
 fn copies_of_a_shard_must_agree_whatever_lies_between_them() {
-    let (folder, entries) = shard();
+    let SavedShard { folder, entries } = SavedShard::new();
     let (case, trial, mut observations) = decode(&entries[1]).unwrap();
     observations.fingerprint ^= 1;
     let changed = [entries[0].clone(), encode(case, trial, &observations)];

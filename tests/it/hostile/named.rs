@@ -91,8 +91,7 @@ fn the_command_for_another_run_works_for_odd_names() {
         let folder = Folder::empty().file(name, SMALL);
         folder.edgelag("run -q -o out --").arg(name).run().exits(0);
         let before = folder.results("out");
-        let manifest: serde_json::Value =
-            serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+        let manifest = folder.json("out/run.json");
         let command = manifest["command"]
             .as_str()
             .unwrap()

@@ -36,68 +36,86 @@ fn is_stale(record: &Record) -> bool {
     matches!(record.outcome, Outcome::Read { behind, .. } if behind > 0)
 }
 
+fn is_done(record: &Record) -> bool {
+    record.status() == Status::Done
+}
+
 fn share(records: &[&Record], is_hit: impl Fn(&Record) -> bool) -> f64 {
     records.iter().filter(|record| is_hit(record)).count() as f64 / records.len() as f64
+}
+
+fn history() -> History {
+    let (_, history) = record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
+    history
 }
 
 #[test]
 fn shares_match_the_history() {
     let found = run(USERS);
-    let (_, History { records, .. }) =
-        record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
-    let started: Vec<&Record> = records.iter().filter(|record| record.measured).collect();
+    let history = history();
+    let reads: Vec<&Record> = history
+        .records
+        .iter()
+        .filter(|record| record.measured && !record.writes() && is_done(record))
+        .collect();
 
-    let is_answered_read = |record: &&Record| !record.writes() && record.status() == Status::Done;
-    let reads: Vec<&Record> = started.into_iter().filter(is_answered_read).collect();
     let not_found = share(&reads, |record| record.version.is_absent());
     assert_eq!(found.read("not_found", "rate").value, not_found);
+    assert!(not_found > 0.1, "{not_found}");
 
     // The hottest 1 % of 200 keys are the first two.
     let (hot, others): (Vec<&Record>, Vec<&Record>) =
         reads.into_iter().partition(|record| record.key.0 < 2);
-    let rates = [share(&hot, is_stale), share(&others, is_stale)];
-    assert_eq!(found.read("hot_keys_stale_rate", "rate").value, rates[0]);
-    assert_eq!(found.read("other_keys_stale_rate", "rate").value, rates[1]);
-    assert!(
-        not_found > 0.1 && rates[0] > 2.0 * rates[1],
-        "{not_found} {rates:?}"
+    let hot_rate = share(&hot, is_stale);
+    let other_rate = share(&others, is_stale);
+    assert_eq!(found.read("hot_keys_stale_rate", "rate").value, hot_rate);
+    assert_eq!(
+        found.read("other_keys_stale_rate", "rate").value,
+        other_rate
     );
+    assert!(hot_rate > 2.0 * other_rate, "{hot_rate} {other_rate}");
 }
 
 /// A read-back begins exactly one second after the answer to a write of the same user.
 #[test]
 fn read_backs_match_the_history() {
     let found = run(USERS);
-    let (_, history) = record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
+    let history = history();
     let after = Span::from_nanos(1_000_000_000);
-    let writes = history
-        .records
-        .iter()
-        .filter(|record| record.writes() && record.status() == Status::Done);
-    let read_backs = writes.filter_map(|write| {
-        let is_read_back = |read: &&Record| {
-            (read.client, read.key, read.begun) == (write.client, write.key, write.ended + after)
-        };
-        let read = history.records.iter().find(is_read_back)?;
-        (read.measured && read.status() == Status::Done).then_some(read.version < write.version)
-    });
 
-    let read_backs: Vec<bool> = read_backs.collect();
-    let stale = read_backs.iter().filter(|&&is_stale| is_stale).count();
-    assert_eq!(
-        found.read("stale_read_backs", "rate").value,
-        stale as f64 / read_backs.len() as f64
-    );
+    let mut read_backs = 0;
+    let mut stale = 0;
+    for write in &history.records {
+        if !write.writes() || !is_done(write) {
+            continue;
+        }
+        let read_back = history.records.iter().find(|read| {
+            read.client == write.client
+                && read.key == write.key
+                && read.begun == write.ended + after
+        });
+        if let Some(read) = read_back.filter(|read| read.measured && is_done(read)) {
+            read_backs += 1;
+            stale += u32::from(read.version < write.version);
+        }
+    }
+
+    let expected = f64::from(stale) / f64::from(read_backs);
+    assert_eq!(found.read("stale_read_backs", "rate").value, expected);
     assert!(stale > 100, "{stale}");
     assert!(found.read("stale_for", "max").value >= after.as_secs_f64());
+}
 
-    let violations = history.records.iter().zip(history.violations());
-    let went_back = violations.filter(|(record, broken)| {
-        record.measured
-            && record.status() == Status::Done
-            && broken.contains(Guarantee::MonotonicReads)
-    });
-    assert_eq!(found.read("step_back", "mean").n, went_back.count() as u64);
+#[test]
+fn steps_back_match_the_history() {
+    let history = history();
+    let mut went_back = 0;
+    for (record, broken) in history.records.iter().zip(history.violations()) {
+        if record.measured && is_done(record) && broken.contains(Guarantee::MonotonicReads) {
+            went_back += 1;
+        }
+    }
+    assert_eq!(run(USERS).read("step_back", "mean").n, went_back);
 }
 
 /// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at

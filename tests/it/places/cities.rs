@@ -4,89 +4,57 @@
 use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::load;
+use crate::lab::load_with;
 use crate::snapshot::assert_text;
 
-/// The locations of the first clients of the small scenario and their rates, after text
-/// replacements.
-fn rates(replacements: &[(&str, &str)]) -> Vec<(String, f64)> {
-    let text = replacements
+/// The edges of the small scenario.
+const EDGES: &str = r#"edges = ["FRA", "SIN"]"#;
+
+/// The locations of the clients of the small scenario with these settings, and the rate of each.
+fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
+    let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
+    let case = load_with(SMALL, &settings).cases.remove(0);
+    case.populations[0]
+        .streams
         .iter()
-        .fold(SMALL.to_owned(), |text, (from, to)| {
-            assert!(text.contains(from), "{from} is not in the small scenario");
-            text.replace(from, to)
-        });
-    let case = load(&text).cases.remove(0);
-    let streams = case.populations[0].streams.iter();
-    streams
         .map(|stream| {
             (
                 case.locations[stream.location].name.clone(),
                 stream.per_second,
             )
         })
-        .collect()
+        .unzip()
 }
 
 /// A city, the code of a metropolitan area and another airport stand for their locations, wherever
 /// a scenario names one.
 #[test]
 fn cities_name_locations() {
-    let edges = "edges = [\"FRA\", \"SIN\"]";
-    let found = rates(&[
-        (edges, "edges = [\"london\", \"nyc\", \"HND\"]"),
-        (
-            "replicas = [\"FRA\", \"IAD\", \"SIN\"]",
-            "replicas = [\"Frankfurt\", \"Washington\", \"Singapore\"]",
-        ),
-        (
-            "quorum = { r = 1, w = 2 }",
-            "primary-backup = { primary = \"Frankfurt\" }",
-        ),
-        (
-            "arrivals.poisson",
-            "weights.each = { LON = 1, \"New York\" = 2, NRT = 1 }\narrivals.poisson",
-        ),
-        (
-            "seed = 7",
-            "seed = 7\nrequire = ['stale_rate{location=\"Tokyo\"} < 10%']",
-        ),
+    let (locations, rates) = locations_and_rates(&[
+        "locations.edges = ['london', 'nyc', 'HND']",
+        "namespace.kv.replicas = ['Frankfurt', 'Washington', 'Singapore']",
+        "namespace.kv.replication = { primary-backup = { primary = 'Frankfurt' } }",
+        "client.users.weights.each = { LON = 1, 'New York' = 2, NRT = 1 }",
+        r#"require = ['stale_rate{location="Tokyo"} < 10%']"#,
     ]);
 
-    assert_eq!(
-        found,
-        [
-            ("LHR".to_owned(), 5.0),
-            ("JFK".to_owned(), 10.0),
-            ("NRT".to_owned(), 5.0)
-        ]
-    );
+    assert_eq!(locations, ["LHR", "JFK", "NRT"]);
+    assert_eq!(rates, [5.0, 10.0, 5.0]);
 }
 
 /// 20 operations per second, split by hand in proportion to the 18,804, 9,304 and 37,393 thousand
 /// people that the UN gives for 2020. JFK and EWR share the population of New York.
 #[test]
 fn weights_follow_the_population() {
-    let edges = "edges = [\"FRA\", \"SIN\"]";
-    let weights = (
-        "arrivals.poisson",
-        "weights = \"population\"\narrivals.poisson",
-    );
-    let found = rates(&[
-        (edges, "edges = [\"JFK\", \"LHR\", \"NRT\", \"EWR\"]"),
-        weights,
+    let (_, rates) = locations_and_rates(&[
+        "locations.edges = ['JFK', 'LHR', 'NRT', 'EWR']",
+        "client.users.weights = 'population'",
     ]);
-    let total = 18_804.0 + 9_304.0 + 37_393.0;
 
-    for ((name, rate), thousands) in
-        found
-            .iter()
-            .zip([18_804.0 / 2.0, 9_304.0, 37_393.0, 18_804.0 / 2.0])
-    {
-        assert!(
-            (rate - 20.0 * thousands / total).abs() < 1e-9,
-            "{name}: {rate}"
-        );
+    let thousands = [18_804.0 / 2.0, 9_304.0, 37_393.0, 18_804.0 / 2.0];
+    let total: f64 = thousands.iter().sum();
+    for (rate, people) in rates.iter().zip(thousands) {
+        assert!((rate - 20.0 * people / total).abs() < 1e-9, "{rates:?}");
     }
 }
 
@@ -94,9 +62,8 @@ fn weights_follow_the_population() {
 /// Paulo, Mexico City.
 #[test]
 fn edges_can_be_the_largest_cities() {
-    let found = rates(&[("edges = [\"FRA\", \"SIN\"]", "edges = { top = 5 }")]);
-    let names: Vec<&str> = found.iter().map(|(name, _)| name.as_str()).collect();
-    assert_eq!(names, ["NRT", "DEL", "PVG", "GRU", "MEX"]);
+    let (locations, _) = locations_and_rates(&["locations.edges = { top = 5 }"]);
+    assert_eq!(locations, ["NRT", "DEL", "PVG", "GRU", "MEX"]);
 }
 
 #[test]
@@ -105,9 +72,8 @@ fn invalid_cities_are_reported() {
         let folder = Folder::empty().file("s.toml", SMALL.replace(from, to));
         folder.edgelag("check s.toml").run().exits(2).stderr()
     };
-    let edges = "edges = [\"FRA\", \"SIN\"]";
     assert_text(
-        errors(edges, "edges = { top = 0 }"),
+        errors(EDGES, "edges = { top = 0 }"),
         str![[r#"
 error: `top` is 0; it must be from 1 to 340
  --> s.toml:6:9
@@ -118,7 +84,7 @@ error: `top` is 0; it must be from 1 to 340
 "#]],
     );
     assert_text(
-        errors(edges, "edges = { tops = 4 }"),
+        errors(EDGES, "edges = { tops = 4 }"),
         str![[r#"
 error: unknown key `tops`
  --> s.toml:6:11
@@ -136,7 +102,7 @@ error: unknown key `tops`
     let folder = Folder::empty().file(
         "s.toml",
         SMALL
-            .replace(edges, cloud)
+            .replace(EDGES, cloud)
             .replace("[client.users]", weights),
     );
     let refused = folder.edgelag("check s.toml").run().exits(2);
@@ -152,47 +118,40 @@ error: the population of `aws:eu-central-1` is unknown: it is no built-in edge c
 "#]]);
 }
 
+/// The output of `list places`.
+fn listed(filter: &str) -> String {
+    Folder::empty()
+        .edgelag(&format!("list places {filter}"))
+        .run()
+        .exits(0)
+        .stdout()
+}
+
+/// The first cell of each row of [`listed`].
+fn listed_codes(filter: &str) -> Vec<String> {
+    listed(filter)
+        .lines()
+        .skip(1)
+        .map_while(|row| row.split_whitespace().next())
+        .map(str::to_owned)
+        .collect()
+}
+
 /// A filter that equals a cell selects only those rows; otherwise a part of a cell suffices.
 #[test]
 fn places_are_listed() {
-    let folder = Folder::empty();
-    let codes = |filter: &str| -> Vec<String> {
-        let listed = folder
-            .edgelag(&format!("list places {filter}"))
-            .run()
-            .exits(0)
-            .stdout();
-        let rows = listed.lines().skip(1).take_while(|line| !line.is_empty());
-        rows.map(|line| {
-            line.split_whitespace()
-                .next()
-                .unwrap_or_default()
-                .to_owned()
-        })
-        .collect()
-    };
-
-    assert_eq!(codes("").len(), 344 + 108);
-    assert_eq!(codes("nyc"), ["JFK"]);
-    let people = |filter: &str| {
-        folder
-            .edgelag(&format!("list places {filter}"))
-            .run()
-            .exits(0)
-            .stdout()
-    };
-
+    assert_eq!(listed_codes("").len(), 344 + 108);
+    assert_eq!(listed_codes("nyc"), ["JFK"]);
+    assert!(listed_codes("london").contains(&"LHR".to_owned()));
     assert!(
-        people("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n")
-            && people("GND").contains(" ~4 k  ")
-    );
-    assert!(codes("london").contains(&"LHR".to_owned()));
-    assert!(
-        codes("DE").iter().all(|code| code != "ADL"),
+        !listed_codes("DE").contains(&"ADL".to_owned()),
         "Adelaide is not in Germany"
     );
 
-    folder
+    assert!(listed("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n"));
+    assert!(listed("GND").contains(" ~4 k  "));
+
+    Folder::empty()
         .edgelag("list places atlantis")
         .run()
         .exits(2)
@@ -203,9 +162,9 @@ error: no built-in location matches `atlantis`
 "#]]);
 }
 
-/// `--location` and the rows of a trace accept the same names as a scenario.
+/// `--location` accepts the same names as a scenario.
 #[test]
-fn explanations_and_traces_accept_cities() {
+fn explanations_accept_cities() {
     let folder = Folder::with_small();
     let explained = |location: &str| {
         folder
@@ -226,7 +185,10 @@ error: unknown location `London`
   = help: available: FRA, IAD, SIN
 
 "#]]);
+}
 
+#[test]
+fn traces_accept_cities() {
     let traffic = |rows: &str| {
         let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
         let text = SMALL.replace(poisson, "trace.file = \"t.csv\"");

@@ -1,18 +1,17 @@
 //! Worked examples of replicas that are cut off or lose their disks.
 
-use edgelag_core::base::Failure;
+use edgelag_core::base::Time;
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
-use indoc::indoc;
 
 use crate::generator::part::{Part, fields, set};
 use crate::generator::{Context, Feature, Scenarios, policy};
-use crate::lab::{count_stale, load, load_with_file};
+use crate::lab::{count_stale, load};
 use crate::scenario_text::scenario;
 
 /// Seconds since the start of the trial.
-fn seconds(time: edgelag_core::base::Time) -> f64 {
-    time.since(edgelag_core::base::Time::ZERO).as_secs_f64()
+fn seconds(time: Time) -> f64 {
+    time.since(Time::ZERO).as_secs_f64()
 }
 
 /// The leader of three replicas is cut off from 10 s to 20 s.
@@ -43,55 +42,34 @@ fn cut_off_leader() -> Scenario {
 /// requests outside are answered, and those at the old leader after the cut ends.
 #[test]
 fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
-    let scenario = cut_off_leader();
-    let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
-    let reads = |place: &str| -> Vec<(f64, Option<Failure>)> {
-        let at = scenario.cases[0]
-            .locations
-            .iter()
-            .position(|location| location.name == place);
-        let here = history
-            .records
-            .iter()
-            .filter(|record| Some(record.location.index()) == at && !record.writes());
-        here.map(|record| (seconds(record.begun), record.failure))
-            .collect()
-    };
-
-    let here = reads("a");
-    for &(begun, failure) in &here {
-        let answered = !(10.5..20.0).contains(&begun);
-        // Requests waiting at the old leader are forwarded to the new one when the cut ends.
-        let waits = (19.5..20.0).contains(&begun);
-        assert!(
-            waits || failure.is_none() == answered,
-            "{begun} {failure:?}"
-        );
-    }
-
-    let last_failure = |reads: &[(f64, Option<Failure>)]| {
-        reads
-            .iter()
-            .filter(|(_, failure)| failure.is_some())
-            .map(|&(begun, _)| begun)
-            .fold(0.0, f64::max)
-    };
-
-    let there = reads("b");
+    let case = &cut_off_leader().cases[0];
+    let (_, history) = record_trial(case, 0).expect("nothing waits");
     assert!(
-        there
-            .iter()
-            .any(|&(begun, failure)| failure.is_some() && begun > 10.0)
+        history.records.iter().all(|record| record.cause.is_none()),
+        "a read is stale"
     );
 
-    let healed = last_failure(&there);
-    assert!((10.5..12.15).contains(&healed), "{healed}");
-    let stale = history
-        .records
-        .iter()
-        .filter(|record| record.cause.is_some())
-        .count();
-    assert_eq!(stale, 0);
+    let mut last_failure_outside: f64 = 0.0;
+    for read in history.records.iter().filter(|record| !record.writes()) {
+        let begun = seconds(read.begun);
+        let has_failed = read.failure.is_some();
+        if case.locations[read.location].name == "a" {
+            // Requests waiting at the old leader are forwarded to the new one when the cut ends.
+            let may_wait = (19.5..20.0).contains(&begun);
+            let has_no_lease = (10.5..20.0).contains(&begun);
+            assert!(
+                may_wait || has_failed == has_no_lease,
+                "{begun} {:?}",
+                read.failure
+            );
+        } else if has_failed {
+            last_failure_outside = last_failure_outside.max(begun);
+        }
+    }
+    assert!(
+        (10.5..12.15).contains(&last_failure_outside),
+        "{last_failure_outside}"
+    );
 }
 
 /// One replica is cut off from 4 s to 7 s and loses its disk at 6 s. All others are up. With W ≥ 2,
@@ -157,16 +135,6 @@ fn lost_disk(context: &Context) -> Part {
 #[test]
 fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
     // `r3` is a little farther from the readers, or it would get half of their reads.
-    let round_trips = indoc! {"
-        from,to,rtt_ms
-        r1,r2,11
-        r1,r3,69
-        r1,r4,78
-        r2,r3,1
-        r2,r4,1
-        r3,r4,2
-    "};
-
     for policy in [
         "primary-backup = { primary = 'r1', ",
         "consensus = { leader = 'r1', reads = 'local', ",
@@ -186,7 +154,7 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
                 "what.link-down = { from = 'r2', to = ['r1', 'r3'] }, at = '10s', for = '1h'",
             );
 
-        let scenario = load_with_file(&text.text(), round_trips);
+        let scenario = load(&text.text());
         let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
         for record in history.records.iter().filter(|record| !record.writes()) {
             let begun = seconds(record.begun);

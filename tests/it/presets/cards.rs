@@ -24,43 +24,41 @@ fn published_cards_are_current() {
     }
 }
 
+/// The note of the row of a table with which these lines begin.
+///
+/// Names of metrics may continue in the next line; a rule ends each row. A table ends with its
+/// notes, whose further lines are indented.
+fn note_of_first_row(lines: &[&str]) -> String {
+    let row_end = lines.iter().position(|line| line.starts_with('─'));
+    let row = lines[..row_end.unwrap_or(lines.len())].join(" ");
+    let (_, rest) = row.split_once(" [").expect("it has a note");
+    let (number, _) = rest.split_once(']').unwrap();
+
+    let mut from_note = lines
+        .iter()
+        .skip_while(|line| !line.starts_with(&format!("[{number}] ")));
+    let mut note = (*from_note.next().expect("the note exists")).to_owned();
+    for line in from_note.take_while(|line| line.starts_with("    ")) {
+        note.push(' ');
+        note.push_str(line.trim());
+    }
+    note
+}
+
 /// On the published cards, each figure that deviates by more than 20 % has a note with a reason,
 /// after the semicolon.
 #[test]
 fn each_large_deviation_has_a_reason() {
     let cards = published_cards();
-    let mut deviations = 0;
-
-    // Names of metrics may continue in the next line; a rule ends each row. A table ends with its
-    // notes, whose further lines are indented.
     let lines: Vec<&str> = cards.lines().collect();
-    for (at, line) in lines
-        .iter()
-        .enumerate()
-        .filter(|(_, line)| line.contains("  ! "))
-    {
-        let row: Vec<&str> = lines[at..]
-            .iter()
-            .take_while(|line| !line.starts_with('─'))
-            .copied()
-            .collect();
-        let row = row.join(" ");
-        let number = row
-            .split_once(" [")
-            .and_then(|(_, rest)| rest.split_once(']'))
-            .unwrap()
-            .0;
-        let notes = lines[at..]
-            .iter()
-            .skip_while(|note| !note.starts_with(&format!("[{number}] ")));
-        let note: Vec<&str> = notes
-            .enumerate()
-            .take_while(|(at, line)| *at == 0 || line.starts_with("    "))
-            .map(|(_, line)| line.trim())
-            .collect();
-        assert!(note.join(" ").contains("; "), "{line}\n{note:?}");
-        deviations += 1;
-    }
 
+    let mut deviations = 0;
+    for (at, line) in lines.iter().enumerate() {
+        if line.contains("  ! ") {
+            let note = note_of_first_row(&lines[at..]);
+            assert!(note.contains("; "), "{line}\n{note}");
+            deviations += 1;
+        }
+    }
     assert!(deviations > 0);
 }

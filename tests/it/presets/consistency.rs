@@ -1,9 +1,20 @@
 //! Presets of strongly consistent systems have no stale reads, and those of their weaker modes do.
 
-use edgelag_core::base::LocationIx;
-use edgelag_core::case::Case;
-
 use super::{find, load, show};
+
+/// Outages as TOML in which up to four replicas of a preset are down in turn. Each returns without
+/// the writes that it has missed.
+fn outages_in_turn(preset: &str) -> String {
+    let case = &load(find(preset), &[]).cases[0];
+    let mut outages = Vec::new();
+    for (&replica, second) in case.namespaces[0].placement.at.iter().zip([4, 11, 18, 25]) {
+        let name = &case.locations[replica].name;
+        outages.push(format!(
+            "{{ replicas = [{name:?}], at = '{second}s', for = '3s' }}"
+        ));
+    }
+    outages.join(", ")
+}
 
 /// Strong consistency: no read misses a write that was acknowledged before the read began.
 #[test]
@@ -27,45 +38,14 @@ fn strongly_consistent_presets_are_never_stale() {
     ];
 
     for name in strong {
-        // Each replica is down in turn, and returns without the writes that it has missed.
-        let scenario = load(find(name), &[]);
-        let Case {
-            namespaces,
-            locations,
-            ..
-        } = &scenario.cases[0];
-        let outage = |(at, replica): (usize, &LocationIx)| {
-            format!(
-                "{{ replicas = [{:?}], at = \"{}s\", for = \"3s\" }}",
-                locations[*replica].name,
-                4 + 7 * at
-            )
+        // The quorums of Riak are sloppy, so it promises nothing during outages.
+        let outages = match name {
+            "riak" => String::new(),
+            _ => outages_in_turn(name),
         };
+        let outages = format!("namespace.kv.outages=[{outages}]");
 
-        let outages: Vec<String> = namespaces[0]
-            .placement
-            .at
-            .iter()
-            .enumerate()
-            .take(4)
-            .map(outage)
-            .collect();
-
-        // The quorums of Riak are sloppy, so it promises nothing then.
-        let outages = if name == "riak" {
-            String::new()
-        } else {
-            outages.join(", ")
-        };
-        let found = show(
-            name,
-            &[
-                "trials=2",
-                "warmup=2s",
-                "horizon=32s",
-                &format!("namespace.kv.outages=[{outages}]"),
-            ],
-        );
+        let found = show(name, &["trials=2", "warmup=2s", "horizon=32s", &outages]);
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{name}");
     }
 }

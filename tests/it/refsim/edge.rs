@@ -1,6 +1,6 @@
 //! Edge caches in front of a quorum store: the reference model `edge` with `"read": "quorum"`.
 
-use super::{Recorded, compares, quorum_store};
+use super::{Quorum, Recorded, Seconds, compares, quorum_store};
 use crate::lab::{Finding, run};
 
 /// Edges read through caches from a quorum store. Its coordinator is at the origin, where writes
@@ -12,33 +12,35 @@ struct EdgeStore {
     writes: &'static str,
     keys: &'static str,
     cache: &'static str,
-    n: usize,
-    r: u32,
-    w: u32,
-    /// Delays of request and response, then to and from the replicas.
-    legs: [&'static str; 4],
-    /// Warm-up and measured time in seconds.
-    seconds: (u32, u32),
+    quorum: Quorum,
+    /// The delays between an edge and the origin.
+    up: &'static str,
+    down: &'static str,
+    /// The delays between the origin and a replica.
+    out: &'static str,
+    back: &'static str,
+    seconds: Seconds,
 }
 
 impl EdgeStore {
     fn run(&self) -> Finding {
         let edges: Vec<String> = (1..=self.edges).map(|edge| format!("e{edge}")).collect();
-        let [up, down, out, back] = self.legs;
+        let EdgeStore {
+            up,
+            down,
+            out,
+            back,
+            ..
+        } = self;
         let legs = format!(
             "request = {up}, response = {down}, write_request = {out}, read_request = {out}, \
              write_ack = {back}, read_response = {back}"
         );
-        let text = quorum_store(
-            &legs,
-            "{ at = 'origin' }",
-            (self.n, self.r, self.w),
-            self.seconds,
-        )
-        .keys(self.keys)
-        .with(&format!("cache.edge = {}", self.cache))
-        .readers(&edges.join(" "), &format!("{}/s", self.reads))
-        .writers("origin", self.writes);
+        let text = quorum_store(&legs, "{ at = 'origin' }", self.quorum, self.seconds)
+            .keys(self.keys)
+            .with(&format!("cache.edge = {}", self.cache))
+            .readers(&edges.join(" "), &format!("{}/s", self.reads))
+            .writers("origin", self.writes);
         run(&text.text())
     }
 }
@@ -58,16 +60,15 @@ fn ttl0_strict_own_fetches() {
         writes: "2/s",
         keys: "count = 20, popularity.zipf = 0.8",
         cache: r#"{ ttl = "0ms", coalesce = false }"#,
-        n: 3,
-        r: 2,
-        w: 2,
-        legs: [
-            r#"{ exponential.mean = "20ms" }"#,
-            r#"{ exponential.mean = "20ms" }"#,
-            r#"{ exponential.mean = "10ms" }"#,
-            r#"{ exponential.mean = "10ms" }"#,
-        ],
-        seconds: (10, 300),
+        quorum: Quorum { n: 3, r: 2, w: 2 },
+        up: r#"{ exponential.mean = "20ms" }"#,
+        down: r#"{ exponential.mean = "20ms" }"#,
+        out: r#"{ exponential.mean = "10ms" }"#,
+        back: r#"{ exponential.mean = "10ms" }"#,
+        seconds: Seconds {
+            warmup: 10,
+            measured: 300,
+        },
     }
     .run();
 
@@ -100,16 +101,15 @@ fn ttl0_strict_coalesced() {
         writes: "2/s",
         keys: "count = 20, popularity.zipf = 0.8",
         cache: r#"{ ttl = "1ns", coalesce = true }"#,
-        n: 3,
-        r: 2,
-        w: 2,
-        legs: [
-            r#"{ exponential.mean = "20ms" }"#,
-            r#"{ exponential.mean = "20ms" }"#,
-            r#"{ exponential.mean = "10ms" }"#,
-            r#"{ exponential.mean = "10ms" }"#,
-        ],
-        seconds: (10, 1000),
+        quorum: Quorum { n: 3, r: 2, w: 2 },
+        up: r#"{ exponential.mean = "20ms" }"#,
+        down: r#"{ exponential.mean = "20ms" }"#,
+        out: r#"{ exponential.mean = "10ms" }"#,
+        back: r#"{ exponential.mean = "10ms" }"#,
+        seconds: Seconds {
+            warmup: 10,
+            measured: 1000,
+        },
     }
     .run();
 
@@ -147,16 +147,15 @@ fn ttl5s_partial_one_key() {
         writes: "0.5/s",
         keys: "count = 1",
         cache: r#"{ ttl = "5000ms", coalesce = true }"#,
-        n: 3,
-        r: 1,
-        w: 1,
-        legs: [
-            r#"{ lognormal = { median = "40ms", sigma = 0.3 } }"#,
-            r#"{ lognormal = { median = "40ms", sigma = 0.3 } }"#,
-            r#"{ lognormal = { median = "30ms", sigma = 1.0 } }"#,
-            r#"{ lognormal = { median = "30ms", sigma = 0.5 } }"#,
-        ],
-        seconds: (100, 20000),
+        quorum: Quorum { n: 3, r: 1, w: 1 },
+        up: r#"{ lognormal = { median = "40ms", sigma = 0.3 } }"#,
+        down: r#"{ lognormal = { median = "40ms", sigma = 0.3 } }"#,
+        out: r#"{ lognormal = { median = "30ms", sigma = 1.0 } }"#,
+        back: r#"{ lognormal = { median = "30ms", sigma = 0.5 } }"#,
+        seconds: Seconds {
+            warmup: 100,
+            measured: 20000,
+        },
     }
     .run();
 
@@ -197,16 +196,15 @@ fn ttl30s_zipf_three_edges() {
         writes: "5/s",
         keys: "count = 200, popularity.zipf = 0.9",
         cache: r#"{ ttl = "30000ms", coalesce = true }"#,
-        n: 3,
-        r: 1,
-        w: 2,
-        legs: [
-            r#"{ lognormal = { median = "20ms", sigma = 0.3 } }"#,
-            r#"{ lognormal = { median = "20ms", sigma = 0.3 } }"#,
-            r#"{ lognormal = { median = "15ms", sigma = 0.4 } }"#,
-            r#"{ lognormal = { median = "15ms", sigma = 0.4 } }"#,
-        ],
-        seconds: (100, 1500),
+        quorum: Quorum { n: 3, r: 1, w: 2 },
+        up: r#"{ lognormal = { median = "20ms", sigma = 0.3 } }"#,
+        down: r#"{ lognormal = { median = "20ms", sigma = 0.3 } }"#,
+        out: r#"{ lognormal = { median = "15ms", sigma = 0.4 } }"#,
+        back: r#"{ lognormal = { median = "15ms", sigma = 0.4 } }"#,
+        seconds: Seconds {
+            warmup: 100,
+            measured: 1500,
+        },
     }
     .run();
 
@@ -246,16 +244,15 @@ fn ttl2s_slow_origin_own_fetches() {
         writes: "1/s",
         keys: "count = 10",
         cache: r#"{ ttl = "2000ms", coalesce = false }"#,
-        n: 3,
-        r: 2,
-        w: 1,
-        legs: [
-            r#"{ exponential.mean = "200ms" }"#,
-            r#"{ exponential.mean = "200ms" }"#,
-            r#"{ exponential.mean = "50ms" }"#,
-            r#"{ exponential.mean = "20ms" }"#,
-        ],
-        seconds: (10, 4000),
+        quorum: Quorum { n: 3, r: 2, w: 1 },
+        up: r#"{ exponential.mean = "200ms" }"#,
+        down: r#"{ exponential.mean = "200ms" }"#,
+        out: r#"{ exponential.mean = "50ms" }"#,
+        back: r#"{ exponential.mean = "20ms" }"#,
+        seconds: Seconds {
+            warmup: 10,
+            measured: 4000,
+        },
     }
     .run();
 
@@ -295,16 +292,15 @@ fn ttl1s_five_replicas_coalesced() {
         writes: "4/s",
         keys: "count = 8, popularity.zipf = 1.1",
         cache: r#"{ ttl = "1000ms", coalesce = true }"#,
-        n: 5,
-        r: 2,
-        w: 3,
-        legs: [
-            r#"{ uniform = { min = "10ms", max = "90ms" } }"#,
-            r#"{ uniform = { min = "10ms", max = "90ms" } }"#,
-            r#"{ exponential.mean = "40ms" }"#,
-            r#"{ uniform = { min = "5ms", max = "25ms" } }"#,
-        ],
-        seconds: (10, 2000),
+        quorum: Quorum { n: 5, r: 2, w: 3 },
+        up: r#"{ uniform = { min = "10ms", max = "90ms" } }"#,
+        down: r#"{ uniform = { min = "10ms", max = "90ms" } }"#,
+        out: r#"{ exponential.mean = "40ms" }"#,
+        back: r#"{ uniform = { min = "5ms", max = "25ms" } }"#,
+        seconds: Seconds {
+            warmup: 10,
+            measured: 2000,
+        },
     }
     .run();
 

@@ -1,6 +1,6 @@
 //! Replicas without caches: the reference model `leaderless`.
 
-use super::{Recorded, compares, quorum_store};
+use super::{Quorum, Recorded, Seconds, compares, quorum_store};
 use crate::lab::{Finding, run};
 
 /// Clients at their coordinator read and write replicas.
@@ -9,22 +9,22 @@ struct Leaderless {
     reads: u32,
     writes: u32,
     keys: &'static str,
-    n: usize,
-    r: u32,
-    w: u32,
-    /// W, A, R, S.
-    legs: [&'static str; 4],
-    /// Warm-up and measured time in seconds.
-    seconds: (u32, u32),
+    quorum: Quorum,
+    /// The delays W, A, R and S of the specification.
+    write_request: &'static str,
+    write_ack: &'static str,
+    read_request: &'static str,
+    read_response: &'static str,
+    seconds: Seconds,
 }
 
 impl Leaderless {
     fn run(&self) -> Finding {
-        let [w, a, r, s] = self.legs;
         let legs = format!(
-            "write_request = {w}, write_ack = {a}, read_request = {r}, read_response = {s}"
+            "write_request = {}, write_ack = {}, read_request = {}, read_response = {}",
+            self.write_request, self.write_ack, self.read_request, self.read_response
         );
-        let text = quorum_store(&legs, "'local'", (self.n, self.r, self.w), self.seconds)
+        let text = quorum_store(&legs, "'local'", self.quorum, self.seconds)
             .keys(self.keys)
             .readers("hub", &format!("{}/s", self.reads))
             .writers("hub", &format!("{}/s", self.writes));
@@ -45,16 +45,15 @@ fn leaderless_n5r2w2_busy_lognormal() {
         reads: 200,
         writes: 40,
         keys: "count = 50, popularity.zipf = 1.0",
-        n: 5,
-        r: 2,
-        w: 2,
-        legs: [
-            r#"{ lognormal = { median = "30ms", sigma = 0.6 } }"#,
-            r#"{ lognormal = { median = "30ms", sigma = 0.6 } }"#,
-            r#"{ lognormal = { median = "10ms", sigma = 0.5 } }"#,
-            r#"{ lognormal = { median = "10ms", sigma = 0.5 } }"#,
-        ],
-        seconds: (2, 120),
+        quorum: Quorum { n: 5, r: 2, w: 2 },
+        write_request: r#"{ lognormal = { median = "30ms", sigma = 0.6 } }"#,
+        write_ack: r#"{ lognormal = { median = "30ms", sigma = 0.6 } }"#,
+        read_request: r#"{ lognormal = { median = "10ms", sigma = 0.5 } }"#,
+        read_response: r#"{ lognormal = { median = "10ms", sigma = 0.5 } }"#,
+        seconds: Seconds {
+            warmup: 2,
+            measured: 120,
+        },
     }
     .run();
 
@@ -87,16 +86,15 @@ fn leaderless_n3r2w2_strict() {
         reads: 200,
         writes: 50,
         keys: "count = 5",
-        n: 3,
-        r: 2,
-        w: 2,
-        legs: [
-            r#"{ exponential.mean = "30ms" }"#,
-            r#"{ exponential.mean = "30ms" }"#,
-            r#"{ exponential.mean = "10ms" }"#,
-            r#"{ exponential.mean = "10ms" }"#,
-        ],
-        seconds: (1, 60),
+        quorum: Quorum { n: 3, r: 2, w: 2 },
+        write_request: r#"{ exponential.mean = "30ms" }"#,
+        write_ack: r#"{ exponential.mean = "30ms" }"#,
+        read_request: r#"{ exponential.mean = "10ms" }"#,
+        read_response: r#"{ exponential.mean = "10ms" }"#,
+        seconds: Seconds {
+            warmup: 1,
+            measured: 60,
+        },
     }
     .run();
 
@@ -124,16 +122,15 @@ fn leaderless_n3r1w1_one_busy_key() {
         reads: 50,
         writes: 20,
         keys: "count = 1",
-        n: 3,
-        r: 1,
-        w: 1,
-        legs: [
-            r#"{ exponential.mean = "40ms" }"#,
-            r#"{ exponential.mean = "5ms" }"#,
-            r#"{ exponential.mean = "5ms" }"#,
-            r#"{ exponential.mean = "5ms" }"#,
-        ],
-        seconds: (1, 1000),
+        quorum: Quorum { n: 3, r: 1, w: 1 },
+        write_request: r#"{ exponential.mean = "40ms" }"#,
+        write_ack: r#"{ exponential.mean = "5ms" }"#,
+        read_request: r#"{ exponential.mean = "5ms" }"#,
+        read_response: r#"{ exponential.mean = "5ms" }"#,
+        seconds: Seconds {
+            warmup: 1,
+            measured: 1000,
+        },
     }
     .run();
 
@@ -168,16 +165,15 @@ fn leaderless_n3r2w1_zipf_wide_lognormal() {
         reads: 100,
         writes: 50,
         keys: "count = 20, popularity.zipf = 0.7",
-        n: 3,
-        r: 2,
-        w: 1,
-        legs: [
-            r#"{ lognormal = { median = "50ms", sigma = 1.2 } }"#,
-            r#"{ lognormal = { median = "10ms", sigma = 0.5 } }"#,
-            r#"{ lognormal = { median = "10ms", sigma = 0.8 } }"#,
-            r#"{ lognormal = { median = "10ms", sigma = 0.8 } }"#,
-        ],
-        seconds: (5, 400),
+        quorum: Quorum { n: 3, r: 2, w: 1 },
+        write_request: r#"{ lognormal = { median = "50ms", sigma = 1.2 } }"#,
+        write_ack: r#"{ lognormal = { median = "10ms", sigma = 0.5 } }"#,
+        read_request: r#"{ lognormal = { median = "10ms", sigma = 0.8 } }"#,
+        read_response: r#"{ lognormal = { median = "10ms", sigma = 0.8 } }"#,
+        seconds: Seconds {
+            warmup: 5,
+            measured: 400,
+        },
     }
     .run();
 

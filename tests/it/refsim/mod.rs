@@ -89,18 +89,30 @@ fn estimate(found: &Finding, figure: &str) -> Estimate {
     }
 }
 
-/// A quorum store whose messages have these delays. Warm-up and measured time are in seconds.
-fn quorum_store(
-    legs: &str,
-    coordinator: &str,
-    (n, r, w): (usize, u32, u32),
-    (warmup, measured): (u32, u32),
-) -> ScenarioText {
+/// The number of replicas, and how many of them a read and a write wait for.
+#[derive(Clone, Copy)]
+struct Quorum {
+    n: usize,
+    r: u32,
+    w: u32,
+}
+
+/// The parts of a trial.
+#[derive(Clone, Copy)]
+struct Seconds {
+    warmup: u32,
+    measured: u32,
+}
+
+/// A quorum store whose messages have these delays.
+fn quorum_store(legs: &str, coordinator: &str, quorum: Quorum, seconds: Seconds) -> ScenarioText {
+    let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("r{replica}")).collect();
-    let quorum = format!("quorum = {{ r = {r}, w = {w}, coordinator = {coordinator} }}");
+    let policy = format!("quorum = {{ r = {r}, w = {w}, coordinator = {coordinator} }}");
+    let horizon = seconds.warmup + seconds.measured;
     scenario()
         .seed(1)
-        .times(&format!("{warmup}s"), &format!("{}s", warmup + measured))
+        .times(&format!("{}s", seconds.warmup), &format!("{horizon}s"))
         .network(&format!("legs = {{ {legs} }}"))
-        .replicas(&replicas.join(" "), &quorum)
+        .replicas(&replicas.join(" "), &policy)
 }

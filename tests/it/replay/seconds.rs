@@ -1,6 +1,6 @@
 //! Traces whose times are whole seconds.
 
-use edgelag_world::{Outcome, Record, record_trial};
+use edgelag_world::record_trial;
 use indoc::indoc;
 
 use crate::edgelag::Folder;
@@ -64,13 +64,7 @@ fn rows_of_a_second_can_be_spread() {
 
         let scenario = load_with_file(&text.replace("MORE", more), &trace);
         let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
-        let is_stale =
-            |record: &&Record| matches!(record.outcome, Outcome::Read { behind: 1.., .. });
-        assert_eq!(
-            history.records.iter().filter(is_stale).count(),
-            stale,
-            "{writer} {more}"
-        );
+        assert_eq!(super::stale_reads(&history), stale, "{writer} {more}");
     }
 }
 
@@ -92,15 +86,13 @@ fn purged_caches_need_no_long_run() {
         trace = { file = "t.csv" }
     "#};
 
-    let rows = (0..1000).map(|second| {
-        format!(
-            "{second}.5,{},{}\n",
-            second % 2,
-            if second % 9 == 0 { "set" } else { "get" }
-        )
-    });
+    let mut trace = "time,key,op\n".to_owned();
+    for second in 0..1000 {
+        let key = second % 2;
+        let op = if second % 9 == 0 { "set" } else { "get" };
+        trace += &format!("{second}.5,{key},{op}\n");
+    }
 
-    let trace = format!("time,key,op\n{}", rows.collect::<String>());
     for (purge, warned) in [("", true), (", purge = { delay = \"50ms\" }", false)] {
         let warnings = load_with_file(&text.replace("PURGE", purge), &trace).warnings();
         let is_about_misses =

@@ -1,7 +1,5 @@
 //! Traces with a TTL per row.
 
-use std::fmt::Write;
-
 use edgelag_world::{Outcome, record_trial};
 use indoc::indoc;
 use snapbox::str;
@@ -20,52 +18,66 @@ namespace.kv = { keys.count = 40, replicas = ["IAD"], replication.quorum = { r =
 client.users = { at = ["FRA", "SIN"], namespace = "kv", trace = { file = "t.csv", start = "0" } }
 "#;
 
+/// What happens to a row.
+#[derive(Clone, Copy)]
+enum Expected {
+    Hit,
+    /// A hit that is one version behind.
+    StaleHit,
+    Miss,
+    Write,
+}
+
 /// By hand: a miss takes 100 ms and then fills the entry; a hit takes no time. Entries are valid
 /// for 10 s unless a row has a TTL.
 #[test]
 fn entries_expire_by_the_ttl_of_their_row() {
-    const ROWS: [(&str, &str, Option<bool>, u32); 15] = [
-        // The read's own: until 4.1.
-        ("1,FRA,get", "3", Some(false), 0),
-        ("4,FRA,get", "", Some(true), 0),
-        // The namespace's: until 14.3. Zero means no TTL.
-        ("4.2,FRA,get", "0", Some(false), 0),
-        ("14.2,FRA,get", "1", Some(true), 0),
-        ("20,SIN,set", "2", None, 0),
-        // The value's: until 23.1. The TTL of a read applies only to a fetch, not to a hit.
-        ("21,FRA,get", "", Some(false), 0),
-        ("23,FRA,get", "30", Some(true), 0),
-        // The read's own has priority: until 54.1.
-        ("24,FRA,get", "30", Some(false), 0),
-        ("25,SIN,set", "", None, 0),
-        ("54,FRA,get", "", Some(true), 1),
-        // The newer value has none: until 64.3.
-        ("54.2,FRA,get", "", Some(false), 0),
-        ("64.2,FRA,get", "", Some(true), 0),
-        ("64.4,FRA,get", "", Some(false), 0),
-        // Even very short TTLs apply.
-        ("80,FRA,get", "1e-12", Some(false), 0),
-        ("80.2,FRA,get", "", Some(false), 0),
-    ];
+    use Expected::{Hit, Miss, StaleHit, Write};
 
+    let rows = [
+        // The read's own: until 4.1.
+        ("1,FRA,get,a,3", Miss),
+        ("4,FRA,get,a,", Hit),
+        // The namespace's: until 14.3. Zero means no TTL.
+        ("4.2,FRA,get,a,0", Miss),
+        ("14.2,FRA,get,a,1", Hit),
+        ("20,SIN,set,a,2", Write),
+        // The value's: until 23.1. The TTL of a read applies only to a fetch, not to a hit.
+        ("21,FRA,get,a,", Miss),
+        ("23,FRA,get,a,30", Hit),
+        // The read's own has priority: until 54.1.
+        ("24,FRA,get,a,30", Miss),
+        ("25,SIN,set,a,", Write),
+        ("54,FRA,get,a,", StaleHit),
+        // The newer value has none: until 64.3.
+        ("54.2,FRA,get,a,", Miss),
+        ("64.2,FRA,get,a,", Hit),
+        ("64.4,FRA,get,a,", Miss),
+        // Even very short TTLs apply.
+        ("80,FRA,get,a,1e-12", Miss),
+        ("80.2,FRA,get,a,", Miss),
+    ];
     let mut trace = "time,location,operation,key,ttl\n".to_owned();
-    for (row, ttl, ..) in ROWS {
-        writeln!(trace, "{row},a,{ttl}").expect("a text");
+    for (row, _) in rows {
+        trace += &format!("{row}\n");
     }
 
     let (_, history) =
         record_trial(&load_with_file(WORLD, &trace).cases[0], 0).expect("nothing waits");
-    assert_eq!(history.records.len(), ROWS.len());
+    assert_eq!(history.records.len(), rows.len());
 
-    for (record, (row, _, is_hit, missed)) in history.records.iter().zip(ROWS) {
+    for (record, (row, expected)) in history.records.iter().zip(rows) {
+        let nanos_and_behind = match expected {
+            Hit => (0, 0),
+            StaleHit => (0, 1),
+            Miss => (100_000_000, 0),
+            Write => continue,
+        };
+        let Outcome::Read { behind, .. } = record.outcome else {
+            panic!("{row} is not answered");
+        };
         let took = record.ended.since(record.begun).as_nanos();
-        if let (Some(is_hit), Outcome::Read { behind, .. }) = (is_hit, record.outcome) {
-            assert_eq!(
-                (took, behind),
-                (if is_hit { 0 } else { 100_000_000 }, missed),
-                "{row}"
-            );
-        }
+        assert_eq!((took, behind), nanos_and_behind, "{row}");
     }
 }
 
@@ -82,24 +94,14 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
         let at = f64::from(row) / 80.0;
         let op = ["get", "get", "get", "get", "get", "get", "set", "incr"][(mixed % 8) as usize];
         let key = mixed / 8 % 40;
-        writeln!(with, "{at},k{key},{op},7").expect("a text");
-        writeln!(without, "{at},k{key},{op}").expect("a text");
+        with += &format!("{at},k{key},{op},7\n");
+        without += &format!("{at},k{key},{op}\n");
     }
 
     let observed = |trace: &str| {
         let (observations, history) =
             record_trial(&load_with_file(&text, trace).cases[0], 0).expect("nothing waits");
-        let stale = |record: &edgelag_world::Record| {
-            matches!(record.outcome, Outcome::Read { behind: 1.., .. })
-        };
-        assert!(
-            history
-                .records
-                .iter()
-                .filter(|record| stale(record))
-                .count()
-                > 100
-        );
+        assert!(super::stale_reads(&history) > 100);
         serde_json::to_string(&observations).expect("JSON")
     };
 
@@ -108,18 +110,20 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
     assert_ne!(observed(&shorter), observed(&without));
 }
 
-/// A TTL without effect is refused or reported. An invalid one makes the row invalid. The summary
-/// of a run counts the rows with a TTL.
+const NEGATIVE_TTL: &str = indoc! {"
+    time,location,op,key,ttl
+    1,FRA,get,a,-5
+    2,FRA,get,a,5
+"};
+
+#[track_caller]
+fn failed(text: &str, trace: &str) -> String {
+    try_load(text, trace).expect_err("it is invalid")
+}
+
 #[test]
-fn invalid_ttls_are_reported() {
-    let trace = indoc! {"
-        time,location,op,key,ttl
-        1,FRA,get,a,-5
-        2,FRA,get,a,5
-    "};
-    let uncached = WORLD.replace(", cache.edge.ttl = \"10s\"", "");
-    let failed = |text: &str, trace: &str| try_load(text, trace).expect_err("it is invalid");
-    let failure = failed(WORLD, trace);
+fn an_invalid_ttl_makes_its_row_invalid() {
+    let failure = failed(WORLD, NEGATIVE_TTL);
     assert_text(
         &failure,
         str![[r#"
@@ -134,9 +138,14 @@ error: `t.csv` has 1 row that cannot be replayed
 
 "#]],
     );
+}
 
+/// A column that the scenario names is refused, and one that it does not name is ignored.
+#[test]
+fn ttls_without_a_cache_are_reported() {
+    let uncached = WORLD.replace(", cache.edge.ttl = \"10s\"", "");
     let mapped = uncached.replace("start = \"0\"", "columns.ttl = \"ttl\"");
-    let failure = failed(&mapped, trace);
+    let failure = failed(&mapped, NEGATIVE_TTL);
     assert_text(
         &failure,
         str![[r#"
@@ -150,8 +159,10 @@ error: `columns.ttl` needs an edge cache; the namespace has none
 
 "#]],
     );
-    let warnings = load_with_file(&uncached, trace).warnings().join("\n");
 
+    let warnings = load_with_file(&uncached, NEGATIVE_TTL)
+        .warnings()
+        .join("\n");
     assert_text(
         &warnings,
         str![[r#"
@@ -159,12 +170,15 @@ one trial gives no confidence intervals; set `trials` to 2 or more
 the column `ttl` of `t.csv` is ignored: the namespace has no edge cache
 "#]],
     );
+}
 
+#[test]
+fn ttls_cannot_be_combined_with_hedges() {
     let hedged = WORLD.replace(
         "namespace = \"kv\", trace",
         "namespace = \"kv\", hedge.after = \"1s\", trace",
     );
-    let failure = failed(&hedged, &trace.replace("-5", "5"));
+    let failure = failed(&hedged, &NEGATIVE_TTL.replace("-5", "5"));
     assert_text(
         &failure,
         str![[r#"
@@ -178,16 +192,19 @@ error: `hedge` cannot be combined with a trace that has a `ttl` column
 
 "#]],
     );
+}
 
+/// Zero means no TTL.
+#[test]
+fn the_manifest_counts_the_rows_with_a_ttl() {
     let folder = Folder::empty()
         .file("case.toml", WORLD)
-        .file("t.csv", trace.replace("-5", "0"));
+        .file("t.csv", NEGATIVE_TTL.replace("-5", "0"));
     folder
         .edgelag("run case.toml --quiet --out out")
         .run()
         .exits(0);
 
-    let manifest: serde_json::Value =
-        serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
+    let manifest = folder.json("out/run.json");
     assert_eq!(manifest["cases"][0]["traces"][0]["rows_with_ttl"], 1);
 }

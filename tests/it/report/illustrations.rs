@@ -35,7 +35,7 @@ fn run(scenario: &str, options: &str) -> Folder {
 }
 
 fn illustrations(folder: &Folder) -> Value {
-    let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let mut manifest = folder.json("out/run.json");
     manifest["illustrations"].take()
 }
 

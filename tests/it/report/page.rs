@@ -157,7 +157,7 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
     let command = "run preset:consul --on etcd-serializable -q -o out --trials 2";
     folder.edgelag(command).run().exits(0);
 
-    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     let [fact] = &manifest["details"]["assumptions"].as_array().unwrap()[..] else {
         panic!("{}", manifest["details"]["assumptions"])
     };
@@ -178,7 +178,7 @@ fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     let run = folder.edgelag("run -q -o out --trials 2");
     let run = run.arg(root().join("scenarios/capacity-plan.toml"));
     run.set("warmup=10s").set("horizon=30s").run();
-    let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let manifest = folder.json("out/run.json");
     assert_eq!(manifest["answer"]["tables"].as_array().unwrap().len(), 2);
 
     let page = folder.text("out/report.html");
@@ -237,7 +237,7 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
     ] {
         let command = format!("run -q -o out small.toml {options}");
         folder.edgelag(command.trim_end()).run().exits(0);
-        let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+        let mut manifest = folder.json("out/run.json");
         manifest["warnings"] = serde_json::json!(["`code` and words"]);
         manifest["parts"] = serde_json::json!([{
             "title": "", "lines": [""], "table": [["", ""], ["", ""]],

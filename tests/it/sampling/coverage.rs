@@ -130,8 +130,8 @@ fn intervals_contain_the_values_of_full_trials() {
     assert_covered(text, 5_000, truth.map(|estimate| estimate.value));
 }
 
-/// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one a
-/// second, like a counter with a dead time. The keys that are read most are always in the sample,
+/// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one
+/// a second, like a counter with a dead time. The keys that are read most are always in the sample,
 /// and show a few rejections. Most rejections are on the others, of which the sample meets none.
 #[test]
 #[ignore = "slow: 125 trials"]

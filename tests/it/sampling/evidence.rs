@@ -5,7 +5,8 @@ use serde_json::Value;
 
 use crate::answers::{answer_to, stored_answer};
 use crate::edgelag::{Folder, SMALL};
-use crate::{lab, page};
+use crate::lab;
+use crate::report::page;
 
 /// Each key is read once in 10 s, so no read is thinned, and all have about the same weight.
 const UNIFORM: &str = r#"

@@ -1,6 +1,7 @@
 //! Explanations of stale reads in a session in progress.
 
-use super::server::{Server, json};
+use super::server::{MANUAL, Server, json};
+use super::with_namespace_line;
 
 /// Paris changes a value that Tokyo has in its cache. Two operations later, Tokyo reads the old
 /// one.
@@ -22,7 +23,7 @@ pub(super) fn session_with_a_stale_read(options: &str) -> Server {
 fn a_stale_read_is_explained() {
     for options in ["", "--no-traffic"] {
         let server = session_with_a_stale_read(options);
-        let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
+        let why = json(&server.call("GET", "/edgelag/why?id=3"));
         let heading = why["heading"].as_str().unwrap();
         assert!(
             heading.contains("NRT") && heading.contains("key user123"),
@@ -36,7 +37,7 @@ fn a_stale_read_is_explained() {
         assert!(!why["changes"].as_array().unwrap().is_empty());
         assert!(why["diagram"].as_str().unwrap().contains("<svg"));
 
-        let fresh = server.request("GET", "/edgelag/why?id=1").send().unwrap();
+        let fresh = server.call("GET", "/edgelag/why?id=1");
         assert_eq!(fresh.status_code, 404);
     }
 }
@@ -44,19 +45,15 @@ fn a_stale_read_is_explained() {
 /// A customer can choose a TTL of 30 s or more, but neither purges nor replicas.
 #[test]
 fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
-    let limits =
-        "limits = { min_ttl = \"30s\", adjustable = [\"ttl\"], source = \"made up\" }\nkeys.count";
-    let server = Server::of(
-        &super::SCENARIO.replace("keys.count", limits),
-        "--clock manual --no-traffic",
-    );
+    let limits = "limits = { min_ttl = '30s', adjustable = ['ttl'], source = 'made up' }";
+    let server = Server::of(&with_namespace_line(limits), MANUAL);
     server.put("CDG", "k", "old");
     server.get("NRT", "k");
     server.put("CDG", "k", "new");
     server.advance(35.0);
     server.get("NRT", "k");
 
-    let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
+    let why = json(&server.call("GET", "/edgelag/why?id=3"));
     let changes = why["changes"].to_string();
     let advice = why["advice"].to_string();
     assert!(
@@ -67,17 +64,13 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
         advice.contains("Durable Object") && advice.contains("no less than 30 s"),
         "{advice}"
     );
+}
 
-    let own = json(
-        &session_with_a_stale_read("")
-            .request("GET", "/edgelag/why?id=3")
-            .send()
-            .unwrap(),
-    );
-    assert!(
-        own["changes"].to_string().contains("purge") && own["advice"] == serde_json::json!([]),
-        "{own}"
-    );
+#[test]
+fn the_owner_of_a_store_gets_all_remedies_and_no_advice() {
+    let why = json(&session_with_a_stale_read("").call("GET", "/edgelag/why?id=3"));
+    assert!(why["changes"].to_string().contains("purge"), "{why}");
+    assert_eq!(why["advice"], serde_json::json!([]));
 }
 
 /// The rejected request must leave no number of a key behind, which the replay would not have; with
@@ -88,23 +81,19 @@ fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
     let scenario = super::SCENARIO
         .replace("[\"CDG\"]", "[\"CDG\", \"IAD\", \"SIN\"]")
         .replace("r = 1", "n = 2, r = 1");
-    let server = Server::of(&scenario, "--clock manual --no-traffic");
+    let server = Server::of(&scenario, MANUAL);
     let bulk = server.request("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/bulk");
     let body = r#"[{"key":"a","value":"1"},{"key":"b","value":"1","expiration_ttl":1}]"#;
     assert_eq!(bulk.with_body(body).send().unwrap().status_code, 400);
 
     server.put("CDG", "user:1", "old");
     server.advance(5.0);
-    server
-        .request("GET", "/user:1?cache_ttl=3600")
-        .with_header("EL-Location", "NRT")
-        .send()
-        .unwrap();
+    server.call_from("NRT", "GET", "/user:1?cache_ttl=3600");
     server.put("CDG", "user:1", "new");
     server.advance(200.0);
     server.get("NRT", "user:1");
 
-    let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
+    let why = json(&server.call("GET", "/edgelag/why?id=3"));
     assert!(
         why["heading"].as_str().unwrap().contains("key user:1:"),
         "{why}"

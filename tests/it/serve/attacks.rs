@@ -141,7 +141,7 @@ fn a_long_advance_blocks_neither_requests_nor_the_end() {
         .write_all(b"POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n")
         .unwrap();
     let now = || {
-        json(&server.request("GET", "/edgelag/clock").send().unwrap())["now"]
+        json(&server.call("GET", "/edgelag/clock"))["now"]
             .as_f64()
             .unwrap()
     };

@@ -2,17 +2,32 @@
 
 use serde_json::{Value, json};
 
-use super::server::{Server, json};
+use super::server::{MANUAL, Server, json};
+use super::with_namespace_line;
 
-const MANUAL: &str = "--clock manual --no-traffic";
+/// The status and the reason phrase, which Workers see as the message of an error.
+fn status_line(answer: &minreq::Response) -> (u16, &str) {
+    (answer.status_code, &answer.reason_phrase)
+}
+
+/// The status of a put of this number of bytes.
+fn put_bytes(server: &Server, location: &str, key: &str, bytes: usize) -> u16 {
+    let request = server.at(location, "PUT", key).with_body(vec![b'x'; bytes]);
+    request.send().unwrap().status_code
+}
+
+/// The number of keys in the list that a location gets.
+fn listed_at(server: &Server, location: &str) -> usize {
+    let list = json(&server.call_from(location, "GET", "/"));
+    list["keys"].as_array().unwrap().len()
+}
 
 /// Requests and answers as recorded from workerd.
 #[test]
 fn a_value_has_metadata_and_expires() {
     let server = Server::start(MANUAL);
-    let put = server.request("PUT", "/a%20b%2Fc?urlencoded=true&expiration_ttl=60");
-    let put = put
-        .with_header("EL-Location", "CDG")
+    let put = server
+        .request_from("CDG", "PUT", "/a%20b%2Fc?urlencoded=true&expiration_ttl=60")
         .with_header("CF-KV-Metadata", "{\"name\":\"Zoë\"}");
     assert_eq!(put.with_body("value").send().unwrap().status_code, 200);
 
@@ -31,10 +46,9 @@ fn a_value_has_metadata_and_expires() {
 fn a_read_sets_how_long_the_cache_keeps_the_value() {
     let server = Server::start(MANUAL);
     server.put("CDG", "k", "old");
-    let read = server
-        .request("GET", "/k?urlencoded=true&cache_ttl=300")
-        .with_header("EL-Location", "NRT");
-    assert_eq!(read.send().unwrap().as_str().unwrap(), "old");
+    let read = server.call_from("NRT", "GET", "/k?urlencoded=true&cache_ttl=300");
+    assert_eq!(read.as_str().unwrap(), "old");
+
     server.put("CDG", "k", "new");
     server.advance(299.0);
     assert_eq!(server.get("NRT", "k").as_str().unwrap(), "old");
@@ -46,28 +60,21 @@ fn a_read_sets_how_long_the_cache_keeps_the_value() {
 fn several_keys_are_read_at_once() {
     let server = Server::start(MANUAL);
     server.put("CDG", "b", "{\"theme\":\"dark\"}");
-    let read = |body: Value| -> Value {
-        let request = server
-            .request("POST", "/bulk/get")
-            .with_header("EL-Location", "CDG");
-        json(&request.with_body(body.to_string()).send().unwrap())
+    let read = |query: Value| {
+        let request = server.request_from("CDG", "POST", "/bulk/get");
+        request.with_body(query.to_string()).send().unwrap()
     };
-    let text = read(json!({ "keys": ["b", "a"], "cacheTtl": "60" }));
 
+    let text = json(&read(json!({ "keys": ["b", "a"], "cacheTtl": "60" })));
     assert_eq!(text.to_string(), r#"{"b":"{\"theme\":\"dark\"}","a":null}"#);
+
     let parsed = read(json!({ "keys": ["b"], "type": "json", "withMetadata": true }));
     assert_eq!(
-        parsed,
+        json(&parsed),
         json!({ "b": { "value": { "theme": "dark" }, "metadata": null } })
     );
 
-    let stream = server
-        .request("POST", "/bulk/get")
-        .with_header("EL-Location", "CDG");
-    let stream = stream
-        .with_body(json!({ "keys": ["b"], "type": "stream" }).to_string())
-        .send()
-        .unwrap();
+    let stream = read(json!({ "keys": ["b"], "type": "stream" }));
     assert_eq!(
         stream.status_code, 400,
         "Workers KV reads several keys only as text or JSON"
@@ -90,12 +97,7 @@ fn keys_are_listed_in_pages() {
         .send()
         .unwrap();
 
-    let list = |query: &str| -> Value {
-        let request = server
-            .request("GET", &format!("/?{query}"))
-            .with_header("EL-Location", "CDG");
-        json(&request.send().unwrap())
-    };
+    let list = |query: &str| json(&server.call_from("CDG", "GET", &format!("/?{query}")));
     let first = list("prefix=user%3A&key_count_limit=2");
     assert_eq!(
         first["keys"],
@@ -123,45 +125,30 @@ fn keys_are_listed_in_pages() {
 fn a_list_lacks_new_keys_that_can_be_read() {
     let server = Server::start(MANUAL);
     server.put("CDG", "a", "x");
-    let count = |location: &str| {
-        let request = server
-            .request("GET", "/")
-            .with_header("EL-Location", location);
-        json(&request.send().unwrap())["keys"]
-            .as_array()
-            .unwrap()
-            .len()
-    };
+    assert_eq!(listed_at(&server, "NRT"), 1);
 
-    assert_eq!(count("NRT"), 1);
     server.put("CDG", "b", "x");
     server.advance(5.0);
-    assert_eq!(
-        (
-            count("NRT"),
-            count("CDG"),
-            server.get("NRT", "b").status_code
-        ),
-        (1, 2, 200)
-    );
+    assert_eq!(listed_at(&server, "NRT"), 1);
+    assert_eq!(listed_at(&server, "CDG"), 2);
+    assert_eq!(server.get("NRT", "b").status_code, 200);
 
     server.advance(56.0);
-    assert_eq!(count("NRT"), 2);
+    assert_eq!(listed_at(&server, "NRT"), 2);
 }
 
-/// The published limits. Workers see the reason phrase as the message of the error.
+/// The published limits.
 #[test]
 fn limits_are_those_of_workers_kv() {
     let server = Server::start(MANUAL);
     let put = |query: &str, size: usize, metadata: usize| {
-        let request = server
-            .request("PUT", &format!("/k?{query}"))
-            .with_header("EL-Location", "CDG");
-        let request = request.with_header(
-            "CF-KV-Metadata",
-            format!("\"{}\"", "m".repeat(metadata - 2)),
-        );
-        request.with_body(vec![b'x'; size]).send().unwrap()
+        let quoted = format!("\"{}\"", "m".repeat(metadata - 2));
+        server
+            .request_from("CDG", "PUT", &format!("/k?{query}"))
+            .with_header("CF-KV-Metadata", quoted)
+            .with_body(vec![b'x'; size])
+            .send()
+            .unwrap()
     };
 
     assert_eq!(put("", 25 << 20, 1_024).status_code, 200);
@@ -170,19 +157,9 @@ fn limits_are_those_of_workers_kv() {
 
     let short = put("expiration_ttl=5", 1, 2);
     let reason = "Invalid expiration_ttl of 5. Expiration TTL must be at least 60.";
-    assert_eq!(
-        (short.status_code, short.reason_phrase.as_str()),
-        (400, reason)
-    );
+    assert_eq!(status_line(&short), (400, reason));
 
-    let status = |method: &str, path: &str| {
-        server
-            .request(method, path)
-            .with_header("EL-Location", "CDG")
-            .send()
-            .unwrap()
-            .status_code
-    };
+    let status = |method: &str, path: &str| server.call_from("CDG", method, path).status_code;
     assert_eq!(status("GET", "/k?cache_ttl=29"), 400);
     assert_eq!(status("GET", "/?key_count_limit=1001"), 400);
     assert_eq!(status("GET", &format!("/{}", "k".repeat(513))), 414);
@@ -193,15 +170,11 @@ fn limits_are_those_of_workers_kv() {
 /// The scenario limits the writes of a key to one per second, as Workers KV does.
 #[test]
 fn frequent_writes_of_a_key_are_rejected() {
-    let scenario =
-        super::SCENARIO.replace("keys.count", "quota.writes_per_key = \"1/s\"\nkeys.count");
-    let server = Server::of(&scenario, MANUAL);
+    let server = Server::of(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
     server.put("CDG", "k", "1");
     let rejected = server.at("CDG", "PUT", "k").with_body("2").send().unwrap();
-    assert_eq!(
-        (rejected.status_code, rejected.reason_phrase.as_str()),
-        (429, "Too Many Requests")
-    );
+    assert_eq!(status_line(&rejected), (429, "Too Many Requests"));
+
     server.advance(1.0);
     server.put("CDG", "k", "3");
 }
@@ -209,24 +182,12 @@ fn frequent_writes_of_a_key_are_rejected() {
 /// The limits of the scenario's system replace those of Workers KV.
 #[test]
 fn the_scenario_sets_limits() {
-    let limits =
-        "limits = { value = \"1KiB\", min_ttl = \"5min\", source = \"made up\" }\nkeys.count";
-    let server = Server::of(&super::SCENARIO.replace("keys.count", limits), MANUAL);
-    let put = |size: usize| {
-        server
-            .at("CDG", "PUT", "k")
-            .with_body(vec![b'x'; size])
-            .send()
-            .unwrap()
-            .status_code
-    };
+    let limits = "limits = { value = '1KiB', min_ttl = '5min', source = 'made up' }";
+    let server = Server::of(&with_namespace_line(limits), MANUAL);
+    assert_eq!(put_bytes(&server, "CDG", "k", 1_024), 200);
+    assert_eq!(put_bytes(&server, "CDG", "k", 1_025), 413);
 
-    assert_eq!((put(1_024), put(1_025)), (200, 413));
-    let short = server
-        .request("GET", "/k?cache_ttl=299")
-        .with_header("EL-Location", "CDG")
-        .send()
-        .unwrap();
+    let short = server.call_from("CDG", "GET", "/k?cache_ttl=299");
     assert_eq!(
         short.reason_phrase,
         "Invalid cache_ttl of 299. Cache TTL must be at least 300."
@@ -236,12 +197,9 @@ fn the_scenario_sets_limits() {
 /// `limits.min_expiry` replaces the 60 s of Workers KV, for both ways to set an expiry.
 #[test]
 fn the_scenario_sets_the_least_expiry() {
-    let limits = "limits = { min_expiry = '10min', source = 'made up' }\nkeys.count";
-    let server = Server::of(&super::SCENARIO.replace("keys.count", limits), MANUAL);
-    let put = |query: &str| {
-        let request = server.request("PUT", &format!("/k?{query}"));
-        request.with_header("EL-Location", "CDG").send().unwrap()
-    };
+    let limits = "limits = { min_expiry = '10min', source = 'made up' }";
+    let server = Server::of(&with_namespace_line(limits), MANUAL);
+    let put = |query: &str| server.call_from("CDG", "PUT", &format!("/k?{query}"));
 
     assert_eq!(put("expiration_ttl=600").status_code, 200);
     assert_eq!(
@@ -261,8 +219,8 @@ fn the_scenario_sets_the_least_expiry() {
 /// Only keys that exist count: not replaced values, deleted keys, or missing keys that were read.
 #[test]
 fn a_full_namespace_rejects_further_keys() {
-    let limits = "limits = { keys = 2, source = 'made up' }\nkeys.count";
-    let server = Server::of(&super::SCENARIO.replace("keys.count", limits), MANUAL);
+    let limits = "limits = { keys = 2, source = 'made up' }";
+    let server = Server::of(&with_namespace_line(limits), MANUAL);
     assert_eq!(server.get("CDG", "missing").status_code, 404);
     for key in ["a", "b", "a"] {
         server.put("CDG", key, "x");
@@ -270,7 +228,7 @@ fn a_full_namespace_rejects_further_keys() {
 
     let rejected = server.at("CDG", "PUT", "c").with_body("x").send().unwrap();
     assert_eq!(
-        (rejected.status_code, rejected.reason_phrase.as_str()),
+        status_line(&rejected),
         (507, "The namespace would have 3 keys; the limit is 2.")
     );
 
@@ -283,17 +241,16 @@ fn a_full_namespace_rejects_further_keys() {
 #[test]
 fn kv_instant_is_fresh_soon_and_has_its_own_limits() {
     let server = Server::of("extends = 'preset:workers-kv-instant'", MANUAL);
-    let put = |key: &str, size: usize| {
-        let request = server.at("FRA", "PUT", key).with_body(vec![b'x'; size]);
-        request.send().unwrap().status_code
-    };
+    let put = |key: &str, bytes: usize| put_bytes(&server, "FRA", key, bytes);
     let size_in_tokyo = || {
-        let request = server.request("GET", "/a?cache_ttl=3600");
-        let answer = request.with_header("EL-Location", "NRT").send().unwrap();
-        answer.as_bytes().len()
+        server
+            .call_from("NRT", "GET", "/a?cache_ttl=3600")
+            .as_bytes()
+            .len()
     };
 
-    assert_eq!((put("a", 1), put("b", 1)), (200, 429));
+    assert_eq!(put("a", 1), 200);
+    assert_eq!(put("b", 1), 429);
     server.advance(2.0);
     assert_eq!(size_in_tokyo(), 1);
 
@@ -312,16 +269,11 @@ fn a_port_stands_for_a_location() {
     let server = Server::start("--clock manual --no-traffic --port-per-location");
     assert_eq!(server.ports.len(), 2);
     server.put("CDG", "k", "old");
-    let get = |port: usize| {
-        minreq::get(format!("http://{}/k", server.ports[port]))
-            .send()
-            .unwrap()
-    };
-    assert_eq!(
-        [0, 1].map(|port| get(port).header("EL-Latency-Ms").unwrap().to_owned()),
-        ["0", "100"]
-    );
+    for (address, latency) in server.ports.iter().zip(["0", "100"]) {
+        let answer = minreq::get(format!("http://{address}/k")).send().unwrap();
+        assert_eq!(answer.header("EL-Latency-Ms"), Some(latency));
+    }
 
-    let missing = server.request("GET", "/k").send().unwrap();
+    let missing = server.call("GET", "/k");
     assert_eq!(missing.status_code, 400, "no header and no port");
 }

@@ -4,10 +4,8 @@ use std::io::Write;
 use std::net::TcpStream;
 
 use super::SCENARIO;
-use super::server::{Server, json};
+use super::server::{MANUAL, Server, json};
 use crate::edgelag::until;
-
-const MANUAL: &str = "--clock manual --no-traffic";
 
 /// Sends a request or its beginning. Dropping the connection abandons it.
 fn begin(server: &Server, request: &str) -> TcpStream {
@@ -18,7 +16,7 @@ fn begin(server: &Server, request: &str) -> TcpStream {
 
 /// The time of the main session, in seconds.
 fn now(server: &Server) -> f64 {
-    let clock = server.request("GET", "/edgelag/clock").send().unwrap();
+    let clock = server.call("GET", "/edgelag/clock");
     json(&clock)["now"].as_f64().unwrap()
 }
 
@@ -48,10 +46,20 @@ fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
 
 fn reset(server: &Server, session: &str) {
     let path = format!("/edgelag/reset?session={session}");
-    assert_eq!(
-        server.request("POST", &path).send().unwrap().status_code,
-        200
-    );
+    assert_eq!(server.call("POST", &path).status_code, 200);
+}
+
+/// Writes 100 keys, lets time pass, overwrites one, and asks why a far read of it is stale.
+fn explain_stale_read_after(server: &Server, seconds: f64) -> minreq::Response {
+    for key in 0..100 {
+        server.put("CDG", &key.to_string(), "old");
+    }
+    server.advance(seconds);
+    server.put("CDG", "0", "new");
+    let stale = server.get("NRT", "0");
+
+    let path = format!("/edgelag/why?id={}", stale.header("EL-Id").unwrap());
+    server.call("GET", &path)
 }
 
 #[test]
@@ -80,18 +88,12 @@ fn an_abandoned_advance_stops_and_its_remaining_time_never_passes() {
 fn an_advance_by_years_is_refused_or_costs_nothing() {
     let decades = "/edgelag/advance?seconds=1e9";
     let one_day = Server::start("--clock manual");
-    assert_eq!(
-        one_day.request("POST", decades).send().unwrap().status_code,
-        503
-    );
+    assert_eq!(one_day.call("POST", decades).status_code, 503);
     assert_eq!(now(&one_day), 0.0);
 
     let idle = Server::start(&format!("{MANUAL} --horizon 20000d"));
     idle.put("CDG", "k", "value");
-    assert_eq!(
-        idle.request("POST", decades).send().unwrap().status_code,
-        200
-    );
+    assert_eq!(idle.call("POST", decades).status_code, 200);
     assert_eq!(idle.get("NRT", "k").as_str().unwrap(), "value");
 }
 
@@ -150,8 +152,7 @@ fn reads_cannot_fill_the_memory() {
     let read = |round: usize| {
         let keys: Vec<String> = (0..100).map(|key| format!("{round}-{key:0>500}")).collect();
         server
-            .request("POST", "/bulk/get?session=reads")
-            .with_header("EL-Location", "CDG")
+            .request_from("CDG", "POST", "/bulk/get?session=reads")
             .with_body(serde_json::json!({ "keys": keys }).to_string())
             .send()
             .unwrap()
@@ -208,15 +209,7 @@ fn an_explanation_cannot_fill_the_memory() {
         "--clock manual",
     );
 
-    for key in 0..100 {
-        server.put("CDG", &key.to_string(), "old");
-    }
-    server.advance(30.0);
-    server.put("CDG", "0", "new");
-    let stale = server.get("NRT", "0");
-
-    let path = format!("/edgelag/why?id={}", stale.header("EL-Id").unwrap());
-    let refused = server.request("GET", &path).send().unwrap();
+    let refused = explain_stale_read_after(&server, 30.0);
     assert_eq!(refused.status_code, 503, "{}", refused.reason_phrase);
     assert!(refused.reason_phrase.contains("limits.memory"));
 
@@ -227,16 +220,7 @@ fn an_explanation_cannot_fill_the_memory() {
 #[test]
 #[ignore = "slow: 5 s"]
 fn a_read_of_a_long_session_is_explained_without_remedies() {
-    let server = busy_server();
-    for key in 0..100 {
-        server.put("CDG", &key.to_string(), "old");
-    }
-    server.advance(11.0);
-    server.put("CDG", "0", "new");
-    let stale = server.get("NRT", "0");
-
-    let path = format!("/edgelag/why?id={}", stale.header("EL-Id").unwrap());
-    let why = json(&server.request("GET", &path).send().unwrap());
+    let why = json(&explain_stale_read_after(&busy_server(), 11.0));
     assert!(
         why["heading"]
             .to_string()

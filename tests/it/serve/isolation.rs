@@ -1,9 +1,22 @@
 //! Namespaces and sessions do not share anything, and a session can last.
 
 use super::SCENARIO;
-use super::server::{Server, json};
+use super::server::{MANUAL, Server, json};
 
-const MANUAL: &str = "--clock manual --no-traffic";
+/// The status of a request for the key `k` in a session.
+fn status_in(server: &Server, session: &str, method: &str) -> u16 {
+    let request = server
+        .at("CDG", method, "k")
+        .with_header("EL-Session", session);
+    request.send().unwrap().status_code
+}
+
+/// Advances the clock of a session. Returns its new time in whole seconds.
+fn advance_session(server: &Server, session: &str, seconds: u32) -> f64 {
+    let path = format!("/edgelag/advance?seconds={seconds}&session={session}");
+    let clock = json(&server.call("POST", &path));
+    clock["now"].as_f64().unwrap().round()
+}
 
 /// The scenario has one namespace, which stands for all. The replay must keep their keys apart,
 /// too: its last read misses the first version of its key.
@@ -11,10 +24,8 @@ const MANUAL: &str = "--clock manual --no-traffic";
 fn each_name_of_a_namespace_has_its_own_keys() {
     let server = Server::start(MANUAL);
     let send = |namespace: &str, method: &str, path: &str, body: &str| {
-        let request = server
-            .request(method, path)
-            .with_header("EL-Location", "NRT");
-        request
+        server
+            .request_from("NRT", method, path)
             .with_header("EL-Namespace", namespace)
             .with_body(body)
             .send()
@@ -35,7 +46,7 @@ fn each_name_of_a_namespace_has_its_own_keys() {
         Some("negative-entry")
     );
 
-    let why = json(&server.request("GET", "/edgelag/why?id=4").send().unwrap());
+    let why = json(&server.call("GET", "/edgelag/why?id=4"));
     let heading = why["heading"].as_str().unwrap_or_default();
     assert!(heading.contains("instead of version 1"), "{why}");
 }
@@ -43,66 +54,35 @@ fn each_name_of_a_namespace_has_its_own_keys() {
 #[test]
 fn each_session_has_its_own_values_and_clock() {
     let server = Server::start(MANUAL);
-    let get = |session: &str| {
-        server
-            .at("CDG", "GET", "k")
-            .with_header("EL-Session", session)
-            .send()
-            .unwrap()
-            .status_code
-    };
 
-    let post = |path: &str| {
-        json(
-            &server
-                .request("POST", &format!("/edgelag/{path}"))
-                .send()
-                .unwrap(),
-        )
-    };
+    status_in(&server, "a", "PUT");
+    assert_eq!(status_in(&server, "a", "GET"), 200);
+    assert_eq!(status_in(&server, "b", "GET"), 404);
+    assert_eq!(status_in(&server, "", "GET"), 404);
 
-    server
-        .at("CDG", "PUT", "k")
-        .with_header("EL-Session", "a")
-        .send()
-        .unwrap();
-    assert_eq!([get("a"), get("b"), get("")], [200, 404, 404]);
+    assert_eq!(advance_session(&server, "a", 30), 30.0);
+    assert_eq!(advance_session(&server, "b", 1), 1.0);
 
-    let now = |path: &str| post(path)["now"].as_f64().unwrap().round();
-    assert_eq!(
-        [
-            now("advance?seconds=30&session=a"),
-            now("advance?seconds=1&session=b")
-        ],
-        [30.0, 1.0]
-    );
-
-    post("reset?session=a");
-    assert_eq!((now("advance?seconds=0&session=a"), get("a")), (0.0, 404));
+    let reset = server.request("POST", "/edgelag/reset?session=a");
+    json(&reset.send().unwrap());
+    assert_eq!(advance_session(&server, "a", 0), 0.0);
+    assert_eq!(status_in(&server, "a", "GET"), 404);
 }
 
 /// 256 named sessions live at most. Tests that never end theirs must not fill the server.
 #[test]
 fn the_session_that_was_not_used_for_longest_ends() {
     let server = Server::start("--clock manual");
-    let at = |session: usize, method: &str| {
-        server
-            .at("CDG", method, "k")
-            .with_header("EL-Session", session.to_string())
-            .send()
-            .unwrap()
-            .status_code
-    };
-
     server.put("CDG", "k", "main");
     for session in 0..256 {
-        assert_eq!(at(session, "PUT"), 200);
+        assert_eq!(status_in(&server, &session.to_string(), "PUT"), 200);
     }
 
-    assert_eq!(
-        [at(0, "GET"), at(256, "PUT"), at(0, "GET"), at(1, "GET")],
-        [200, 200, 200, 404]
-    );
+    // Session 0 is used again, so the next new one ends session 1.
+    assert_eq!(status_in(&server, "0", "GET"), 200);
+    assert_eq!(status_in(&server, "256", "PUT"), 200);
+    assert_eq!(status_in(&server, "0", "GET"), 200);
+    assert_eq!(status_in(&server, "1", "GET"), 404);
     assert_eq!(server.get("CDG", "k").status_code, 200);
 }
 
@@ -115,17 +95,11 @@ fn keys_that_are_gone_do_not_count() {
     server.put("CDG", "lasting", "value");
 
     // A long time in caches concerns only its key.
-    server
-        .request("GET", "/lasting?cache_ttl=86400")
-        .with_header("EL-Location", "NRT")
-        .send()
-        .unwrap();
+    server.call_from("NRT", "GET", "/lasting?cache_ttl=86400");
 
     for round in 0..25 {
         for key in (0..5).map(|number| format!("{round}-{number}")) {
-            let put = server
-                .request("PUT", &format!("/{key}?expiration_ttl=60"))
-                .with_header("EL-Location", "CDG");
+            let put = server.request_from("CDG", "PUT", &format!("/{key}?expiration_ttl=60"));
             assert_eq!(
                 put.with_body(&*key).send().unwrap().status_code,
                 200,
@@ -151,10 +125,8 @@ fn keys_that_are_gone_do_not_count() {
 fn replaced_values_do_not_count() {
     let server = Server::start(MANUAL);
     server.put("CDG", "other", "old");
-    let long = server
-        .request("GET", "/other?cache_ttl=600")
-        .with_header("EL-Location", "NRT");
-    assert_eq!(long.send().unwrap().status_code, 200);
+    let cached = server.call_from("NRT", "GET", "/other?cache_ttl=600");
+    assert_eq!(cached.status_code, 200);
 
     server.put("CDG", "other", "new");
     let value = "x".repeat(25 << 20);
@@ -179,22 +151,12 @@ fn an_expiration_counts_from_the_real_time() {
         .duration_since(std::time::UNIX_EPOCH)
         .unwrap()
         .as_secs();
-    let at_paris = |method: &str, path: &str| {
-        server
-            .request(method, path)
-            .with_header("EL-Location", "CDG")
-            .send()
-            .unwrap()
-    };
+    let expiration = now + 3_600;
 
-    assert_eq!(
-        at_paris("PUT", &format!("/k?expiration={}", now + 3_600)).status_code,
-        200
-    );
-    assert_eq!(
-        json(&at_paris("GET", "/"))["keys"][0]["expiration"],
-        now + 3_600
-    );
+    let put = server.call_from("CDG", "PUT", &format!("/k?expiration={expiration}"));
+    assert_eq!(put.status_code, 200);
+    let list = json(&server.call_from("CDG", "GET", "/"));
+    assert_eq!(list["keys"][0]["expiration"], expiration);
 
     server.advance(3_000.0);
     assert_eq!(server.get("CDG", "k").status_code, 200);
@@ -207,14 +169,7 @@ fn an_expiration_counts_from_the_real_time() {
 fn a_loop_that_waits_for_a_change_ends() {
     for (path, change) in [("/", "second"), ("/first", "first")] {
         let server = Server::start(MANUAL);
-        let read = || {
-            server
-                .request("GET", path)
-                .with_header("EL-Location", "NRT")
-                .send()
-                .unwrap()
-                .into_bytes()
-        };
+        let read = || server.call_from("NRT", "GET", path).into_bytes();
 
         server.put("CDG", "first", "old");
         let old = read();

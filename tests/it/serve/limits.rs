@@ -7,7 +7,7 @@ use std::thread;
 use snapbox::str;
 
 use super::SCENARIO;
-use super::server::{Server, json};
+use super::server::{MANUAL, Server, json};
 use crate::edgelag::Folder;
 
 fn connect(server: &Server) -> TcpStream {
@@ -32,7 +32,7 @@ fn concurrent_requests_get_their_own_answers() {
         }
     });
 
-    let log = json(&server.request("GET", "/edgelag/log").send().unwrap());
+    let log = json(&server.call("GET", "/edgelag/log"));
     assert_eq!(
         log.as_array().unwrap().len(),
         8 * 50 * 2,
@@ -44,7 +44,7 @@ fn concurrent_requests_get_their_own_answers() {
 /// served.
 #[test]
 fn broken_clients_do_not_disturb_others() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     server.put("CDG", "large", &"x".repeat(20 << 20));
     let broken: Vec<TcpStream> = (0..200)
         .map(|number| {
@@ -68,7 +68,7 @@ fn broken_clients_do_not_disturb_others() {
 /// Connections without requests stay open, and do not keep others waiting.
 #[test]
 fn many_connections_can_be_idle() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     let mut idle: Vec<TcpStream> = (0..700).map(|_| connect(&server)).collect();
     server.put("CDG", "k", "value");
     for at in [0, 699] {
@@ -85,7 +85,7 @@ fn many_connections_can_be_idle() {
 /// A request whose head is longer than the limit gets an error.
 #[test]
 fn endless_heads_are_rejected() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     let mut stream = connect(&server);
     let head = format!("GET /k HTTP/1.1\r\nA: {}\r\n\r\n", "a".repeat(200 << 10));
     // The server may close the connection before it has received everything.
@@ -142,7 +142,7 @@ error: clients `users` have `steps`, which `serve` does not simulate
   = help: remove all simulated clients: --no-traffic
 
 "#]]);
-    Server::of(&flow, "--clock manual --no-traffic");
+    Server::of(&flow, MANUAL);
 
     let read_back =
         "mix = { read = 9, write = 1 }\nsessions = { users = 5, read_back.after = '1s' }";
@@ -154,10 +154,7 @@ error: clients `users` have `steps`, which `serve` does not simulate
 fn an_operation_across_the_horizon_is_answered() {
     let server = Server::start("--clock manual --no-traffic --horizon 100s");
     server.advance(99.99);
-    server
-        .request("POST", "/edgelag/clock?pace=0.01x")
-        .send()
-        .unwrap();
+    server.call("POST", "/edgelag/clock?pace=0.01x");
     let status = server.at("NRT", "PUT", "k").send().unwrap().status_code;
     assert!(
         [200, 503].contains(&status),

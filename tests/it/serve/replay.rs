@@ -1,13 +1,12 @@
 //! The replay of a session, which explains its stale reads, gives the same answers.
 
-use edgelag_core::case::Case;
-use edgelag_scenario as scenario;
-use edgelag_world::{Record, record_trial};
+use edgelag_world::record_trial;
 use indoc::indoc;
 use serde_json::Value;
 
 use super::SCENARIO;
 use super::server::{Server, json};
+use crate::lab::load_with_file;
 
 /// Many simulated clients, which read the keys that were put.
 fn busy_scenario() -> String {
@@ -18,17 +17,12 @@ fn busy_scenario() -> String {
 fn busy_session(options: &str) -> Server {
     let server = Server::of(&busy_scenario(), &format!("--clock manual {options}"));
     for round in 0..30 {
-        server.put(
-            if round % 3 == 0 { "CDG" } else { "NRT" },
-            &format!("k%20{}", round % 4),
-            "x",
-        );
+        let writer = if round % 3 == 0 { "CDG" } else { "NRT" };
+        server.put(writer, &format!("k%20{}", round % 4), "x");
         server.get("NRT", "k%200");
 
-        let long = server
-            .request("GET", "/k%201?cache_ttl=300")
-            .with_header("EL-Location", "NRT");
-        assert!(matches!(long.send().unwrap().status_code, 200 | 404));
+        let long = server.call_from("NRT", "GET", "/k%201?cache_ttl=300");
+        assert!(matches!(long.status_code, 200 | 404));
 
         server.get("CDG", "k%201");
         if round % 7 == 0 {
@@ -40,21 +34,23 @@ fn busy_session(options: &str) -> Server {
     server
 }
 
-/// The operations of one population in a trial.
-fn operations(case: &Case, clients: &str) -> Vec<Record> {
+/// The operations of the clients `users` in Paris, the first location, as texts.
+fn users_in_paris(text: &str, trace: &str) -> Vec<String> {
+    let case = &load_with_file(text, trace).cases[0];
     let (_, history) = record_trial(case, 0).unwrap();
-    let is_wanted = |record: &Record| case.populations[record.client.population].name == clients;
-    history.records.into_iter().filter(is_wanted).collect()
+    history
+        .records
+        .iter()
+        .filter(|record| case.populations[record.client.population].name == "users")
+        .filter(|record| record.location.index() == 0)
+        .map(|record| format!("{record:?}"))
+        .collect()
 }
 
+/// The replay returns the same versions and verdicts. The reads of simulated clients keep caches
+/// warm, so the recording contains them, too.
 #[test]
-fn a_replayed_session_returns_the_same_versions_and_verdicts() {
-    assert_replay_is_equal("--no-traffic");
-}
-
-/// The reads of simulated clients keep caches warm, so the recording contains them, too.
-#[test]
-fn simulated_clients_are_replayed_with_the_session() {
+fn a_session_is_replayed_with_and_without_simulated_clients() {
     let with = assert_replay_is_equal("");
     let without = assert_replay_is_equal("--no-traffic");
     assert_ne!(with, without, "the clients change what others read");
@@ -64,7 +60,7 @@ fn simulated_clients_are_replayed_with_the_session() {
 /// the replay. Returns the version and the latency of each operation.
 fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
     let server = busy_session(options);
-    let log = json(&server.request("GET", "/edgelag/log").send().unwrap());
+    let log = json(&server.call("GET", "/edgelag/log"));
     let log = log.as_array().unwrap();
 
     let old_values: Vec<&Value> = log
@@ -75,7 +71,7 @@ fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
 
     for read in old_values.iter().rev().take(3) {
         let path = format!("/edgelag/why?id={}", read["id"]);
-        let why = json(&server.request("GET", &path).send().unwrap());
+        let why = json(&server.call("GET", &path));
         let heading = why["heading"].as_str().unwrap_or_default();
         let versions = format!(
             "version {} instead of version {}",
@@ -105,22 +101,10 @@ fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
         trace.file = "t.csv"
     "#};
 
-    let clients_in_paris = |text: &str| -> Vec<String> {
-        let loaded = scenario::load("live.toml", text.as_bytes(), &[], &|_| {
-            Ok(trace.as_str().into())
-        });
-        let case = loaded
-            .unwrap_or_else(|error| panic!("{error}"))
-            .cases
-            .remove(0);
-        let records = operations(&case, "users").into_iter();
-        records
-            .filter(|record| record.location.index() == 0)
-            .map(|record| format!("{record:?}"))
-            .collect()
-    };
-
-    let alone = clients_in_paris(SCENARIO);
+    let alone = users_in_paris(SCENARIO, &trace);
     assert!(alone.len() > 500);
-    assert_eq!(clients_in_paris(&format!("{SCENARIO}{outside}")), alone);
+    assert_eq!(
+        users_in_paris(&format!("{SCENARIO}{outside}"), &trace),
+        alone
+    );
 }

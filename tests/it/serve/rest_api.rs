@@ -2,95 +2,96 @@
 
 use serde_json::{Value, json};
 
-use super::server::{Server, json};
+use super::server::{MANUAL, Server, json};
+use super::with_namespace_line;
 
 const NAMESPACE: &str =
     "/client/v4/accounts/any/storage/kv/namespaces/0f2ac74b498b48028cb68387c421e279";
 
-/// Sends a request and returns the status and the parsed answer.
-fn call(server: &Server, method: &str, path: &str, body: &str) -> (u16, Value) {
-    let answer = server
+struct Answer {
+    status: u16,
+    body: Value,
+}
+
+/// Sends a request to a path below the namespace.
+fn call(server: &Server, method: &str, path: &str, body: &str) -> Answer {
+    let response = server
         .request(method, &format!("{NAMESPACE}{path}"))
         .with_body(body)
         .send()
         .unwrap();
-    (answer.status_code, json(&answer))
+    Answer {
+        status: response.status_code,
+        body: json(&response),
+    }
 }
 
 /// The commands `wrangler kv key` and `wrangler kv bulk`, by their recorded requests.
 #[test]
 fn keys_are_put_read_listed_and_deleted() {
-    let server = Server::start("--clock manual --no-traffic");
-    assert_eq!(
-        call(&server, "PUT", "/values/user123?expiration_ttl=600", "{}").1["success"],
-        true
-    );
+    let server = Server::start(MANUAL);
+    let put = call(&server, "PUT", "/values/user123?expiration_ttl=600", "{}");
+    assert_eq!(put.body["success"], true);
 
-    let pairs = json!([{ "key": "a", "value": "aGk=", "base64": true, "metadata": { "n": 1 } }, { "key": "b", "value": "B" }]);
-    let (status, answer) = call(&server, "PUT", "/bulk", &pairs.to_string());
-    assert_eq!(
-        (status, &answer["result"]["successful_key_count"]),
-        (200, &2.into())
-    );
+    let pairs = json!([
+        { "key": "a", "value": "aGk=", "base64": true, "metadata": { "n": 1 } },
+        { "key": "b", "value": "B" },
+    ]);
+    let bulk_put = call(&server, "PUT", "/bulk", &pairs.to_string());
+    assert_eq!(bulk_put.status, 200);
+    assert_eq!(bulk_put.body["result"]["successful_key_count"], 2);
 
-    let value = server
-        .request("GET", &format!("{NAMESPACE}/values/a"))
-        .send()
-        .unwrap();
+    let value = server.call("GET", &format!("{NAMESPACE}/values/a"));
     assert_eq!(value.as_str().unwrap(), "hi");
-    assert_eq!(
-        call(&server, "GET", "/metadata/a", "").1["result"],
-        json!({ "n": 1 })
-    );
+    let metadata = call(&server, "GET", "/metadata/a", "");
+    assert_eq!(metadata.body["result"], json!({ "n": 1 }));
 
-    let (_, several) = call(&server, "POST", "/bulk/get", r#"{"keys":["b","none"]}"#);
+    let several = call(&server, "POST", "/bulk/get", r#"{"keys":["b","none"]}"#);
     assert_eq!(
-        several["result"]["values"],
+        several.body["result"]["values"],
         json!({ "b": "B", "none": null })
     );
 
     let query = json!({ "keys": ["a"], "type": "text", "withMetadata": true });
-    let (_, described) = call(&server, "POST", "/bulk/get", &query.to_string());
+    let described = call(&server, "POST", "/bulk/get", &query.to_string());
     assert_eq!(
-        described["result"]["values"],
+        described.body["result"]["values"],
         json!({ "a": { "value": "hi", "metadata": { "n": 1 } } })
     );
-    assert_eq!(call(&server, "DELETE", "/bulk", r#"["b"]"#).0, 200);
-    assert_eq!(call(&server, "DELETE", "/values/user123", "").0, 200);
 
-    let (_, list) = call(&server, "GET", "/keys?prefix=", "");
+    assert_eq!(call(&server, "DELETE", "/bulk", r#"["b"]"#).status, 200);
+    assert_eq!(call(&server, "DELETE", "/values/user123", "").status, 200);
+    let list = call(&server, "GET", "/keys?prefix=", "").body;
     assert_eq!(
         list["result"],
         json!([{ "name": "a", "metadata": { "n": 1 } }])
     );
     assert_eq!(list["result_info"], json!({ "count": 1, "cursor": "" }));
 
-    let (status, missing) = call(&server, "GET", "/values/user123", "");
-    assert_eq!(
-        (status, &missing["errors"][0]["code"]),
-        (404, &10_009.into())
-    );
+    let missing = call(&server, "GET", "/values/user123", "");
+    assert_eq!(missing.status, 404);
+    assert_eq!(missing.body["errors"][0]["code"], 10_009);
 }
 
 /// wrangler asks for a new login after the code 10000, so other failures have other codes.
 #[test]
 fn a_rejected_write_is_no_failed_login() {
-    let scenario =
-        super::SCENARIO.replace("keys.count", "quota.writes_per_key = \"1/s\"\nkeys.count");
-    let server = Server::of(&scenario, "--clock manual --no-traffic");
-    assert_eq!(call(&server, "PUT", "/values/k", "1").0, 200);
-    let (status, rejected) = call(&server, "DELETE", "/values/k", "");
-    assert_eq!((status, &rejected["errors"][0]["code"]), (429, &429.into()));
+    let server = Server::of(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
+    assert_eq!(call(&server, "PUT", "/values/k", "1").status, 200);
+
+    let rejected = call(&server, "DELETE", "/values/k", "");
+    assert_eq!(rejected.status, 429);
+    assert_eq!(rejected.body["errors"][0]["code"], 429);
 }
 
 /// `wrangler kv key put --metadata` sends a form.
 #[test]
 fn a_form_contains_value_and_metadata() {
-    let server = Server::start("--clock manual --no-traffic");
+    let server = Server::start(MANUAL);
     let form = "--b\r\nContent-Disposition: form-data; name=\"value\"\r\n\r\nlight\r\n--b\r\n\
                 Content-Disposition: form-data; name=\"metadata\"\r\n\r\n{\"v\":2}\r\n--b--\r\n";
-    let put = server.request("PUT", &format!("{NAMESPACE}/values/k"));
-    let put = put
+    let put = server
+        .request("PUT", &format!("{NAMESPACE}/values/k"))
         .with_header("Content-Type", "multipart/form-data; boundary=b")
         .with_body(form);
     assert_eq!(put.send().unwrap().status_code, 200);

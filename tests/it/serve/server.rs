@@ -1,13 +1,16 @@
 //! Starts the server, and sends the requests that a Worker's binding sends.
 
 use std::io::{BufRead, BufReader};
-use std::process::{Child, Command};
+use std::process::Child;
 
 use minreq::{Method, Request, Response};
 use serde_json::Value;
 
 use super::SCENARIO;
-use crate::edgelag::Folder;
+use crate::edgelag::{Folder, signal};
+
+/// The options for a server in which only the test makes time pass and sends requests.
+pub(crate) const MANUAL: &str = "--clock manual --no-traffic";
 
 /// A running server, which ends with the test.
 pub(crate) struct Server {
@@ -40,19 +43,17 @@ impl Server {
             panic!("{first}\n{}", String::from_utf8_lossy(&output.stderr));
         };
 
-        let is_last = |line: &String| line == "  sockets = [";
-        let lines = output
-            .map_while(Result::ok)
-            .take_while(|line| !is_last(line));
-        let ports: Vec<String> = if options.contains("--port-per-location") {
-            lines
-                .filter_map(|line| {
-                    Some(line.split("address = \"").nth(1)?.split('"').next()?.into())
-                })
-                .collect()
-        } else {
-            Vec::new()
-        };
+        let mut ports = Vec::new();
+        if options.contains("--port-per-location") {
+            for line in output.map_while(Result::ok) {
+                if line == "  sockets = [" {
+                    break;
+                }
+                if let Some((_, rest)) = line.split_once("address = \"") {
+                    ports.push(rest.split('"').next().unwrap().to_owned());
+                }
+            }
+        }
 
         Server {
             folder,
@@ -74,10 +75,29 @@ impl Server {
         Request::new(method, format!("{}{path}", self.address)).with_timeout(300)
     }
 
+    /// A request from a location.
+    pub(crate) fn request_from(&self, location: &str, method: &str, path: &str) -> Request {
+        self.request(method, path)
+            .with_header("EL-Location", location)
+    }
+
+    /// Sends a request without a body.
+    pub(crate) fn call(&self, method: &str, path: &str) -> Response {
+        self.request(method, path)
+            .send()
+            .expect("the server answers")
+    }
+
+    /// Sends a request without a body from a location.
+    pub(crate) fn call_from(&self, location: &str, method: &str, path: &str) -> Response {
+        self.request_from(location, method, path)
+            .send()
+            .expect("the server answers")
+    }
+
     /// The binding's request for a key.
     pub(crate) fn at(&self, location: &str, method: &str, key: &str) -> Request {
-        self.request(method, &format!("/{key}?urlencoded=true"))
-            .with_header("EL-Location", location)
+        self.request_from(location, method, &format!("/{key}?urlencoded=true"))
     }
 
     pub(crate) fn get(&self, location: &str, key: &str) -> Response {
@@ -98,13 +118,7 @@ impl Server {
 
     pub(crate) fn advance(&self, seconds: f64) {
         let path = format!("/edgelag/advance?seconds={seconds}");
-        assert_eq!(
-            self.request("POST", &path)
-                .send()
-                .expect("the server answers")
-                .status_code,
-            200
-        );
+        assert_eq!(self.call("POST", &path).status_code, 200);
     }
 
     /// Ends the server without a warning. Returns what it has printed on standard error.
@@ -115,14 +129,7 @@ impl Server {
 
     /// Ends the server as a user does, and returns its folder.
     pub(crate) fn stop(mut self) -> Folder {
-        assert!(
-            Command::new("kill")
-                .arg("-INT")
-                .arg(self.child.id().to_string())
-                .status()
-                .unwrap()
-                .success()
-        );
+        signal(self.child.id(), "-INT");
         assert_eq!(self.child.wait().unwrap().code(), Some(130));
         std::mem::replace(&mut self.folder, Folder::empty())
     }

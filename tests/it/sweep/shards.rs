@@ -81,8 +81,7 @@ fn the_order_of_axes_survives_merging() {
 
     folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
-    let manifest: serde_json::Value =
-        serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    let manifest = folder.json("results/s/run.json");
     let merged = manifest["resolved"].as_str().unwrap();
     let folder = folder.file("s.toml", merged);
     folder.edgelag("run s.toml -o again").run().exits(0);

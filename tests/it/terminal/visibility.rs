@@ -35,23 +35,14 @@ mix.write = 1
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("run s.toml").run().exits(0);
     let table = folder.text("results/s/visibility.csv");
-    let visible = |delay: &str| -> f64 {
-        let start = format!("s,,kv,*,probe,own,{delay},");
-        let row = table.lines().find_map(|line| line.strip_prefix(&start));
-        row.unwrap_or_else(|| panic!("{table}"))
-            .split(',')
-            .next()
-            .unwrap()
-            .parse()
-            .unwrap()
-    };
 
     for (delay, expected) in [("0.1", 1.0), ("1.5", 0.15), ("5.5", 0.55), ("12", 1.0)] {
+        let start = format!("s,,kv,*,probe,own,{delay},");
+        let Some(cells) = table.lines().find_map(|line| line.strip_prefix(&start)) else {
+            panic!("no row {start}\n{table}");
+        };
+        let visible: f64 = cells.split(',').next().unwrap().parse().unwrap();
         // Three standard deviations of 400 writes.
-        assert!(
-            (visible(delay) - expected).abs() < 0.075,
-            "{delay}: {}",
-            visible(delay)
-        );
+        assert!((visible - expected).abs() < 0.075, "{delay}: {visible}");
     }
 }

@@ -10,21 +10,28 @@ use crate::edgelag::{Folder, SMALL};
 use crate::repository::has_extension;
 use crate::snapshot::{Transcript, assert_text, assert_text_like, stored};
 
-fn manifest(folder: &Folder, name: &str) -> Value {
-    serde_json::from_str(&folder.text(&format!("{name}/run.json"))).unwrap()
-}
+const RESULTS: &str = "results/small";
 
-fn listed(folder: &Folder, name: &str) -> Vec<String> {
-    let manifest = manifest(folder, name);
-    let mut listed: Vec<String> = manifest["files"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|it| it.as_str().unwrap().to_owned())
-        .collect();
+/// Asserts that the manifest lists all other files of [`RESULTS`].
+#[track_caller]
+fn assert_all_are_listed(folder: &Folder) {
+    let files = folder.json("results/small/run.json")["files"].clone();
+    let mut listed: Vec<String> = serde_json::from_value(files).unwrap();
     listed.push("run.json".to_owned());
     listed.sort();
-    listed
+    assert_eq!(listed, folder.names(RESULTS));
+}
+
+fn has_result(folder: &Folder, name: &str) -> bool {
+    folder.at(RESULTS).join(name).exists()
+}
+
+/// The reads that `why` explains with these options, as JSON.
+#[track_caller]
+fn explained_reads(folder: &Folder, options: &str) -> Vec<Value> {
+    let command = format!("why small.toml --force -o out --format json {options}");
+    let output = folder.edgelag(&command).run().exits(0).json();
+    output["reads"].as_array().unwrap().clone()
 }
 
 /// Explanations in a results folder are listed in its manifest. The next explanation replaces them,
@@ -45,16 +52,12 @@ fn explanations_are_part_of_the_results() {
         "{output}"
     );
 
-    let names = folder.names("results/small");
-    assert!(
-        names.contains(&"why.csv".to_owned()) && names.contains(&"why-2.svg".to_owned()),
-        "{names:?}"
-    );
-    assert_eq!(listed(&folder, "results/small"), names);
-
-    let changed = ["run.json", "report.html"];
-    let kept = |(name, _): &&(String, Vec<u8>)| !changed.contains(&name.as_str());
-    for (name, bytes) in before.iter().filter(kept) {
+    assert!(has_result(&folder, "why.csv") && has_result(&folder, "why-2.svg"));
+    assert_all_are_listed(&folder);
+    for (name, bytes) in &before {
+        if name == "run.json" || name == "report.html" {
+            continue;
+        }
         assert!(
             folder.bytes(&format!("results/small/{name}")) == *bytes,
             "{name}"
@@ -67,15 +70,12 @@ fn explanations_are_part_of_the_results() {
     assert!(folder.text("results/small/report.html") == page);
 
     folder.edgelag("why results/small --at 10s").run().exits(0);
-    let names = folder.names("results/small");
-    assert!(
-        names.contains(&"why-1.svg".to_owned()) && !names.contains(&"why-2.svg".to_owned()),
-        "{names:?}"
-    );
-    assert_eq!(listed(&folder, "results/small"), names);
+    assert!(has_result(&folder, "why-1.svg") && !has_result(&folder, "why-2.svg"));
+    assert_all_are_listed(&folder);
 
     let page = folder.text("results/small/report.html");
     assert_eq!(page.matches("✓ Purge on each write").count(), 1);
+
     folder.edgelag("run small.toml -q").run().exits(0);
     assert_eq!(folder.results("results/small"), before);
 }
@@ -87,33 +87,20 @@ fn a_scenario_is_explained_without_a_run() {
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();
     assert_text(&output, stored("why/small_scenario"));
 
-    let names = folder.names("results/small");
-    assert_eq!(listed(&folder, "results/small"), names);
+    assert_all_are_listed(&folder);
     let table = folder.text("results/small/why.csv");
-    assert!(
-        folder
-            .text("results/small/report.html")
-            .contains("instead of version")
-    );
+    let page = folder.text("results/small/report.html");
+    assert!(page.contains("instead of version"));
 
     let again = folder.edgelag("why results/small").run().exits(0).stdout();
-    assert_eq!(
-        (output, table),
-        (again, folder.text("results/small/why.csv"))
-    );
+    assert_eq!(again, output);
+    assert_eq!(folder.text("results/small/why.csv"), table);
 
-    folder.edgelag("run small.toml -q").run().exits(0);
     // The run explains one read itself, without remedies.
-    assert!(
-        !folder
-            .names("results/small")
-            .contains(&"why-2.svg".to_owned())
-    );
-    assert!(
-        !folder
-            .text("results/small/report.html")
-            .contains("✓ Purge on each write")
-    );
+    folder.edgelag("run small.toml -q").run().exits(0);
+    assert!(!has_result(&folder, "why-2.svg"));
+    let page = folder.text("results/small/report.html");
+    assert!(!page.contains("✓ Purge on each write"));
 
     folder
         .edgelag("why small.toml --seed 8")
@@ -135,43 +122,32 @@ error: results/small contains results of another scenario or of other settings
 #[test]
 fn a_read_can_be_selected_by_its_properties() {
     let folder = Folder::with_small();
-    let json = |args: &str| -> Value {
-        let run = folder
-            .edgelag(&format!(
-                "why small.toml --force -o out --format json {args}"
-            ))
-            .run()
-            .exits(0);
-        serde_json::from_str(&run.stdout()).unwrap()
-    };
-
-    let all = json("--each-cause");
-    let read = &all["reads"][0];
+    let read = &explained_reads(&folder, "--each-cause")[0];
     assert_eq!(read["pick"], read["cause"]);
 
-    let nanos = read["begun_ns"].as_u64().unwrap();
+    let micros = read["begun_ns"].as_u64().unwrap() / 1_000;
     let location = read["location"].as_str().unwrap();
-    let key = &read["key"];
-    let same = json(&format!(
-        "--location {location} --key {key} --at {}us",
-        nanos / 1_000
-    ));
+    let options = format!(
+        "--location {location} --key {} --at {micros}us",
+        read["key"]
+    );
+    let [same] = &explained_reads(&folder, &options)[..] else {
+        panic!("one read is selected");
+    };
 
+    assert_eq!(same["pick"], "chosen");
     for field in ["begun_ns", "overdue_ns", "missed", "sentences"] {
-        assert_eq!(same["reads"][0][field], read[field]);
+        assert_eq!(same[field], read[field]);
     }
-    assert_eq!(same["reads"][0]["pick"], "chosen");
-    assert_eq!(same["reads"].as_array().unwrap().len(), 1);
+}
 
-    // W = 2, and the second and third acknowledgements arrive simultaneously.
+/// W = 2, and the second and third acknowledgements arrive simultaneously.
+#[test]
+fn only_the_acknowledgements_that_a_write_needs_are_named() {
+    let read = &explained_reads(&Folder::with_small(), "--each-cause")[0];
     let committed = read["sentences"][1].as_str().unwrap();
-    let places = committed
-        .split_once("the acknowledgements from ")
-        .unwrap()
-        .1
-        .split(';')
-        .next()
-        .unwrap();
+    let (_, rest) = committed.split_once("the acknowledgements from ").unwrap();
+    let places = rest.split(';').next().unwrap();
 
     assert!(
         places.contains(" and ") && !places.contains(','),
@@ -252,14 +228,18 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         "namespace.kv.cache.edge.ttl" = ["500ms", "5s"]
     "#};
 
-    let time = |second: u32| format!("2026-03-02T08:00:0{second}Z");
-    let rows = [(1, "get"), (2, "set"), (3, "get"), (4, "get"), (5, "get")];
-    let rows = rows.map(|(second, op)| format!("{},7,{op}\n", time(second)));
-    let folder = Folder::empty()
-        .file("case.toml", text)
-        .file("t.csv", format!("time,key,op\n{}", rows.concat()));
+    let rows = indoc! {"
+        time,key,op
+        2026-03-02T08:00:01Z,7,get
+        2026-03-02T08:00:02Z,7,set
+        2026-03-02T08:00:03Z,7,get
+        2026-03-02T08:00:04Z,7,get
+        2026-03-02T08:00:05Z,7,get
+    "};
+    let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
+
     let explained = folder
-        .edgelag(&format!("why case.toml --at {}", time(4)))
+        .edgelag("why case.toml --at 2026-03-02T08:00:04Z")
         .run()
         .exits(0)
         .stdout();
@@ -275,7 +255,7 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
     assert_text(&explained, stored("why/read_of_a_trace"));
 
     let early = folder
-        .edgelag(&format!("why case.toml --at {}", time(0)))
+        .edgelag("why case.toml --at 2026-03-02T08:00:00Z")
         .run()
         .exits(2);
     early.stderr_eq(str![[r#"
@@ -285,10 +265,8 @@ error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 17724
 
 "#]]);
 
-    let unmeasured = folder.edgelag(&format!(
-        "why case.toml --at {} --set warmup=3500ms -o near",
-        time(4)
-    ));
+    let unmeasured =
+        folder.edgelag("why case.toml --at 2026-03-02T08:00:04Z --set warmup=3500ms -o near");
     let nearest = unmeasured.run().exits(0).stdout();
     assert!(
         nearest.contains("The stale read nearest to the requested time"),
@@ -307,17 +285,12 @@ fn versions_with_time_stamps_are_counted() {
         .run()
         .exits(0)
         .stdout();
-    let numbers: Vec<u32> = text
-        .split("version ")
-        .skip(1)
-        .filter_map(|rest| {
-            rest.split(|c: char| !c.is_ascii_digit())
-                .next()?
-                .parse()
-                .ok()
-        })
-        .collect();
 
+    let mut numbers: Vec<u32> = Vec::new();
+    for rest in text.split("version ").skip(1) {
+        let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
+        numbers.extend(digits.parse::<u32>());
+    }
     assert!(
         numbers.len() > 4 && numbers.iter().all(|number| *number < 150),
         "{text}"
@@ -340,28 +313,23 @@ fn the_name_of_a_key_selects_its_namespace() {
         "#}
     };
 
-    let rows = |[one, other]: [&str; 2]| {
-        let operations = [
-            (1, one, "get"),
-            (1, other, "get"),
-            (2, one, "set"),
-            (2, other, "set"),
-        ];
-        let rows = operations
-            .into_iter()
-            .chain([(3, one, "get"), (3, other, "get")]);
-        rows.fold("time,key,op\n".to_owned(), |text, (time, key, op)| {
-            format!("{text}{time},{key},{op}\n")
-        })
+    let trace = |own_key: &str| {
+        formatdoc! {"
+            time,key,op
+            1,{own_key},get
+            1,both,get
+            2,{own_key},set
+            2,both,set
+            3,{own_key},get
+            3,both,get
+        "}
     };
 
+    let head = "trials = 1\nhorizon = \"9s\"\n".to_owned();
     let folder = Folder::empty()
-        .file(
-            "case.toml",
-            "trials = 1\nhorizon = \"9s\"\n".to_owned() + &namespace("a") + &namespace("b"),
-        )
-        .file("a.csv", rows(["x", "both"]))
-        .file("b.csv", rows(["-y", "both"]));
+        .file("case.toml", head + &namespace("a") + &namespace("b"))
+        .file("a.csv", trace("x"))
+        .file("b.csv", trace("-y"));
 
     for (key, of) in [
         ("x", "key x of a"),
@@ -414,10 +382,9 @@ fn invalid_requests_are_reported() {
 
     messages.assert_eq(stored("why/command/invalid_requests_are_reported"));
 
-    let merging = folder
+    folder
         .edgelag("why small.toml")
-        .set("namespace.kv.conflicts=\"counter\"");
-    merging
+        .set("namespace.kv.conflicts=\"counter\"")
         .set("namespace.kv.cache={}")
         .run()
         .exits(2)
@@ -433,10 +400,9 @@ error: a history needs a total order of the versions of a key, but the replicas 
 #[test]
 fn no_stale_reads_are_not_an_error() {
     let folder = Folder::with_small();
-    let strict = folder
+    let output = folder
         .edgelag("why small.toml")
-        .set("namespace.kv.cache={}");
-    let output = strict
+        .set("namespace.kv.cache={}")
         .set("namespace.kv.replication.quorum.r=2")
         .run()
         .exits(0)
@@ -474,7 +440,7 @@ fn an_unsuitable_folder_is_refused() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
 
-    let mut older: Value = serde_json::from_str(&folder.text("results/small/run.json")).unwrap();
+    let mut older = folder.json("results/small/run.json");
     older.as_object_mut().unwrap().remove("title");
     fs::write(folder.at("results/small/run.json"), older.to_string()).unwrap();
     folder
@@ -488,11 +454,7 @@ error: in results/small: run.json: invalid, or written by another version of edg
 
 "#]]);
 
-    assert!(
-        !folder
-            .names("results/small")
-            .contains(&"why-2.svg".to_owned())
-    );
+    assert!(!has_result(&folder, "why-2.svg"));
 
     folder
         .edgelag("why results/small -q -o other")
@@ -546,7 +508,7 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
 
-    let mut other: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
+    let mut other = folder.json("out/run.json");
     other["edgelag"] = version.into();
     other["cases"][0]["fingerprint"] = "0000000000000000".into();
     fs::write(folder.at("out/run.json"), other.to_string()).unwrap();
@@ -587,15 +549,11 @@ fn hostile_names_are_escaped() {
         "{output}"
     );
 
-    let table = folder.text("results/small/why.csv");
-    let rows = csv::Reader::from_reader(table.as_bytes())
-        .into_records()
-        .map(Result::unwrap)
-        .collect::<Vec<_>>();
-    assert!(rows.iter().all(|row| {
-        row.iter()
-            .all(|cell| !cell.starts_with(['=', '+', '-', '@']))
-    }));
+    for row in folder.table("results/small/why.csv") {
+        for cell in row.values() {
+            assert!(!cell.starts_with(['=', '+', '-', '@']), "{cell}");
+        }
+    }
 
     let diagrams = folder
         .names("results/small")
@@ -607,19 +565,15 @@ fn hostile_names_are_escaped() {
             !svg.contains("<script") && svg.contains("&lt;script&gt;"),
             "{name}"
         );
-        assert_well_formed(&svg);
+        roxmltree::Document::parse(&svg).expect("it is well-formed");
     }
 
     // The suggested settings are valid.
-    let json: Value = serde_json::from_str(
-        &folder
-            .edgelag("why small.toml -o out --format json")
-            .run()
-            .exits(0)
-            .stdout(),
-    )
-    .unwrap();
-
+    let json = folder
+        .edgelag("why small.toml -o out --format json")
+        .run()
+        .exits(0)
+        .json();
     let setting = json["remedies"]["tested"][0]["settings"][0]
         .as_str()
         .unwrap();
@@ -630,56 +584,15 @@ fn hostile_names_are_escaped() {
         .exits(0);
 }
 
-/// Checks that tags are nested and special characters escaped. This is sufficient for XML without
-/// comments and CDATA.
-#[track_caller]
-fn assert_well_formed(svg: &str) {
-    let mut open = Vec::new();
-    let mut rest = svg;
-    while let Some(at) = rest.find(['<', '&']) {
-        let tail = &rest[at..];
-        if tail.starts_with('&') {
-            let entity = ["&lt;", "&gt;", "&amp;", "&quot;", "&#39;", "&apos;"]
-                .into_iter()
-                .find(|it| tail.starts_with(it));
-            rest = &tail[entity.expect("an entity of XML").len()..];
-            continue;
-        }
-
-        let end = tail.find('>').expect("a tag ends");
-        let tag = &tail[1..end];
-        assert!(!tag.contains('<'));
-
-        match (tag.strip_prefix('/'), tag.ends_with('/')) {
-            (Some(name), _) => assert_eq!(open.pop(), Some(name)),
-            (None, true) => {}
-            (None, false) => open.push(tag.split([' ', '\n']).next().unwrap()),
-        }
-        rest = &tail[end + 1..];
-    }
-
-    assert!(open.is_empty(), "{open:?}");
-}
-
 /// One read is explained unless more are requested.
 #[test]
 fn the_number_of_explained_reads_is_limited() {
     let folder = Folder::with_small();
-    let count = |args: &str| {
-        let ran = folder
-            .edgelag(&format!(
-                "why small.toml --force -o out --format json {args}"
-            ))
-            .run()
-            .exits(0);
-        let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
-        json["reads"].as_array().unwrap().len()
-    };
+    let count = |options: &str| explained_reads(&folder, options).len();
 
-    assert_eq!(
-        (count(""), count("--count 2"), count("--all-remedies")),
-        (1, 2, 1)
-    );
+    assert_eq!(count(""), 1);
+    assert_eq!(count("--count 2"), 2);
+    assert_eq!(count("--all-remedies"), 1);
     assert_eq!(count("--each-cause"), count("--each-cause --count 9"));
 
     folder

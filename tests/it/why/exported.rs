@@ -25,28 +25,29 @@ pub(crate) struct Row {
 pub(crate) fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
     let mut bytes = Vec::new();
     write_history(&mut bytes, case, history, write_end, HistoryColumns::Judged).unwrap();
-    let mut reader = csv::Reader::from_reader(&bytes[..]);
-    let number = |text: &str| text.parse::<u64>().ok();
-    let time = |text: &str| {
-        text.parse::<i64>()
-            .ok()
-            .map(|nanos| ZERO.wrapping_add_signed(nanos))
-    };
-    let rows = reader.records().map(|row| {
-        let row = row.unwrap();
-        Row {
-            client: row[0].to_owned(),
-            op: row[1].to_owned(),
-            key: row[2].to_owned(),
-            start: time(&row[4]).unwrap(),
-            end: time(&row[5]),
-            ok: &row[6] == "ok",
-            version: number(&row[7]),
-            behind: number(&row[8]),
-            overdue: number(&row[9]),
-        }
-    });
-    rows.collect()
+
+    let mut rows = Vec::new();
+    for record in csv::Reader::from_reader(&bytes[..]).records() {
+        let cells = record.unwrap();
+        rows.push(Row {
+            client: cells[0].to_owned(),
+            op: cells[1].to_owned(),
+            key: cells[2].to_owned(),
+            start: time(&cells[4]).unwrap(),
+            end: time(&cells[5]),
+            ok: &cells[6] == "ok",
+            version: cells[7].parse().ok(),
+            behind: cells[8].parse().ok(),
+            overdue: cells[9].parse().ok(),
+        });
+    }
+    rows
+}
+
+/// A time counted from [`ZERO`]. `None` for an empty cell.
+fn time(cell: &str) -> Option<u64> {
+    let nanos: i64 = cell.parse().ok()?;
+    Some(ZERO.wrapping_add_signed(nanos))
 }
 
 impl Row {

@@ -3,7 +3,6 @@
 use std::fs;
 
 use indoc::indoc;
-use serde_json::Value;
 use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
@@ -23,10 +22,11 @@ fn with_files() -> String {
 /// `run.json` contains the text of small files, so the originals are not needed.
 #[test]
 fn small_files_are_stored_with_the_results() {
-    let folder = Folder::empty().file("s.toml", with_files());
-    let folder = folder.file("rtt.csv", ROUND_TRIPS);
+    let folder = Folder::empty()
+        .file("s.toml", with_files())
+        .file("rtt.csv", ROUND_TRIPS);
     folder.edgelag("run s.toml -q").run().exits(0);
-    let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    let manifest = folder.json("results/s/run.json");
     let inputs = serde_json::json!([
         { "name": "rtt.csv", "text": ROUND_TRIPS },
     ]);
@@ -46,8 +46,9 @@ fn small_files_are_stored_with_the_results() {
         .exits(0)
         .says_nothing()
         .stdout();
-    let explanation = |text: &str| text.rsplit_once("\n\n").unwrap().0.to_owned();
-    assert_eq!(explanation(&of_results), explanation(&of_scenario));
+    let (explanation, _files_written) = of_results.rsplit_once("\n\n").unwrap();
+    let (expected, _files_written) = of_scenario.rsplit_once("\n\n").unwrap();
+    assert_eq!(explanation, expected);
 }
 
 /// Each of several compared scenarios has its own files, even if their names are equal.
@@ -69,7 +70,7 @@ fn compared_scenarios_have_their_own_files() {
         .edgelag("why b/b.toml -o other --format json")
         .run()
         .exits(0)
-        .stdout();
+        .json();
 
     for name in ["a", "b"] {
         fs::remove_dir_all(folder.at(name)).unwrap();
@@ -78,26 +79,22 @@ fn compared_scenarios_have_their_own_files() {
         .edgelag("why out --case b --format json")
         .run()
         .exits(0)
-        .stdout();
-    let reads = |text: &str| serde_json::from_str::<Value>(text).unwrap()["reads"].clone();
-    assert_eq!(reads(&of_results), reads(&of_scenario));
+        .json();
+    assert_eq!(of_results["reads"], of_scenario["reads"]);
 }
 
 /// Of larger files, only path and hash are stored. A changed file is refused.
 #[test]
 fn large_files_are_found_again() {
-    let rows = (0..4_000).map(|row| {
+    let mut trace = "time,location,key,op\n".to_owned();
+    for row in 0..4_000 {
         let second = f64::from(row) / 200.0;
-        let location = ["FRA", "SIN"][row as usize % 2];
-        format!(
-            "{second},{location},k{},{}\n",
-            row % 5,
-            if row % 10 == 0 { "set" } else { "get" }
-        )
-    });
-
-    let trace = "time,location,key,op\n".to_owned() + &rows.collect::<String>();
+        let location = if row % 2 == 0 { "FRA" } else { "SIN" };
+        let op = if row % 10 == 0 { "set" } else { "get" };
+        trace += &format!("{second},{location},k{},{op}\n", row % 5);
+    }
     assert!(trace.len() > 64 << 10);
+
     let text = SMALL
         .replace(
             "arrivals.poisson = \"20/s\"",
@@ -107,9 +104,10 @@ fn large_files_are_found_again() {
     let folder = Folder::empty().file("s.toml", text).file("t.csv", &trace);
     folder.edgelag("run s.toml -q").run().exits(0);
 
-    let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    let manifest = folder.json("results/s/run.json");
     assert_eq!(manifest["inputs"][0]["file"]["path"], "t.csv");
     folder.edgelag("why results/s -q").run().exits(0);
+
     fs::write(folder.at("t.csv"), trace.replace("k1", "k2")).unwrap();
     folder
         .edgelag("why results/s -q")

@@ -26,24 +26,70 @@ namespace = "kv"
 arrivals.every = "4s"
 "#;
 
+// Times are in nanoseconds.
+const MILLISECOND: u64 = 1_000_000;
+const SECOND: u64 = 1_000 * MILLISECOND;
+
+const WRITER: &str = "writer/IAD/0";
+const READER: &str = "reader/SIN/0";
+
+/// A time as explanations write it.
 fn instant(nanos: u64) -> String {
-    let millis = (nanos + 500_000) / 1_000_000;
+    let millis = (nanos + MILLISECOND / 2) / MILLISECOND;
     format!("{}.{:03} s", millis / 1_000, millis % 1_000)
 }
 
+/// A duration as explanations write it: with three digits, less zeros at the end.
+fn span(nanos: u64) -> String {
+    let (value, unit) = if nanos < SECOND {
+        (nanos as f64 / 1e6, "ms")
+    } else {
+        (nanos as f64 / 1e9, "s")
+    };
+
+    let places = (2 - value.log10().floor() as i32).max(0) as usize;
+    let digits = format!("{value:.places$}");
+    if places == 0 {
+        return format!("{digits} {unit}");
+    }
+    format!(
+        "{} {unit}",
+        digits.trim_end_matches('0').trim_end_matches('.')
+    )
+}
+
 /// The start of a client's first operation.
-pub(super) fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
+fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
     let history = folder
         .edgelag(&format!("history export hand.toml --seed {seed}"))
         .run()
         .exits(0)
         .stdout();
-    let line = history
-        .lines()
-        .find(|line| line.starts_with(client))
-        .unwrap()
-        .to_owned();
-    line.split(',').nth(4).unwrap().parse().unwrap()
+    let line = history.lines().find(|line| line.starts_with(client));
+    let start_ns = line.unwrap().split(',').nth(4).unwrap();
+    start_ns.parse().unwrap()
+}
+
+/// The first seed with which the write begins in this range of times after the first read.
+fn seed_with_write_between(folder: &Folder, earliest: u64, latest: u64) -> u64 {
+    for seed in 1..60 {
+        let write = begin(folder, seed, WRITER);
+        let first_read = begin(folder, seed, READER);
+        if first_read + earliest < write && write < first_read + latest {
+            return seed;
+        }
+    }
+    panic!("one seed in five fits");
+}
+
+/// Runs `why`, and returns `why.csv`.
+#[track_caller]
+fn explain(folder: &Folder, options: &str) -> String {
+    folder
+        .edgelag(&format!("why hand.toml {options}"))
+        .run()
+        .exits(0);
+    folder.text("results/hand/why.csv")
 }
 
 /// Everything follows from the start times of the writer (w) and the reader (p). The cache is
@@ -55,73 +101,43 @@ pub(super) fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
 #[test]
 fn the_explanation_matches_the_calculation_by_hand() {
     let folder = Folder::empty().file("hand.toml", BY_HAND);
-    let begin = |seed, client: &str| begin(&folder, seed, client);
-    let fits = |&seed: &u64| {
-        let w = begin(seed, "writer/IAD/0");
-        let p = begin(seed, "reader/SIN/0");
-        w > p + 4_050_000_000 && w < p + 8_000_000_000
-    };
-    let seed = (1..60).find(fits).expect("one in five fits");
-    let w = begin(seed, "writer/IAD/0");
-    let p = begin(seed, "reader/SIN/0");
-    let read = p + 8_000_000_000;
-    let millis = 1_000_000;
-    folder
-        .edgelag(&format!("why hand.toml --seed {seed}"))
-        .run()
-        .exits(0);
+    let seed = seed_with_write_between(&folder, 4_050 * MILLISECOND, 8 * SECOND);
+    let write = begin(&folder, seed, WRITER);
+    let first_read = begin(&folder, seed, READER);
 
-    let table = folder.text("results/hand/why.csv");
+    let table = explain(&folder, &format!("--seed {seed}"));
     let rows: Vec<csv::StringRecord> = csv::Reader::from_reader(table.as_bytes())
         .records()
         .map(Result::unwrap)
         .collect();
     let sentences: Vec<&str> = rows.iter().map(|row| &row[5]).collect();
-    let span = |nanos: u64| {
-        let (value, unit) = if nanos < 1_000 * millis {
-            (nanos as f64 / 1e6, "ms")
-        } else {
-            (nanos as f64 / 1e9, "s")
-        };
-        let places = (2 - value.log10().floor() as i32).max(0) as usize;
-        let digits = format!("{value:.places$}");
-        let digits = if places > 0 {
-            digits.trim_end_matches('0').trim_end_matches('.')
-        } else {
-            &digits
-        };
-        format!("{digits} {unit}")
-    };
 
-    let t = instant(read);
-    let overdue = span(read - w);
+    let written = instant(write);
+    let fetched = instant(first_read + 50 * MILLISECOND);
+    let too_early = span(write - first_read - 50 * MILLISECOND);
+    let stored = instant(first_read + 100 * MILLISECOND);
+    let expired = instant(first_read + 10_100 * MILLISECOND);
+    let stale = instant(first_read + 8 * SECOND);
+    let overdue = span(first_read + 8 * SECOND - write);
+    let fresh = instant(first_read + 12 * SECOND);
     let expected = [
         format!(
-            "The only stale read: SIN at {t}, key 0: version 0 instead of version 1, 1 version \
-             behind, overdue by {overdue} (valid entry of the edge cache)"
+            "The only stale read: SIN at {stale}, key 0: version 0 instead of version 1, 1 \
+             version behind, overdue by {overdue} (valid entry of the edge cache)"
+        ),
+        format!("A client wrote version 1 of key 0 in IAD at {written}."),
+        format!(
+            "It committed at {written}, when the coordinator in IAD had stored it; the client \
+             received the answer at {written}."
         ),
         format!(
-            "A client wrote version 1 of key 0 in IAD at {}.",
-            instant(w)
+            "Version 0 was read from the replica in IAD at {fetched}, {too_early} before the \
+             write committed."
         ),
+        format!("The edge cache in SIN stored version 0 at {stored}, valid until {expired}."),
         format!(
-            "It committed at {0}, when the coordinator in IAD had stored it; the client received \
-             the answer at {0}.",
-            instant(w)
-        ),
-        format!(
-            "Version 0 was read from the replica in IAD at {}, {} before the write committed.",
-            instant(p + 50 * millis),
-            span(w - p - 50 * millis)
-        ),
-        format!(
-            "The edge cache in SIN stored version 0 at {}, valid until {}.",
-            instant(p + 100 * millis),
-            instant(p + 10_100 * millis)
-        ),
-        format!(
-            "The read in SIN began at {t} and was answered by the edge cache; the answer arrived \
-             at {t}."
+            "The read in SIN began at {stale} and was answered by the edge cache; the answer \
+             arrived at {stale}."
         ),
         format!(
             "It returned version 0: 1 version behind, overdue by {overdue}. Version 0 is the \
@@ -129,12 +145,11 @@ fn the_explanation_matches_the_calculation_by_hand() {
         ),
         format!(
             "The first later read of the key in SIN that returned version 1 or newer began at \
-             {}, 4 s after this one.",
-            instant(p + 12_000 * millis)
+             {fresh}, 4 s after this one."
         ),
     ];
-
     assert_eq!(sentences[..expected.len()], expected);
+
     let header = table.lines().next().unwrap();
     assert_eq!(
         header,
@@ -171,31 +186,27 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
     "#};
 
     let folder = Folder::empty().file("hand.toml", format!("{BY_HAND}{more}"));
-    let second = 1_000_000_000;
     let fits = |&seed: &u64| {
-        let [w, p, f, g] = ["writer/IAD/0", "reader/SIN/0", "near/FRA/0", "far/GRU/0"]
-            .map(|client| begin(&folder, seed, client));
-        (w > p + 4 * second && w < p + 8 * second && w > 5 * second)
-            && p < f + 2 * second
-            && g > p + 9 * second
+        let [write, first_read, near_read, far_read] =
+            [WRITER, READER, "near/FRA/0", "far/GRU/0"].map(|client| begin(&folder, seed, client));
+        let read_is_stale = first_read + 4 * SECOND < write && write < first_read + 8 * SECOND;
+        let near_is_stale = write > 5 * SECOND && first_read < near_read + 2 * SECOND;
+        let far_has_no_entry = far_read > first_read + 9 * SECOND;
+        read_is_stale && near_is_stale && far_has_no_entry
     };
-
     let seed = (1..100).find(fits).expect("one in fifteen fits");
-    let at = begin(&folder, seed, "reader/SIN/0") + 8 * second;
-    folder
-        .edgelag(&format!(
-            "why hand.toml --seed {seed} --location SIN --at {at}ns"
-        ))
-        .run()
-        .exits(0);
+    let at = begin(&folder, seed, READER) + 8 * SECOND;
 
-    let table = folder.text("results/hand/why.csv");
+    let table = explain(
+        &folder,
+        &format!("--seed {seed} --location SIN --at {at}ns"),
+    );
     let probes = "Probes at other locations at the same moment: fresh in GRU; stale in FRA.";
     assert!(table.contains(probes), "{table}");
 
     let page = folder.text("results/hand/run.json");
     assert!(
-        page.contains(&format!("--location SIN --at {}.", at / second)),
+        page.contains(&format!("--location SIN --at {}.", at / SECOND)),
         "{page}"
     );
 }
@@ -208,33 +219,22 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
 fn a_local_cache_is_part_of_the_explanation() {
     let text = BY_HAND.replace("cache.edge", "cache.local.ttl = \"5s\"\ncache.edge");
     let folder = Folder::empty().file("hand.toml", text);
-    let second = 1_000_000_000;
-    let begins =
-        |seed: u64| ["writer/IAD/0", "reader/SIN/0"].map(|client| begin(&folder, seed, client));
-    let fits = |&seed: &u64| {
-        let [w, p] = begins(seed);
-        w > p + 8 * second && w < p + 12 * second
-    };
-    let seed = (1..60).find(fits).expect("one in five fits");
-    let [_, p] = begins(seed);
-    folder
-        .edgelag(&format!("why hand.toml --seed {seed}"))
-        .run()
-        .exits(0);
+    let seed = seed_with_write_between(&folder, 8 * SECOND, 12 * SECOND);
+    let first_read = begin(&folder, seed, READER);
 
-    let table = folder.text("results/hand/why.csv");
-    let read = instant(p + 12 * second);
+    let table = explain(&folder, &format!("--seed {seed}"));
+    let read = instant(first_read + 12 * SECOND);
     for expected in [
         "(valid entry of the local cache)".to_owned(),
         format!(
             "The edge cache in SIN stored version 0 at {}, valid until {}.",
-            instant(p + second / 10),
-            instant(p + 10 * second + second / 10)
+            instant(first_read + 100 * MILLISECOND),
+            instant(first_read + 10_100 * MILLISECOND)
         ),
         format!(
             "A local cache in SIN stored version 0 at {}, from the edge cache, valid until {}.",
-            instant(p + 8 * second),
-            instant(p + 13 * second)
+            instant(first_read + 8 * SECOND),
+            instant(first_read + 13 * SECOND)
         ),
         format!(
             "The read in SIN began at {read} and was answered by a local cache; the answer \

@@ -6,11 +6,11 @@
 
 use std::fs;
 
+use edgelag_core::case::Case;
 use edgelag_experiment::why;
 use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext};
 use edgelag_report::WriteEnd;
 use edgelag_report::why::Why;
-use edgelag_scenario::Scenario;
 use edgelag_world::{History, record_trial};
 
 use super::exported::{Row, ZERO, rows};
@@ -22,54 +22,16 @@ fn text(scenario: &str) -> String {
     fs::read_to_string(path).unwrap()
 }
 
-/// Calls a function with the explanations of the first trial of each case with stale reads. Returns
-/// the number of such cases.
-fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explanation])) -> usize {
-    let no_files = |_: &str| Err("there are no files here".to_owned());
-    let mut stale = 0;
-    for (at, case) in scenario.cases.iter().enumerate() {
-        let (_, history) = record_trial(case, 0).expect("nothing waits");
-        let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else {
-            continue;
-        };
-        let single_case = scenario.single_case(at, 0);
-        let trial_context = TrialContext {
-            case,
-            single_case: &single_case,
-            trial: 0,
-            files: &no_files,
-        };
-        let reads: Vec<Explanation> = picks
-            .into_iter()
-            .map(|pick| Explanation::of(&trial_context, &history, pick))
-            .collect();
-        look(
-            &Why {
-                scenario: "case",
-                trial_context,
-                reads: &reads,
-                flows: &[],
-                remedies: None,
-            },
-            &history,
-            &reads,
-        );
-        stale += 1;
-    }
-
-    stale
-}
-
 /// The text between two others.
 #[track_caller]
 fn between<'t>(text: &'t str, before: &str, after: &str) -> &'t str {
-    let rest = text
-        .split_once(before)
-        .unwrap_or_else(|| panic!("no `{before}` in: {text}"))
-        .1;
-    rest.split_once(after)
-        .unwrap_or_else(|| panic!("no `{after}` in: {rest}"))
-        .0
+    let Some((_, rest)) = text.split_once(before) else {
+        panic!("no `{before}` in: {text}");
+    };
+    let Some((inside, _)) = rest.split_once(after) else {
+        panic!("no `{after}` in: {rest}");
+    };
+    inside
 }
 
 #[track_caller]
@@ -79,7 +41,7 @@ fn number(text: &str) -> u64 {
         .unwrap_or_else(|_| panic!("`{text}` is no number"))
 }
 
-/// Parses a time in a sentence.
+/// A time of the history as sentences write it, in seconds.
 fn instant(nanos: u64) -> String {
     let millis = (nanos.wrapping_sub(ZERO).cast_signed() + 500_000).div_euclid(1_000_000);
     let sign = if millis < 0 { "−" } else { "" };
@@ -103,7 +65,7 @@ fn length(text: &str) -> f64 {
 
 /// Values are rounded to three digits.
 #[track_caller]
-fn is_length(text: &str, nanos: u64) {
+fn assert_length(text: &str, nanos: u64) {
     let stated = length(text);
     assert!(
         (stated - nanos as f64).abs() <= 0.0051 * nanos as f64 + 1.0,
@@ -111,106 +73,179 @@ fn is_length(text: &str, nanos: u64) {
     );
 }
 
-/// Checks the sentences about one read against the rows of the history.
-#[track_caller]
-fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
-    let story = why.story(read);
-    let heading = story.heading.as_str();
-    let sentences: Vec<&str> = story.sentences.iter().map(String::as_str).collect();
-    let find = |words: &str| {
-        *sentences
-            .iter()
-            .find(|line| line.contains(words))
-            .unwrap_or_else(|| panic!("no `{words}`: {sentences:?}"))
-    };
-    let namespace = &why.trial_context.case.namespaces[read.facts.read.namespace].name;
-    let key = format!(
-        "{namespace}/{}",
-        number(between(heading, ", key ", ":").split(' ').next().unwrap())
-    );
+/// The sentences about one read, and the history of its key.
+struct Story<'a> {
+    explanation: &'a Explanation,
+    heading: String,
+    sentences: Vec<String>,
+    /// Writes end with the answer to their client.
+    answered: Vec<&'a Row>,
+    /// Writes end with their commit.
+    committed: Vec<&'a Row>,
+}
 
-    // Sentences count the versions that clocks order; the history has their time stamps.
-    let recorded = |text: &str| u64::from(read.facts.numbers.in_history(number(text) as u32));
-
-    // The read.
-    let begun = find("The read in ");
-    let begins = between(begun, " began at ", " s");
-    let returned = find("It returned ");
-    let version = if returned.contains("It returned \"not found\"") {
-        0
-    } else {
-        recorded(between(
-            returned,
-            "version ",
-            if returned.contains("(\"not found\")") {
-                " ("
-            } else {
-                ":"
-            },
-        ))
-    };
-
-    let behind = number(between(returned, ": ", " version"));
-    let rows: Vec<&Row> = answered.iter().filter(|row| row.key == key).collect();
-    let is_it = |row: &&&Row| {
-        row.reads()
-            && instant(row.start) == begins
-            && instant(row.end.unwrap()) == between(begun, "the answer arrived at ", " s.")
-            && (row.version, row.behind) == (Some(version), Some(behind))
-    };
-    let row = rows
-        .iter()
-        .find(is_it)
-        .unwrap_or_else(|| panic!("not in the history: {sentences:?}"));
-
-    for text in [returned, heading] {
-        check_overdue(text, row);
+impl Story<'_> {
+    #[track_caller]
+    fn sentence_with(&self, words: &str) -> &str {
+        let found = self.sentences.iter().find(|line| line.contains(words));
+        found.unwrap_or_else(|| panic!("no `{words}`: {:?}", self.sentences))
     }
-    assert_eq!(between(heading, " at ", " s, key"), begins);
 
-    let newest_text = between(heading, "instead of version ", ",");
-    assert_eq!(recorded(newest_text), newest(committed, &key, row.start));
-    let behind_text = between(
-        heading,
-        &format!("instead of version {newest_text}, "),
-        " version",
-    );
-    assert_eq!(number(behind_text), behind);
+    /// Sentences count the versions that clocks order; the history has their time stamps.
+    fn recorded_version(&self, text: &str) -> u64 {
+        u64::from(
+            self.explanation
+                .facts
+                .numbers
+                .in_history(number(text) as u32),
+        )
+    }
 
-    // The write that it missed.
-    let wrote = sentences[0];
-    let missed = recorded(between(wrote, "version ", " of key"));
-    let write = committed
-        .iter()
-        .filter(|row| row.key == key && !row.reads());
-    let missing = write.filter(|row| row.version.is_some_and(|it| it > version));
-    let first = missing
-        .min_by_key(|row| (row.end.unwrap_or(u64::MAX), row.version))
-        .unwrap();
+    /// The read with the times, the version and the staleness that the sentences state.
+    fn find_read(&self) -> &Row {
+        let begun = self.sentence_with("The read in ");
+        let start = between(begun, " began at ", " s");
+        let end = between(begun, "the answer arrived at ", " s.");
 
-    assert_eq!(
-        (first.version, first.end),
-        (Some(missed), Some(row.start - row.overdue.unwrap()))
-    );
-    assert_eq!(instant(first.start), between(wrote, " at ", " s."));
-    assert_eq!(
-        instant(first.end.unwrap()),
-        between(sentences[1], "committed at ", " s")
-    );
+        let returned = self.sentence_with("It returned ");
+        let version = if returned.contains("It returned \"not found\"") {
+            0
+        } else if returned.contains("(\"not found\")") {
+            self.recorded_version(between(returned, "version ", " ("))
+        } else {
+            self.recorded_version(between(returned, "version ", ":"))
+        };
+        let behind = number(between(returned, ": ", " version"));
 
-    if let Some((_, rest)) = sentences[1].split_once("received the answer at ") {
-        let answer = rows
+        let found = self.answered.iter().find(|row| {
+            row.reads()
+                && instant(row.start) == start
+                && instant(row.end.unwrap()) == end
+                && row.version == Some(version)
+                && row.behind == Some(behind)
+        });
+        let read = found.unwrap_or_else(|| panic!("not in the history: {:?}", self.sentences));
+        check_overdue(returned, read);
+        read
+    }
+
+    fn check_heading(&self, read: &Row) {
+        let heading = &self.heading;
+        check_overdue(heading, read);
+        assert_eq!(between(heading, " at ", " s, key"), instant(read.start));
+
+        let newest = self
+            .committed
             .iter()
-            .find(|row| !row.reads() && row.version == Some(missed))
+            .filter(|row| !row.reads() && row.ok && row.end.unwrap() <= read.start)
+            .filter_map(|row| row.version)
+            .max();
+        let stated = between(heading, "instead of version ", ",");
+        assert_eq!(Some(self.recorded_version(stated)), newest);
+
+        let behind = between(
+            heading,
+            &format!("instead of version {stated}, "),
+            " version",
+        );
+        assert_eq!(Some(number(behind)), read.behind);
+    }
+
+    /// Checks the first two sentences, about the first write that the read missed. Returns the
+    /// version of that write.
+    fn check_missed_write(&self, read: &Row) -> u64 {
+        let wrote = &self.sentences[0];
+        let committed = &self.sentences[1];
+        let missed = self.recorded_version(between(wrote, "version ", " of key"));
+
+        let write = self
+            .committed
+            .iter()
+            .filter(|row| !row.reads() && row.version > read.version)
+            .min_by_key(|row| (row.end.unwrap_or(u64::MAX), row.version))
             .unwrap();
-        assert_eq!(rest.trim_end_matches(" s."), instant(answer.end.unwrap()));
+        assert_eq!(write.version, Some(missed));
+        assert_eq!(write.end, Some(read.start - read.overdue.unwrap()));
+        assert_eq!(instant(write.start), between(wrote, " at ", " s."));
+        assert_eq!(
+            instant(write.end.unwrap()),
+            between(committed, "committed at ", " s")
+        );
+        check_writer(wrote, write);
+
+        if let Some((_, rest)) = committed.split_once("received the answer at ") {
+            let answer = self
+                .answered
+                .iter()
+                .find(|row| !row.reads() && row.version == Some(missed))
+                .unwrap();
+            assert_eq!(rest.trim_end_matches(" s."), instant(answer.end.unwrap()));
+        }
+        missed
     }
-    check_writer(wrote, first);
-    if let Some(seen) = sentences
-        .iter()
-        .find(|line| line.starts_with("The first later read"))
-    {
-        check_seen(why, seen, (row, missed), &rows);
+
+    /// Checks the sentence about the first later read that returned the missed version, if there is
+    /// one.
+    fn check_later_read(&self, case: &Case, read: &Row, missed: u64) {
+        let is_about_it = |line: &&String| line.starts_with("The first later read");
+        let Some(sentence) = self.sentences.iter().find(is_about_it) else {
+            return;
+        };
+        let location = between(sentence, " in ", " that");
+        let start = between(sentence, "newer began at ", " s,");
+
+        let mut fresh = self.answered.clone();
+        fresh.retain(|row| row.reads() && row.ok && row.version >= Some(missed));
+        let Some(later) = fresh.iter().find(|row| instant(row.start) == start) else {
+            panic!("{sentence}");
+        };
+        assert_length(
+            between(sentence, " s, ", " after this one"),
+            later.start - read.start,
+        );
+
+        // Users who move may use another location than their home.
+        if case
+            .populations
+            .iter()
+            .any(|clients| clients.sessions.is_some())
+        {
+            return;
+        }
+        for row in &fresh {
+            let is_between = read.start < row.start && row.start < later.start;
+            let is_there = row.client.split('/').nth(1) == Some(location);
+            assert!(!(is_between && is_there), "{sentence}");
+        }
+    }
+}
+
+/// Checks the sentences about each read against the rows of the history.
+fn check(why: &Why, history: &History) {
+    let case = why.trial_context.case;
+    let answered = rows(case, history, WriteEnd::Return);
+    let committed = rows(case, history, WriteEnd::Commit);
+
+    for explanation in why.reads {
+        let told = why.story(explanation);
+        let namespace = &case.namespaces[explanation.facts.read.namespace].name;
+        let key_number = between(&told.heading, ", key ", ":")
+            .split(' ')
+            .next()
+            .unwrap();
+        let key = format!("{namespace}/{}", number(key_number));
+        let story = Story {
+            explanation,
+            heading: told.heading,
+            sentences: told.sentences,
+            answered: answered.iter().filter(|row| row.key == key).collect(),
+            committed: committed.iter().filter(|row| row.key == key).collect(),
+        };
+
+        let read = story.find_read();
+        story.check_heading(read);
+        let missed = story.check_missed_write(read);
+        story.check_later_read(case, read, missed);
     }
 }
 
@@ -219,7 +254,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
 fn check_overdue(sentence: &str, read: &Row) {
     let (_, rest) = sentence.split_once("overdue by ").unwrap();
     let number_and_unit: Vec<&str> = rest.split(' ').take(2).collect();
-    is_length(
+    assert_length(
         number_and_unit.join(" ").trim_end_matches('.'),
         read.overdue.unwrap(),
     );
@@ -239,59 +274,42 @@ fn check_writer(sentence: &str, write: &Row) {
     );
 }
 
-/// The first read that returned the missed version.
-#[track_caller]
-fn check_seen(why: &Why, seen: &str, (row, missed): (&Row, u64), rows: &[&Row]) {
-    let here = between(seen, " in ", " that");
-    let began = between(seen, "newer began at ", " s,");
-    let has_it = |row: &Row| row.reads() && row.ok && row.version.is_some_and(|it| it >= missed);
-    let is_it = |it: &&&Row| has_it(it) && instant(it.start) == began;
-    let found = rows.iter().find(is_it).unwrap_or_else(|| panic!("{seen}"));
-    is_length(
-        between(seen, " s, ", " after this one"),
-        found.start - row.start,
-    );
-
-    let is_between = |it: &Row| it.start > row.start && it.start < found.start;
-    let is_here = |it: &Row| it.client.split('/').nth(1) == Some(here);
-
-    // Users who move may use another location than their home.
-    let moves = why
-        .trial_context
-        .case
-        .populations
-        .iter()
-        .any(|clients| clients.sessions.is_some());
-    assert!(
-        moves
-            || !rows
-                .iter()
-                .any(|it| has_it(it) && is_between(it) && is_here(it)),
-        "{seen}"
-    );
-}
-
-/// The newest version of a key that had committed by then.
-fn newest(committed: &[Row], key: &str, by: u64) -> u64 {
-    let had = committed
-        .iter()
-        .filter(|row| row.key == key && !row.reads() && row.ok && row.end.unwrap() <= by);
-    had.filter_map(|row| row.version).max().unwrap()
-}
-
-/// Checks the explanations of all cases with stale reads, of which there must be `cases`.
+/// Checks the explanations of the first trial of each case with stale reads, of which there must be
+/// `cases`.
 fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let scenario = load_with(text, &settings);
+    let no_files = |_: &str| Err("there are no files here".to_owned());
 
-    let stale = each_case(&scenario, |why, history, reads| {
-        let answered = rows(why.trial_context.case, history, WriteEnd::Return);
-        let committed = rows(why.trial_context.case, history, WriteEnd::Commit);
-        for read in reads {
-            check(why, read, &answered, &committed);
-        }
-    });
-    assert_eq!(stale, cases);
+    let mut with_stale_reads = 0;
+    for (position, case) in scenario.cases.iter().enumerate() {
+        let (_, history) = record_trial(case, 0).expect("nothing waits");
+        let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else {
+            continue;
+        };
+        with_stale_reads += 1;
+
+        let single_case = scenario.single_case(position, 0);
+        let trial_context = TrialContext {
+            case,
+            single_case: &single_case,
+            trial: 0,
+            files: &no_files,
+        };
+        let reads: Vec<Explanation> = picks
+            .into_iter()
+            .map(|pick| Explanation::of(&trial_context, &history, pick))
+            .collect();
+        let why = Why {
+            scenario: "case",
+            trial_context,
+            reads: &reads,
+            flows: &[],
+            remedies: None,
+        };
+        check(&why, &history);
+    }
+    assert_eq!(with_stale_reads, cases);
 }
 
 #[test]
