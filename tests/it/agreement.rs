@@ -99,8 +99,8 @@ fn spread_by(found: &Finding, seconds: f64) -> Estimate {
 fn the_spread_of_writes_agrees_with_probes() {
     for rules in [
         "coalesce = true",
-        "refresh_ahead = \"500ms\"",
-        "stale_while_revalidate = \"1s\"",
+        r#"refresh_ahead = "500ms""#,
+        r#"stale_while_revalidate = "1s""#,
     ] {
         let found = edge(rules);
         for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {

@@ -203,7 +203,7 @@ fn settings_without_effect_on_rates_do_not_change_results() {
     let files = |clients: &str| {
         let text = three(&format!("{clients}\nmix = {{ read = 0.9, write = 0.1 }}"))
             .replace("48h", "1000s");
-        let text = text.replace("[\"FRA\", \"SIN\", \"SJC\"]", "[\"FRA\", \"SIN\"]");
+        let text = text.replace(r#"["FRA", "SIN", "SJC"]"#, r#"["FRA", "SIN"]"#);
         let folder = Folder::empty().file("case.toml", text);
         folder
             .edgelag("run case.toml --quiet --out out")
@@ -213,7 +213,7 @@ fn settings_without_effect_on_rates_do_not_change_results() {
             .map(|name| folder.text(&format!("out/{name}")))
     };
 
-    let plain = files("arrivals.poisson = \"3/s\"");
+    let plain = files(r#"arrivals.poisson = "3/s""#);
     for same in [
         "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 1 }",
         "arrivals.poisson = \"3/s\"\nday.hourly.weights = \
@@ -368,7 +368,7 @@ fn invalid_arrivals_are_reported() {
 #[test]
 fn daily_traffic_needs_a_longitude() {
     let text = three("arrivals.poisson = \"1/s\"\nday.sine = { peak = \"20h\", night = 0 }")
-        .replace("at = \"edges\"", "at = \"moon\"")
+        .replace(r#"at = "edges""#, r#"at = "moon""#)
         .replace("[namespace.kv]", "[locations.own.moon]\n[namespace.kv]");
 
     let failure = try_load(&text, "").expect_err("the longitude is unknown");
@@ -392,10 +392,10 @@ error: `day` needs the longitude of `moon`
 fn expected_operations_follow_the_mean_rate() {
     let expected = |text: &str| load(text).cases[0].operations();
     let operations = |clients: &str| expected(&three(clients));
-    let plain = operations("arrivals.poisson = \"11.2/s\"");
+    let plain = operations(r#"arrivals.poisson = "11.2/s""#);
     let same = [
         "arrivals.poisson = \"11.2/s\"\nday.sine = { peak = \"20h\", night = 0.1 }",
-        "arrivals.bursts = { at = [\"0s\"], for = \"1h\", every = \"2h\", rate = \"22.4/s\" }",
+        r#"arrivals.bursts = { at = ["0s"], for = "1h", every = "2h", rate = "22.4/s" }"#,
     ];
 
     for clients in same {
@@ -418,7 +418,7 @@ fn expected_operations_follow_the_mean_rate() {
         namespace = "kv"
         arrivals.poisson = "23.52/s""#};
 
-    let own = expected(&three(own).replace("at = \"edges\"", "at = \"FRA\""));
+    let own = expected(&three(own).replace(r#"at = "edges""#, r#"at = "FRA""#));
     assert!(
         (weighted / own - 1.0).abs() < 1e-9,
         "{weighted} with weights, {own} with a rate each"

@@ -176,8 +176,8 @@ fn a_law_with_two_humps_survives_calibration_and_simulation() {
         .map(|&nanos| format!(" {:.3}", nanos as f64 / 1e6));
     let round_trips = format!("fra.example :{}\n", millis.collect::<String>());
     let far = STORE
-        .replace("at = \"FRA\"", "at = \"SIN\"")
-        .replace("network.rtt.constant = \"0s\"", "");
+        .replace(r#"at = "FRA""#, r#"at = "SIN""#)
+        .replace(r#"network.rtt.constant = "0s""#, "");
     let by_store = simulated("pgbench.log", &log(&samples), STORE);
     let by_network = simulated("fping-sin.txt", &round_trips, &far);
     samples.sort_unstable();

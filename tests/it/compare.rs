@@ -348,7 +348,7 @@ fn the_manifest_lists_each_variant() {
 fn two_files() -> Folder {
     let other = SMALL
         .replace("seed = 7\ntrials = 4\n", "seed = 8\ntrials = 9\n")
-        .replace("ttl = \"2s\"", "ttl = \"1s\"");
+        .replace(r#"ttl = "2s""#, r#"ttl = "1s""#);
     Folder::with_small().file("other.toml", other)
 }
 

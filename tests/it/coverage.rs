@@ -221,8 +221,9 @@ fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run()
     for seed in 1..=MANY_SEEDS {
         let text = behind_a_ttl("3600s", "0.05/s").trials(4).text();
         let scenario = load_with(&text, &[format!("seed={seed}")]);
-        let until = edgelag_scenario::precision("stale_rate{op=\"read\"} ± 2%", &scenario.cases[0])
-            .unwrap();
+        let until =
+            edgelag_scenario::precision(r#"stale_rate{op="read"} ± 2%"#, &scenario.cases[0])
+                .unwrap();
         let pipeline = Pipeline::new(&scenario, Execution::Direct, Some(&until), 2).unwrap();
         let mut store = MemoryStore::new(pipeline.plan(), 2, &|_| true);
         let allotment = pipeline.allot(&mut store).unwrap();

@@ -64,7 +64,7 @@ error: unknown key `horizn`
 #[test]
 fn a_missing_unit() {
     says(
-        &small(&[("ttl = \"2s\"", "ttl = 2")]),
+        &small(&[(r#"ttl = "2s""#, "ttl = 2")]),
         str![[r#"
 error: `2` has no unit
   --> s.toml:13:22
@@ -109,7 +109,7 @@ error: unknown location `SNI`
 "#]],
     );
     says(
-        &small(&[("at = \"edges\"", "at = \"middle-earth\"")]),
+        &small(&[(r#"at = "edges""#, r#"at = "middle-earth""#)]),
         str![[r#"
 error: unknown location `middle-earth`
   --> s.toml:15:6
@@ -122,7 +122,7 @@ error: unknown location `middle-earth`
 "#]],
     );
     says(
-        &small(&[("at = \"edges\"", "at = \"San Jose\"")]),
+        &small(&[(r#"at = "edges""#, r#"at = "San Jose""#)]),
         str![[r#"
 error: several cities are called `San Jose`
   --> s.toml:15:6
@@ -210,10 +210,10 @@ error: isolated writes need clients that write, but no client writes to this nam
 fn syntax_errors_are_reported_together() {
     says(
         &small(&[
-            ("seed = 7", "seed = \"x\""),
-            ("horizon = \"22s\"", "horizon = \"22\""),
+            ("seed = 7", r#"seed = "x""#),
+            (r#"horizon = "22s""#, r#"horizon = "22""#),
             ("quorum", "quorm"),
-            ("ttl = \"2s\"", "ttl = \"2s\", tttl = \"1s\""),
+            (r#"ttl = "2s""#, r#"ttl = "2s", tttl = "1s""#),
             ("\"20/s\"", "\"20\""),
         ]),
         str![[r#"
@@ -264,10 +264,10 @@ error: `20` has no unit
 fn semantic_errors_are_reported_together() {
     says(
         &small(&[
-            ("warmup = \"2s\"", "warmup = \"30s\""),
+            (r#"warmup = "2s""#, r#"warmup = "30s""#),
             ("\"IAD\"", "\"IDA\""),
-            ("at = \"edges\"", "at = \"edgs\""),
-            ("namespace = \"kv\"", "namespace = \"kw\""),
+            (r#"at = "edges""#, r#"at = "edgs""#),
+            (r#"namespace = "kv""#, r#"namespace = "kw""#),
         ]),
         str![[r#"
 error: nothing is measured: `horizon` is not later than `warmup`
@@ -308,7 +308,7 @@ error: unknown namespace `kw`
 
 #[test]
 fn errors_in_an_extended_file_show_that_file() {
-    let base = small(&[("ttl = \"2s\"", "ttl = 2")]);
+    let base = small(&[(r#"ttl = "2s""#, "ttl = 2")]);
     let folder = Folder::empty()
         .file("base.toml", base)
         .file("s.toml", "extends = \"base.toml\"\nseed = 1\n");
@@ -401,7 +401,7 @@ fn malformed_settings() {
         "horizon=",
         "a..b=1",
         "seed.x=1",
-        "namespace.kv.replicas=[\"FRA\"",
+        r#"namespace.kv.replicas=["FRA""#,
         "namespace.kv.cache.edge.ttl=5",
         "namespace.kv.cache.edge.ttl=inf",
         "client.users.mix.read=-1",
@@ -410,7 +410,7 @@ fn malformed_settings() {
         "sweep={seed=1}",
         "sweep={seed=[]}",
         "sweep={seed=[1,2,1]}",
-        "sweep={\"nothing.here\"=[1,2]}",
+        r#"sweep={"nothing.here"=[1,2]}"#,
     ] {
         folder
             .edgelag("check small.toml")

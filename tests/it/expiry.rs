@@ -217,7 +217,7 @@ fn why_explains_a_value_that_was_served_after_its_expiry() {
         .join(" ");
 
     for sentence in [
-        "version 1 instead of \"not found\", 1 version behind, overdue by 1.95 s",
+        r#"version 1 instead of "not found", 1 version behind, overdue by 1.95 s"#,
         "Its value expired at 6.050 s.",
         "at 2.050 s, 4 s before the value expired",
         "caches respect expiry 33 → 0 %",

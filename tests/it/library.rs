@@ -193,7 +193,7 @@ fn goals_have_checks() {
     assert_eq!(results.status(), Some(Status::Meets));
     assert_eq!(
         results.goals().map(|goal| goal.goal).collect::<Vec<_>>(),
-        ["stale_rate{op=\"read\"} < 90%"]
+        [r#"stale_rate{op="read"} < 90%"#]
     );
 }
 
@@ -220,7 +220,7 @@ error: `5` has no unit
 "#]],
     );
 
-    let error = run(SCENARIO, &Options::new().set("horizn=\"1s\"")).unwrap_err();
+    let error = run(SCENARIO, &Options::new().set(r#"horizn="1s""#)).unwrap_err();
     assert_text(
         error.to_string(),
         str![[r#"

@@ -18,7 +18,7 @@ const BENCH: &str = include_str!("../../scenarios/bench/global-kv.toml");
 
 /// Eight locations with readers and three with writers; caches for 1 million keys grow large.
 const LARGE_CACHES: &[&str] = &[
-    "locations.edges=[\"FRA\", \"SIN\", \"GRU\", \"IAD\", \"NRT\", \"SYD\", \"JNB\", \"LHR\"]",
+    r#"locations.edges=["FRA", "SIN", "GRU", "IAD", "NRT", "SYD", "JNB", "LHR"]"#,
     "client.readers.arrivals.poisson=20000/s",
     "horizon=3s",
 ];
@@ -226,7 +226,7 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
     assert_known(
         BENCH,
         &[
-            "locations.edges=[\"FRA\", \"SIN\"]",
+            r#"locations.edges=["FRA", "SIN"]"#,
             "horizon=5s",
             "trials=8",
         ],
@@ -252,11 +252,11 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
     ];
     assert_known(ONE_READER, &watched, &[("direct", 1)]);
 
-    let limited = ["site.edge={ at=\"edges\", cache={ entries=50000, eviction=\"lfu\" } }"];
+    let limited = [r#"site.edge={ at="edges", cache={ entries=50000, eviction="lfu" } }"#];
     assert_known(ONE_READER, &limited, general);
     assert_known(
         ONE_READER,
-        &["site.busy={ at=\"FRA\", servers=1, service.hit=\"1ms\" }"],
+        &[r#"site.busy={ at="FRA", servers=1, service.hit="1ms" }"#],
         general,
     );
 }

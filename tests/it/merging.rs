@@ -110,7 +110,7 @@ fn outages_lose_no_update() {
 fn small(rule: &str, replication: &str, more: &str, mix: &str) -> String {
     let text = SMALL.replace("replication.quorum = { r = 1, w = 2 }", replication);
     let text = text.replace(
-        "cache.edge = { ttl = \"2s\" }",
+        r#"cache.edge = { ttl = "2s" }"#,
         &format!("conflicts = \"{rule}\"\n{more}"),
     );
     text.replace("mix = { read = 0.9, write = 0.1 }", mix)
@@ -184,7 +184,7 @@ error: `compare-and-set` needs a single order of all writes, but with `conflicts
 "#,
     );
     says(
-        &small("counter", MULTI_PRIMARY, "updates = \"at-owner\"", MIX),
+        &small("counter", MULTI_PRIMARY, r#"updates = "at-owner""#, MIX),
         r#"
 error: `at-owner` needs a single order of all writes, but with `conflicts = "counter"` replicas merge them
   --> s.toml:14:11
@@ -224,7 +224,7 @@ fn tombstones_of_merged_values() {
     says(
         &small(
             "set",
-            "replication.gossip = { every = \"1s\", tombstones = \"1s\" }",
+            r#"replication.gossip = { every = "1s", tombstones = "1s" }"#,
             "",
             "mix = { read = 0.9, delete = 0.1 }",
         ),

@@ -86,12 +86,12 @@ fn scenario(network: &str, namespace: &str) -> String {
     "#}
 }
 
-const OWN: &str = "replication.custom = \"own\"";
+const OWN: &str = r#"replication.custom = "own""#;
 
 /// The mean latencies of reads and writes in milliseconds, and the share of stale reads, if each
 /// message takes 10 ms.
 fn with_constant_delays(policy: impl ReplicationPolicy + 'static) -> [f64; 3] {
-    let text = scenario("network.rtt.constant = \"20ms\"", OWN);
+    let text = scenario(r#"network.rtt.constant = "20ms""#, OWN);
     let results =
         run(&text, &Options::new().policy("own", policy)).unwrap_or_else(|error| panic!("{error}"));
     assert!(results.file("report.html").is_some());
@@ -165,7 +165,7 @@ fn a_quorum_of_ones_own_gives_the_answers_of_the_built_in_one() {
         });
         let [own, built_in] = [
             OWN,
-            &format!("replication.quorum = {{ r = {r}, w = {w}, coordinator = \"local\" }}"),
+            &format!(r#"replication.quorum = {{ r = {r}, w = {w}, coordinator = "local" }}"#),
         ]
         .map(|policy| fingerprint(&scenario("", policy), &own, Execution::General));
         assert_eq!(own, built_in, "r = {r}, w = {w}");
@@ -174,7 +174,7 @@ fn a_quorum_of_ones_own_gives_the_answers_of_the_built_in_one() {
 
 #[test]
 fn both_executions_agree_also_with_caches_and_faults() {
-    let outage = "outages = [{ replicas = [\"IAD\"], at = \"5s\", for = \"5s\" }]";
+    let outage = r#"outages = [{ replicas = ["IAD"], at = "5s", for = "5s" }]"#;
     let policies: [Arc<dyn ReplicationPolicy>; 3] = [
         Arc::new(example::Chain),
         Arc::new(AnyLiving),
@@ -186,7 +186,7 @@ fn both_executions_agree_also_with_caches_and_faults() {
     ];
 
     for policy in &policies {
-        for more in ["", "cache.edge.ttl = \"1s\"", outage] {
+        for more in ["", r#"cache.edge.ttl = "1s""#, outage] {
             let text = scenario("", &format!("{OWN}\n{more}"));
             let [direct, general] =
                 [Execution::Direct, Execution::General].map(|it| fingerprint(&text, policy, it));

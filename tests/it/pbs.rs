@@ -130,9 +130,9 @@ fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) ->
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
     let begin_at = places.split(',').count() as f64;
     let mut settings = vec![
-        format!("sweep.\"client.pbs.at\"=[[{places}]]"),
+        format!(r#"sweep."client.pbs.at"=[[{places}]]"#),
         format!(
-            "horizon=\"{}s\"",
+            r#"horizon="{}s""#,
             (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64
         ),
         format!(
@@ -140,8 +140,8 @@ fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) ->
             (writes / f64::from(TRIALS)) as u64
         ),
         format!("namespace.pbs.replicas=[{}]", replicas.join(",")),
-        format!("sweep.\"namespace.pbs.replication.quorum.r\"=[{r}]"),
-        format!("sweep.\"namespace.pbs.replication.quorum.w\"=[{w}]"),
+        format!(r#"sweep."namespace.pbs.replication.quorum.r"=[{r}]"#),
+        format!(r#"sweep."namespace.pbs.replication.quorum.w"=[{w}]"#),
     ];
 
     settings.extend((4..=n).map(|replica| format!("locations.own.r{replica}={{}}")));
@@ -257,9 +257,9 @@ fn wan() {
 fn exponential_legs() {
     for (mean, table) in EXPONENTIAL {
         let write_request =
-            format!("network.legs.write_request={{ exponential.mean = \"{mean}\" }}");
+            format!(r#"network.legs.write_request={{ exponential.mean = "{mean}" }}"#);
         let others = ["write_ack", "read_request", "read_response"]
-            .map(|leg| format!("network.legs.{leg}={{ exponential.mean = \"1ms\" }}"));
+            .map(|leg| format!(r#"network.legs.{leg}={{ exponential.mean = "1ms" }}"#));
         let settings: Vec<&str> = std::iter::once(&write_request)
             .chain(&others)
             .map(String::as_str)
@@ -269,8 +269,8 @@ fn exponential_legs() {
 }
 
 const RANDOM: [&str; 4] = [
-    "namespace.pbs.replication.quorum.reads_to=\"random\"",
-    "namespace.pbs.replication.quorum.writes_to=\"random\"",
+    r#"namespace.pbs.replication.quorum.reads_to="random""#,
+    r#"namespace.pbs.replication.quorum.writes_to="random""#,
     "namespace.pbs.keys.count=1",
     "namespace.pbs.visibility.isolated_writes=0",
 ];
@@ -283,7 +283,7 @@ fn versions_behind_random_quorums() {
             "\"lnkd-ssd\"",
             (3, r, w),
             1e6,
-            &[&RANDOM[..], &["warmup=\"10000s\""]].concat(),
+            &[&RANDOM[..], &[r#"warmup="10000s""#]].concat(),
         );
 
         for (_, _, k, value) in WITHIN_VERSIONS

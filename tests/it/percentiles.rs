@@ -53,7 +53,7 @@ fn all_trials_and_seeds_have_the_typical_round_trip() {
 #[test]
 fn the_removed_key_detour_says_what_to_do() {
     let network = "rtt.geo = { profile = 'backbone', detour = false }";
-    let text = SMALL.replace("rtt.constant = \"80ms\"", network);
+    let text = SMALL.replace(r#"rtt.constant = "80ms""#, network);
 
     let error = try_load(&text, "").err().unwrap();
     assert!(error.contains("delete this key"), "{error}");
@@ -240,7 +240,7 @@ fn the_range_over_futures_is_that_of_their_own_percentiles() {
 #[test]
 fn the_summary_and_the_curve_agree_on_each_percentile() {
     let geographic = SMALL
-        .replace("rtt.constant = \"80ms\"", GEOGRAPHIC)
+        .replace(r#"rtt.constant = "80ms""#, GEOGRAPHIC)
         .replace("20/s", "200/s");
     let uncertain = geographic.replace(
         "\"200/s\"",

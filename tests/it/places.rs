@@ -321,7 +321,7 @@ fn links_have_the_delay_of_the_geographic_model() {
 /// Legs with separate delays: 10 ms there and 30 ms back.
 #[test]
 fn links_have_the_delays_of_their_legs() {
-    let text = TIERS.replace("network.rtt.geo = { profile = \"backbone\" }", "network.legs = { request.constant = \"10ms\", response.constant = \"30ms\", write_request.constant = \"5ms\" }");
+    let text = TIERS.replace(r#"network.rtt.geo = { profile = "backbone" }"#, "network.legs = { request.constant = \"10ms\", response.constant = \"30ms\", write_request.constant = \"5ms\" }");
     let case = &load(&text).cases[0];
 
     assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.04);

@@ -464,7 +464,7 @@ fn each_system_loads_again_from_its_merged_text() {
         if load(preset, &[]).cases[0].namespaces.len() > 1 {
             continue;
         }
-        let on = Setting::from_set(format!("compare.systems=[\"{}\"]", preset.name));
+        let on = Setting::from_set(format!(r#"compare.systems=["{}"]"#, preset.name));
         let on_system = scenario::load("s.toml", workload.as_bytes(), &[on], &no_files).unwrap();
 
         if let Err(error) = on_system.single_case(0, 0).load_with(&[], &no_files) {

@@ -251,7 +251,7 @@ fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
         let folder = store_with(PUT, get);
         let message = probe_of(&folder, SHORT).run().exits(0).stderr();
         assert!(
-            message.contains("reads at SIN found no value; the first printed \"nil\""),
+            message.contains(r#"reads at SIN found no value; the first printed "nil""#),
             "{message}"
         );
         assert!(!message.contains("failed"), "{message}");

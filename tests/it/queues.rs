@@ -310,12 +310,12 @@ fn anti_entropy_ends_if_no_replica_has_a_write() {
 
     for (replication, fault) in [
         (
-            "gossip = { every = \"500ms\" }",
-            "site-down = { at = \"FRA\", disk = \"lost\" }",
+            r#"gossip = { every = "500ms" }"#,
+            r#"site-down = { at = "FRA", disk = "lost" }"#,
         ),
         (
-            "quorum = { r = 2, w = 2, coordinator = \"local\", anti_entropy.every = \"2s\" }",
-            "cut-off.at = [\"SIN\"]",
+            r#"quorum = { r = 2, w = 2, coordinator = "local", anti_entropy.every = "2s" }"#,
+            r#"cut-off.at = ["SIN"]"#,
         ),
     ] {
         let trial = trial(&text(replication, fault));

@@ -97,7 +97,7 @@ fn replaying_a_history_reproduces_the_run() {
     let before = history(&synthetic);
     let trace = exported(&synthetic, &before);
     let replayed = load_with_file(
-        &with_replicas("trace = { file = \"t.csv\", start = \"0\" }"),
+        &with_replicas(r#"trace = { file = "t.csv", start = "0" }"#),
         &trace,
     );
     let after = history(&replayed);
@@ -228,8 +228,8 @@ fn keys_have_the_sizes_in_the_trace() {
         40,FRA,b,
         50,FRA,a,10
     "};
-    let text = world("trace = { file = \"t.csv\", start = \"0\" }")
-        .replace("ttl = \"7s\"", "ttl = \"0s\"");
+    let text = world(r#"trace = { file = "t.csv", start = "0" }"#)
+        .replace(r#"ttl = "7s""#, r#"ttl = "0s""#);
     let (observations, _) = record_trial(&load_with_file(&text, trace).cases[0], 0).unwrap();
     assert_eq!(observations.namespaces[0].all.origin_bytes, 44);
 }
@@ -351,7 +351,7 @@ fn refused(clients: &str, trace: &str) -> String {
 #[test]
 fn ignored_columns_are_reported() {
     let load =
-        |trace: &str| load_with_file(&world("trace = { file = \"t.csv\", start = \"0\" }"), trace);
+        |trace: &str| load_with_file(&world(r#"trace = { file = "t.csv", start = "0" }"#), trace);
     let scenario = load(indoc! {"
         time,location,key,op,city,age
         1e1,FRA,a,set,x,9
@@ -447,7 +447,7 @@ error: all 2 rows of `t.csv` cannot be replayed
 #[cfg(unix)]
 #[test]
 fn a_trace_must_be_a_regular_file() {
-    let folder = Folder::empty().file("case.toml", world("trace.file = \"/dev/null\""));
+    let folder = Folder::empty().file("case.toml", world(r#"trace.file = "/dev/null""#));
     folder
         .edgelag("check case.toml")
         .run()
@@ -646,7 +646,7 @@ fn a_trace_can_be_compressed() {
         .write_all(trace.as_bytes())
         .expect("memory can be written");
     let packed = SourceFile::from(packer.finish().expect("memory can be written"));
-    let text = world("trace.file = \"t.csv.gz\"");
+    let text = world(r#"trace.file = "t.csv.gz""#);
     let files = |_: &str| Ok(packed.clone());
     let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
 
@@ -657,7 +657,7 @@ fn a_trace_can_be_compressed() {
 /// Two traces of one namespace share their keys.
 #[test]
 fn traces_of_a_namespace_share_its_keys() {
-    let text = world("trace = { file = \"a.csv\", start = \"0\" }")
+    let text = world(r#"trace = { file = "a.csv", start = "0" }"#)
         + indoc! {r#"
             [client.others]
             at = "IAD"

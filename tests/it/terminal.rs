@@ -99,7 +99,7 @@ fn failures_come_before_stale_reads() {
 /// The value `"off"` removes an optional table, also one that `--set` or a sweep replaces.
 #[test]
 fn off_removes_a_table() {
-    let purged = SMALL.replace("{ ttl = \"2s\" }", "{ ttl = \"2s\", purge = {} }");
+    let purged = SMALL.replace(r#"{ ttl = "2s" }"#, r#"{ ttl = "2s", purge = {} }"#);
     let folder = Folder::with_small()
         .file("purged.toml", purged.clone())
         .file(

@@ -210,13 +210,13 @@ fn cases_share_their_futures() {
 
     let alone = drawn(&[]).remove(0);
     assert_eq!(
-        drawn(&["sweep.\"namespace.store.cache.edge.ttl\"=['1s','2s']"]),
+        drawn(&[r#"sweep."namespace.store.cache.edge.ttl"=['1s','2s']"#]),
         [alone.clone(), alone.clone()]
     );
     assert_eq!(
         drawn(&[
             "variant.a={}",
-            "variant.b.\"namespace.store.cache.edge.ttl\"='9s'"
+            r#"variant.b."namespace.store.cache.edge.ttl"='9s'"#
         ]),
         [alone.clone(), alone.clone()]
     );
@@ -289,7 +289,7 @@ fn the_answer_names_the_uncertain_input() {
     let text = SMALL
         .replace(
             "\"20/s\"",
-            "{ low = \"10/s\", mid = \"20/s\", high = \"60/s\" }",
+            r#"{ low = "10/s", mid = "20/s", high = "60/s" }"#,
         )
         .replace("trials = 4", "trials = 20");
     let folder = Folder::empty().file("s.toml", text);

@@ -36,11 +36,11 @@ fn writes(policy: &str, clients: &str) -> String {
 /// propagated like others, and the trial ends.
 #[test]
 fn writes_may_come_a_century_after_the_horizon() {
-    let late = "access.lognormal = { median = \"3s\", sigma = 10 }";
+    let late = r#"access.lognormal = { median = "3s", sigma = 10 }"#;
     for policy in [
-        "replication.gossip.every = \"200ms\"",
-        "replication.quorum = { r = 1, w = 2, anti_entropy.every = \"200ms\", hints = {} }",
-        "replication.primary-backup = { primary = \"IAD\", fan_out.pull = \"700ms\" }",
+        r#"replication.gossip.every = "200ms""#,
+        r#"replication.quorum = { r = 1, w = 2, anti_entropy.every = "200ms", hints = {} }"#,
+        r#"replication.primary-backup = { primary = "IAD", fan_out.pull = "700ms" }"#,
         "replication.quorum = { r = 1, w = 2 }\nconflicts.clock.skew.normal = \"1ms\"",
         "replication.quorum = { r = 1, w = 2 }\nconflicts.hybrid-clock.skew.normal = \"1ms\"",
     ] {
@@ -61,7 +61,7 @@ fn writes_may_come_a_century_after_the_horizon() {
 #[test]
 fn endless_events_do_not_stop_a_check() {
     let hints =
-        "replication.quorum = { r = 1, w = 2, hints = { after = \"1us\", retry = \"1ns\" } }";
+        r#"replication.quorum = { r = 1, w = 2, hints = { after = "1us", retry = "1ns" } }"#;
     let down = indoc! {r#"
         [fault.down]
         what.site-down.at = "SIN"
@@ -410,7 +410,7 @@ factor = 1e6
 fn long_random_generation_can_be_interrupted() {
     for clients in [
         "arrivals.poisson = \"10/s\"\nmix = { read = 0.99999, write = 0.00001 }",
-        "arrivals.poisson = \"0.8/s\"",
+        r#"arrivals.poisson = "0.8/s""#,
     ] {
         let scenario = load(&formatdoc! {r#"
             trials = 1
@@ -445,7 +445,7 @@ fn long_random_generation_can_be_interrupted() {
 #[test]
 fn thousands_of_client_populations_are_checked_quickly() {
     let edges: Vec<_> = edgelag_core::model::topology::names().take(16).collect();
-    let access = "access.lognormal = { median = \"0.2ms\", sigma = 0.5 }";
+    let access = r#"access.lognormal = { median = "0.2ms", sigma = 0.5 }"#;
     let clients: String = (0..1900)
         .map(|number| {
             formatdoc! {r#"

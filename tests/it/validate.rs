@@ -512,9 +512,9 @@ fn a_simulation_can_be_nearer_than_the_store() {
             "},
         );
 
-    let replicas = "namespace.kv.replicas=[\"FRA\",\"SIN\"]";
+    let replicas = r#"namespace.kv.replicas=["FRA","SIN"]"#;
     let replication =
-        "namespace.kv.replication={primary-backup={primary=\"FRA\",mode=\"asynchronous\"}}";
+        r#"namespace.kv.replication={primary-backup={primary="FRA",mode="asynchronous"}}"#;
     for options in [
         "far.csv --set namespace.kv.cache.edge.ttl=1min".to_owned(),
         format!("part.csv --set {replicas} --set {replication} --set site.store.at=replicas"),

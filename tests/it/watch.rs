@@ -40,7 +40,7 @@ fn seen<T: Send>(
 /// Each update adds the next trial in order, and the last one equals the summary.
 #[test]
 fn estimates_are_updated_after_each_trial() {
-    let scenario = lab::load_with(SMALL, &["namespace.kv.cache.edge.ttl=\"3s\"".to_owned()]);
+    let scenario = lab::load_with(SMALL, &[r#"namespace.kv.cache.edge.ttl="3s""#.to_owned()]);
     let look = |outcomes: &[CaseTrials]| {
         (
             outcomes[0].numbers.clone(),
@@ -85,7 +85,7 @@ fn the_table_during_a_run_has_intervals_and_fits() {
 fn trials_are_added_until_the_precision_is_reached() {
     let folder = Folder::with_small();
     let run = |threads: u32| {
-        let until = "stale_rate{op=\"read\"}+-3%";
+        let until = r#"stale_rate{op="read"}+-3%"#;
         let command = format!("run small.toml -o out --force --threads {threads} --until {until}");
         let output = folder.edgelag(&command).run().exits(0);
         (output.stderr(), folder.results("out"))
@@ -109,7 +109,7 @@ fn trials_are_added_until_the_precision_is_reached() {
 #[test]
 fn trials_are_added_to_the_points_of_a_sweep() {
     let folder = Folder::with_small();
-    let until = "stale_rate{op=\"read\"}+-1.5%";
+    let until = r#"stale_rate{op="read"}+-1.5%"#;
     let folder = folder.file(
         "ttls.toml",
         formatdoc! {r#"

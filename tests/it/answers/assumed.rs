@@ -110,7 +110,7 @@ fn a_variant_that_replaces_the_value_assumes_nothing() {
     "};
     assert_eq!(
         assumed("staleness", &variants, ""),
-        [format!("with \"as-it-is\", {PURGE_DELAY}")]
+        [format!(r#"with "as-it-is", {PURGE_DELAY}"#)]
     );
 }
 

@@ -82,7 +82,7 @@ fn the_answer_states_the_load_on_a_failing_origin() {
 
 #[test]
 fn why_names_the_error() {
-    let text = FAILING_ORIGIN.replace(", stale_if_error = \"1h\"", "");
+    let text = FAILING_ORIGIN.replace(r#", stale_if_error = "1h""#, "");
     let folder = Folder::empty().file("s.toml", &text);
     let answer = folder.edgelag("why s.toml").run().stdout();
 
@@ -104,7 +104,7 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
         mix.write = 1"};
 
     for store in ["IAD", "SIN"] {
-        let text = FAILING_ORIGIN.replace("[\"IAD\"]", &format!("['{store}']"));
+        let text = FAILING_ORIGIN.replace(r#"["IAD"]"#, &format!("['{store}']"));
         let folder = Folder::empty().file("s.toml", format!("{text}{writer}"));
         let answer = folder.edgelag("why s.toml").run().exits(0).stdout();
 
@@ -191,7 +191,7 @@ fn probes_get_errors_as_readers_do() {
 fn settings_without_effect_are_refused() {
     let refused = |text: String| lab::try_load(&text, "").err().unwrap_or_default();
 
-    let error = refused(FAILING_ORIGIN.replace("namespaces = [\"kv\"]", "namespaces = []"));
+    let error = refused(FAILING_ORIGIN.replace(r#"namespaces = ["kv"]"#, "namespaces = []"));
     assert!(error.contains("`namespaces` is empty"), "{error}");
 
     let error = refused(format!("{FAILING_ORIGIN}noticed_after = '1s'"));

@@ -155,7 +155,7 @@ fn namespaces_share_the_capacity_of_a_location() {
 /// coalesced is fetched.
 #[test]
 fn a_cache_smaller_than_any_object_stays_empty() {
-    let text = draw_small().replace("CAPACITY", "bytes = \"500B\"");
+    let text = draw_small().replace("CAPACITY", r#"bytes = "500B""#);
     let (rows, _) = run(&text);
     let value = |metric: &str| {
         rows.iter()

@@ -196,7 +196,7 @@ fn a_warm_up_that_is_too_short_is_reported() {
     }
 
     let short = warnings(&cold("10s"));
-    assert!(short.contains("set warmup = \"60s\""), "{short}");
+    assert!(short.contains(r#"set warmup = "60s""#), "{short}");
     assert_text(
         short,
         str![[

@@ -67,7 +67,7 @@ fn a_log_that_is_mostly_unreadable_is_refused() {
 fn a_restart_of_counters_loses_no_traffic() {
     let counts = [1, 61, 121, 181, 241, 301, 30].iter().enumerate();
     let values: Vec<String> = counts
-        .map(|(at, count)| format!("[{},\"{count}000\"]", at * 600))
+        .map(|(at, count)| format!(r#"[{},"{count}000"]"#, at * 600))
         .collect();
     let series = ["0.1", "+Inf"].map(|le| {
         format!(
@@ -94,12 +94,12 @@ fn equal_times_stay_equal_and_hits_are_not_the_store() {
         &calibrated("log", &log("0.000", "0.080")),
         &[
             "p50 0ns, p90 0ns, p95 80ms, mean 8ms",
-            "{ at = 0.9, value = \"0ns\" }, { at = 0.9000001, value = \"80ms\" }",
+            r#"{ at = 0.9, value = "0ns" }, { at = 0.9000001, value = "80ms" }"#,
         ],
     );
     assert_has(
         &calibrated("log", &log("HIT 0.000", "MISS 0.080")),
-        &["20 samples", "replica_read = \"80ms\""],
+        &["20 samples", r#"replica_read = "80ms""#],
     );
 }
 
@@ -135,7 +135,7 @@ fn logs_of_cdns_have_their_locations() {
             "[client.SEA]",
             "\"2/s\"",
             "50.0 %",
-            "replica_read = \"100ms\"",
+            r#"replica_read = "100ms""#,
         ];
         assert_has(&calibrated("log", &text), &parts);
     }

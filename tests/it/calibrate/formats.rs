@@ -228,7 +228,7 @@ fn histograms_are_interpolated_in_their_buckets() {
         let text = calibrated(name, &text);
         for words in [
             "reads, 1000 samples: p50 10ms (bucket 0ns to 10ms), p90 100ms (bucket 10ms to 100ms)",
-            "{ at = 0.5, value = \"10ms\" }, { at = 0.9, value = \"100ms\" }",
+            r#"{ at = 0.5, value = "10ms" }, { at = 0.9, value = "100ms" }"#,
         ] {
             assert!(text.contains(words), "{name}: no {words}\n{text}");
         }

@@ -24,12 +24,12 @@ fn log(own: impl Fn(usize) -> String) -> String {
 #[test]
 fn a_field_with_a_unit_is_the_time() {
     for text in [
-        log(|at| format!("{} \"r@docker\" \"http://10.0.0.1:80\" 12ms", 1000 + at)),
+        log(|at| format!(r#"{} "r@docker" "http://10.0.0.1:80" 12ms"#, 1000 + at)),
         log(|at| format!("12000us {}", 1000 + at)),
         log(|at| format!("took=0.012s ttl=60s {}", 1000 + at)),
         log(|at| format!("0.012 {}", 1000 + at)),
     ] {
-        assert_has(&calibrated("a", &text), &["replica_read = \"12ms\""]);
+        assert_has(&calibrated("a", &text), &[r#"replica_read = "12ms""#]);
         assert_eq!(warnings(&[&text]), "");
     }
 }
@@ -59,7 +59,7 @@ fn a_table_decides_what_its_commas_mean() {
         ("read;1,200 ms;2,400 ms;\nwrite;0.5 ms;3 ms;", "1.2s"),
     ] {
         let text = calibrated("a", &format!("operation;p50;p99;count\n{rows}\n"));
-        assert_has(&text, &[&format!("replica_read = {{ p50 = \"{median}\"")]);
+        assert_has(&text, &[&format!(r#"replica_read = {{ p50 = "{median}""#)]);
     }
 
     for row in ["read;1,200 ms;2,400 ms;", "read;1 ms;2 ms;1,200 req/s"] {

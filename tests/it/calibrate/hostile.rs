@@ -33,7 +33,7 @@ fn fping_may_have_many_hosts() {
     let folder = Folder::empty().file("fping.txt", text);
     let ran = folder.edgelag("calibrate fping.txt").cpu_limit(60).run();
 
-    assert_eq!(ran.exits(0).stdout().matches("= \"1.5ms\"").count(), HOSTS);
+    assert_eq!(ran.exits(0).stdout().matches(r#"= "1.5ms""#).count(), HOSTS);
 }
 
 /// [`calibrated`] loads the result as a part of a scenario.

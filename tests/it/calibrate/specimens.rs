@@ -135,7 +135,7 @@ fn otlp_metrics(temporality: u8) -> String {
 fn prometheus() -> String {
     let series = [("0.01", 600), ("0.1", 900), ("+Inf", 1000)].map(|(bound, count)| {
         let samples: Vec<String> = (1..=30)
-            .map(|at| format!("  [{}, \"{}\"]", START + 60 * at, count * at))
+            .map(|at| format!(r#"  [{}, "{}"]"#, START + 60 * at, count * at))
             .collect();
         format!(
             " {{\"metric\": {{\"__name__\": \"a_seconds_bucket\", \"le\": \"{bound}\"}},\n \

@@ -266,7 +266,7 @@ fn the_status_tells_which_requests_of_k6_failed() {
     "};
     let text = calibrated("file", text);
     assert!(
-        text.contains("2 of 3 requests failed") && text.contains("replica_read = \"221.9ms\""),
+        text.contains("2 of 3 requests failed") && text.contains(r#"replica_read = "221.9ms""#),
         "{text}"
     );
     assert_text(
@@ -289,7 +289,7 @@ fn a_client_time_is_reduced_by_the_round_trip() {
 
     let text = calibrated("k6", &text);
     assert!(
-        text.contains("p50 24ms") && text.contains("service.replica_read = \"20ms\""),
+        text.contains("p50 24ms") && text.contains(r#"service.replica_read = "20ms""#),
         "{text}"
     );
     assert!(text.contains("100 of 200 requests failed"), "{text}");
@@ -332,9 +332,9 @@ fn logs_have_traffic_by_place_and_keys() {
             namespace = "store"
             arrivals.poisson = "3/s"    # 300 requests in 100 s"#},
         "mix = { read = 0.667, write = 0.333 }",
-        "own.\"10.0.0.2\" = {}",
+        r#"own."10.0.0.2" = {}"#,
         "count = 100",
-        "size = \"512B\"",
+        r#"size = "512B""#,
     ] {
         assert!(text.contains(words), "no {words}\n{text}");
     }
@@ -363,7 +363,7 @@ fn the_file_with_more_samples_gives_the_service_times() {
             .exits(0);
         let text = folder.text("a/b/out.toml");
         assert!(
-            text.contains("service.replica_read = { p50 = \"13ms\""),
+            text.contains(r#"service.replica_read = { p50 = "13ms""#),
             "{text}"
         );
         assert!(

@@ -160,8 +160,8 @@ fn a_full_queue_rejects_requests() {
 #[test]
 fn requests_do_not_wait_for_free_servers() {
     for law in [
-        "constant = \"2s\"",
-        "lognormal = { median = \"1213061319ns\", sigma = 1 }",
+        r#"constant = "2s""#,
+        r#"lognormal = { median = "1213061319ns", sigma = 1 }"#,
     ] {
         let servers = format!("servers = 1000, service.replica_read = {{ {law} }}");
         let found = station(3.0, 20_002, &servers);

@@ -198,7 +198,7 @@ fn a_write_to_all_waits_for_the_last_of_ten() {
 #[test]
 fn constant_round_trips_to_the_nanosecond() {
     let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator = {{ at = \"r1\" }} }}");
-    let backups = |mode: &str| format!("primary-backup = {{ primary = \"r1\", mode = {mode} }}");
+    let backups = |mode: &str| format!(r#"primary-backup = {{ primary = "r1", mode = {mode} }}"#);
     let settings = [
         (quorum(1), 0.0),
         (quorum(3), 0.069),

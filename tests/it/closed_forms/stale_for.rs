@@ -402,7 +402,7 @@ fn a_ttl_that_no_write_has_met_gives_a_lower_bound() {
 fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
     let purged = cached("40s", "ttl = '30s', purge.lease = true", WRITES);
     let written_through = cached("40s", "ttl = '30s', write_through = 1", WRITES)
-        .replace("at = \"IAD\"", "at = \"FRA\"");
+        .replace(r#"at = "IAD""#, r#"at = "FRA""#);
 
     for text in [purged, written_through] {
         assert_up_to(StaleFor::of(&text).overall(Stat::Max), 0.0, 0.01);

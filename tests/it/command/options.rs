@@ -12,7 +12,7 @@ fn loaded(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
 }
 
 fn on_preset(preset: &str, settings: &[Setting]) -> Scenario {
-    let text = format!("extends = \"preset:{preset}\"");
+    let text = format!(r#"extends = "preset:{preset}""#);
     loaded(&text, settings).unwrap_or_else(|error| panic!("{preset}: {error}"))
 }
 
@@ -127,8 +127,8 @@ fn values_can_be_lists_tables_and_ranges() {
 fn varied_values_replace_those_of_the_file() {
     for axis in [
         "\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]",
-        "namespace.kv.cache.edge.ttl = [\"1s\", \"2s\"]",
-        "ttl = { keys = [\"namespace.kv.cache.edge.ttl\"], values = [\"1s\", \"2s\"] }",
+        r#"namespace.kv.cache.edge.ttl = ["1s", "2s"]"#,
+        r#"ttl = { keys = ["namespace.kv.cache.edge.ttl"], values = ["1s", "2s"] }"#,
     ] {
         let text = format!("extends = \"preset:cdn-purge\"\n[sweep]\n{axis}");
         let scenario = loaded(&text, &[Setting::vary("ttl=7s,8s,9s")]).unwrap();
@@ -140,7 +140,7 @@ fn varied_values_replace_those_of_the_file() {
 fn a_key_cannot_be_varied_twice_however_it_is_written() {
     let text = "extends = 'preset:workers-kv'";
     let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
-    let spellings = ["ttl", "edge.ttl", "namespace.\"kv\".cache.edge.ttl"];
+    let spellings = ["ttl", "edge.ttl", r#"namespace."kv".cache.edge.ttl"#];
 
     for first in spellings {
         for second in spellings {
@@ -208,7 +208,7 @@ fn a_system_without_the_varied_key_runs_once() {
 fn a_key_that_no_system_has_is_an_error() {
     let on = Setting::from_set(r#"compare.systems=["workers-kv", "etcd"]"#);
     for setting in [Setting::vary("tll=1s,2s"), Setting::from_set("tll=1s")] {
-        let error = loaded("extends = \"preset:etcd\"", &[setting, on.clone()]).unwrap_err();
+        let error = loaded(r#"extends = "preset:etcd""#, &[setting, on.clone()]).unwrap_err();
         assert!(error.contains("`tll`"), "{error}");
     }
 }
@@ -216,7 +216,7 @@ fn a_key_that_no_system_has_is_an_error() {
 #[test]
 fn likely_mistakes_in_options_lead_to_the_right_form() {
     let error =
-        |settings: &[Setting]| loaded("extends = \"preset:workers-kv\"", settings).unwrap_err();
+        |settings: &[Setting]| loaded(r#"extends = "preset:workers-kv""#, settings).unwrap_err();
 
     let new_key = error(&[Setting::from_set("timeout=1s")]);
     assert!(new_key.contains("`client.users.timeout`"), "{new_key}");
@@ -262,7 +262,7 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
     for preset in presets() {
         for count in [1, 2, 3, 5] {
             let places = &PLACES[..count];
-            let on = Setting::from_set(format!("compare.systems=[\"{}\"]", preset.name));
+            let on = Setting::from_set(format!(r#"compare.systems=["{}"]"#, preset.name));
             let scenario = match loaded(SMALL, &[regions(&places.join(",")), on]) {
                 Ok(scenario) => scenario,
                 Err(error) => {

@@ -84,7 +84,7 @@ const WRITERS: &[Writer] = &[
 
 /// A folder with the inputs of all [`WRITERS`].
 fn inputs() -> Folder {
-    let base = SMALL.replace("rtt.constant = \"80ms\"", "rtt.matrix = \"rtt.csv\"");
+    let base = SMALL.replace(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "rtt.csv""#);
     let scenario = indoc! {r#"
         extends = "base.toml"
         [client.replayed]

@@ -101,7 +101,7 @@ fn differences_are_listed_as_written() {
 /// A group means what it contains.
 #[test]
 fn a_group_with_other_locations_is_a_difference() {
-    let error = compare_with(&[("[\"FRA\", \"SIN\"]", "[\"SIN\", \"NRT\"]")]).unwrap_err();
+    let error = compare_with(&[(r#"["FRA", "SIN"]"#, r#"["SIN", "NRT"]"#)]).unwrap_err();
     assert_text(
         &error,
         str![[r#"

@@ -42,13 +42,13 @@ fn invalid_capacities_are_refused_with_a_valid_alternative() {
     let mut messages = Transcript::default();
     for cache in [
         "{}",
-        "{ bytes = \"1MB\", entries = 5 }",
+        r#"{ bytes = "1MB", entries = 5 }"#,
         "{ entries = 0 }",
         "{ entries = 1 }",
-        "{ entries = 5, eviction = \"lri\" }",
-        "{ entries = 5, eviction = \"arc\" }",
-        "{ entries = 5, admission.probability = \"100%\" }",
-        "{ bytes = \"5kB\", admission.size-limit = \"5kB\" }",
+        r#"{ entries = 5, eviction = "lri" }"#,
+        r#"{ entries = 5, eviction = "arc" }"#,
+        r#"{ entries = 5, admission.probability = "100%" }"#,
+        r#"{ bytes = "5kB", admission.size-limit = "5kB" }"#,
         "{ bytes = 5 }",
     ] {
         messages.add(cache, errors(&at(cache), ""));
@@ -72,7 +72,7 @@ error: the capacity has no effect: no namespace is cached at these locations
 "#]],
     );
 
-    let other = "cache.edge = { ttl = \"1s\" }";
+    let other = r#"cache.edge = { ttl = "1s" }"#;
     assert_text(
         errors(&at("{ entries = 5 }"), other),
         str![[r#"

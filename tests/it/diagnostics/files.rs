@@ -75,7 +75,7 @@ fn mistakes_in_a_matrix() {
         FRA,IAD,90
         IAD,SIN,220
     "};
-    let text = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"m.csv\"")]);
+    let text = small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "m.csv""#)]);
     let folder = |matrix: &[u8]| Folder::empty().file("s.toml", &text).file("m.csv", matrix);
     folder(full.as_bytes())
         .edgelag("check s.toml")
@@ -122,7 +122,7 @@ error: cannot read `m.csv`: No such file or directory (os error 2)
 
 "#]]);
 
-    let endless = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"/dev/zero\"")]);
+    let endless = small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "/dev/zero""#)]);
     refused(endless).stderr_eq(str![[r#"
 error: cannot read `/dev/zero`: it is not a regular file
  --> s.toml:8:1
@@ -152,10 +152,10 @@ fn names_are_escaped_for_each_file_format() {
         .collect();
     let list = names.map(|name| format!("\"{name}\"")).join(", ");
     let text = small(&[
-        ("edges = [\"FRA\", \"SIN\"]", &format!("edges = [{list}]")),
+        (r#"edges = ["FRA", "SIN"]"#, &format!("edges = [{list}]")),
         ("[network]", &format!("[locations.own]\n{own}[network]")),
-        ("namespace.kv", "namespace.\"=kv & <b>\""),
-        ("namespace = \"kv\"", "namespace = \"=kv & <b>\""),
+        ("namespace.kv", r#"namespace."=kv & <b>""#),
+        (r#"namespace = "kv""#, r#"namespace = "=kv & <b>""#),
     ]);
 
     // Charts name a namespace only if there is another one.
@@ -198,7 +198,7 @@ fn names_are_escaped_for_each_file_format() {
     }
 
     assert!(
-        folder.text("out/summary.csv").contains(",\"a,b\"\"c\","),
+        folder.text("out/summary.csv").contains(r#","a,b""c","#),
         "RFC 4180"
     );
     assert!(

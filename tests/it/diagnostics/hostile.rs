@@ -15,7 +15,7 @@ const BAD: &[Bad] = &[
     ("truncated", &[("[client.users]", "[client.\"use")]),
     ("key twice", &[("seed = 7", "seed = 7\nseed = 8")]),
     ("table twice", &[("mix =", "[network]\n#")]),
-    ("unknown key", &[("seed = 7", "duration = \"60s\"")]),
+    ("unknown key", &[("seed = 7", r#"duration = "60s""#)]),
     ("wrong type", &[("seed = 7", "seed = [1]")]),
     ("lone CR", &[("seed = 7\n", "seed = 7\r")]),
     ("NUL", &[("namespace.kv", "namespace.\"k\\u0000v\"")]),
@@ -24,11 +24,11 @@ const BAD: &[Bad] = &[
     ("ambiguous M", &[("\"80ms\"", "\"5M\"")]),
     (
         "bits for bytes",
-        &[("keys.count = 5", "keys = { count = 5, size = \"3Mb\" }")],
+        &[("keys.count = 5", r#"keys = { count = 5, size = "3Mb" }"#)],
     ),
     (
         "nothing to simulate",
-        &[("warmup = \"2s\"", ""), ("\"22s\"", "\"0s\"")],
+        &[(r#"warmup = "2s""#, ""), ("\"22s\"", "\"0s\"")],
     ),
     ("infinity", &[("\"20/s\"", "\"inf/s\"")]),
     ("NaN", &[("\"20/s\"", "\"nan/s\"")]),
@@ -43,7 +43,7 @@ const BAD: &[Bad] = &[
         "percent",
         &[(
             "keys.count = 5",
-            "keys = { count = 5, existing = \"101%\" }",
+            r#"keys = { count = 5, existing = "101%" }"#,
         )],
     ),
     (
@@ -82,11 +82,11 @@ const BAD: &[Bad] = &[
     ),
     (
         "no sub-caches",
-        &[("ttl = \"2s\"", "ttl = \"2s\", sub_caches = 0")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", sub_caches = 0"#)],
     ),
     (
         "many sub-caches",
-        &[("ttl = \"2s\"", "ttl = \"2s\", sub_caches = 1001")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", sub_caches = 1001"#)],
     ),
     (
         "no processes",
@@ -104,38 +104,38 @@ const BAD: &[Bad] = &[
     ),
     (
         "refresh beyond TTL",
-        &[("ttl = \"2s\"", "ttl = \"2s\", refresh_ahead = \"3s\"")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", refresh_ahead = "3s""#)],
     ),
     (
         "no tags",
-        &[("ttl = \"2s\"", "ttl = \"2s\", purge.by.tags = 0")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", purge.by.tags = 0"#)],
     ),
     (
         "purges lost",
-        &[("ttl = \"2s\"", "ttl = \"2s\", purge.loss = \"101%\"")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", purge.loss = "101%""#)],
     ),
     (
         "purge by what",
-        &[("ttl = \"2s\"", "ttl = \"2s\", purge.by = \"tag\"")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", purge.by = "tag""#)],
     ),
     (
         "purge of what",
-        &[("ttl = \"2s\"", "ttl = \"2s\", purge = { key = 1 }")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", purge = { key = 1 }"#)],
     ),
     (
         "purge without cache",
-        &[("ttl = \"2s\"", "purge = { by = \"key\" }")],
+        &[(r#"ttl = "2s""#, r#"purge = { by = "key" }"#)],
     ),
     (
         "lease for several",
         &[(
-            "ttl = \"2s\"",
-            "ttl = \"2s\", coalesce = false, purge.lease = true",
+            r#"ttl = "2s""#,
+            r#"ttl = "2s", coalesce = false, purge.lease = true"#,
         )],
     ),
     (
         "period of 0 s",
-        &[("arrivals.poisson = \"20/s\"", "arrivals.every = \"0s\"")],
+        &[(r#"arrivals.poisson = "20/s""#, r#"arrivals.every = "0s""#)],
     ),
     (
         "empty mix",
@@ -212,15 +212,15 @@ const BAD: &[Bad] = &[
         &[("[network]", "[locations.own]\nedges = {}\n[network]")],
     ),
     ("replica twice", &[("\"IAD\"", "\"FRA\"")]),
-    ("no replicas", &[("[\"FRA\", \"IAD\", \"SIN\"]", "[]")]),
+    ("no replicas", &[(r#"["FRA", "IAD", "SIN"]"#, "[]")]),
     (
         "empty edges",
-        &[("edges = [\"FRA\", \"SIN\"]", "edges = []")],
+        &[(r#"edges = ["FRA", "SIN"]"#, "edges = []")],
     ),
-    ("no edges", &[("edges = [\"FRA\", \"SIN\"]", "")]),
+    ("no edges", &[(r#"edges = ["FRA", "SIN"]"#, "")]),
     (
         "edges of edges",
-        &[("edges = [\"FRA\", \"SIN\"]", "edges = \"edges\"")],
+        &[(r#"edges = ["FRA", "SIN"]"#, r#"edges = "edges""#)],
     ),
     (
         "two policies",
@@ -233,14 +233,14 @@ const BAD: &[Bad] = &[
         "foreign primary",
         &[(
             "quorum = { r = 1, w = 2 }",
-            "primary-backup = { primary = \"GRU\" }",
+            r#"primary-backup = { primary = "GRU" }"#,
         )],
     ),
     (
         "too many backups",
         &[(
             "quorum = { r = 1, w = 2 }",
-            "primary-backup = { primary = \"FRA\", mode.semi-synchronous = 3 }",
+            r#"primary-backup = { primary = "FRA", mode.semi-synchronous = 3 }"#,
         )],
     ),
     (
@@ -250,17 +250,17 @@ const BAD: &[Bad] = &[
     ("upper tier nowhere", &[("cache.edge", "cache.upper")]),
     (
         "edge cache somewhere",
-        &[("ttl = \"2s\"", "ttl = \"2s\", at = [\"FRA\"]")],
+        &[(r#"ttl = "2s""#, r#"ttl = "2s", at = ["FRA"]"#)],
     ),
     (
         "no place on earth",
         &[
             (
-                "rtt.constant = \"80ms\"",
-                "rtt.geo = { profile = \"backbone\" }",
+                r#"rtt.constant = "80ms""#,
+                r#"rtt.geo = { profile = "backbone" }"#,
             ),
             ("[network]", "[locations.own]\nx = {}\n[network]"),
-            ("at = \"edges\"", "at = \"x\""),
+            (r#"at = "edges""#, r#"at = "x""#),
         ],
     ),
     // Hostile size
@@ -270,7 +270,7 @@ const BAD: &[Bad] = &[
     ),
     (
         "period of 1 ns",
-        &[("arrivals.poisson = \"20/s\"", "arrivals.every = \"1ns\"")],
+        &[(r#"arrivals.poisson = "20/s""#, r#"arrivals.every = "1ns""#)],
     ),
     (
         "1e18 apart",
@@ -293,7 +293,7 @@ const BAD: &[Bad] = &[
         &[
             ("trials = 4", "trials = 3"),
             (
-                "cache.edge = { ttl = \"2s\" }",
+                r#"cache.edge = { ttl = "2s" }"#,
                 "visibility.isolated_writes = 9_999_999_999",
             ),
         ],
@@ -308,9 +308,9 @@ const BAD: &[Bad] = &[
     ),
     (
         "traversal",
-        &[("client.users", "client.\"../../etc/cron.d/x\"")],
+        &[("client.users", r#"client."../../etc/cron.d/x""#)],
     ),
-    ("parent", &[("client.users", "client.\"..\"")]),
+    ("parent", &[("client.users", r#"client."..""#)]),
     (
         "escape",
         &[("client.users", "client.\"\\u001b]0;pwn\\u0007\"")],
@@ -318,10 +318,10 @@ const BAD: &[Bad] = &[
     ("bidi", &[("client.users", "client.\"fra\u{202e}\"")]),
     ("zero width", &[("client.users", "client.\"fra\u{200b}\"")]),
     ("tab", &[("client.users", "client.\"\\t=1\"")]),
-    ("blank name", &[("client.users", "client.\" \"")]),
+    ("blank name", &[("client.users", r#"client." ""#)]),
     (
         "not expanded",
-        &[("rtt.constant = \"80ms\"", "rtt.matrix = \"$HOME/x\"")],
+        &[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "$HOME/x""#)],
     ),
 ];
 
@@ -376,7 +376,7 @@ fn without_writes_no_read_is_stale() {
 
 #[test]
 fn a_ttl_of_zero_gives_no_hits() {
-    let summary = summary_of(&small(&[("ttl = \"2s\"", "ttl = \"0s\"")]), 0);
+    let summary = summary_of(&small(&[(r#"ttl = "2s""#, r#"ttl = "0s""#)]), 0);
     assert_eq!(share_of_reads(&summary, "hit_ratio"), Some("0"));
 }
 
@@ -495,7 +495,7 @@ fn too_many_locations_are_refused() {
     let names: Vec<String> = (0..5_001).map(|i| format!("\"l{i}\"")).collect();
     let text = small(&[
         (
-            "edges = [\"FRA\", \"SIN\"]",
+            r#"edges = ["FRA", "SIN"]"#,
             &format!("edges = [{}]", names.join(",")),
         ),
         ("[network]", &format!("[locations.own]\n{own}[network]")),
@@ -551,7 +551,7 @@ fn links_between_hundreds_of_locations_are_quick() {
         to = "edges"
         legs.request = "1ms"
     "#};
-    let text = small(&[("edges = [\"FRA\", \"SIN\"]", "edges = \"all\"")]) + link;
+    let text = small(&[(r#"edges = ["FRA", "SIN"]"#, r#"edges = "all""#)]) + link;
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("check s.toml").cpu_limit(5).run().exits(0);
 }

@@ -24,7 +24,7 @@ fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
 
 fn with_unknown_locations(count: usize) -> String {
     let names = each(count, |number| format!("\"x{number}\","));
-    small(&[("at = \"edges\"", &format!("at = [{names}]"))])
+    small(&[(r#"at = "edges""#, &format!("at = [{names}]"))])
 }
 
 fn with_own_locations(count: usize) -> String {
@@ -97,7 +97,7 @@ fn at_most_twenty_errors_are_shown() {
 /// A line is not read further once it exceeds the maximum length.
 #[test]
 fn a_long_line_of_a_trace_is_refused() {
-    let text = small(&[(ARRIVALS, "trace.file = \"t.csv\"")]);
+    let text = small(&[(ARRIVALS, r#"trace.file = "t.csv""#)]);
     let long = || {
         let line = std::io::repeat(b'x').take(16 << 20);
         Ok(Box::new(b"time,key\n1,a\n2,".chain(line)) as Box<dyn Read + Send>)
@@ -124,11 +124,11 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
 #[cfg(unix)]
 #[test]
 fn a_pipe_is_refused() {
-    let trace = "trace.file = \"pipe\"";
+    let trace = r#"trace.file = "pipe""#;
     let folder = Folder::empty()
         .file(
             "matrix.toml",
-            small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"pipe\"")]),
+            small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "pipe""#)]),
         )
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
         .file("trace.toml", small(&[(ARRIVALS, trace)]));

@@ -54,7 +54,7 @@ fn invalid_quorum_settings() {
         r#"r = 1, w = 2, read_repair = "blocking""#,
         r#"r = 2, w = 2, hedge = "5ms""#,
         r#"r = 1, w = 2, reads_to = "random", hedge.quantile = 1"#,
-        "r = 1, w = 2, regions = [[\"FRA\"]]",
+        r#"r = 1, w = 2, regions = [["FRA"]]"#,
         r#"r = 1, w = 1, scope = "local", regions = [["FRA"]]"#,
         r#"r = 1, w = 1, scope = "local", regions = [["FRA", "IAD"], ["IAD", "SIN"]]"#,
         r#"r = 1, w = 1, scope = "local", regions = [["FRA", "IAD", "SIN"], []]"#,
@@ -132,7 +132,7 @@ fn errors_of(cases: &[(String, String)]) -> Transcript {
 #[test]
 fn updates_that_a_policy_cannot_order() {
     let cases = [
-        (and("updates = \"at-owner\""), String::new()),
+        (and(r#"updates = "at-owner""#), String::new()),
         (and("updates.compare-and-set = {}"), String::new()),
         (
             format!("{PRIMARY}\nupdates.compare-and-set.retries = 101"),
@@ -156,10 +156,10 @@ fn invalid_limits_and_outages() {
     let outage = |more: &str| and(&format!("outages = [{more}]"));
     let cases = [
         (and("quota = {}"), String::new()),
-        (and("quota.requests = \"0/s\""), String::new()),
+        (and(r#"quota.requests = "0/s""#), String::new()),
         (format!("{PRIMARY}\ncatch_up.rate = \"0/s\""), String::new()),
         (and("catch_up = {}"), String::new()),
-        (and("timeout = \"0s\""), String::new()),
+        (and(r#"timeout = "0s""#), String::new()),
         (
             outage(
                 r#"{ replicas = ["FRA"], at = "3s", for = "3s" }, { replicas = ["FRA"], at = "4s", for = "1s" }"#,
@@ -188,12 +188,12 @@ fn tokens_that_a_policy_cannot_honour() {
     let cases = [
         (
             PRIMARY.to_owned(),
-            "token.when_behind = \"wait\"".to_owned(),
+            r#"token.when_behind = "wait""#.to_owned(),
         ),
-        (and(""), format!("{SESSIONS}token.when_behind = \"wait\"")),
+        (and(""), format!(r#"{SESSIONS}token.when_behind = "wait""#)),
         (
-            "replication.gossip.every = \"1s\"".to_owned(),
-            format!("{SESSIONS}token.when_behind = \"primary\""),
+            r#"replication.gossip.every = "1s""#.to_owned(),
+            format!(r#"{SESSIONS}token.when_behind = "primary""#),
         ),
     ];
     errors_of(&cases).assert_eq(stored(
@@ -205,7 +205,7 @@ fn tokens_that_a_policy_cannot_honour() {
 fn a_clock_that_drifts_too_far() {
     says(
         &with(
-            &and("conflicts.clock = { skew.normal = \"1ms\", drift_ppm = 2_000 }"),
+            &and(r#"conflicts.clock = { skew.normal = "1ms", drift_ppm = 2_000 }"#),
             "",
         ),
         str![[r#"
@@ -286,7 +286,7 @@ error: `IAD` is listed twice
 #[test]
 fn a_closed_loop_of_users() {
     let closed = small(&[(
-        "arrivals.poisson = \"20/s\"",
+        r#"arrivals.poisson = "20/s""#,
         "sessions = { users = 5 }\narrivals.closed = { clients = 2, think = \"1s\" }",
     )]);
     refused(closed).stderr_eq(str![[r#"
@@ -304,9 +304,9 @@ error: closed-loop clients cannot have `sessions`
 /// Only the first distribution counted once, without a word.
 #[test]
 fn two_distributions_at_once() {
-    let lag = "lag = { constant = \"1s\", exponential.mean = \"2s\" }";
+    let lag = r#"lag = { constant = "1s", exponential.mean = "2s" }"#;
     assert_text(
-        policy_errors(&format!("primary-backup = {{ primary = \"FRA\", {lag} }}")),
+        policy_errors(&format!(r#"primary-backup = {{ primary = "FRA", {lag} }}"#)),
         str![[r#"
 error: more than one distribution: `exponential`
   --> s.toml:12:55

@@ -17,7 +17,7 @@ fn errors(lines: &str) -> String {
 fn invalid_sites() {
     let mut messages = Transcript::default();
     for lines in [
-        "at = \"FRA\"",
+        r#"at = "FRA""#,
         "at = \"FRE\"\nbandwidth = \"1Gbit/s\"",
         "at = \"GRU\"\nbandwidth = \"1Gbit/s\"",
         "at = \"FRA\"\nbandwidth = \"0bit/s\"",
@@ -50,8 +50,8 @@ fn invalid_lists() {
     let mut messages = Transcript::default();
     for (of_namespace, of_clients) in [
         ("", "sessions.users = 5"),
-        ("", "token.when_behind = \"wait\""),
-        ("conflicts = \"siblings\"", ""),
+        ("", r#"token.when_behind = "wait""#),
+        (r#"conflicts = "siblings""#, ""),
     ] {
         let text = SMALL
             .replace("cache.edge", &format!("{of_namespace}\ncache.edge"))
@@ -71,18 +71,18 @@ fn invalid_clients() {
     for lines in [
         "keys.shuffled = true",
         "write_keys.popularity.zipf = 21",
-        "think = \"1s\"",
+        r#"think = "1s""#,
         "keys_per_read = 101",
         "keys_per_read = 2",
         "keys_per_list = 1001",
         "keys_per_list = 5",
-        "timeout = \"0s\"",
+        r#"timeout = "0s""#,
         "retries = { budget = 0 }",
         "retries = { retries = 0, budget = 0.1 }",
-        "hedge = { after = \"1s\", most = 0 }",
+        r#"hedge = { after = "1s", most = 0 }"#,
         "hedge.after = 5",
         "hedge.after.quantile = 0",
-        "hedge.after.quantile = \"100%\"",
+        r#"hedge.after.quantile = "100%""#,
         "hedge.after.quantile = 1.5",
         "timeout = \"1s\"\nhedge.after = \"1s\"",
     ] {

@@ -12,15 +12,15 @@ use crate::snapshot::{Transcript, assert_text, stored};
 fn errors_of_all_kinds_are_reported_at_once() {
     let text = small(&[
         (
-            "cache.edge = { ttl = \"2s\" }",
-            "cache.edge = { tlt = \"2s\" }",
+            r#"cache.edge = { ttl = "2s" }"#,
+            r#"cache.edge = { tlt = "2s" }"#,
         ),
         (
-            "replicas = [\"FRA\", \"IAD\", \"SIN\"]",
-            "replicas = [\"FRA\", \"IDA\", \"SIN\"]",
+            r#"replicas = ["FRA", "IAD", "SIN"]"#,
+            r#"replicas = ["FRA", "IDA", "SIN"]"#,
         ),
-        ("namespace = \"kv\"", "namespace = \"vk\""),
-        ("horizon = \"22s\"", "horizon = 22"),
+        (r#"namespace = "kv""#, r#"namespace = "vk""#),
+        (r#"horizon = "22s""#, "horizon = 22"),
         ("seed = 7", "require = ['stale_rat < 1%']\nseed = 7"),
     ]);
 

@@ -29,12 +29,12 @@ fn only_probes_with_a_certain_answer_are_skipped() {
         ("quorum = { r = 2, w = 2 }\ntimeout = \"30ms\"", false),
         ("quorum = { r = 2, w = 2 }\ncache.edge.ttl = \"1s\"", false),
         (
-            "primary-backup = { primary = \"FRA\", read_from = \"primary\" }",
+            r#"primary-backup = { primary = "FRA", read_from = "primary" }"#,
             true,
         ),
-        ("primary-backup = { primary = \"FRA\" }", false),
-        ("consensus = { leader = \"FRA\" }", true),
-        ("consensus = { leader = \"FRA\", reads = \"local\" }", false),
+        (r#"primary-backup = { primary = "FRA" }"#, false),
+        (r#"consensus = { leader = "FRA" }"#, true),
+        (r#"consensus = { leader = "FRA", reads = "local" }"#, false),
     ] {
         let [with, without] = ["\"0s\"", ""].map(|delays| {
             formatdoc! {r#"
@@ -240,9 +240,9 @@ fn only_independent_keys_are_divided() {
     );
 
     for joins in [
-        "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
+        r#"namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = "100/s" }"#,
         "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",
-        "namespace.kv.quota.writes = \"1000/s\"",
+        r#"namespace.kv.quota.writes = "1000/s""#,
         "client.users.sessions.users = 2",
     ] {
         assert_eq!(groups(joins), 1, "{joins}");

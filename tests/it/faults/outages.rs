@@ -58,9 +58,9 @@ fn behind(limit: &str) -> Vec<u32> {
 /// Stored hints are delivered whatever their age.
 #[test]
 fn no_hints_are_stored_beyond_the_hint_window() {
-    assert_eq!(behind("window = \"20s\""), [0, 1]);
-    assert_eq!(behind("window = \"3s\""), [1, 1]);
-    assert_eq!(behind("window = \"29s\""), [0, 0]);
+    assert_eq!(behind(r#"window = "20s""#), [0, 1]);
+    assert_eq!(behind(r#"window = "3s""#), [1, 1]);
+    assert_eq!(behind(r#"window = "29s""#), [0, 0]);
     assert_eq!(behind(""), [0, 0]);
 }
 

@@ -185,7 +185,7 @@ fn other_writes_are_no_changes() {
 #[test]
 fn flows_without_a_change_are_untested_even_beside_others() {
     let never = SITE.replace(
-        "arrivals.every = \"100s\"",
+        r#"arrivals.every = "100s""#,
         "arrivals.poisson = '0.000001/h'",
     );
     let own = indoc! {"
@@ -227,7 +227,7 @@ fn a_run_that_ends_before_old_versions_are_dropped_meets_no_goal() {
 
 #[test]
 fn flows_that_cannot_break_are_not_shown_as_good() {
-    let text = SITE.replace("keep = \"40s\"", "requires = 'nothing'");
+    let text = SITE.replace(r#"keep = "40s""#, "requires = 'nothing'");
     let untested = Err(Missing::Untested(Lack::Provocation));
 
     assert_eq!(check("broken == 0", &text).value, untested);
@@ -297,7 +297,7 @@ for = "20s"
 
     assert_eq!(check("broken < 50%", text).status, Status::Misses);
     assert_eq!(
-        check("broken{during=\"*\"} < 50%", text).status,
+        check(r#"broken{during="*"} < 50%"#, text).status,
         Status::Meets
     );
 }

@@ -228,7 +228,7 @@ arrivals.poisson = "30/s"
 fn a_city_without_answers_does_not_meet_a_goal() {
     let text = EXACT
         .replace("keys.count = 5", "keys.count = 5\ntimeout = '50ms'")
-        .replace("at = \"SIN\"", "at = ['IAD', 'SIN']");
+        .replace(r#"at = "SIN""#, "at = ['IAD', 'SIN']");
 
     let check = check("read{location=each}.p99 < 90ms", &text);
     assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoAnswers)));

@@ -59,12 +59,12 @@ fn names_with_special_characters_are_escaped() {
 
     assert_eq!(
         [&rows[0]["goal"], &rows[0]["namespace"]],
-        [goal, "'=<b>\"q\"</b>"]
+        [goal, r#"'=<b>"q"</b>"#]
     );
     assert!(
         !folder
             .text("results/s/report.html")
-            .contains("<b>\"q\"</b>")
+            .contains(r#"<b>"q"</b>"#)
     );
 
     let manifest = folder.json("results/s/run.json");

@@ -113,7 +113,7 @@ fn an_outage_does_not_hide_stale_reads() {
 #[test]
 fn a_goal_for_a_city_must_say_that_it_covers_the_whole_run() {
     let said = lab::try_load(&requiring(&["failed{location=FRA} < 2%"], OUTAGE), "").unwrap_err();
-    assert!(said.contains("during=\"*\""), "{said}");
+    assert!(said.contains(r#"during="*""#), "{said}");
 
     let check = check("failed{location=FRA, during=*} < 2%", OUTAGE);
     assert_eq!(check.status, Status::Meets);

@@ -54,7 +54,7 @@ fn each_row_of_the_summary_can_be_required() {
     for metric in METRICS {
         for op in metric.ops {
             for stat in metric.stats_at(None) {
-                let goal = format!("{}{{op=\"{op}\"}}.{stat} == 0", metric.name);
+                let goal = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, metric.name);
                 let [figure] = figures(&goal, EXACT).try_into().unwrap();
                 assert_eq!(
                     figures(&format!("{} == 0", figure.name()), EXACT),
@@ -129,7 +129,7 @@ fn an_availability_limits_the_failures() {
 fn labels_stand_before_or_after_the_statistic() {
     for goal in [
         "read{location=Singapore}.p99 < 1s",
-        "read.p99{location=\"SIN\"} < 1s",
+        r#"read.p99{location="SIN"} < 1s"#,
     ] {
         let selection = goals(goal, EXACT).remove(0).selection;
         assert_eq!(selection.figure, Figure::READ_P99);
@@ -145,9 +145,9 @@ fn former_keys_show_their_new_form() {
         maximise = 'hits'
     "});
 
-    assert!(said.contains("write require = [\"stale < 2%\"]"), "{said}");
+    assert!(said.contains(r#"write require = ["stale < 2%"]"#), "{said}");
     assert!(
-        said.contains("write maximise = \"hits\" above the first table"),
+        said.contains(r#"write maximise = "hits" above the first table"#),
         "{said}"
     );
 }
@@ -166,7 +166,7 @@ fn options_replace_the_goals_and_the_objective() {
     assert!(objective.minimise && objective.selection.figure == Figure::Stale);
 
     // The marker is below the name, although the goal has quotes.
-    let wrong = Setting::require(&["stale{location=\"SNI\"} < 1%".to_owned()]);
+    let wrong = Setting::require(&[r#"stale{location="SNI"} < 1%"#.to_owned()]);
     let said = load_with(&text, wrong).unwrap_err();
     assert!(
         said.contains("--require:1:26") && said.contains(" ^^^^^\n"),

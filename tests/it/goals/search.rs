@@ -255,7 +255,7 @@ fn the_worst_city_is_the_objective() {
     assert_eq!(milliseconds(&highest), [0.0, 50.0, 0.0]);
     assert_eq!(trials(&highest), [4, 8, 4]);
 
-    let overall = search(&[], &HUB.replace("{location=\"each\"}", ""));
+    let overall = search(&[], &HUB.replace(r#"{location="each"}"#, ""));
     assert_eq!(trials(&overall), [8, 4, 4]);
 }
 

@@ -65,7 +65,7 @@ fn the_staleness_of_caches_needs_reads() {
 #[test]
 fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
     let text = EXACT
-        .replace("warmup = \"1s\"", "warmup = '0s'")
+        .replace(r#"warmup = "1s""#, "warmup = '0s'")
         .replace("41s", "1ms")
         .replace("40/s", "50000/s");
     let goals = [
@@ -85,7 +85,7 @@ fn a_run_that_is_shorter_than_its_operations_meets_no_goal() {
 
 #[test]
 fn an_incident_in_the_warm_up_tests_nothing() {
-    let text = EXACT.replace("warmup = \"1s\"", "warmup = '20s'");
+    let text = EXACT.replace(r#"warmup = "1s""#, "warmup = '20s'");
     let goals = [
         "failed < 5%",
         "stale == 0",

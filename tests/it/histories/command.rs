@@ -10,7 +10,7 @@ fn small(more: &str) -> Folder {
     Folder::empty().file("small.toml", format!("{SMALL}{more}\n"))
 }
 
-const MOVING: &str = "sessions = { users = 3, route_change = \"10%\" }";
+const MOVING: &str = r#"sessions = { users = 3, route_change = "10%" }"#;
 
 #[test]
 fn a_history_goes_to_standard_output_or_a_file() {
@@ -129,7 +129,7 @@ fn invalid_sessions_are_reported() {
         "{ users = 0 }",
         "{ route_change = 0.1 }",
         "{ users = 5, route_change = 1.5 }",
-        "{ users = 5, read_back = { at = \"NOWHERE\", after.constant = \"1s\" } }",
+        r#"{ users = 5, read_back = { at = "NOWHERE", after.constant = "1s" } }"#,
     ] {
         let folder = small(&format!("sessions = {sessions}"));
         folder
@@ -145,7 +145,7 @@ fn invalid_sessions_are_reported() {
     let folder = small("sessions = { users = 5, route_change = 0.1 }");
     let alone = folder
         .edgelag("check small.toml")
-        .set("client.users.at=\"FRA\"")
+        .set(r#"client.users.at="FRA""#)
         .run()
         .exits(2);
     alone.stderr_eq(str![[r#"
@@ -160,7 +160,7 @@ error: `route_change` has no effect: these clients have only one location
 "#]]);
 
     let folder =
-        small("sessions = { users = 5, read_back = { at = \"FRA\", after.constant = \"1s\" } }");
+        small(r#"sessions = { users = 5, read_back = { at = "FRA", after.constant = "1s" } }"#);
     let idle = folder
         .edgelag("check small.toml")
         .set("client.users.mix={ read = 1 }")

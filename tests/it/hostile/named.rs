@@ -133,7 +133,7 @@ error: cannot read the scenario /proc/self/mem: Input/output error (os error 5)
 "#]]);
 
     let beside = |setting: &str| folder.edgelag("check small.toml").set(setting).run();
-    beside("network.rtt={ matrix = \"/proc/self/mem\" }")
+    beside(r#"network.rtt={ matrix = "/proc/self/mem" }"#)
         .exits(4)
         .stderr_eq(str![[r#"
 error: cannot read `/proc/self/mem`: Input/output error (os error 5)
@@ -143,7 +143,7 @@ error: cannot read `/proc/self/mem`: Input/output error (os error 5)
   |             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
 
 "#]]);
-    beside("network.rtt={ matrix = \"nowhere.csv\" }")
+    beside(r#"network.rtt={ matrix = "nowhere.csv" }"#)
         .exits(2)
         .stderr_eq(str![[r#"
 error: cannot read `nowhere.csv`: No such file or directory (os error 2)

@@ -158,7 +158,7 @@ mix = { write = 1 }
 #[test]
 fn probes_do_not_trigger_read_repair() {
     let quorum =
-        "quorum = { r = 1, w = 1, coordinator = \"local\", read_repair = \"asynchronous\" }";
+        r#"quorum = { r = 1, w = 1, coordinator = "local", read_repair = "asynchronous" }"#;
     let mut reads = 0;
     let mut stale = 0;
     for trial in trials(REPAIRED, "POLICY", quorum) {
@@ -178,7 +178,7 @@ fn probes_do_not_trigger_read_repair() {
     assert!((rate - 0.151).abs() < 0.015, "{rate}");
     for policy in [
         quorum,
-        "quorum = { r = 2, w = 1, coordinator = \"local\", read_repair = \"blocking\" }",
+        r#"quorum = { r = 2, w = 1, coordinator = "local", read_repair = "blocking" }"#,
         "stores = { ack = \"first\", repair = { missed = 0.3, after.constant = \"100s\", by_reads = true } }",
     ] {
         let unprobed = format!("{policy}\nvisibility.writes = 0");
@@ -260,5 +260,5 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
         let probes = &trials(text, "OLD", old)[0].namespaces[0].all.probes;
         probes.iter().flatten().map(|probes| probes.of).sum()
     };
-    assert_eq!(answered(", stale_if_error = \"1h\""), answered("") + 1);
+    assert_eq!(answered(r#", stale_if_error = "1h""#), answered("") + 1);
 }

@@ -97,7 +97,7 @@ error: unknown key `tops`
 "#]],
     );
 
-    let cloud = "edges = [\"FRA\", \"aws:eu-central-1\"]";
+    let cloud = r#"edges = ["FRA", "aws:eu-central-1"]"#;
     let weights = "[client.users]\nweights = \"population\"";
     let folder = Folder::empty().file(
         "s.toml",
@@ -191,7 +191,7 @@ error: unknown location `London`
 fn traces_accept_cities() {
     let traffic = |rows: &str| {
         let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
-        let text = SMALL.replace(poisson, "trace.file = \"t.csv\"");
+        let text = SMALL.replace(poisson, r#"trace.file = "t.csv""#);
         let folder = Folder::empty()
             .file("s.toml", text)
             .file("t.csv", format!("time,location,key\n{rows}"));

@@ -22,7 +22,7 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
         let text = WORKLOAD
             .replace("count = 50_000", keys)
             .replace("'50/s'", traffic);
-        let settings = [format!("compare.systems=[\"{system}\", \"riak\"]")];
+        let settings = [format!(r#"compare.systems=["{system}", "riak"]"#)];
         let warnings = load_with(&text, &settings).warnings().into_iter();
         let warnings = warnings.filter_map(|it| {
             Some(

@@ -73,7 +73,7 @@ error: `t.csv`: it has no header; its first line is a row
 "#]],
     );
     refused(
-        ", columns = { time = \"0\", key = \"a\" }",
+        r#", columns = { time = "0", key = "a" }"#,
         TWITTER,
         str![[r#"
 error: `t.csv`: it has no header; its first line is a row
@@ -101,7 +101,7 @@ error: `t.csv`: it has no header
 "#]],
     );
     refused(
-        ", header = false, columns.time = \"0\"",
+        r#", header = false, columns.time = "0""#,
         TWITTER,
         str![[r#"
 error: `t.csv`: it has no header, so column `0` cannot be found by name
@@ -227,7 +227,7 @@ error: all 2 rows of `t.csv` cannot be replayed
 "#]],
     );
 
-    let read = load(", unit = \"ms\"", millis, "").expect("the unit is given");
+    let read = load(r#", unit = "ms""#, millis, "").expect("the unit is given");
     assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
     let dates = indoc! {"
         time,key,op
@@ -326,7 +326,7 @@ fn keys_are_counted_in_the_trace() {
 fn replays_say_what_their_intervals_cover() {
     let replay = SMALL.replace(
         "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }",
-        "trace.file = \"t.csv\"",
+        r#"trace.file = "t.csv""#,
     );
     let others = indoc! {r#"
         [client.others]

@@ -104,7 +104,7 @@ fn large_traces_work_with_shares() {
         [sweep]
         "namespace.kv.cache.edge.ttl" = ["1s", "5s"]
     "#}
-    .replace("w = 1 } }", "w = 1 }, cache.edge.ttl = \"1s\" }");
+    .replace("w = 1 } }", r#"w = 1 }, cache.edge.ttl = "1s" }"#);
     let folder = Folder::empty().file("s.toml", &text).file("t.csv", &trace);
     folder
         .edgelag("run s.toml --quiet --out whole")
@@ -185,7 +185,7 @@ fn a_sweep_reads_its_trace_once() {
             1,
             vec![2, 2, 2],
         ),
-        ("horizon = [\"50s\", \"100s\"]", 2, vec![1, 2]),
+        (r#"horizon = ["50s", "100s"]"#, 2, vec![1, 2]),
     ] {
         let text = format!("{text}[sweep]\n{sweep}\n");
         let cases = scenario::load("case", text.as_bytes(), &[], &files)

@@ -25,7 +25,7 @@ fn rows_of_a_second_can_be_spread() {
         trace = { file = "t.csv", start = "0"MORE }
     "#};
 
-    let spread = ", resolution = \"1s\"";
+    let spread = r#", resolution = "1s""#;
     for (writer, more, stale) in [
         ("SIN", "", 0),
         ("SIN", spread, 2 * 200),
@@ -93,7 +93,7 @@ fn purged_caches_need_no_long_run() {
         trace += &format!("{second}.5,{key},{op}\n");
     }
 
-    for (purge, warned) in [("", true), (", purge = { delay = \"50ms\" }", false)] {
+    for (purge, warned) in [("", true), (r#", purge = { delay = "50ms" }"#, false)] {
         let warnings = load_with_file(&text.replace("PURGE", purge), &trace).warnings();
         let is_about_misses =
             |warning: &String| warning.contains("reads miss more often than in a long run");

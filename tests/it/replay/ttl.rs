@@ -86,7 +86,7 @@ fn entries_expire_by_the_ttl_of_their_row() {
 fn rows_with_the_ttl_of_the_namespace_change_nothing() {
     let tiers = "cache.edge = { ttl = \"7s\", refresh_ahead = \"1s\", write_through = 0.3 }, \
                  cache.upper = { ttl = \"7s\", at = [\"IAD\"] }";
-    let text = WORLD.replace("cache.edge.ttl = \"10s\"", tiers);
+    let text = WORLD.replace(r#"cache.edge.ttl = "10s""#, tiers);
     let mut with = "time,key,op,ttl\n".to_owned();
     let mut without = "time,key,op\n".to_owned();
     for row in 0..8_000u32 {
@@ -143,8 +143,8 @@ error: `t.csv` has 1 row that cannot be replayed
 /// A column that the scenario names is refused, and one that it does not name is ignored.
 #[test]
 fn ttls_without_a_cache_are_reported() {
-    let uncached = WORLD.replace(", cache.edge.ttl = \"10s\"", "");
-    let mapped = uncached.replace("start = \"0\"", "columns.ttl = \"ttl\"");
+    let uncached = WORLD.replace(r#", cache.edge.ttl = "10s""#, "");
+    let mapped = uncached.replace(r#"start = "0""#, r#"columns.ttl = "ttl""#);
     let failure = failed(&mapped, NEGATIVE_TTL);
     assert_text(
         &failure,
@@ -175,8 +175,8 @@ the column `ttl` of `t.csv` is ignored: the namespace has no edge cache
 #[test]
 fn ttls_cannot_be_combined_with_hedges() {
     let hedged = WORLD.replace(
-        "namespace = \"kv\", trace",
-        "namespace = \"kv\", hedge.after = \"1s\", trace",
+        r#"namespace = "kv", trace"#,
+        r#"namespace = "kv", hedge.after = "1s", trace"#,
     );
     let failure = failed(&hedged, &NEGATIVE_TTL.replace("-5", "5"));
     assert_text(

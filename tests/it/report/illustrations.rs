@@ -198,7 +198,7 @@ fn a_trade_off_claims_no_conflict_if_there_is_none() {
 
     assert_eq!(
         all["charts"][0]["title"],
-        "Best in both stale reads and read p99: \"near\" and \"twin\""
+        r#"Best in both stale reads and read p99: "near" and "twin""#
     );
 }
 

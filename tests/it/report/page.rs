@@ -104,9 +104,9 @@ fn two_settings_have_a_grid_and_a_fold_with_all_cases() {
     assert_eq!(grid.matches("<td class=\"misses").count(), 2 * 3);
 
     let words = words(&page);
-    assert!(words.contains("see \"All figures\" below") && !words.contains("-v "));
-    let fold = between(&page, "id=\"all-figures\"", "</table>")[0];
-    assert_eq!(fold.matches("scope=\"row\"").count(), 4 * 3);
+    assert!(words.contains(r#"see "All figures" below"#) && !words.contains("-v "));
+    let fold = between(&page, r#"id="all-figures""#, "</table>")[0];
+    assert_eq!(fold.matches(r#"scope="row""#).count(), 4 * 3);
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
 
         let page = folder.text("out/report.html");
         assert_eq!(
-            page.contains("class=\"question\""),
+            page.contains(r#"class="question""#),
             has_question,
             "{scenario}"
         );
@@ -182,10 +182,10 @@ fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     assert_eq!(manifest["answer"]["tables"].as_array().unwrap().len(), 2);
 
     let page = folder.text("out/report.html");
-    let section = between(&page, "id=\"table\"", "</section>")[0];
+    let section = between(&page, r#"id="table""#, "</section>")[0];
     assert_eq!(section.matches("<table").count(), 1);
     assert!(section.contains("Failed reads") && section.contains("Peak server load"));
-    assert!(!section.contains("class=\"fresh\""));
+    assert!(!section.contains(r#"class="fresh""#));
 }
 
 #[test]
@@ -280,7 +280,7 @@ fn the_page_allows_no_external_content() {
          form-action 'none'",
         hash(style)
     );
-    let [written] = between(&page, "Content-Security-Policy\" content=\"", "\"")[..] else {
+    let [written] = between(&page, r#"Content-Security-Policy" content=""#, "\"")[..] else {
         panic!("there is one policy")
     };
 
@@ -297,8 +297,8 @@ fn the_page_allows_no_external_content() {
 fn names_on_the_page_are_escaped() {
     let title = "</title><script>alert(1)</script>";
     let hostile = SMALL.replace(
-        "edges = [\"FRA\", \"SIN\"]",
-        "edges = [\"FRA\", \"<img src=x onerror=alert(1)>\"]",
+        r#"edges = ["FRA", "SIN"]"#,
+        r#"edges = ["FRA", "<img src=x onerror=alert(1)>"]"#,
     );
     let hostile = hostile.replace(
         "[network]",
@@ -308,8 +308,8 @@ fn names_on_the_page_are_escaped() {
             [network]"#},
     );
 
-    let hostile = hostile.replace("namespace.kv", "namespace.\"=HYPERLINK('<b>')\"");
-    let hostile = hostile.replace("namespace = \"kv\"", "namespace = \"=HYPERLINK('<b>')\"");
+    let hostile = hostile.replace("namespace.kv", r#"namespace."=HYPERLINK('<b>')""#);
+    let hostile = hostile.replace(r#"namespace = "kv""#, r#"namespace = "=HYPERLINK('<b>')""#);
     let text = format!(
         "# Question: why </script><script>alert(2)</script>?\ntitle = \"{title}\"\n{hostile}"
     );

@@ -133,7 +133,7 @@ fn s3_fifo_is_scaled_with_the_sample() {
 #[test]
 fn caches_that_depend_on_the_next_miss_are_refused() {
     for eviction in ["lfu", "sieve"] {
-        let cache = format!("entries = 10_000, eviction = \"{eviction}\"");
+        let cache = format!(r#"entries = 10_000, eviction = "{eviction}""#);
         let error = error_of(&format!("sample = 100_000\n{}", limited(&cache)));
         assert_has(&error, &["the very next miss of any key", "the obstacle"]);
     }
@@ -191,7 +191,7 @@ fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_remedy() {
         &[
             "cannot be sampled: namespace `kv` lets the reads of all keys share confirmations",
             "------------ the obstacle",
-            "help: set `reads = \"lease\"`; reads stay fresh, but save one to two round trips",
+            r#"help: set `reads = "lease"`; reads stay fresh, but save one to two round trips"#,
         ],
     );
 }
@@ -248,18 +248,18 @@ fn only_features_that_matter_are_obstacles() {
 fn a_long_run_says_why_it_is_not_sampled() {
     let warnings = |top| load(&large(top, ETCD, "")).warnings().join("\n");
     assert_has(
-        &warnings("horizon = \"10min\""),
+        &warnings(r#"horizon = "10min""#),
         &[
             "each trial simulates 6e8 operations, because the traffic cannot be sampled",
             "(`namespace.kv.replication.consensus.reads`)",
             "a shorter `horizon` keeps hits and stale reads",
         ],
     );
-    assert!(!warnings("horizon = \"10s\"").contains("sampled"));
+    assert!(!warnings(r#"horizon = "10s""#).contains("sampled"));
     assert!(!warnings("horizon = \"10min\"\nsample = \"off\"").contains("sampled"));
 
     assert_has(
-        &error_of(&large("horizon = \"24h\"", ETCD, "")),
+        &error_of(&large(r#"horizon = "24h""#, ETCD, "")),
         &[
             "the run would have 1.7e11 operations",
             "the obstacle",
@@ -269,7 +269,7 @@ fn a_long_run_says_why_it_is_not_sampled() {
     );
     assert_has(
         &error_of(&large("horizon = \"24h\"\nsample = \"off\"", QUORUM, "")),
-        &["remove `sample = \"off\"`"],
+        &[r#"remove `sample = "off"`"#],
     );
 }
 

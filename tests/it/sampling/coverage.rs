@@ -125,7 +125,7 @@ fn intervals_contain_the_values_of_full_trials() {
         writes = "2/s"
     "#;
 
-    let settings = ["trials=40", "seed=0", "sample=\"off\""].map(str::to_owned);
+    let settings = ["trials=40", "seed=0", r#"sample="off""#].map(str::to_owned);
     let truth = figures_of(&load_with(text, &settings).cases[0]);
     assert_covered(text, 5_000, truth.map(|estimate| estimate.value));
 }

@@ -264,10 +264,10 @@ fn what_a_sample_cannot_tell_is_refused() {
     let cities = with_servers(10, "950us", "[locations]\nedges = { top = 100 }")
         .replace("sample = 100_000", "sample = 20_000")
         .replace(
-            "network.rtt.constant = \"1ms\"",
+            r#"network.rtt.constant = "1ms""#,
             "network.rtt.geo.profile = 'backbone'",
         )
-        .replace("at = [\"FRA\"]", "at = 'edges'")
+        .replace(r#"at = ["FRA"]"#, "at = 'edges'")
         .replace("1000000/s", "10000/s")
         .replace("at = 'replicas'", "at = 'edges'")
         .replace("replica_read", "hit")

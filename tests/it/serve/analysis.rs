@@ -79,7 +79,7 @@ fn the_owner_of_a_store_gets_all_remedies_and_no_advice() {
 #[test]
 fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
     let scenario = super::SCENARIO
-        .replace("[\"CDG\"]", "[\"CDG\", \"IAD\", \"SIN\"]")
+        .replace(r#"["CDG"]"#, r#"["CDG", "IAD", "SIN"]"#)
         .replace("r = 1", "n = 2, r = 1");
     let server = Server::of(&scenario, MANUAL);
     let bulk = server.request("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/bulk");

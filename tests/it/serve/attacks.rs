@@ -158,7 +158,7 @@ fn a_killed_server_leaves_its_log() {
     let mut server = super::analysis::session_with_a_stale_read("--no-traffic --log log");
     let messages = server.kill();
     let link = format!(
-        "stale read of \"user123\" at NRT (edge-cache): {}/edgelag/why?id=3",
+        r#"stale read of "user123" at NRT (edge-cache): {}/edgelag/why?id=3"#,
         server.address
     );
     assert!(messages.contains(&link), "{messages}");

@@ -28,12 +28,12 @@ fn a_value_has_metadata_and_expires() {
     let server = Server::start(MANUAL);
     let put = server
         .request_from("CDG", "PUT", "/a%20b%2Fc?urlencoded=true&expiration_ttl=60")
-        .with_header("CF-KV-Metadata", "{\"name\":\"Zoë\"}");
+        .with_header("CF-KV-Metadata", r#"{"name":"Zoë"}"#);
     assert_eq!(put.with_body("value").send().unwrap().status_code, 200);
 
     let found = server.get("CDG", "a%20b%2Fc");
     assert_eq!((found.status_code, found.as_str().unwrap()), (200, "value"));
-    assert_eq!(found.header("CF-KV-Metadata"), Some("{\"name\":\"Zoë\"}"));
+    assert_eq!(found.header("CF-KV-Metadata"), Some(r#"{"name":"Zoë"}"#));
 
     server.advance(59.0);
     assert_eq!(server.get("CDG", "a%20b%2Fc").status_code, 200);
@@ -59,7 +59,7 @@ fn a_read_sets_how_long_the_cache_keeps_the_value() {
 #[test]
 fn several_keys_are_read_at_once() {
     let server = Server::start(MANUAL);
-    server.put("CDG", "b", "{\"theme\":\"dark\"}");
+    server.put("CDG", "b", r#"{"theme":"dark"}"#);
     let read = |query: Value| {
         let request = server.request_from("CDG", "POST", "/bulk/get");
         request.with_body(query.to_string()).send().unwrap()
@@ -92,7 +92,7 @@ fn keys_are_listed_in_pages() {
 
     server
         .at("CDG", "PUT", "user:2")
-        .with_header("CF-KV-Metadata", "{\"a\":1}")
+        .with_header("CF-KV-Metadata", r#"{"a":1}"#)
         .with_body("x")
         .send()
         .unwrap();
@@ -101,7 +101,7 @@ fn keys_are_listed_in_pages() {
     let first = list("prefix=user%3A&key_count_limit=2");
     assert_eq!(
         first["keys"],
-        json!([{ "name": "user:1" }, { "name": "user:2", "metadata": "{\"a\":1}" }])
+        json!([{ "name": "user:1" }, { "name": "user:2", "metadata": r#"{"a":1}"# }])
     );
     assert_eq!(first["list_complete"], false);
 

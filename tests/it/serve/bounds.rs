@@ -201,7 +201,7 @@ fn unread_responses_cannot_fill_the_memory() {
 #[test]
 fn an_explanation_cannot_fill_the_memory() {
     let closed_loops = SCENARIO.replace(
-        "arrivals.poisson = \"1/s\"",
+        r#"arrivals.poisson = "1/s""#,
         "arrivals.closed = { clients = 100, think = '10ms' }",
     );
     let server = Server::of(

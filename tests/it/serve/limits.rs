@@ -131,8 +131,8 @@ error: `serve` needs a single system, but the scenario has 2 cases
 #[test]
 fn flows_are_no_background_traffic() {
     let flow = SCENARIO.replace(
-        "namespace = \"kv\"",
-        "steps = [{ write = \"kv\" }, { read = \"kv\" }]",
+        r#"namespace = "kv""#,
+        r#"steps = [{ write = "kv" }, { read = "kv" }]"#,
     );
     let flow = format!("minimise = 'flow.p99{{client=\"users\"}}'\n{flow}");
     let folder = Folder::empty().file("s.toml", &flow);

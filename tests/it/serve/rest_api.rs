@@ -104,6 +104,6 @@ fn a_form_contains_value_and_metadata() {
         .unwrap();
     assert_eq!(
         (found.as_str().unwrap(), found.header("CF-KV-Metadata")),
-        ("light", Some("{\"v\":2}"))
+        ("light", Some(r#"{"v":2}"#))
     );
 }

@@ -37,7 +37,7 @@ impl Workers {
                  (address = \"{store}\", http = ())),"
             );
             sockets += &format!(
-                "(name = \"s{at}\", address = \"127.0.0.1:0\", http = (), service = \"w{at}\"),"
+                r#"(name = "s{at}", address = "127.0.0.1:0", http = (), service = "w{at}"),"#
             );
             workers += &format!(
                 "const worker{at} :Workerd.Worker = ({embed}, compatibilityDate = \
@@ -93,11 +93,11 @@ fn workers_read_old_preferences_elsewhere() {
     for (file, embed) in [
         (
             "worker.js",
-            "modules = [(name = \"worker\", esModule = embed \"worker.js\")]",
+            r#"modules = [(name = "worker", esModule = embed "worker.js")]"#,
         ),
         (
             "service-worker.js",
-            "serviceWorkerScript = embed \"worker.js\"",
+            r#"serviceWorkerScript = embed "worker.js""#,
         ),
     ] {
         let script =

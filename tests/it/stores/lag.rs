@@ -356,7 +356,7 @@ fn settings_without_effect_are_refused() {
         ),
         (
             "consensus = { leader = 'a', reads = 'follower', uncommitted_reads = true }",
-            "`uncommitted_reads` needs `reads = \"local\"`",
+            r#"`uncommitted_reads` needs `reads = "local"`"#,
         ),
     ] {
         let error = try_load(&regular_writes(policy, "b").text(), "").err();

@@ -120,7 +120,7 @@ fn shards_with_an_upper_tier_are_merged() {
 /// The scenario names a file whose content has changed.
 #[test]
 fn trials_with_another_matrix_are_not_reused() {
-    let text = UPPER.replace("rtt.constant = \"60ms\"", "rtt.matrix = \"m.csv\"");
+    let text = UPPER.replace(r#"rtt.constant = "60ms""#, r#"rtt.matrix = "m.csv""#);
     let matrix = |rtt: u32| {
         let places = ["GRU", "LHR", "IAD", "SYD", "NRT"];
         let pairs = places

@@ -67,7 +67,7 @@ fn the_order_of_axes_survives_merging() {
     let mut axes: Vec<&str> = axes.lines().collect();
     axes.reverse();
     axes.push("client.users.mix = [{ read = 1 }, { read = 0.9, write = 0.1 }]");
-    axes.push("warmup = [\"0s\", \"1s\"]");
+    axes.push(r#"warmup = ["0s", "1s"]"#);
 
     let text = format!("{before}[sweep]\n{}\n", axes.join("\n"));
     let expected = undisturbed(&text);
@@ -306,7 +306,7 @@ warning: the results are partial: 6 of 12 trials
     assert!(json["partial"] == true && json["verdict"][0] == format!("{notice}."));
     let junit = merged("junit");
     assert!(
-        junit.contains("errors=\"1\"") && junit.contains(&format!("message=\"{notice}")),
+        junit.contains(r#"errors="1""#) && junit.contains(&format!("message=\"{notice}")),
         "{junit}"
     );
 

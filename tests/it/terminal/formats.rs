@@ -37,7 +37,7 @@ fn junit_has_a_test_for_each_goal() {
         .stdout();
     assert_text(&xml, stored("terminal/junit_of_goals"));
     assert!(
-        xml.contains("<testsuite name=\"goals\" tests=\"3\" failures=\"1\" errors=\"1\">"),
+        xml.contains(r#"<testsuite name="goals" tests="3" failures="1" errors="1">"#),
         "{xml}"
     );
 
@@ -54,7 +54,7 @@ fn junit_has_a_test_for_each_goal() {
         .stdout();
 
     assert!(
-        xml.contains("<testsuite name=\"goals\" tests=\"1\" failures=\"0\" errors=\"0\">"),
+        xml.contains(r#"<testsuite name="goals" tests="1" failures="0" errors="0">"#),
         "{xml}"
     );
     assert_text(xml, stored("terminal/junit_of_a_comparison"));

@@ -410,7 +410,7 @@ fn methods_of_the_world_are_called_upwards_only_to_hand_over() {
         for &(caller, method) in *calls {
             if upward.remove(&(caller, method)).is_none() {
                 wrong.push(format!(
-                    "`{caller}` no longer calls `{method}` upwards; remove it from \"{reason}\""
+                    r#"`{caller}` no longer calls `{method}` upwards; remove it from "{reason}""#
                 ));
             }
         }

@@ -384,7 +384,7 @@ fn invalid_requests_are_reported() {
 
     folder
         .edgelag("why small.toml")
-        .set("namespace.kv.conflicts=\"counter\"")
+        .set(r#"namespace.kv.conflicts="counter""#)
         .set("namespace.kv.cache={}")
         .run()
         .exits(2)
@@ -525,8 +525,8 @@ warning: the repeated trial differs from the one in the results folder; the expl
 fn hostile_names_are_escaped() {
     let names = [
         "<script>alert(1)</script>",
-        "=HYPERLINK(\"http://x\")",
-        "🦀 & 'co' \"x\" مرحبا",
+        r#"=HYPERLINK("http://x")"#,
+        r#"🦀 & 'co' "x" مرحبا"#,
     ];
     let [a, b, c] = names.map(|name| format!("{name:?}"));
     let own = formatdoc! {"
@@ -540,7 +540,7 @@ fn hostile_names_are_escaped() {
         .replace("\"SIN\"", &b)
         .replace("\"IAD\"", &c)
         .replace("namespace.kv", &format!("namespace.{a}"))
-        .replace("namespace = \"kv\"", &format!("namespace = {a}"));
+        .replace(r#"namespace = "kv""#, &format!("namespace = {a}"));
 
     let folder = Folder::empty().file("small.toml", text);
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();

@@ -16,7 +16,7 @@ const ROUND_TRIPS: &str = indoc! {"
 
 /// `SMALL` with round trips from a file.
 fn with_files() -> String {
-    SMALL.replace("rtt.constant = \"80ms\"", "rtt.matrix = \"rtt.csv\"")
+    SMALL.replace(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "rtt.csv""#)
 }
 
 /// `run.json` contains the text of small files, so the originals are not needed.
@@ -97,8 +97,8 @@ fn large_files_are_found_again() {
 
     let text = SMALL
         .replace(
-            "arrivals.poisson = \"20/s\"",
-            "trace = { file = \"t.csv\", start = \"0\" }",
+            r#"arrivals.poisson = "20/s""#,
+            r#"trace = { file = "t.csv", start = "0" }"#,
         )
         .replace("mix = { read = 0.9, write = 0.1 }\n", "");
     let folder = Folder::empty().file("s.toml", text).file("t.csv", &trace);

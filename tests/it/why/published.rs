@@ -108,9 +108,9 @@ impl Story<'_> {
         let end = between(begun, "the answer arrived at ", " s.");
 
         let returned = self.sentence_with("It returned ");
-        let version = if returned.contains("It returned \"not found\"") {
+        let version = if returned.contains(r#"It returned "not found""#) {
             0
-        } else if returned.contains("(\"not found\")") {
+        } else if returned.contains(r#"("not found")"#) {
             self.recorded_version(between(returned, "version ", " ("))
         } else {
             self.recorded_version(between(returned, "version ", ":"))

@@ -13,8 +13,8 @@ pub(super) struct Odd {
     pub(super) options: &'static str,
 }
 
-const EDGES: &str = "edges = [\"FRA\", \"SIN\"]";
-const CACHE: &str = "cache.edge = { ttl = \"2s\" }";
+const EDGES: &str = r#"edges = ["FRA", "SIN"]"#;
+const CACHE: &str = r#"cache.edge = { ttl = "2s" }"#;
 const OUTAGE: &str =
     "timeout = '1s'\noutages = [{ replicas = ['FRA', 'IAD', 'SIN'], at = '0s', for = '1h' }]";
 
@@ -76,7 +76,7 @@ fn many_cities() -> String {
     let names: Vec<String> = (0..300).map(|city| format!("city number {city}")).collect();
     let mut text = SMALL
         .replace(EDGES, &format!("edges = {names:?}"))
-        .replace("rtt.constant = \"80ms\"", "rtt.geo.profile = 'backbone'")
+        .replace(r#"rtt.constant = "80ms""#, "rtt.geo.profile = 'backbone'")
         .replace("20/s", "2/s");
 
     for (city, name) in (0..).zip(&names) {
@@ -92,7 +92,7 @@ fn many_cities() -> String {
 fn hostile() -> [String; 6] {
     [
         "<script>alert(1)</script>",
-        "=HYPERLINK(\"http://example.org\",\"x\")",
+        r#"=HYPERLINK("http://example.org","x")"#,
         "שלום עולם",
         "🦊 & <b> 東京東京東京東京東京東京",
         "<img src=x onerror=alert(1)>",
@@ -110,7 +110,7 @@ fn hostile_names() -> String {
     writeln!(text, "title = '{}'", "<b>W".repeat(40)).unwrap();
     text += &SMALL
         .replace(EDGES, &format!("edges = [{}]", names.join(", ")))
-        .replace("rtt.constant = \"80ms\"", "rtt.geo.profile = 'backbone'");
+        .replace(r#"rtt.constant = "80ms""#, "rtt.geo.profile = 'backbone'");
 
     for (position, name) in names.iter().enumerate() {
         let longitude = 30 * position;

@@ -234,7 +234,7 @@ error: cannot read h.csv: line 2: a quote is not closed in this line
 
 "#]]);
     verify_rows(
-        &stale.replace(",1,", ",\"x \",").replace(",2,", ",\"x\","),
+        &stale.replace(",1,", r#","x ","#).replace(",2,", r#","x","#),
         "\n",
         "",
     )
@@ -324,7 +324,7 @@ fn the_chart_names_each_operation_and_has_a_scale() {
 
     let svg = words(&folder.text("w.svg"));
     assert_eq!(
-        svg.matches("writes \"light\"").count(),
+        svg.matches(r#"writes "light""#).count(),
         2,
         "in the bar and in the list: {svg}"
     );
