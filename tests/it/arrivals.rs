@@ -5,12 +5,11 @@ use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::{Case, Stream};
 use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario as scenario;
-use edgelag_world::record_trial;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
-use crate::lab::{load, try_load};
+use crate::lab::{first_history, load, try_load};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Asserts that a Poisson count is within four standard deviations of its mean, which fails once in
@@ -139,8 +138,7 @@ struct Read {
 
 /// The reads of the first trial.
 fn reads(case: &Case) -> Vec<Read> {
-    let (_, history) = record_trial(case, 0).unwrap();
-    history
+    first_history(case)
         .records
         .iter()
         .filter(|record| record.kind == OpKind::Read)

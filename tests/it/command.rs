@@ -442,7 +442,7 @@ fn json_is_json_and_only_that() {
         .run()
         .exits(0)
         .says_nothing();
-    let all: Value = serde_json::from_str(&ran.stdout()).expect("it is JSON");
+    let all = ran.json();
     let estimates = all["estimates"].as_array().unwrap();
     let rows = folder.text("results/small/summary.csv").lines().count() - 1;
 

@@ -2,14 +2,14 @@
 
 use std::fmt::Write;
 
-use edgelag_world::{Outcome, Record, record_trial};
+use edgelag_world::{Outcome, Record};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::generator::part::set;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};
-use crate::lab::{load_with_file, try_load};
+use crate::lab::{first_history, load_with_file, try_load};
 use crate::snapshot::assert_text;
 
 /// The replica is 50 ms from the caches, each way.
@@ -67,8 +67,7 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
             "cache.edge",
             &format!("cache.serves_expired = {serves_expired}, cache.edge"),
         );
-        let (_, history) =
-            record_trial(&load_with_file(&text, &trace).cases[0], 0).expect("nothing waits");
+        let history = first_history(&load_with_file(&text, &trace).cases[0]);
         assert_eq!(history.records.len(), rows.len());
 
         for (record, (row, _, known, unknown)) in history.records.iter().zip(&rows) {
@@ -102,7 +101,7 @@ fn no_policy_returns_an_expired_value() {
     let mut found = 0;
     let mut expired = 0;
     scenarios.check(150, |sample| {
-        let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
+        let history = first_history(sample.case());
         let (writes, reads): (Vec<&Record>, Vec<&Record>) = history
             .records
             .iter()

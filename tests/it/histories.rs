@@ -14,7 +14,7 @@ use indoc::formatdoc;
 
 use crate::generator::part::{Part, fields, maybe, one_of, set};
 use crate::generator::{ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy};
-use crate::lab::load;
+use crate::lab::{first_history, load};
 use checker::{Op, broken, is_linearizable, missed, parse};
 
 const NO_DELETES: &[&str] = &[
@@ -37,7 +37,7 @@ fn case(text: &str) -> Case {
 
 /// The history of the first trial, with both definitions of the end of a write.
 pub(crate) fn histories(case: &Case) -> [Vec<Op>; 2] {
-    let (_, history) = record_trial(case, 0).expect("nothing waits");
+    let history = first_history(case);
     [WriteEnd::Return, WriteEnd::Commit].map(|write_end| {
         let mut csv = Vec::new();
         write_history(&mut csv, case, &history, write_end, HistoryColumns::Judged)
@@ -236,7 +236,7 @@ fn users_move_with_the_configured_probability() {
             sessions = {{ users = 4, route_change = 0.2, sticky = {sticky} }}
         "#});
 
-        let (_, history) = record_trial(&case, 0).expect("nothing waits");
+        let history = first_history(&case);
         let mut at = BTreeMap::new();
         let mut of_user = BTreeMap::new();
         let mut moves = [0u32; 3];

@@ -1,13 +1,13 @@
 //! Runs scenarios through the library and compares results with expected values.
 
-use edgelag_core::case::{Measure, Metric, MetricName, Stat};
+use edgelag_core::case::{Case, Measure, Metric, MetricName, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
 use edgelag_core::stats;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
 use edgelag_scenario::{self as scenario, Scenario, Setting};
-use edgelag_world::Execution;
+use edgelag_world::{Execution, History, record_trial};
 use indoc::indoc;
 
 /// Number of trials for comparisons with expected values.
@@ -89,6 +89,13 @@ pub(crate) fn trials(text: &str) -> Vec<Observations> {
 #[track_caller]
 pub(crate) fn trial(text: &str) -> Observations {
     trials(text).remove(0)
+}
+
+/// The operations of the first trial of a case.
+#[track_caller]
+pub(crate) fn first_history(case: &Case) -> History {
+    let (_, history) = record_trial(case, 0).expect("nothing waits");
+    history
 }
 
 /// All measurements of a trial as a text, but for the number of events, in which executions differ.

@@ -2,12 +2,11 @@
 
 use edgelag_measurements::{History, visibility};
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
-use edgelag_world::record_trial;
 use snapbox::str;
 
 use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted, signal, until};
 use crate::histories::checker::{missed, parse};
-use crate::lab::load;
+use crate::lab::{first_history, load};
 use crate::snapshot::{Transcript, assert_text_like, stored};
 
 const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
@@ -53,7 +52,7 @@ fn a_write_becomes_visible_between_two_reads() {
 #[test]
 fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds() {
     let case = load(SMALL).cases.remove(0);
-    let (_, history) = record_trial(&case, 0).expect("nothing waits");
+    let history = first_history(&case);
     let mut csv = Vec::new();
     write_history(
         &mut csv,

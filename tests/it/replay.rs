@@ -20,7 +20,7 @@ use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
-use crate::lab::{load, load_with_file, try_load};
+use crate::lab::{first_history, load, load_with_file, try_load};
 use crate::repository::root;
 use crate::snapshot::{Transcript, assert_text, stored};
 
@@ -52,8 +52,7 @@ fn world(clients: &str) -> String {
 }
 
 fn history(scenario: &Scenario) -> History {
-    let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
-    history
+    first_history(&scenario.cases[0])
 }
 
 /// All operations of a trial as a text, for comparisons.

@@ -4,11 +4,10 @@
 use edgelag_core::base::Failure;
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
-use edgelag_world::record_trial;
 
 use crate::generator::part::{fields, one_of};
 use crate::generator::{Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios};
-use crate::lab::FindByName;
+use crate::lab::{FindByName, first_history};
 use crate::places::tables::{Row, Tables};
 
 /// A table with intervals: the column of the estimate, and a test for rows that are shares.
@@ -175,7 +174,7 @@ fn each_operation_is_either_answered_or_failed() {
 /// The number of failures.
 fn assert_all_have_ended(sample: &Sample) -> usize {
     let summary = experiment::summarise(&sample.run(1));
-    let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
+    let history = first_history(sample.case());
 
     let mut all_failed = 0;
     for kind in OpKind::ALL {

@@ -5,28 +5,24 @@ mod order;
 
 use std::fs;
 
-use crate::repository::root;
+use crate::repository::{has_extension, root};
 
 /// All files below a folder with these extensions, sorted, as relative paths with their texts.
 fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
     let mut found = Vec::new();
     let mut folders = vec![root().join(folder)];
     while let Some(folder) = folders.pop() {
-        for entry in
-            fs::read_dir(&folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
-        {
+        let entries = fs::read_dir(&folder);
+        for entry in entries.unwrap_or_else(|error| panic!("{}: {error}", folder.display())) {
             let path = entry.unwrap().path();
+            let name = path
+                .strip_prefix(root())
+                .unwrap()
+                .to_string_lossy()
+                .into_owned();
             if path.is_dir() {
                 folders.push(path);
-            } else if path
-                .extension()
-                .is_some_and(|e| extensions.iter().any(|wanted| e == *wanted))
-            {
-                let name = path
-                    .strip_prefix(root())
-                    .unwrap()
-                    .to_string_lossy()
-                    .into_owned();
+            } else if extensions.iter().any(|wanted| has_extension(&name, wanted)) {
                 found.push((name, fs::read_to_string(&path).unwrap()));
             }
         }
@@ -100,12 +96,11 @@ fn parts_of_the_model_are_independent() {
             .unwrap();
 
         for (number, line) in code(&text) {
-            let used = modules_after(line, "crate::model::");
-            wrong.extend(
-                used.iter()
-                    .filter(|used| **used != part && part != "mod")
-                    .map(|used| format!("{name}:{number}: `{part}` knows `{used}`")),
-            );
+            for used in modules_after(line, "crate::model::") {
+                if used != part && part != "mod" {
+                    wrong.push(format!("{name}:{number}: `{part}` knows `{used}`"));
+                }
+            }
         }
     }
 
@@ -116,14 +111,17 @@ fn parts_of_the_model_are_independent() {
 /// forbidden.
 #[test]
 fn the_simulation_has_no_interior_mutability() {
+    const WAYS: [&str; 3] = ["std::cell", "Mutex", "RwLock"];
+
     let mut wrong = Vec::new();
-    for (name, text) in ["src/core/model", "src/core/truth", "src/world"]
-        .iter()
-        .flat_map(|folder| files(folder, &["rs"]))
-    {
-        let ways = ["std::cell", "Mutex", "RwLock"];
-        let lines = code(&text).filter(|(_, line)| ways.iter().any(|way| line.contains(way)));
-        wrong.extend(lines.map(|(number, line)| format!("{name}:{number}: {}", line.trim())));
+    for folder in ["src/core/model", "src/core/truth", "src/world"] {
+        for (name, text) in files(folder, &["rs"]) {
+            for (number, line) in code(&text) {
+                if WAYS.iter().any(|way| line.contains(way)) {
+                    wrong.push(format!("{name}:{number}: {}", line.trim()));
+                }
+            }
+        }
     }
     assert_none(wrong);
 }
@@ -163,47 +161,53 @@ fn names_from_stats(text: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn every_file_has_a_module_comment() {
-    let all = files("src", &["rs"])
-        .into_iter()
-        .chain(files("tests", &["rs"]));
-    assert_none(
-        all.filter(|(_, text)| !text.starts_with("//! "))
-            .map(|(name, _)| name),
-    );
+    let mut wrong = Vec::new();
+    for (name, text) in [files("src", &["rs"]), files("tests", &["rs"])].concat() {
+        if !text.starts_with("//! ") {
+            wrong.push(name);
+        }
+    }
+    assert_none(wrong);
+}
+
+/// The folders at the top of the repository, but for hidden ones and that of the build.
+fn top_folders() -> Vec<String> {
+    let mut folders = Vec::new();
+    for entry in fs::read_dir(root()).unwrap() {
+        let entry = entry.unwrap();
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if entry.path().is_dir() && name != "target" && !name.starts_with('.') {
+            folders.push(name);
+        }
+    }
+    folders
+}
+
+/// Whether a path in the text begins with this folder, and does not only pass through it.
+fn has_path_in(text: &str, folder: &str) -> bool {
+    let ends_a_name = |letter: char| letter.is_alphanumeric() || ".-_}".contains(letter);
+    text.match_indices(&format!("/{folder}/"))
+        .any(|(at, _)| !text[..at].ends_with(ends_a_name))
 }
 
 /// Files must not contain absolute paths of one machine.
 #[test]
 fn no_file_contains_absolute_paths() {
-    let places = ["work", "tmp", "home", "root", "Users"].map(|folder| format!("/{folder}/"));
     let kinds = [
         "rs", "toml", "md", "py", "sh", "json", "csv", "html", "yml", "txt",
     ];
-    let top = fs::read_dir(root())
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    let folders = top
-        .filter(|path| path.is_dir())
-        .map(|path| path.file_name().unwrap().to_owned());
-    let folders =
-        folders.filter(|name| name != "target" && !name.to_string_lossy().starts_with('.'));
 
     let mut wrong = Vec::new();
-    for (name, text) in folders.flat_map(|folder| files(&folder.to_string_lossy(), &kinds)) {
-        for place in &places {
-            let begins_there = |at: usize| {
-                !text[..at]
-                    .ends_with(|c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | '}'))
-            };
-            if text
-                .match_indices(place.as_str())
-                .any(|(at, _)| begins_there(at))
-            {
-                wrong.push(format!("{name}: {place}"));
+    for (name, text) in top_folders()
+        .iter()
+        .flat_map(|folder| files(folder, &kinds))
+    {
+        for folder in ["work", "tmp", "home", "root", "Users"] {
+            if has_path_in(&text, folder) {
+                wrong.push(format!("{name}: /{folder}/"));
             }
         }
     }
-
     assert_none(wrong);
 }
 
@@ -217,7 +221,10 @@ fn every_dependency_has_a_reason() {
     for line in manifest.lines() {
         match line {
             "" => has_reason = false,
-            header if header.starts_with('[') => (section, has_reason) = (header, false),
+            header if header.starts_with('[') => {
+                section = header;
+                has_reason = false;
+            }
             comment if comment.starts_with("# ") => has_reason = true,
             // Its reason is in `[workspace.dependencies]`.
             entry if entry.contains("workspace = true") => {}

@@ -143,7 +143,7 @@ fn the_remedy_for_late_purges_also_ends_batches() {
     let folder = Folder::empty().file("s.toml", text);
     let ran = folder.edgelag("why s.toml --format json").run().exits(0);
 
-    let json: serde_json::Value = serde_json::from_str(&ran.stdout()).unwrap();
+    let json = ran.json();
     let mut tested = json["remedies"]["tested"].as_array().unwrap().iter();
     let remedy = tested.find(|one| one["remedy"] == "no late or lost purge");
     let stale = &remedy.expect("it is tested")["stale"]["after"]["value"];

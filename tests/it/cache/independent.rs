@@ -1,6 +1,5 @@
 //! Compares each hit with libcachesim (J. Yang and others,
-//! <https://github.com/1a1a11a/libCacheSim>), version 0.3.5 of the Python package. Without the
-//! package the test prints a note and passes.
+//! <https://github.com/1a1a11a/libCacheSim>), version 0.3.5 of the Python package.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Command, Stdio};
@@ -9,15 +8,8 @@ use super::traces::{LARGE, Trace, traces};
 use super::{ask, room};
 use crate::repository::root;
 
-/// Policies with the same definition in both programs: the name in libcachesim, and the setting of
-/// a scenario.
-const ALIKE: [(&str, &str); 5] = [
-    ("fifo", "'fifo'"),
-    ("lru", "'lru'"),
-    ("lfu", "'lfu'"),
-    ("sieve", "'sieve'"),
-    ("s3-fifo", "'s3-fifo'"),
-];
+/// Policies with the same name and the same definition in both programs.
+const ALIKE: [&str; 5] = ["fifo", "lru", "lfu", "sieve", "s3-fifo"];
 
 /// Known differences: S3-FIFO in libcachesim never stores objects as large as its small queue,
 /// which the paper does not state.
@@ -56,16 +48,16 @@ fn hits_are_those_of_an_independent_program() {
         for (key, size) in &trace.requests {
             text += &format!("{key} {size}\n");
         }
-
         asked.write_all(text.as_bytes()).expect("it reads");
-        for (theirs, ours) in ALIKE
-            .into_iter()
-            .filter(|(name, _)| is_defined_alike(name, trace.name))
-        {
+
+        for policy in ALIKE {
+            if !is_defined_alike(policy, trace.name) {
+                continue;
+            }
             for limit in trace.limits {
-                writeln!(asked, "cache {theirs} {limit}").expect("it reads");
+                writeln!(asked, "cache {policy} {limit}").expect("it reads");
                 let answer = answers.next().expect("it answers").expect("it is text");
-                differ.extend(difference(&trace, ours, limit, &answer));
+                differ.extend(difference(&trace, policy, limit, &answer));
             }
         }
     }
@@ -77,7 +69,7 @@ fn hits_are_those_of_an_independent_program() {
 
 /// Finds the first difference between the hits of both programs.
 fn difference(trace: &Trace, policy: &str, limit: u64, theirs: &str) -> Option<String> {
-    let mut room = room(policy, limit);
+    let mut room = room(&format!("'{policy}'"), limit);
     let ours: String = trace
         .requests
         .iter()

@@ -12,17 +12,32 @@ use super::{POLICIES, ask, eviction, object, room};
 const ADMISSIONS: [Option<AdmissionSpec>; 2] =
     [None, Some(AdmissionSpec::SizeLimit(Bytes::new(700)))];
 
+/// The traces whose objects all have the same size.
+fn traces_of_one_size() -> impl Iterator<Item = Trace> {
+    traces()
+        .into_iter()
+        .filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1))
+}
+
+/// The number of hits of a policy in a cache of this size.
+fn hits(trace: &Trace, policy: &str, limit: u64) -> usize {
+    let mut room = room(policy, limit);
+    trace
+        .requests
+        .iter()
+        .filter(|&&request| ask(&mut room, request))
+        .count()
+}
+
 /// Stored objects minus evicted and removed objects equal the content of the cache, which never
 /// exceeds the limit.
 #[test]
 fn content_equals_stored_minus_removed_objects() {
     for trace in traces() {
-        for (policy, admission) in POLICIES
-            .into_iter()
-            .flat_map(|p| ADMISSIONS.map(|admission| (p, admission)))
-        {
-            for limit in [Limit::Bytes(trace.limits[1]), Limit::Entries(50)] {
-                follows_its_own_account(&trace, policy, admission, limit);
+        for policy in POLICIES {
+            for admission in ADMISSIONS {
+                follows_its_own_account(&trace, policy, admission, Limit::Bytes(trace.limits[1]));
+                follows_its_own_account(&trace, policy, admission, Limit::Entries(50));
             }
         }
     }
@@ -93,10 +108,7 @@ fn follows_its_own_account(
 /// that a smaller one contains.
 #[test]
 fn a_larger_lru_cache_never_misses_what_a_smaller_one_hits() {
-    for trace in traces()
-        .into_iter()
-        .filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1))
-    {
+    for trace in traces_of_one_size() {
         let mut rooms = trace.limits.map(|limit| room("'lru'", limit));
         for &request in &trace.requests {
             let hits: Vec<bool> = rooms.iter_mut().map(|room| ask(room, request)).collect();
@@ -110,19 +122,11 @@ fn a_larger_lru_cache_never_misses_what_a_smaller_one_hits() {
 /// objects of one size no policy has more hits.
 #[test]
 fn no_policy_has_more_hits_than_belady() {
-    for trace in traces()
-        .into_iter()
-        .filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1))
-    {
+    for trace in traces_of_one_size() {
         for limit in [trace.limits[0], trace.limits[2]] {
             let most = hits_of_min(&trace, limit as usize);
             for policy in POLICIES {
-                let mut room = room(policy, limit);
-                let hits = trace
-                    .requests
-                    .iter()
-                    .filter(|&&request| ask(&mut room, request))
-                    .count();
+                let hits = hits(&trace, policy, limit);
                 assert!(
                     hits <= most && hits > most / 10,
                     "{}: {policy} {hits}, {most}",
@@ -159,17 +163,9 @@ fn hits_of_min(trace: &Trace, limit: usize) -> usize {
 fn a_cache_that_fits_everything_misses_each_object_once() {
     for trace in traces() {
         let different: BTreeSet<u32> = trace.requests.iter().map(|&(key, _)| key).collect();
-        let hits = trace.requests.len() - different.len();
+        let repeated = trace.requests.len() - different.len();
         for policy in POLICIES {
-            let mut room = room(policy, 1 << 40);
-            assert_eq!(
-                trace
-                    .requests
-                    .iter()
-                    .filter(|&&request| ask(&mut room, request))
-                    .count(),
-                hits
-            );
+            assert_eq!(hits(&trace, policy, 1 << 40), repeated, "{policy}");
         }
     }
 }
@@ -203,15 +199,15 @@ fn a_probability_admits_its_share() {
     };
     let mut room = BoundedCache::new(capacity);
     let mut rng = RngStream::of_trial(3, 0).rng();
-    let stores =
-        |&key: &u32| room.store(object(key), Bytes::new(1), 1, rng.random(), &mut Vec::new());
-    let stored = (1..=10_000).filter(stores).count();
+
+    let mut stored: usize = 0;
+    for key in 1..=10_000 {
+        if room.store(object(key), Bytes::new(1), 1, rng.random(), &mut Vec::new()) {
+            stored += 1;
+        }
+    }
 
     assert_eq!(stored, room.objects().count());
     // Four standard deviations of a binomial count: 4 √(10,000 · 0.3 · 0.7) = 183.
-    assert!(
-        room.objects().count().abs_diff(3_000) < 183,
-        "{}",
-        room.objects().count()
-    );
+    assert!(stored.abs_diff(3_000) < 183, "{stored}");
 }

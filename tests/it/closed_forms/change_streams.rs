@@ -2,11 +2,11 @@
 //! stream and caches delay them. λ is the rate of writes per key.
 
 use edgelag_core::truth::Cause;
-use edgelag_world::{Outcome, record_trial};
+use edgelag_world::Outcome;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
-use crate::lab::{Finding, agrees_within, load, load_with_file, run, try_load};
+use crate::lab::{agrees_within, first_history, load, load_with_file, run, try_load};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
@@ -45,24 +45,18 @@ fn fed(source: &str, more: &str) -> String {
 const WRITES: f64 = 0.2;
 const READS: f64 = 5.0;
 
+/// Runs a scenario and compares its share of stale reads.
 #[track_caller]
-fn is_stale(found: &Finding, expected: f64) {
-    agrees_within(
-        0.02,
-        "stale reads",
-        found.read("stale_rate", "rate"),
-        expected,
-        0.0,
-    );
+fn assert_stale(text: &str, expected: f64) {
+    let stale = run(text).read("stale_rate", "rate");
+    agrees_within(0.02, "stale reads", stale, expected, 0.0);
 }
 
 /// With a lag L, a read is stale if a write has committed within the last L: 1 − exp(−λL).
 #[test]
 fn reads_miss_the_writes_of_the_lag() {
-    is_stale(
-        &run(&fed("namespace = 'db', lag.constant = '1s'", "")),
-        1.0 - (-WRITES).exp(),
-    );
+    let text = fed("namespace = 'db', lag.constant = '1s'", "");
+    assert_stale(&text, 1.0 - (-WRITES).exp());
 }
 
 /// Changes that are sent every B leave at most B after their commit. A read misses those since the
@@ -71,7 +65,7 @@ fn reads_miss_the_writes_of_the_lag() {
 fn reads_miss_what_the_stream_has_collected() {
     let mean = WRITES * 4.0;
     let expected = 1.0 - (1.0 - (-mean).exp()) / mean;
-    is_stale(&run(&fed("namespace = 'db', batch = '4s'", "")), expected);
+    assert_stale(&fed("namespace = 'db', batch = '4s'", ""), expected);
 }
 
 /// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at
@@ -85,11 +79,9 @@ fn a_cache_adds_its_age_to_the_lag() {
     let lag = 1.0;
     let ttl = 5.0;
     let fresh_after = |seconds: f64| (-WRITES * seconds).exp();
-    let hits = READS * (ttl - fresh_after(lag) * (1.0 - fresh_after(ttl)) / WRITES);
-    is_stale(
-        &run(&text),
-        (1.0 - fresh_after(lag) + hits) / (1.0 + READS * ttl),
-    );
+    let stale_hits = READS * (ttl - fresh_after(lag) * (1.0 - fresh_after(ttl)) / WRITES);
+    let stale_misses = 1.0 - fresh_after(lag);
+    assert_stale(&text, (stale_misses + stale_hits) / (1.0 + READS * ttl));
 }
 
 /// The lags of a chain add up. Reads are judged by the first commit.
@@ -103,7 +95,7 @@ fn lags_add_up_along_a_chain() {
         source = { namespace = 'db', lag.constant = '2s' }
     "};
     let text = fed("namespace = 'between', lag.constant = '1s'", between);
-    is_stale(&run(&text), 1.0 - (-WRITES * 3.0).exp());
+    assert_stale(&text, 1.0 - (-WRITES * 3.0).exp());
 }
 
 /// The stream is paused for 100 of 400 s, and each key is written on average 20 times meanwhile. A
@@ -117,7 +109,7 @@ fn changes_wait_while_the_stream_is_paused() {
         for = '100s'
     "};
     let missed = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
-    is_stale(&run(&fed("namespace = 'db'", pause)), missed / 400.0);
+    assert_stale(&fed("namespace = 'db'", pause), missed / 400.0);
 }
 
 /// Changes with an exponential lag of mean 1/λ overtake one another. The newest write of a key was
@@ -128,11 +120,10 @@ fn changes_wait_while_the_stream_is_paused() {
 #[test]
 fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
     let source = "namespace = 'db', lag.exponential.mean = '5s', unordered = true";
-    is_stale(&run(&fed(source, "")), 0.5);
-    is_stale(
-        &run(&fed(&format!("{source}, overwrites = true"), "")),
-        1.0 - (-1.0_f64).exp(),
-    );
+    assert_stale(&fed(source, ""), 0.5);
+
+    let overwriting = format!("{source}, overwrites = true");
+    assert_stale(&fed(&overwriting, ""), 1.0 - (-1.0_f64).exp());
 }
 
 /// Both namespaces replay columns of one file, which name the keys in different orders. x is
@@ -172,8 +163,7 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
         trace.columns = { time = 'then', operation = 'reads', key = 'also' }
     "};
 
-    let (_, history) =
-        record_trial(&load_with_file(text, rows).cases[0], 0).expect("nothing waits");
+    let history = first_history(&load_with_file(text, rows).cases[0]);
     let reads = history
         .records
         .iter()
@@ -195,25 +185,20 @@ fn causes_tell_the_stream_from_the_cache() {
         "namespace = 'db', lag.constant = '3s'",
         "[namespace.kv.cache.edge]\nttl = '3s'\n",
     );
-    let (_, history) = record_trial(&load(&text).cases[0], 0).expect("nothing waits");
-    let count = |cause| {
-        history
-            .records
-            .iter()
-            .filter(|read| read.cause == Some(cause))
-            .count()
-    };
+    let history = first_history(&load(&text).cases[0]);
 
-    let stream = count(Cause::ChangeStream);
-    let cache = count(Cause::EdgeCache);
-    assert!(stream > 1_000 && cache > 1_000, "{stream} {cache}");
-    assert_eq!(
-        history
-            .records
-            .iter()
-            .filter(|read| read.cause.is_some())
-            .count(),
-        stream + cache
+    let mut by_stream = 0;
+    let mut by_cache = 0;
+    for cause in history.records.iter().filter_map(|read| read.cause) {
+        match cause {
+            Cause::ChangeStream => by_stream += 1,
+            Cause::EdgeCache => by_cache += 1,
+            other => panic!("{other:?}"),
+        }
+    }
+    assert!(
+        by_stream > 1_000 && by_cache > 1_000,
+        "{by_stream} {by_cache}"
     );
 }
 
@@ -254,7 +239,10 @@ fn sources_must_fit() {
     }
 
     messages.assert_eq(stored("closed_forms/change_streams/sources_must_fit"));
+}
 
+#[test]
+fn a_source_must_have_the_same_keys() {
     let other_keys = fed("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);
     let error = try_load(&other_keys, "").expect_err("the keys differ");
     assert_text(

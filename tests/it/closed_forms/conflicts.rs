@@ -1,11 +1,16 @@
 //! Lost updates, and conflicts of writes decided by clocks, compared with exact results.
 
-use rand::RngExt;
-
-use crate::lab::{agrees, run};
-use crate::scenario_text::{ScenarioText, scenario};
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::model::conflicts::{Clocks, ConflictsSpec};
+use edgelag_core::stats::Estimate;
+use rand::RngExt;
+
+use super::blind_updates;
+use crate::lab::{Finding, agrees, run};
+use crate::scenario_text::{ScenarioText, scenario};
+
+/// 1 − exp(−LD) for L = 2 updates per second that take D = 0.3 s from read to commit.
+const CLASH: f64 = 0.451_188_363_905_973_6;
 
 /// Clients update one counter by get, change and put. Each update takes 0.3 s from read to commit.
 fn counter(horizon: &str, arrivals: &str) -> ScenarioText {
@@ -21,24 +26,23 @@ fn counter(horizon: &str, arrivals: &str) -> ScenarioText {
         )
 }
 
+/// The share of the increments that the counter has in the end.
+fn kept_updates(found: &Finding) -> Estimate {
+    found.share(|tally| tally.updates_kept.as_fraction())
+}
+
 /// Many clients update one counter by get, change and put. Each update takes D = 0.3 from read to
 /// commit, at a rate of L = 2 per second. An update is overwritten by another that has not read it
-/// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept (H3).
+/// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept.
 #[test]
 #[ignore = "slow: 4 s"]
 fn concurrent_updates_are_lost_in_an_open_loop() {
     let found = run(&counter("100000s", "poisson = '2/s'").text());
-    let clash = 0.451_188_363_905_973_6;
-    let blind = found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed));
     let overwritten =
         found.share(|tally| (tally.all.updates.overwritten, tally.all.updates.committed));
-    agrees("blind", blind, clash);
-    agrees("overwritten", overwritten, clash);
-    agrees(
-        "kept",
-        found.share(|tally| tally.updates_kept.as_fraction()),
-        0.625,
-    );
+    agrees("blind", blind_updates(&found), CLASH);
+    agrees("overwritten", overwritten, CLASH);
+    agrees("kept", kept_updates(&found), 0.625);
 }
 
 /// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
@@ -67,13 +71,8 @@ fn updates_are_lost_while_clients_think() {
         timeout = "100ms"
         "#);
 
-    let blind = found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed));
-    agrees("blind", blind, 0.451_188_363_905_973_6);
-    agrees(
-        "kept",
-        found.share(|tally| tally.updates_kept.as_fraction()),
-        0.625,
-    );
+    agrees("blind", blind_updates(&found), CLASH);
+    agrees("kept", kept_updates(&found), 0.625);
 
     let latency = found.figure("update", "latency", "p99").value;
     assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
@@ -87,37 +86,39 @@ fn updates_are_lost_while_clients_think() {
 #[ignore = "slow: 3 s"]
 fn concurrent_updates_are_lost_in_a_closed_loop() {
     let found = run(&counter("60000s", "closed = { clients = 2, think = '500ms' }").text());
-    let blind = found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed));
-    agrees("blind", blind, 0.375);
+    agrees("blind", blind_updates(&found), 0.375);
 }
 
-/// The share of pairs in which the later of two writes at different nodes has the earlier
+/// Compares the share of pairs in which the later of two writes at different nodes has the earlier
 /// timestamp. Each pair has its own clock offsets.
-fn later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64) -> f64 {
+#[track_caller]
+fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected: f64) {
+    const PAIRS: u32 = 400_000;
     let spec: ConflictsSpec =
         toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
     let horizon = Time::ZERO + Span::from_nanos(10_000_000_000);
-    let lost = (0..PAIRS).filter(|&pair| {
-        let rng_stream = RngStream::of_trial(9, 0).substream(pair);
-        let own = [rng_stream.named("a"), rng_stream.named("b")];
-        let mut clocks = Clocks::new(
-            &spec,
-            own.into_iter(),
-            Time::ZERO,
-            horizon,
-            std::iter::empty(),
-        )
-        .expect("they order writes");
+    let [here, there] = [LocationIx(0), LocationIx(1)];
+
+    let mut lost = 0;
+    for pair in 0..PAIRS {
+        let rng_stream = RngStream::of_trial(9, 0).substream(pair.into());
+        let offsets = [rng_stream.named("a"), rng_stream.named("b")].into_iter();
+        let mut clocks = Clocks::new(&spec, offsets, Time::ZERO, horizon, std::iter::empty())
+            .expect("they order writes");
 
         let first = Time::ZERO + Span::from_nanos(5_000_000_000);
         let second = first + Span::from_nanos(gap_nanos(rng_stream));
-        let [a, b] = [LocationIx(0), LocationIx(1)];
-        clocks.stamp(a, a, first) > clocks.stamp(b, b, second)
-    });
-    lost.count() as f64 / PAIRS as f64
-}
+        lost += u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
+    }
 
-const PAIRS: u64 = 400_000;
+    // A share of independent pairs. Timestamps are rounded to microseconds, which has little effect.
+    let found = f64::from(lost) / f64::from(PAIRS);
+    let error = (expected * (1.0 - expected) / f64::from(PAIRS)).sqrt();
+    assert!(
+        (found - expected).abs() < 4.0 * error,
+        "{found} for {expected}"
+    );
+}
 
 /// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of
 /// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2.
@@ -125,28 +126,11 @@ const PAIRS: u64 = 400_000;
 fn a_later_write_may_have_an_earlier_timestamp() {
     let exponential =
         |rng_stream: RngStream| (-20e6 * (1.0 - rng_stream.rng().random::<f64>()).ln()) as u64;
-    for (found, expected) in [
-        (
-            later_loses(r#"{ normal = "5ms" }"#, |_| 10_000_000),
-            0.078_649_603_525_142_58,
-        ),
-        (
-            later_loses(r#"{ uniform = "8ms" }"#, |_| 10_000_000),
-            0.070_312_5,
-        ),
-        (
-            later_loses(r#"{ normal = "5ms" }"#, exponential),
-            0.114_826_726_134_501_57,
-        ),
-    ] {
-        // A share of independent pairs. Timestamps are rounded to microseconds, which has little
-        // effect.
-        let error = (expected * (1.0 - expected) / PAIRS as f64).sqrt();
-        assert!(
-            (found - expected).abs() < 4.0 * error,
-            "{found} for {expected}"
-        );
-    }
+    let fixed = |_| 10_000_000;
+
+    assert_later_loses("{ normal = '5ms' }", fixed, 0.078_649_603_525_142_58);
+    assert_later_loses("{ uniform = '8ms' }", fixed, 0.070_312_5);
+    assert_later_loses("{ normal = '5ms' }", exponential, 0.114_826_726_134_501_57);
 }
 
 /// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With

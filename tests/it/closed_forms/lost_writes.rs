@@ -2,9 +2,9 @@
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::truth::Cause;
-use edgelag_world::{Record, record_trial};
+use edgelag_world::Record;
 
-use crate::lab::{Finding, agrees, agrees_within, load, run};
+use crate::lab::{Finding, agrees, agrees_within, first_history, load, run};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// A primary that sends each write to its backup after `lag`.
@@ -26,7 +26,7 @@ fn at(millis: u64) -> Time {
 
 /// The operations of the first trial.
 fn records(text: &ScenarioText) -> Vec<Record> {
-    let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("nothing waits");
+    let history = first_history(&load(&text.text()).cases[0]);
     history.records
 }
 

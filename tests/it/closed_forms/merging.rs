@@ -1,11 +1,12 @@
 //! Replicas that merge writes, compared with exact results. Two replicas accept λ = 1 writes per
 //! second each and exchange them with a delay of δ = 0.5 s.
 
-use crate::lab::{Finding, agrees, all_rows, load, metric_named, run};
-use crate::scenario_text::{ScenarioText, scenario};
 use edgelag_core::stats;
-use edgelag_experiment as experiment;
-use edgelag_world::{Execution, Status, record_trial};
+use edgelag_world::{Status, record_trial};
+
+use super::blind_updates;
+use crate::lab::{Finding, agrees, load, metric_named, rows, run};
+use crate::scenario_text::{ScenarioText, scenario};
 
 fn two(rule: &str, left: &str, right: &str) -> ScenarioText {
     scenario()
@@ -31,33 +32,25 @@ fn two(rule: &str, left: &str, right: &str) -> ScenarioText {
 const UNSEEN: f64 = 0.393_469_340_287_366_6;
 
 /// A read misses the writes of the other replica in the last δ: λδ on average, and none with
-/// probability exp(−λδ).
-fn lacks_the_last(found: &Finding) {
+/// probability exp(−λδ). So does an update, but none is lost.
+#[track_caller]
+fn assert_late_but_complete(found: &Finding) {
     agrees("stale", found.read("stale_rate", "rate"), UNSEEN);
     agrees("behind", found.read("behind", "mean"), 0.5);
-    assert!(
-        found
-            .each(|tally| tally.all.updates.overwritten)
-            .all(|lost| lost == 0)
-    );
+    agrees("blind", blind_updates(found), UNSEEN);
+
+    for overwritten in found.each(|tally| tally.all.updates.overwritten) {
+        assert_eq!(overwritten, 0);
+    }
+    for (kept, all) in found.each(|tally| tally.updates_kept.as_fraction()) {
+        assert!(kept == all && all > 10_000, "{kept} of {all}");
+    }
 }
 
-/// Counters lose no increment.
 #[test]
 fn counters_lose_no_increment() {
     let mix = "{ read = 3, update = 1 }";
-    let found = run(&two("counter", mix, mix).text());
-    lacks_the_last(&found);
-    agrees(
-        "blind",
-        found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed)),
-        UNSEEN,
-    );
-    assert!(
-        found
-            .each(|tally| tally.updates_kept.as_fraction())
-            .all(|(kept, all)| kept == all && all > 10_000)
-    );
+    assert_late_but_complete(&run(&two("counter", mix, mix).text()));
 }
 
 /// An update replaces all versions that it has read, so only the last update of each replica can
@@ -69,12 +62,7 @@ fn counters_lose_no_increment() {
 fn updates_leave_at_most_two_siblings() {
     let mix = "{ read = 3, update = 1 }";
     let found = run(&two("siblings", mix, mix).text());
-    lacks_the_last(&found);
-    agrees(
-        "blind",
-        found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed)),
-        UNSEEN,
-    );
+    assert_late_but_complete(&found);
 
     let two = 0.316_060_279_414_278_84;
     for kind in [0, 1] {
@@ -83,24 +71,14 @@ fn updates_leave_at_most_two_siblings() {
         agrees("two versions", several, two);
 
         let returned = found.ratio(|tally| {
-            (
-                tally.siblings[kind].returned as f64,
-                tally.siblings[kind].reads,
-            )
+            let siblings = &tally.siblings[kind];
+            (siblings.returned as f64, siblings.reads)
         });
         agrees("versions", returned, 1.0 + two);
-        assert!(
-            found
-                .each(|tally| tally.siblings[kind].most)
-                .all(|most| most == 2)
-        );
+        for most in found.each(|tally| tally.siblings[kind].most) {
+            assert_eq!(most, 2);
+        }
     }
-
-    assert!(
-        found
-            .each(|tally| tally.updates_kept.as_fraction())
-            .all(|(kept, all)| kept == all && all > 10_000)
-    );
 }
 
 /// A put without a preceding get replaces nothing. A read returns the initial value and all puts
@@ -125,28 +103,31 @@ fn puts_without_a_context_add_up() {
 #[test]
 fn additions_win_over_concurrent_removals() {
     let scenario = load(&two("set", "{ read = 3, delete = 1 }", "{ read = 3, write = 1 }").text());
-    let mut found = [Vec::new(), Vec::new()];
+
+    // For each location and trial, the reads that found an element, and all reads.
+    let mut counts = [Vec::new(), Vec::new()];
     for trial in 0..scenario.cases[0].trials {
         let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
-        for (at, found) in found.iter_mut().enumerate() {
-            let here = history
-                .records
-                .iter()
-                .filter(|record| record.location.index() == at);
-            let reads = || {
-                here.clone()
-                    .filter(|record| !record.writes() && record.measured)
-            };
-            assert!(reads().all(|record| record.status() == Status::Done));
-            let values = reads().filter(|record| !record.version.is_absent()).count();
-            found.push((values as u64, reads().count() as u64));
+        let mut found = [0u64; 2];
+        let mut reads = [0u64; 2];
+        for read in history
+            .records
+            .iter()
+            .filter(|record| !record.writes() && record.measured)
+        {
+            assert_eq!(read.status(), Status::Done);
+            found[read.location.index()] += u64::from(!read.version.is_absent());
+            reads[read.location.index()] += 1;
+        }
+        for location in 0..2 {
+            counts[location].push((found[location], reads[location]));
         }
     }
 
-    let share =
-        |counts: &[(u64, u64)]| stats::share(counts, u64::MAX).expect("something was counted");
-    agrees("left", share(&found[0]), 0.5);
-    agrees("right", share(&found[1]), 0.816_060_279_414_278_8);
+    let [left, right] =
+        counts.map(|counts| stats::share(&counts, u64::MAX).expect("some are counted"));
+    agrees("left", left, 0.5);
+    agrees("right", right, 0.816_060_279_414_278_8);
 }
 
 /// A user writes at the left replica and reads at the right after an exponential time with mean
@@ -160,21 +141,12 @@ fn users_miss_their_writes_at_another_replica() {
     let text = two("counter", mix, "{ read = 1 }")
         .keys("count = 1_000_000")
         .text();
-    let found = run(&text);
-    agrees(
-        "read your writes",
-        found.read("ryw_violations", "rate"),
-        UNSEEN,
-    );
+    let missed = run(&text).read("ryw_violations", "rate");
+    agrees("read your writes", missed, UNSEEN);
 
-    let scenario = load(&text);
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
-        .expect("one thread can be started");
-    let rows = all_rows(&outcomes);
+    let rows = rows(&text);
     let is_reported = |metric: &str| rows.iter().any(|row| row.metric() == metric_named(metric));
     assert!(is_reported("ryw_violations"));
-    assert!(
-        !is_reported("monotonic_writes_violations")
-            && !is_reported("writes_follow_reads_violations")
-    );
+    assert!(!is_reported("monotonic_writes_violations"));
+    assert!(!is_reported("writes_follow_reads_violations"));
 }

@@ -24,6 +24,9 @@ mod tiers;
 mod ttl;
 mod visibility;
 
+use edgelag_core::stats::Estimate;
+
+use crate::lab::Finding;
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// Clients read at `edge` through a cache. Writes are visible at `origin` immediately. Without
@@ -55,4 +58,9 @@ fn names(prefix: &str, count: usize) -> String {
         .map(|number| format!("{prefix}{number}"))
         .collect::<Vec<_>>()
         .join(" ")
+}
+
+/// The share of committed updates that had not read the update before them.
+fn blind_updates(found: &Finding) -> Estimate {
+    found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed))
 }

@@ -68,7 +68,7 @@ fn assert_one_answer(sample: &Sample) -> bool {
     );
 
     let verdict = verdict(&stored_answer(&folder));
-    let json: Value = serde_json::from_str(&compare("json").stdout()).unwrap();
+    let json = compare("json").json();
     assert_eq!(json["verdict"], Value::from(verdict.clone()));
 
     let markdown = compare("markdown").stdout().replace('\\', "");

@@ -181,7 +181,7 @@ fn results_contain_the_warnings() {
             .contains(&format!("- **Note:** {words}"))
     );
 
-    let document: serde_json::Value = serde_json::from_str(&ran("--format json").stdout()).unwrap();
+    let document = ran("--format json").json();
     assert!(document["notes"][0].as_str().unwrap().contains(words));
     assert!(folder.text("results/s/run.json").contains(words));
 
@@ -225,22 +225,24 @@ offered load exceeds capacity: the load on the link of edge is 2.00; its queue g
     assert!(!warns(&text("1Mbit/s"), "the load on the link"));
 }
 
-/// 20 reads a second of one key need 100 ms each, twice as much time as there is. Without
-/// coalescing they do not wait.
+/// 20 reads a second of one key, whose fetches take 100 ms. The namespace has these caches.
+fn slow_fetches(caches: &str) -> ScenarioText {
+    scenario()
+        .times("0s", "100s")
+        .network("rtt.constant = '60ms'")
+        .replicas("origin", "single = {}")
+        .with(caches)
+        .clients("users", "edge", "arrivals.poisson = '20/s'")
+        .table(
+            "site.store",
+            "at = 'origin', servers = 100, service.replica_read = '40ms'",
+        )
+}
+
+/// The reads need twice as much time as there is. Without coalescing they do not wait.
 #[test]
 fn reads_that_wait_for_unshared_fetches_are_reported() {
-    let text = |cache: &str| {
-        scenario()
-            .times("0s", "100s")
-            .network("rtt.constant = '60ms'")
-            .replicas("origin", "single = {}")
-            .with(&format!("cache.edge = {{ {cache} }}"))
-            .clients("users", "edge", "arrivals.poisson = '20/s'")
-            .table(
-                "site.store",
-                "at = 'origin', servers = 100, service.replica_read = '40ms'",
-            )
-    };
+    let text = |rules: &str| slow_fetches(&format!("cache.edge = {{ {rules} }}"));
 
     assert!(warns(
         &text("ttl = '0s'"),
@@ -258,10 +260,16 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
         "wait for one another"
     ));
     assert!(!warns(&text("ttl = '1s'"), "wait for one another"));
+}
 
-    // No key exists, and "not found" is not stored.
-    let absent =
-        |cache: &str| text(&format!("ttl = '1s', {cache}")).keys("count = 1, existing = 0");
+/// No key exists, and "not found" is not stored.
+#[test]
+fn reads_that_wait_for_unshared_fetches_of_absent_keys_are_reported() {
+    let absent = |rules: &str| {
+        slow_fetches(&format!("cache.edge = {{ ttl = '1s', {rules} }}"))
+            .keys("count = 1, existing = 0")
+    };
+
     assert_text(
         warnings(&absent("negative = false")),
         str![[r#"
@@ -277,13 +285,18 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
 "#]],
     );
     assert!(!warns(&absent("negative = true"), "wait for one another"));
+}
 
-    // Without entries of its own, the edge cache passes all reads on.
-    let upper = |edge: &str| {
-        text(&format!(
-            "ttl = '{edge}', coalesce = false }}, cache.upper = {{ at = ['edge'], ttl = '0s'"
+/// Without entries of its own, the edge cache passes all reads on.
+#[test]
+fn reads_that_wait_for_unshared_fetches_of_an_upper_cache_are_reported() {
+    let upper = |edge_ttl: &str| {
+        slow_fetches(&format!(
+            "cache.edge = {{ ttl = '{edge_ttl}', coalesce = false }}"
         ))
+        .with("cache.upper = { at = ['edge'], ttl = '0s' }")
     };
+
     assert_text(
         warnings(&upper("0s")),
         str![[r#"
@@ -319,6 +332,7 @@ fn few_percentiles_say_little_about_the_mean() {
 
 "#]],
     );
+
     assert!(warns(
         &text("p50 = '12ms', p90 = '500ms'"),
         "any mean above 55ms; edgelag assumes 830ms"
@@ -331,6 +345,7 @@ offered load exceeds capacity: the load on the servers of origin is 1.03; the qu
 
 "#]],
     );
+
     assert!(warns(
         &text("p50 = '12ms', p99 = '80ms', mean = '20ms'"),
         "p90 may be anything from 12ms to 80ms"
@@ -342,6 +357,7 @@ offered load exceeds capacity: the load on the servers of origin is 1.03; the qu
 
 "#]],
     );
+
     assert!(!warns(
         &text("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
         "replica_read"

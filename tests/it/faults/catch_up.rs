@@ -1,10 +1,10 @@
 //! Central stores that return after a fault receive the writes that they missed.
 
 use edgelag_scenario::{self as scenarios, Scenario};
-use edgelag_world::{Outcome, record_trial};
+use edgelag_world::Outcome;
 use indoc::formatdoc;
 
-use crate::lab::{load, load_with_file};
+use crate::lab::{first_history, load, load_with_file};
 use crate::scenario_text::scenario;
 
 /// A write at `a` at 10 s, and a read at `b` at 20 s. A fault separates the two stores from 5 s to
@@ -40,7 +40,7 @@ fn loaded(fault: &str) -> Scenario {
 
 /// The number of versions that the read misses.
 fn behind(scenario: &Scenario) -> u32 {
-    let (_, history) = record_trial(&scenario.cases[0], 0).expect("it runs");
+    let history = first_history(&scenario.cases[0]);
     let read = history
         .records
         .iter()
@@ -57,13 +57,8 @@ fn a_store_that_returns_catches_up() {
     for fault in FAULTS {
         let healing = loaded(fault);
         assert_eq!(behind(&healing), 0, "{fault}");
-        assert!(
-            !healing
-                .warnings()
-                .iter()
-                .any(|warning| warning.contains("stale after it")),
-            "{fault}"
-        );
+        let warnings = healing.warnings().join("\n");
+        assert!(!warnings.contains("stale after it"), "{fault}");
     }
 }
 
@@ -101,6 +96,36 @@ fn quorums_without_repair_are_warned_of() {
     assert!(!warns("r = 1, w = 2", "at = 'FRA', caches_only = true"));
 }
 
+/// The milliseconds at which reads begin that miss the whole outage of their follower. Asserts that
+/// all other reads miss only the writes that are on their way.
+fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
+    let text = scenario()
+        .trials(1)
+        .times("0s", "25s")
+        .network("rtt.constant = '200ms'")
+        .replicas("a b c", policy)
+        .with("outages = [{ replicas = ['c'], at = '10s', for = '10s', noticed_after = '0s' }]")
+        .with(&format!(
+            "catch_up = {{ rate = '1000/s', serves = {serves} }}"
+        ))
+        .clients("writer", "a", "arrivals.every = '10ms', mix.write = 1")
+        .clients("reader", "c", "arrivals.every = '9ms'");
+    let history = first_history(&load(&text.text()).cases[0]);
+
+    let mut times = Vec::new();
+    for record in history.records {
+        let Outcome::Read { behind, .. } = record.outcome else {
+            continue;
+        };
+        if behind >= 1_000 {
+            times.push(record.begun.as_nanos() / 1_000_000);
+        } else {
+            assert!(behind <= 21, "{policy}: {behind} at {:?}", record.begun);
+        }
+    }
+    times
+}
+
 /// A follower 100 ms away is down from 10 s to 20 s, while the leader commits 100 writes per second
 /// of one key. By hand: at 20.1 s the leader learns that it misses 10.2 s of writes, so 1,020. At
 /// 1,000 per second, the last arrives 1.12 s later. Until then the follower answers from what it
@@ -116,47 +141,12 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
         ),
         ("primary-backup = { primary = 'a' }", 22_080..22_110),
     ] {
-        for serves in [true, false] {
-            let text = scenario()
-                .trials(1)
-                .times("0s", "25s")
-                .network("rtt.constant = '200ms'")
-                .replicas("a b c", policy)
-                .with(
-                    "outages = [{ replicas = ['c'], at = '10s', for = '10s', noticed_after = \
-                     '0s' }]",
-                )
-                .with(&format!(
-                    "catch_up = {{ rate = '1000/s', serves = {serves} }}"
-                ))
-                .clients("writer", "a", "arrivals.every = '10ms', mix.write = 1")
-                .clients("reader", "c", "arrivals.every = '9ms'");
+        let times = times_of_old_reads(policy, true);
+        let [first, last] = [times[0], times[times.len() - 1]];
+        assert!((20_000..20_010).contains(&first), "{policy}: {first}");
+        assert!(caught_up.contains(&last), "{policy}: {last}");
 
-            let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
-            let mut old = Vec::new();
-            for record in history.records {
-                if let Outcome::Read { behind, .. } = record.outcome {
-                    assert!(
-                        behind <= 21 || behind >= 1_000,
-                        "{policy}: {behind} at {:?}",
-                        record.begun
-                    );
-                    old.extend((behind >= 1_000).then_some(record.begun.as_nanos() / 1_000_000));
-                }
-            }
-
-            let first = old.first().copied();
-            let last = old.last().copied();
-            if serves {
-                assert!(
-                    first.is_some_and(|at| (20_000..20_010).contains(&at))
-                        && last.is_some_and(|at| caught_up.contains(&at)),
-                    "{policy}: {first:?} {last:?}"
-                );
-            } else {
-                assert_eq!(first, None, "{policy}");
-            }
-        }
+        assert!(times_of_old_reads(policy, false).is_empty(), "{policy}");
     }
 }
 
@@ -164,10 +154,7 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
 #[test]
 fn every_preset_heals() {
     for preset in scenarios::presets() {
-        let loaded = scenarios::load(preset.name, preset.text.as_bytes(), &[], &|_| {
-            Err("no files".to_owned())
-        });
-        let policy = &loaded.expect("presets are valid").cases[0].namespaces[0].policy;
+        let policy = &load(preset.text).cases[0].namespaces[0].policy;
         assert!(!policy.keeps_gaps(), "{}", preset.name);
     }
 }

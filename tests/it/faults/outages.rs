@@ -4,12 +4,14 @@ use edgelag_core::base::{Failure, Span};
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::Results;
 use edgelag_report::Bundle;
-use edgelag_world::{Outcome, record_trial};
+use edgelag_world::Outcome;
 use indoc::{formatdoc, indoc};
 
 use crate::generator::part::{self, all, one_of, set};
 use crate::generator::{READS_AND_WRITES, Sample, Scenarios};
-use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run, run_all};
+use crate::lab::{
+    agrees, agrees_within, first_history, load, load_with_file, millis, run, run_all,
+};
 use crate::repository::has_extension;
 use crate::scenario_text::scenario;
 
@@ -42,7 +44,7 @@ fn behind(limit: &str) -> Vec<u32> {
     "};
 
     let text = HINTS.replace("LIMIT", limit);
-    let (_, history) = record_trial(&load_with_file(&text, trace).cases[0], 0).expect("it runs");
+    let history = first_history(&load_with_file(&text, trace).cases[0]);
     let reads = history
         .records
         .iter()
@@ -299,7 +301,7 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
         .visibility("")
         .clients("c", "a", "arrivals.every = '100ms'");
 
-    let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
+    let history = first_history(&load(&text.text()).cases[0]);
     for record in history.records {
         let begun = record.begun.as_nanos() as f64 / 1e9;
         assert_eq!(
@@ -336,7 +338,7 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             .clients("reader", "a", "arrivals.every = '90ms'")
             .clients("writer", "a", "arrivals.every = '70ms', mix.write = 1");
 
-        let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
+        let history = first_history(&load(&text.text()).cases[0]);
         let mut seen = Vec::new();
         for record in history.records {
             let begun = record.begun.as_nanos() as f64 / 1e9;

@@ -385,7 +385,7 @@ fn the_search_and_the_files_have_flows() {
         .run()
         .exits(0);
 
-    let document: serde_json::Value = serde_json::from_str(&ran.stdout()).unwrap();
+    let document = ran.json();
     let [chosen] = &document["chosen"].as_array().unwrap()[..] else {
         panic!("{document}");
     };

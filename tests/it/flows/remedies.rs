@@ -528,7 +528,7 @@ fn the_command_prints_settings_that_can_be_pasted() {
         assert!(remedies.contains("before pages alone"), "{text}");
 
         let ran = folder.edgelag("why s.toml --format json").run().exits(0);
-        let json: serde_json::Value = serde_json::from_str(&ran.stdout()).unwrap();
+        let json = ran.json();
         let best = &json["remedies"]["tested"][0];
         assert_eq!(json["remedies"]["client"], "users");
         assert_eq!(best["broken"]["after"]["value"], 0.0);

@@ -482,7 +482,7 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
     }
     assert_says(&folder.text("flow/why.csv"), &["assets,too_new,1,heading"]);
 
-    let json: Value = serde_json::from_str(&why("-o flow --format json").stdout()).unwrap();
+    let json = why("-o flow --format json").json();
     assert_eq!(json["flows"][0]["cause"], "too_new");
     assert_eq!(
         json["flows"][0]["steps"][0]["attempts"][0]["stale_cause"],

@@ -7,7 +7,6 @@ mod damaged;
 
 use edgelag_measurements::{Finding, History, verify};
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
-use edgelag_world::record_trial;
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -17,6 +16,7 @@ use super::{NO_DELETES, failure, with_users};
 use crate::generator::part::fields;
 use crate::generator::policy::{self, Reads};
 use crate::generator::{Feature, Sample};
+use crate::lab::first_history;
 
 const NEVER: u64 = u64::MAX;
 
@@ -343,7 +343,7 @@ fn touches(all: &[Op]) -> bool {
 
 /// The history of a trial, as CSV with the verdicts of the simulation.
 fn history_csv(sample: &Sample) -> String {
-    let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
+    let history = first_history(sample.case());
     let mut csv = Vec::new();
     write_history(
         &mut csv,

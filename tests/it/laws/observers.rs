@@ -112,14 +112,19 @@ fn observers_change_nothing_if_events_coincide() {
     assert!(compared >= 100, "{compared} are too few");
 }
 
-/// All trials of a scenario with one changed setting.
-fn trials(text: &str, was: &str, is: &str) -> Vec<Observations> {
-    assert!(text.contains(was), "{was}");
-    let scenario = load(&text.replace(was, is));
-    let case = &scenario.cases[0];
-    let trial =
-        |trial| run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits");
-    (0..case.trials).map(trial).collect()
+/// All trials of a scenario, simulated message by message.
+fn trials(text: &str) -> Vec<Observations> {
+    let case = &load(text).cases[0];
+    (0..case.trials)
+        .map(|trial| {
+            run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits")
+        })
+        .collect()
+}
+
+fn answered_probes(trial: &Observations) -> u64 {
+    let probes = &trial.namespaces[0].all.probes;
+    probes.iter().flatten().map(|probes| probes.of).sum()
 }
 
 /// One key, read every 10 s and written every 50 s. Writes take 20 s on average to reach each
@@ -152,40 +157,42 @@ arrivals.every = "50s"
 mix = { write = 1 }
 "#;
 
-/// Only clients' reads trigger read repair. An independent Monte Carlo simulation of the first
-/// policy gives 15.1 % stale reads; with 12,000 reads the standard error is below 0.5 %. With
-/// repair by probes it would be 2.1 %.
+const READ_REPAIR: &str =
+    "quorum = { r = 1, w = 1, coordinator = 'local', read_repair = 'asynchronous' }";
+
+/// Only clients' reads trigger read repair. An independent Monte Carlo simulation gives 15.1 %
+/// stale reads; with 12,000 reads the standard error is below 0.5 %. With repair by probes it would
+/// be 2.1 %.
 #[test]
 fn probes_do_not_trigger_read_repair() {
-    let quorum =
-        r#"quorum = { r = 1, w = 1, coordinator = "local", read_repair = "asynchronous" }"#;
     let mut reads = 0;
     let mut stale = 0;
-    for trial in trials(REPAIRED, "POLICY", quorum) {
+    for trial in trials(&REPAIRED.replace("POLICY", READ_REPAIR)) {
+        assert!(answered_probes(&trial) > 0);
         let judged = trial.namespaces[0].all.op(OpKind::Read).judged;
-        (reads, stale) = (reads + judged.reads, stale + judged.stale);
-        assert!(
-            trial.namespaces[0]
-                .all
-                .probes
-                .iter()
-                .flatten()
-                .any(|probes| probes.of > 0)
-        );
+        reads += judged.reads;
+        stale += judged.stale;
     }
 
     let rate = stale as f64 / reads as f64;
     assert!((rate - 0.151).abs() < 0.015, "{rate}");
+}
+
+#[test]
+fn probes_change_no_answer_under_any_kind_of_repair() {
+    let fingerprints = |policy: &str| -> Vec<_> {
+        let trials = trials(&REPAIRED.replace("POLICY", policy));
+        trials.iter().map(|trial| trial.fingerprint).collect()
+    };
+
     for policy in [
-        quorum,
-        r#"quorum = { r = 2, w = 1, coordinator = "local", read_repair = "blocking" }"#,
-        "stores = { ack = \"first\", repair = { missed = 0.3, after.constant = \"100s\", by_reads = true } }",
+        READ_REPAIR,
+        "quorum = { r = 2, w = 1, coordinator = 'local', read_repair = 'blocking' }",
+        "stores = { ack = 'first', repair = { missed = 0.3, after.constant = '100s', \
+         by_reads = true } }",
     ] {
         let unprobed = format!("{policy}\nvisibility.writes = 0");
-        let [with, without] = [policy, &unprobed].map(|policy| trials(REPAIRED, "POLICY", policy));
-        let answers =
-            |trials: &[Observations]| trials.iter().map(|it| it.fingerprint).collect::<Vec<_>>();
-        assert_eq!(answers(&with), answers(&without), "{policy}");
+        assert_eq!(fingerprints(policy), fingerprints(&unprobed), "{policy}");
     }
 }
 
@@ -213,7 +220,7 @@ fn probes_do_not_use_quotas() {
 
     let mut answered = 0;
     let mut failed = 0;
-    for trial in trials(text, "", "") {
+    for trial in trials(text) {
         let writes = trial.namespaces[0].all.op(OpKind::Write);
         answered += writes.latency.count();
         failed += writes.failed.iter().sum::<u64>();
@@ -256,9 +263,6 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
         for = "20s"
     "#};
 
-    let answered = |old: &str| -> u64 {
-        let probes = &trials(text, "OLD", old)[0].namespaces[0].all.probes;
-        probes.iter().flatten().map(|probes| probes.of).sum()
-    };
+    let answered = |fallback: &str| answered_probes(&trials(&text.replace("OLD", fallback))[0]);
     assert_eq!(answered(r#", stale_if_error = "1h""#), answered("") + 1);
 }

@@ -2,9 +2,9 @@
 
 use edgelag_core::base::Span;
 use edgelag_core::truth::Guarantee;
-use edgelag_world::{History, Outcome, Record, Status, record_trial};
+use edgelag_world::{History, Outcome, Record, Status};
 
-use crate::lab::{load, run};
+use crate::lab::{first_history, load, run};
 
 /// Users who read back their writes in Singapore, keys that do not exist, and 20 s in which most
 /// writes time out.
@@ -45,8 +45,7 @@ fn share(records: &[&Record], is_hit: impl Fn(&Record) -> bool) -> f64 {
 }
 
 fn history() -> History {
-    let (_, history) = record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
-    history
+    first_history(&load(USERS).cases[0])
 }
 
 #[test]

@@ -6,7 +6,7 @@ use indoc::indoc;
 
 use super::FOUR_CITIES;
 use crate::generator::{Feature, Scenarios};
-use crate::lab::{load, rows, run, trial};
+use crate::lab::{first_history, load, rows, run, trial};
 
 /// Four of six cities read from a replica. A write and its answer travel as far as the copy for the
 /// replica does. The replica stores it in 1.75 ms, and the read takes 1 ms. So a reload after 20 ms
@@ -37,7 +37,7 @@ fn a_read_back_enters_where_its_user_is() {
              sessions = {{ users = 3, route_change = 0.5, sticky = {sticky}, read_back.after = '0s' }}"
         );
         let scenario = load(&text.replace("20ms", "0s"));
-        let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
+        let history = first_history(&scenario.cases[0]);
 
         let mut away = 0;
         for [write, read] in history.records.as_chunks().0 {

@@ -6,7 +6,7 @@ use edgelag_world::{Execution, record_trial, run_trial};
 use indoc::{formatdoc, indoc};
 
 use super::{FOUR_CITIES, assert_close, errors_of};
-use crate::lab::load;
+use crate::lab::{first_history, load};
 use crate::snapshot::{Transcript, stored};
 
 /// Rises from 10 s to 20 s, stays at five times the traffic, and falls from 40 s to 50 s.
@@ -40,7 +40,7 @@ fn assert_counts(traffic: &str, expected: [f64; 12]) {
     let case = case_with(&format!("{traffic}{SALE}"));
     assert_close(case.operations(), expected.iter().sum());
 
-    let (_, history) = record_trial(&case, 0).unwrap();
+    let history = first_history(&case);
     let mut operations = [0; 12];
     let mut writes = [0; 12];
     for record in &history.records {
@@ -118,7 +118,7 @@ fn the_horizon_cuts_a_peak() {
 #[test]
 fn a_peak_keeps_the_usual_operations() {
     let starts = |peak: &str| -> Vec<Time> {
-        let (_, history) = record_trial(&case_with(&format!("reads = '20/s'{peak}")), 0).unwrap();
+        let history = first_history(&case_with(&format!("reads = '20/s'{peak}")));
         history.records.iter().map(|record| record.begun).collect()
     };
 

@@ -2,11 +2,10 @@
 
 use edgelag_core::base::Time;
 use edgelag_scenario::Scenario;
-use edgelag_world::record_trial;
 
 use crate::generator::part::{Part, fields, set};
 use crate::generator::{Context, Feature, Scenarios, policy};
-use crate::lab::{count_stale, load};
+use crate::lab::{count_stale, first_history, load};
 use crate::scenario_text::scenario;
 
 /// Seconds since the start of the trial.
@@ -43,7 +42,7 @@ fn cut_off_leader() -> Scenario {
 #[test]
 fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
     let case = &cut_off_leader().cases[0];
-    let (_, history) = record_trial(case, 0).expect("nothing waits");
+    let history = first_history(case);
     assert!(
         history.records.iter().all(|record| record.cause.is_none()),
         "a read is stale"
@@ -155,7 +154,7 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
             );
 
         let scenario = load(&text.text());
-        let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+        let history = first_history(&scenario.cases[0]);
         for record in history.records.iter().filter(|record| !record.writes()) {
             let begun = seconds(record.begun);
             let waited = record.ended.since(record.begun);

@@ -15,49 +15,53 @@ const WORKLOAD: &str = indoc! {"
     client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '50/s' }
 "};
 
+/// The warnings about limits for the workload on a system, with other keys and other traffic.
+fn exceeded_on(system: &str, keys: &str, traffic: &str) -> Vec<String> {
+    let text = WORKLOAD
+        .replace("count = 50_000", keys)
+        .replace("'50/s'", traffic);
+    let settings = [format!("compare.systems = ['{system}', 'riak']")];
+    load_with(&text, &settings)
+        .warnings()
+        .iter()
+        .filter_map(|warning| warning.strip_prefix("beyond a limit of the system: "))
+        .map(str::to_owned)
+        .collect()
+}
+
 /// Each warning names the value, the limit, the source and the system.
 #[test]
-fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
-    let on = |keys: &str, traffic: &str, system: &str| {
-        let text = WORKLOAD
-            .replace("count = 50_000", keys)
-            .replace("'50/s'", traffic);
-        let settings = [format!(r#"compare.systems=["{system}", "riak"]"#)];
-        let warnings = load_with(&text, &settings).warnings().into_iter();
-        let warnings = warnings.filter_map(|it| {
-            Some(
-                it.strip_prefix("beyond a limit of the system: ")?
-                    .to_owned(),
-            )
-        });
-        warnings.collect::<Vec<_>>()
-    };
-
-    let read = "'50/s'";
-    let cloudfront = on("count = 50_000", read, "cloudfront-kvs");
+fn more_data_than_a_system_holds_is_warned_of() {
     assert_eq!(
-        cloudfront,
+        exceeded_on("cloudfront-kvs", "count = 50_000", "'50/s'"),
         [
             "`kv` has 50 MB of values; the limit is 5 MB (docs.aws.amazon.com/AmazonCloudFront, \
              cloudfront-limits, 2026) (cloudfront-kvs)"
         ]
     );
-    assert!(
-        on("count = 50_000", read, "vercel-edge-config")[0]
-            .contains("50 MB of values; the limit is 1 MB")
-    );
-    assert!(
-        on("count = 1, size.constant = '2kB'", read, "cloudfront-kvs")[0]
-            .contains("values of 2 kB; the limit is 1 KiB")
-    );
 
-    // These writes arrive at each of two locations.
-    assert!(on("count = 200", "'50/s', mix.write = 1", "litefs").is_empty());
-    assert!(
-        on("count = 200", "'51/s', mix.write = 1", "litefs")[0]
-            .contains("102 writes/s; the limit is 100/s")
+    let vercel = exceeded_on("vercel-edge-config", "count = 50_000", "'50/s'");
+    assert!(vercel[0].contains("50 MB of values; the limit is 1 MB"));
+    assert!(exceeded_on("workers-kv", "count = 50_000", "'50/s'").is_empty());
+}
+
+#[test]
+fn larger_values_than_a_system_holds_are_warned_of() {
+    let warnings = exceeded_on(
+        "cloudfront-kvs",
+        "count = 1, size.constant = '2kB'",
+        "'50/s'",
     );
-    assert!(on("count = 50_000", read, "workers-kv").is_empty());
+    assert!(warnings[0].contains("values of 2 kB; the limit is 1 KiB"));
+}
+
+/// The writes arrive at each of two locations.
+#[test]
+fn more_writes_than_a_system_takes_are_warned_of() {
+    assert!(exceeded_on("litefs", "count = 200", "'50/s', mix.write = 1").is_empty());
+
+    let warnings = exceeded_on("litefs", "count = 200", "'51/s', mix.write = 1");
+    assert!(warnings[0].contains("102 writes/s; the limit is 100/s"));
 }
 
 #[test]
@@ -166,12 +170,10 @@ fn a_system_beyond_its_limits_is_not_ranked() {
         "{text}"
     );
 
-    let is_ranking = |line: &&str| {
-        ["Fewest", "Lowest"]
-            .iter()
-            .any(|word| line.starts_with(word))
-    };
-    let ranked: Vec<&str> = answer.lines().filter(is_ranking).collect();
+    let ranked: Vec<&str> = answer
+        .lines()
+        .filter(|line| line.starts_with("Fewest") || line.starts_with("Lowest"))
+        .collect();
     assert!(
         !ranked.is_empty() && !ranked.concat().contains("CloudFront"),
         "{text}"
@@ -182,16 +184,12 @@ fn a_system_beyond_its_limits_is_not_ranked() {
 fn presets_respect_their_own_limits() {
     let mut limited = 0;
     for preset in scenario::presets() {
-        let loaded = scenario::load(preset.name, preset.text.as_bytes(), &[], &|_| {
-            Err("no files".to_owned())
-        });
-        let loaded = loaded.expect("presets are valid");
-        let warnings = loaded.warnings();
+        let loaded = load(preset.text);
+        let warnings = loaded.warnings().join("\n");
         assert!(
-            !warnings
-                .iter()
-                .any(|warning| warning.contains("beyond a limit")),
-            "{warnings:?}"
+            !warnings.contains("beyond a limit"),
+            "{}: {warnings}",
+            preset.name
         );
         limited += u32::from(loaded.cases[0].namespaces[0].limits.is_some());
     }

@@ -1,9 +1,9 @@
 //! Writes that a replica rejects because its queue is full.
 
-use edgelag_world::{Outcome, record_trial};
+use edgelag_world::Outcome;
 use indoc::indoc;
 
-use crate::lab::load_with_file;
+use crate::lab::{first_history, load_with_file};
 
 const WORLD: &str = r#"
 seed = 5
@@ -37,8 +37,7 @@ fn writes_rejected_by_a_full_backup_are_resent() {
         3,there,get,a
     "};
 
-    let (_, history) =
-        record_trial(&load_with_file(WORLD, trace).cases[0], 0).expect("nothing waits forever");
+    let history = first_history(&load_with_file(WORLD, trace).cases[0]);
     let behind: Vec<u32> = history
         .records
         .iter()

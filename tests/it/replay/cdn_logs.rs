@@ -2,10 +2,9 @@
 //! the expected operations are read from them by hand.
 
 use edgelag_scenario::Scenario;
-use edgelag_world::record_trial;
 use indoc::formatdoc;
 
-use crate::lab::try_load;
+use crate::lab::{first_history, try_load};
 
 fn load(log: &str, head: &str, more: &str) -> Result<Scenario, String> {
     let text = formatdoc! {"
@@ -29,7 +28,7 @@ fn replayed(log: &str) -> Vec<String> {
     let scenario = load(log, "", "").unwrap();
     let case = &scenario.cases[0];
     let keys = &case.populations[0].trace.as_ref().unwrap().keys;
-    let (_, history) = record_trial(case, 0).unwrap();
+    let history = first_history(case);
 
     let mut operations = Vec::new();
     for record in &history.records {

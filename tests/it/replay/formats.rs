@@ -2,12 +2,11 @@
 //! silently.
 
 use edgelag_scenario::Scenario;
-use edgelag_world::record_trial;
 use indoc::{formatdoc, indoc};
 use snapbox::{IntoData, str};
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::try_load;
+use crate::lab::{first_history, try_load};
 use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Loads clients that replay `trace` with further settings.
@@ -31,7 +30,7 @@ fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
 
 /// Start times in milliseconds with the numbers of keys.
 fn begun(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
-    let (_, history) = record_trial(&scenario.cases[0], 0).expect("it runs");
+    let history = first_history(&scenario.cases[0]);
     let records = history.records.iter();
     let mut begun: Vec<_> = records
         .map(|it| (it.begun.as_nanos() / 1_000_000, it.kind.name(), it.key.0))

@@ -1,7 +1,6 @@
 //! Traces in scenarios that extend others, and traces that are too large to be stored in the shares
 //! of a sweep.
 
-use std::fmt::Write;
 use std::io::Cursor;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -95,10 +94,10 @@ fn large_traces_work_with_shares() {
     let mut trace = "time,location,key,rest\n".to_owned();
     let rest = "x".repeat(65_000);
     for row in 0..1_040 {
-        writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text");
+        trace += &format!("{}.5,FRA,k{},{rest}\n", row / 11, row % 3);
     }
-
     assert!(trace.len() > 64 << 20);
+
     let text = formatdoc! {r#"
         {NAMESPACE}client.users = {{ at = "FRA", namespace = "kv", trace.file = "t.csv" }}
         [sweep]
@@ -129,13 +128,12 @@ fn large_traces_work_with_shares() {
     );
 
     let folder = folder.file("t.csv", TRACE);
-    let error = folder
-        .edgelag("report results/s-shards --quiet --out other")
-        .run()
-        .exits(2)
-        .stderr();
+    let refusal = || {
+        let report = folder.edgelag("report results/s-shards --quiet --out other");
+        report.run().exits(2).stderr()
+    };
     assert_text(
-        &error,
+        refusal(),
         str![[r#"
 error: t.csv has changed since the trials were run
   = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
@@ -144,13 +142,8 @@ error: t.csv has changed since the trials were run
     );
 
     std::fs::remove_file(folder.at("t.csv")).expect("it was there");
-    let error = folder
-        .edgelag("report results/s-shards --quiet --out other")
-        .run()
-        .exits(2)
-        .stderr();
     assert_text(
-        &error,
+        refusal(),
         str![[r#"
 error: cannot read t.csv: No such file or directory (os error 2)
   = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
@@ -181,11 +174,11 @@ fn a_sweep_reads_its_trace_once() {
 
     for (sweep, times_read, rows) in [
         (
-            "\"network.rtt.constant\" = [\"1ms\", \"2ms\", \"3ms\"]",
+            "'network.rtt.constant' = ['1ms', '2ms', '3ms']",
             1,
             vec![2, 2, 2],
         ),
-        (r#"horizon = ["50s", "100s"]"#, 2, vec![1, 2]),
+        ("horizon = ['50s', '100s']", 2, vec![1, 2]),
     ] {
         let text = format!("{text}[sweep]\n{sweep}\n");
         let cases = scenario::load("case", text.as_bytes(), &[], &files)
@@ -193,15 +186,11 @@ fn a_sweep_reads_its_trace_once() {
             .cases;
         assert_eq!(opened.swap(0, Ordering::Relaxed), times_read);
 
-        let traces = cases
-            .iter()
-            .filter_map(|case| case.populations[0].trace.as_ref());
-        let found: Vec<_> = traces
-            .map(|trace| (trace.keys.count() as u64, trace.counts.rows))
-            .collect();
-        assert_eq!(
-            found,
-            rows.iter().map(|&rows| (rows, rows)).collect::<Vec<_>>()
-        );
+        assert_eq!(cases.len(), rows.len());
+        for (case, rows) in cases.iter().zip(rows) {
+            let trace = case.populations[0].trace.as_ref().expect("it is replayed");
+            assert_eq!(trace.counts.rows, rows);
+            assert_eq!(trace.keys.count() as u64, rows, "each row has its own key");
+        }
     }
 }

@@ -1,10 +1,9 @@
 //! Traces whose times are whole seconds.
 
-use edgelag_world::record_trial;
 use indoc::indoc;
 
 use crate::edgelag::Folder;
-use crate::lab::load_with_file;
+use crate::lab::{first_history, load_with_file};
 
 /// By hand: each second has a write and nine reads in Singapore. A write in Singapore commits after
 /// 10 ms and reaches the backup there after 270 ms. In whole seconds, no read begins in this
@@ -63,7 +62,7 @@ fn rows_of_a_second_can_be_spread() {
         );
 
         let scenario = load_with_file(&text.replace("MORE", more), &trace);
-        let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
+        let history = first_history(&scenario.cases[0]);
         assert_eq!(super::stale_reads(&history), stale, "{writer} {more}");
     }
 }

@@ -5,7 +5,7 @@ use indoc::indoc;
 use snapbox::str;
 
 use crate::edgelag::Folder;
-use crate::lab::{load_with_file, try_load};
+use crate::lab::{first_history, load_with_file, try_load};
 use crate::snapshot::assert_text;
 
 /// The replica is 50 ms from the caches, each way.
@@ -62,8 +62,7 @@ fn entries_expire_by_the_ttl_of_their_row() {
         trace += &format!("{row}\n");
     }
 
-    let (_, history) =
-        record_trial(&load_with_file(WORLD, &trace).cases[0], 0).expect("nothing waits");
+    let history = first_history(&load_with_file(WORLD, &trace).cases[0]);
     assert_eq!(history.records.len(), rows.len());
 
     for (record, (row, expected)) in history.records.iter().zip(rows) {

@@ -130,7 +130,12 @@ impl Data {
     /// Without a number, it is infinite.
     fn value(&mut self) -> Value {
         let number = self.maybe(|data| data.number().into());
-        json!({ "number": number, "is_at_least": self.flag(), "text": self.text(), "interval": self.text() })
+        json!({
+            "number": number,
+            "is_at_least": self.flag(),
+            "text": self.text(),
+            "interval": self.text(),
+        })
     }
 
     fn pair(&mut self) -> Value {
@@ -142,119 +147,113 @@ impl Data {
     }
 }
 
+/// A point of a curve of shares, with its interval.
+fn curve_point(data: &mut Data) -> Value {
+    let share = data.number() / data.scale.max(1.0);
+    json!({ "x": data.number(), "y": share, "low": data.number(), "high": data.number() })
+}
+
 fn visibility(data: &mut Data) -> Value {
-    let sample = |data: &mut Data| {
-        let share = data.number() / data.scale.max(1.0);
-        json!({ "x": data.number(), "y": share, "low": data.number(), "high": data.number() })
-    };
-    json!({ "curve": data.curve("x", sample), "longest": data.maybe(Data::value) })
+    json!({ "curve": data.curve("x", curve_point), "longest": data.maybe(Data::value) })
 }
 
 fn latency(data: &mut Data) -> Value {
-    fn class(data: &mut Data) -> Value {
-        json!({ "up_to": data.maybe(|data| data.text().into()), "share": data.value() })
-    }
-    let histogram = |data: &mut Data| json!({ "name": data.text(), "percentiles": data.text(), "classes": data.list(class) });
     json!({ "histograms": data.short_list(histogram) })
 }
 
+fn histogram(data: &mut Data) -> Value {
+    json!({ "name": data.text(), "percentiles": data.text(), "classes": data.list(class) })
+}
+
+fn class(data: &mut Data) -> Value {
+    json!({ "up_to": data.maybe(|data| data.text().into()), "share": data.value() })
+}
+
 fn bars(data: &mut Data) -> Value {
-    let bar = |data: &mut Data| json!({ "name": data.text(), "value": data.value(), "remark": data.text() });
     json!({ "tone": data.tone(), "bars": data.list(bar) })
 }
 
-fn timeline(data: &mut Data) -> Value {
-    fn line(data: &mut Data) -> Value {
-        json!({
-            "name": data.text(),
-            "value": data.maybe(Data::value),
-            "tone": data.tone(),
-            "is_wide": data.flag(),
-            "points": data.list(Data::pair),
-        })
-    }
+fn bar(data: &mut Data) -> Value {
+    json!({ "name": data.text(), "value": data.value(), "remark": data.text() })
+}
 
-    let course = |data: &mut Data| {
-        json!({
-            "name": data.text(),
-            "incidents": data.list(Data::pair),
-            "lines": data.short_list(line),
-        })
-    };
-    json!({ "quantity": data.quantity(), "cases": data.short_list(course) })
+fn timeline(data: &mut Data) -> Value {
+    json!({ "quantity": data.quantity(), "cases": data.short_list(timeline_case) })
+}
+
+fn timeline_case(data: &mut Data) -> Value {
+    json!({
+        "name": data.text(),
+        "incidents": data.list(Data::pair),
+        "lines": data.short_list(line),
+    })
+}
+
+fn line(data: &mut Data) -> Value {
+    json!({
+        "name": data.text(),
+        "value": data.maybe(Data::value),
+        "tone": data.tone(),
+        "is_wide": data.flag(),
+        "points": data.list(Data::pair),
+    })
 }
 
 fn setting(data: &mut Data) -> Value {
-    let point = |data: &mut Data| {
-        json!({
-            "at": data.number(),
-            "name": data.text(),
-            "value": data.value(),
-            "interval": data.maybe(Data::pair),
-            "misses": data.flag(),
-            "is_chosen": data.flag(),
-        })
-    };
-
     json!({
         "name": data.text(),
         "quantity": data.quantity(),
         "tone": data.tone(),
         "limit": data.maybe(Data::limit),
-        "points": data.curve("at", point),
+        "points": data.curve("at", setting_point),
+    })
+}
+
+fn setting_point(data: &mut Data) -> Value {
+    json!({
+        "at": data.number(),
+        "name": data.text(),
+        "value": data.value(),
+        "interval": data.maybe(Data::pair),
+        "misses": data.flag(),
+        "is_chosen": data.flag(),
     })
 }
 
 fn needed_time(data: &mut Data) -> Value {
-    let sample = |data: &mut Data| {
-        let share = data.number() / data.scale.max(1.0);
-        json!({ "x": data.number(), "y": share, "low": data.number(), "high": data.number() })
-    };
-    let mark = |data: &mut Data| json!({ "at": data.number(), "label": data.text() });
     json!({
         "name": data.text(),
-        "curve": data.curve("x", sample),
+        "curve": data.curve("x", curve_point),
         "limit": data.maybe(Data::limit),
         "present": mark(data),
         "chosen": mark(data),
     })
 }
 
+fn mark(data: &mut Data) -> Value {
+    json!({ "at": data.number(), "label": data.text() })
+}
+
 fn trade_off(data: &mut Data) -> Value {
-    let dimension = |data: &mut Data| json!({ "name": data.text(), "quantity": data.quantity(), "limit": data.maybe(Data::limit) });
-    let dot = |data: &mut Data| {
-        json!({
-            "name": data.text(),
-            "x": data.value(),
-            "y": data.value(),
-            "tone": data.tone(),
-            "stands_out": data.flag(),
-            "is_rejected": data.flag(),
-        })
-    };
     json!({ "x": dimension(data), "y": dimension(data), "cases": data.list(dot) })
 }
 
+fn dimension(data: &mut Data) -> Value {
+    json!({ "name": data.text(), "quantity": data.quantity(), "limit": data.maybe(Data::limit) })
+}
+
+fn dot(data: &mut Data) -> Value {
+    json!({
+        "name": data.text(),
+        "x": data.value(),
+        "y": data.value(),
+        "tone": data.tone(),
+        "stands_out": data.flag(),
+        "is_rejected": data.flag(),
+    })
+}
+
 fn story(data: &mut Data) -> Value {
-    fn period(data: &mut Data) -> Value {
-        json!({
-            "from": data.number(),
-            "to": data.number(),
-            "tone": data.tone(),
-            "label": data.text(),
-        })
-    }
-
-    let lane = |data: &mut Data| json!({ "name": data.text(), "periods": data.list(period) });
-    let step = |data: &mut Data| {
-        json!({
-            "at": data.number(),
-            "lane": data.rng.random_range(0..12),
-            "tone": data.tone(),
-            "text": data.text(),
-        })
-    };
-
     json!({
         "length": data.number(),
         "length_text": data.text(),
@@ -263,18 +262,41 @@ fn story(data: &mut Data) -> Value {
     })
 }
 
+fn lane(data: &mut Data) -> Value {
+    json!({ "name": data.text(), "periods": data.list(period) })
+}
+
+fn period(data: &mut Data) -> Value {
+    json!({
+        "from": data.number(),
+        "to": data.number(),
+        "tone": data.tone(),
+        "label": data.text(),
+    })
+}
+
+fn step(data: &mut Data) -> Value {
+    json!({
+        "at": data.number(),
+        "lane": data.rng.random_range(0..12),
+        "tone": data.tone(),
+        "text": data.text(),
+    })
+}
+
 fn fit(data: &mut Data) -> Value {
-    let pair = |data: &mut Data| {
-        json!({
-            "name": data.text(),
-            "block": data.rng.random_range(0..3),
-            "measured": data.value(),
-            "predicted": data.value(),
-            "remark": data.text(),
-            "tone": data.tone(),
-        })
-    };
-    json!({ "pairs": data.list(pair), "footnote": data.text() })
+    json!({ "pairs": data.list(fit_pair), "footnote": data.text() })
+}
+
+fn fit_pair(data: &mut Data) -> Value {
+    json!({
+        "name": data.text(),
+        "block": data.rng.random_range(0..3),
+        "measured": data.value(),
+        "predicted": data.value(),
+        "remark": data.text(),
+        "tone": data.tone(),
+    })
 }
 
 #[track_caller]

@@ -79,7 +79,7 @@ fn a_prediction_rests_on_no_more_reads_than_were_simulated() {
         .edgelag("validate s.toml measured.csv --format json")
         .run();
 
-    let card: Value = serde_json::from_str(&ran.stdout()).expect("it is JSON");
+    let card = ran.json();
     let reads = card["values"][0]["predicted"]["n"].as_u64();
     assert!(reads.is_some_and(|n| (100..27_000).contains(&n)), "{card}");
 }

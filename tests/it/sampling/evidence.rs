@@ -1,7 +1,6 @@
 //! What the results of a sample claim to know, and what the commands say about it.
 
 use indoc::indoc;
-use serde_json::Value;
 
 use crate::answers::{answer_to, stored_answer};
 use crate::edgelag::{Folder, SMALL};
@@ -83,7 +82,7 @@ fn all_formats_say_what_was_sampled() {
     assert!(sample.starts_with(|c: char| c.is_ascii_digit()), "{line}");
     assert_eq!(error, "the intervals include the sampling error");
 
-    let document: Value = serde_json::from_str(&ran.stdout()).unwrap();
+    let document = ran.json();
     assert_eq!(document["sample"], line);
     assert!(answer.to_markdown("", &[]).contains(error));
     let page = page::words(&folder.text("out/report.html"));

@@ -1,12 +1,11 @@
 //! The replay of a session, which explains its stale reads, gives the same answers.
 
-use edgelag_world::record_trial;
 use indoc::indoc;
 use serde_json::Value;
 
 use super::SCENARIO;
 use super::server::{Server, json};
-use crate::lab::load_with_file;
+use crate::lab::{first_history, load_with_file};
 
 /// Many simulated clients, which read the keys that were put.
 fn busy_scenario() -> String {
@@ -37,8 +36,7 @@ fn busy_session(options: &str) -> Server {
 /// The operations of the clients `users` in Paris, the first location, as texts.
 fn users_in_paris(text: &str, trace: &str) -> Vec<String> {
     let case = &load_with_file(text, trace).cases[0];
-    let (_, history) = record_trial(case, 0).unwrap();
-    history
+    first_history(case)
         .records
         .iter()
         .filter(|record| case.populations[record.client.population].name == "users")

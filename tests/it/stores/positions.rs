@@ -4,11 +4,11 @@ use std::ops::Range;
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::Case;
-use edgelag_world::{Record, record_trial};
+use edgelag_world::Record;
 
 use crate::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
 use crate::generator::{Feature, READS_AND_WRITES, Sample, Scenarios};
-use crate::lab::{agrees, agrees_within, load, run, trial};
+use crate::lab::{agrees, agrees_within, first_history, load, run, trial};
 use crate::scenario_text::{ScenarioText, scenario};
 
 const LAGGING: &str = "primary-backup = { primary = 'a', fan_out = 'log', lag = '1s'";
@@ -39,7 +39,7 @@ fn with_tokens(text: ScenarioText, at: &str) -> ScenarioText {
 
 /// The operations of the first trial.
 fn operations(case: &Case) -> Vec<Record> {
-    let (_, history) = record_trial(case, 0).expect("it exceeds no limit");
+    let history = first_history(case);
     history.records
 }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::edgelag::Folder;
 use crate::generator::{Feature, READS_AND_WRITES, Scenarios};
-use crate::lab::{agrees_within, count_stale, load, reads, run, trial};
+use crate::lab::{agrees_within, count_stale, first_history, load, reads, run, trial};
 use crate::why::exported::{Row, rows};
 
 /// The output of a command for a scenario, on one line.
@@ -295,7 +295,7 @@ const OVERWRITING: &str = indoc! {"
 fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
     for (overwrites, has_any) in [("overwrites = true", true), ("overwrites = false", false)] {
         let scenario = load(&OVERWRITING.replace("overwrites = true", overwrites));
-        let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+        let history = first_history(&scenario.cases[0]);
         let all = rows(&scenario.cases[0], &history, WriteEnd::Commit);
 
         let mut overwritten = 0;
@@ -344,7 +344,7 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
         at = '0s'
         for = '60s'
     "};
-    let (_, history) = record_trial(&load(text).cases[0], 0).expect("nothing waits");
+    let history = first_history(&load(text).cases[0]);
 
     let has = |cause| history.records.iter().any(|read| read.cause == Some(cause));
     assert!(has(Cause::ChangeStream) && !has(Cause::Overwritten));

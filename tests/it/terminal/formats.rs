@@ -166,7 +166,7 @@ fn json_results_match_the_published_schema() {
             .edgelag(&format!("{args} --format json"))
             .run()
             .exits(code);
-        let results: Value = serde_json::from_str(&ran.stdout()).unwrap();
+        let results = ran.json();
         assert_eq!(results["version"], 2);
         assert!(
             results.get(field).is_some() && results["estimates"].as_array().unwrap().len() > 50,

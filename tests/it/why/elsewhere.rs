@@ -3,6 +3,7 @@
 use indoc::formatdoc;
 use serde_json::Value;
 
+use super::known::{MILLISECOND, SECOND, instant};
 use crate::edgelag::Folder;
 use crate::report::pictures::words;
 
@@ -48,16 +49,28 @@ at = "12s"
 for = "5s"
 "#;
 
-const MILLIS: u64 = 1_000_000;
-const SECOND: u64 = 1_000 * MILLIS;
-
-fn instant(nanos: u64) -> String {
-    let millis = (nanos + 500_000) / MILLIS;
-    format!("{}.{:03} s", millis / 1_000, millis % 1_000)
+/// An operation in the history. Times are in nanoseconds.
+#[derive(Debug, PartialEq)]
+struct Operation {
+    start: u64,
+    end: u64,
+    /// `None` if it has failed.
+    version: Option<u64>,
 }
 
-/// An operation of a client in the history: start, end, and the returned version, if any.
-fn operation(folder: &Folder, client: &str) -> (u64, u64, Option<u64>) {
+impl Operation {
+    fn taking(millis: u64, start: u64, version: Option<u64>) -> Operation {
+        let end = start + millis * MILLISECOND;
+        Operation {
+            start,
+            end,
+            version,
+        }
+    }
+}
+
+/// The first operation of a client.
+fn operation(folder: &Folder, client: &str) -> Operation {
     let history = folder
         .edgelag("history export hand.toml")
         .run()
@@ -68,55 +81,82 @@ fn operation(folder: &Folder, client: &str) -> (u64, u64, Option<u64>) {
         .find(|line| line.starts_with(client))
         .unwrap();
     let cells: Vec<&str> = line.split(',').collect();
-    (
-        cells[4].parse().unwrap(),
-        cells[5].parse().unwrap(),
-        cells[7].parse().ok(),
-    )
+    Operation {
+        start: cells[4].parse().unwrap(),
+        end: cells[5].parse().unwrap(),
+        version: cells[7].parse().ok(),
+    }
 }
 
 /// Start times of the readers in SIN (p) and FRA (f) and of the writer (w), chosen so that the
 /// following holds. FRA's cache is filled at f + 100 ms with the state of the replica at f + 50 ms,
 /// before the write arrives there at w + 50 ms, and uses the entry until f + 11.6 s. The fourth
 /// read in SIN begins at r = p + 12 s, after the write and during the fault; the next one at p +
-/// 16 s does not meet the fault. At r the entry in SIN has expired.
+/// 16 s does not meet the fault. At r the entry in SIN has expired. Returns r.
 fn read_in_sin(folder: &Folder) -> u64 {
-    let [p, f, w] =
-        ["reader/SIN/0", "reader/FRA/0", "writer/GRU/0"].map(|client| operation(folder, client).0);
-    assert!(p > SECOND && f > p + 650 * MILLIS && f < 4 * SECOND);
-    assert!(w > f && w + 50 * MILLIS < p + 12 * SECOND);
-    p + 12 * SECOND
+    let first_in_sin = operation(folder, "reader/SIN/0").start;
+    let first_in_fra = operation(folder, "reader/FRA/0").start;
+    let write = operation(folder, "writer/GRU/0").start;
+    let read = first_in_sin + 12 * SECOND;
+
+    assert!(first_in_sin > SECOND);
+    assert!(first_in_sin + 650 * MILLISECOND < first_in_fra && first_in_fra < 4 * SECOND);
+    assert!(first_in_fra < write && write + 50 * MILLISECOND < read);
+    read
 }
 
-/// The complete explanation of the read in SIN: table, chart and JSON.
-fn explain(folder: &Folder, read: u64) -> (Vec<String>, String, Value) {
-    let command = format!("why hand.toml --location SIN --at {read}ns");
-    folder.edgelag(&command).run().exits(0);
-    let table = folder.text("results/hand/why.csv");
-    let rows = csv::Reader::from_reader(table.as_bytes()).into_records();
-    let lines = rows.map(|row| row.unwrap()[5].to_owned()).collect();
-    let page = folder.text("results/hand/report.html");
-    assert!(page.contains("served in FRA"));
-
-    let json = folder
-        .edgelag(&format!("{command} --format json"))
-        .run()
-        .exits(0)
-        .stdout();
-    let all: Value = serde_json::from_str(&json).unwrap();
-    (
-        lines,
-        folder.text("results/hand/why-1.svg"),
-        all["reads"][0].clone(),
-    )
+/// The explanation of the read in SIN in all its forms.
+struct Explanation {
+    sentences: Vec<String>,
+    chart: String,
+    json: Value,
 }
 
-#[track_caller]
-fn says(lines: &[String], wanted: &str) {
-    assert!(
-        lines.iter().any(|line| line.contains(wanted)),
-        "no `{wanted}` in {lines:#?}"
-    );
+impl Explanation {
+    /// Explains the read that begins at this time. It is stale, and served in FRA.
+    #[track_caller]
+    fn of(folder: &Folder, read: u64) -> Explanation {
+        let command = format!("why hand.toml --location SIN --at {read}ns");
+        folder.edgelag(&command).run().exits(0);
+        let page = folder.text("results/hand/report.html");
+        assert!(page.contains("served in FRA"));
+
+        let table = folder.table("results/hand/why.csv");
+        let sentences: Vec<String> = table.iter().map(|row| row["sentence"].clone()).collect();
+        let heading = format!(
+            "SIN, served in FRA, at {}, key 0: version 0 instead of version 1, 1 version behind",
+            instant(read)
+        );
+        assert!(sentences[0].contains(&heading), "{sentences:#?}");
+
+        let output = folder
+            .edgelag(&format!("{command} --format json"))
+            .run()
+            .exits(0)
+            .json();
+        let json = output["reads"][0].clone();
+        assert_eq!(json["location"], "SIN");
+        assert_eq!(json["served_at"], "FRA");
+
+        let chart = words(&folder.text("results/hand/why-1.svg"));
+        Explanation {
+            sentences,
+            chart,
+            json,
+        }
+    }
+
+    #[track_caller]
+    fn says(&self, wanted: &str) {
+        let sentences = &self.sentences;
+        let is_said = sentences.iter().any(|sentence| sentence.contains(wanted));
+        assert!(is_said, "no `{wanted}` in {sentences:#?}");
+    }
+
+    #[track_caller]
+    fn shows(&self, wanted: &str) {
+        assert!(self.chart.contains(wanted), "{}", self.chart);
+    }
 }
 
 /// The read reaches FRA at r + 50 ms, where the entry is valid until f + 11.6 s > r + 50 ms, and
@@ -126,70 +166,38 @@ fn says(lines: &[String], wanted: &str) {
 fn a_redirected_read_is_explained() {
     let folder = Folder::empty().file("hand.toml", format!("{BASE}{AWAY}"));
     let read = read_in_sin(&folder);
-    let filled = operation(&folder, "reader/FRA/0").1;
     assert_eq!(
         operation(&folder, "reader/SIN/3"),
-        (read, read + 100 * MILLIS, Some(0))
+        Operation::taking(100, read, Some(0))
     );
 
-    let (lines, svg, json) = explain(&folder, read);
-    let t = instant(read);
-    says(
-        &lines[..1],
-        &format!(
-            "SIN, served in FRA, at {t}, key 0: version 0 instead of version 1, 1 version behind"
-        ),
-    );
+    let filled = operation(&folder, "reader/FRA/0").end;
+    let [since, until] = [filled, filled + 11_500 * MILLISECOND].map(instant);
+    let [begun, came, back, next] =
+        [0, 50, 100, 4_000].map(|later| instant(read + later * MILLISECOND));
 
-    let since = instant(filled);
-    let until = instant(filled + 11_500 * MILLIS);
-    says(
-        &lines,
-        &format!("The edge cache in FRA stored version 0 at {since}, valid until {until}."),
-    );
+    let explanation = Explanation::of(&folder, read);
+    explanation.says(&format!(
+        "The edge cache in FRA stored version 0 at {since}, valid until {until}."
+    ));
+    explanation.says(&format!(
+        "The caches in SIN had been down since 12.000 s (fault `outage`), so the read was routed \
+         to FRA, where it arrived at {came}."
+    ));
+    explanation.says(&format!(
+        "The read in SIN began at {begun} and was answered by the edge cache in FRA; the answer \
+         arrived at {back}."
+    ));
+    explanation.says(&format!("version 1 or newer began at {next}, 4 s after"));
+    explanation.says("(--set 'fault={}').");
+    explanation.shows("An outage redirects the read to Frankfurt.");
 
-    let came = instant(read + 50 * MILLIS);
-    says(
-        &lines,
-        &format!(
-            "The caches in SIN had been down since 12.000 s (fault `outage`), so the read was \
-             routed to FRA, where it arrived at {came}."
-        ),
-    );
-
-    let back = instant(read + 100 * MILLIS);
-    says(
-        &lines,
-        &format!(
-            "The read in SIN began at {t} and was answered by the edge cache in FRA; the answer \
-             arrived at {back}."
-        ),
-    );
-    says(
-        &lines,
-        &format!(
-            "version 1 or newer began at {}, 4 s after",
-            instant(read + 4 * SECOND)
-        ),
-    );
-    says(&lines, "(--set 'fault={}').");
-
-    assert!(
-        words(&svg).contains("An outage redirects the read to Frankfurt."),
-        "{svg}"
-    );
-    assert_eq!(json["served_at"], "FRA");
-    assert_eq!(json["location"], "SIN");
-
-    let detour = &json["detours"][0];
-    assert_eq!(
-        (&detour["why"], &detour["fault"], &detour["down_since_ns"]),
-        (&"down".into(), &"outage".into(), &(12 * SECOND).into())
-    );
-    assert_eq!(
-        (&detour["sent_ns"], &detour["came_ns"]),
-        (&read.into(), &(read + 50 * MILLIS).into())
-    );
+    let detour = &explanation.json["detours"][0];
+    assert_eq!(detour["why"], "down");
+    assert_eq!(detour["fault"], "outage");
+    assert_eq!(detour["down_since_ns"], 12 * SECOND);
+    assert_eq!(detour["sent_ns"], read);
+    assert_eq!(detour["came_ns"], read + 50 * MILLISECOND);
 }
 
 /// The hedged read is sent at r + 200 ms, reaches FRA at r + 250 ms, before f + 11.6 s, and returns
@@ -201,41 +209,23 @@ fn a_hedged_read_is_explained() {
     let read = read_in_sin(&folder);
     assert_eq!(
         operation(&folder, "reader/SIN/3"),
-        (read, read + 300 * MILLIS, Some(0))
+        Operation::taking(300, read, Some(0))
     );
+    let [begun, sent, came, back] =
+        [0, 200, 250, 300].map(|later| instant(read + later * MILLISECOND));
 
-    let (lines, svg, json) = explain(&folder, read);
-    let [t, sent, came, back] = [0, 200, 250, 300].map(|later| instant(read + later * MILLIS));
-    says(
-        &lines[..1],
-        &format!(
-            "SIN, served in FRA, at {t}, key 0: version 0 instead of version 1, 1 version behind"
-        ),
-    );
-    says(
-        &lines,
-        &format!(
-            "The read had no answer by {sent}, so the client in SIN sent a hedged read to FRA. \
-             It arrived at {came} and was answered first."
-        ),
-    );
-    says(
-        &lines,
-        &format!(
-            "The read in SIN began at {t} and was answered by the edge cache in FRA; the answer \
-             arrived at {back}."
-        ),
-    );
-    says(&lines, "(--set 'client.reader={");
-
-    assert!(
-        words(&svg).contains("Its hedged read to Frankfurt is answered first."),
-        "{svg}"
-    );
-    assert_eq!(
-        (&json["served_at"], &json["detours"][0]["why"]),
-        (&"FRA".into(), &"hedged".into())
-    );
+    let explanation = Explanation::of(&folder, read);
+    explanation.says(&format!(
+        "The read had no answer by {sent}, so the client in SIN sent a hedged read to FRA. It \
+         arrived at {came} and was answered first."
+    ));
+    explanation.says(&format!(
+        "The read in SIN began at {begun} and was answered by the edge cache in FRA; the answer \
+         arrived at {back}."
+    ));
+    explanation.says("(--set 'client.reader={");
+    explanation.shows("Its hedged read to Frankfurt is answered first.");
+    assert_eq!(explanation.json["detours"][0]["why"], "hedged");
 }
 
 /// Additional faults between SIN and FRA from 10 s to 19 s. A link that is slower by 30 ms delays
@@ -244,29 +234,17 @@ fn a_hedged_read_is_explained() {
 /// replica: 100 ms more.
 #[test]
 fn redirected_reads_are_subject_to_link_faults() {
-    for (fault, later, version) in [
-        (
-            r#"what.link-slow = { from = "SIN", to = "FRA", added = "30ms" }"#,
-            160,
-            Some(0),
-        ),
-        (
-            r#"what.link-lossy = { from = "SIN", to = "FRA", one_way = true, share = 1 }"#,
-            5_000,
-            None,
-        ),
-        (
-            "what.link-down = { from = \"FRA\", to = \"SIN\", one_way = true }\n\
-             noticed_after = \"5s\"",
-            5_000,
-            None,
-        ),
-        (
-            "what.link-down = { from = \"FRA\", to = \"SIN\", one_way = true }\n\
-             noticed_after = \"1s\"",
-            200,
-            Some(1),
-        ),
+    let slow = "what.link-slow = { from = 'SIN', to = 'FRA', added = '30ms' }";
+    let lossy = "what.link-lossy = { from = 'SIN', to = 'FRA', one_way = true, share = 1 }";
+    let down = "what.link-down = { from = 'FRA', to = 'SIN', one_way = true }";
+    let unnoticed = format!("{down}\nnoticed_after = '5s'");
+    let noticed = format!("{down}\nnoticed_after = '1s'");
+
+    for (fault, millis, version) in [
+        (slow, 160, Some(0)),
+        (lossy, 5_000, None),
+        (&unnoticed, 5_000, None),
+        (&noticed, 200, Some(1)),
     ] {
         let text = formatdoc! {r#"
             {BASE}{AWAY}[fault.link]
@@ -278,7 +256,7 @@ fn redirected_reads_are_subject_to_link_faults() {
         let read = read_in_sin(&folder);
         assert_eq!(
             operation(&folder, "reader/SIN/3"),
-            (read, read + later * MILLIS, version),
+            Operation::taking(millis, read, version),
             "{fault}"
         );
     }

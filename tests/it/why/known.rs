@@ -27,14 +27,14 @@ arrivals.every = "4s"
 "#;
 
 // Times are in nanoseconds.
-const MILLISECOND: u64 = 1_000_000;
-const SECOND: u64 = 1_000 * MILLISECOND;
+pub(super) const MILLISECOND: u64 = 1_000_000;
+pub(super) const SECOND: u64 = 1_000 * MILLISECOND;
 
 const WRITER: &str = "writer/IAD/0";
 const READER: &str = "reader/SIN/0";
 
 /// A time as explanations write it.
-fn instant(nanos: u64) -> String {
+pub(super) fn instant(nanos: u64) -> String {
     let millis = (nanos + MILLISECOND / 2) / MILLISECOND;
     format!("{}.{:03} s", millis / 1_000, millis % 1_000)
 }

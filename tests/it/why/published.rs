@@ -11,10 +11,10 @@ use edgelag_experiment::why;
 use edgelag_experiment::why::{Explanation, ReadSelector, Selection, TrialContext};
 use edgelag_report::WriteEnd;
 use edgelag_report::why::Why;
-use edgelag_world::{History, record_trial};
+use edgelag_world::History;
 
 use super::exported::{Row, ZERO, rows};
-use crate::lab::load_with;
+use crate::lab::{first_history, load_with};
 use crate::repository::root;
 
 fn text(scenario: &str) -> String {
@@ -283,7 +283,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
 
     let mut with_stale_reads = 0;
     for (position, case) in scenario.cases.iter().enumerate() {
-        let (_, history) = record_trial(case, 0).expect("nothing waits");
+        let history = first_history(case);
         let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else {
             continue;
         };

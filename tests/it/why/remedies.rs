@@ -20,7 +20,7 @@ impl Remedies {
     fn with_options(folder: &Folder, options: &str) -> Remedies {
         let command = format!("why s.toml --format json {options}");
         let ran = folder.edgelag(command.trim_end()).run().exits(0);
-        let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
+        let json = ran.json();
         Remedies(json["remedies"].clone())
     }
 
