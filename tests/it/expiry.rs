@@ -1,7 +1,5 @@
 //! Values that expire, by hand and under every replication policy.
 
-use std::fmt::Write;
-
 use edgelag_world::{Outcome, Record};
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -22,67 +20,73 @@ namespace.kv = { keys.count = 1, replicas = ["IAD"], replication.quorum = { r = 
 client.users = { at = ["FRA", "SIN", "GRU"], namespace = "kv", expires = "30s", trace = { file = "t.csv", start = "0" } }
 "#;
 
+/// What a read returns. Nothing for a write.
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Found {
+    Nothing,
+    Value,
+    NotFound,
+    StaleValue,
+    StaleNotFound,
+}
+
+impl Found {
+    fn by(record: &Record) -> Found {
+        match (record.outcome, record.version.is_absent()) {
+            (Outcome::Write { .. }, _) => Found::Nothing,
+            (Outcome::Read { behind: 0, .. }, true) => Found::NotFound,
+            (Outcome::Read { behind: 0, .. }, false) => Found::Value,
+            (Outcome::Read { .. }, true) => Found::StaleNotFound,
+            (Outcome::Read { .. }, false) => Found::StaleValue,
+        }
+    }
+}
+
 /// By hand: the replica accepts the write of 20 s at 20.05 s, so its value expires at 25.05 s. A
 /// miss takes 100 ms and reads the replica after 50 ms; a hit takes no time.
-const ROWS: [(&str, &str, &str, &str); 12] = [
-    ("20,SIN,set", "5", "", ""),
-    // Stored at 24.95 s, until 34.95 s.
-    ("24.85,FRA,get", "", "value", "value"),
-    ("25.04,FRA,get", "", "value", "value"),
-    // The replica is read at 25.049 s, but the answer arrives after the expiry. Stored until
-    // 35.099 s.
-    ("24.999,SIN,get", "", "not found", "value"),
-    ("25.05,FRA,get", "", "not found", "stale value"),
-    // The replica is read just when the value expires.
-    ("25,GRU,get", "", "not found", "not found"),
-    ("34.94,FRA,get", "", "not found", "stale value"),
-    ("34.95,FRA,get", "", "not found", "not found"),
-    // Without a time in its row, the value lives for 30 s, as the clients want: until 70.05 s.
-    ("40,SIN,set", "0", "", ""),
-    ("69.9,FRA,get", "", "value", "value"),
-    ("70.05,FRA,get", "", "not found", "stale value"),
-    // A delete does not expire.
-    ("71,SIN,del", "3", "", ""),
-];
-
 #[test]
 fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
-    let mut rows = ROWS;
-    let time = |row: &str| {
-        row.split(',')
-            .next()
-            .expect("a time")
-            .parse::<f64>()
-            .expect("a number")
-    };
+    use Found::{NotFound, Nothing, StaleValue, Value};
 
-    rows.sort_by(|a, b| time(a.0).total_cmp(&time(b.0)));
+    // Each row, and its result if caches respect the expiry and if they serve expired values.
+    let rows = [
+        ("20,SIN,set,a,5", Nothing, Nothing),
+        // Stored at 24.95 s, until 34.95 s.
+        ("24.85,FRA,get,a,", Value, Value),
+        // The replica is read at 25.049 s, but the answer arrives after the expiry. Stored until
+        // 35.099 s.
+        ("24.999,SIN,get,a,", NotFound, Value),
+        // The replica is read just when the value expires.
+        ("25,GRU,get,a,", NotFound, NotFound),
+        ("25.04,FRA,get,a,", Value, Value),
+        ("25.05,FRA,get,a,", NotFound, StaleValue),
+        ("34.94,FRA,get,a,", NotFound, StaleValue),
+        ("34.95,FRA,get,a,", NotFound, NotFound),
+        // Without a time in its row, the value lives for 30 s, as the clients want: until 70.05 s.
+        ("40,SIN,set,a,0", Nothing, Nothing),
+        ("69.9,FRA,get,a,", Value, Value),
+        ("70.05,FRA,get,a,", NotFound, StaleValue),
+        // A delete does not expire.
+        ("71,SIN,del,a,3", Nothing, Nothing),
+    ];
     let mut trace = "time,location,operation,key,expires\n".to_owned();
-    for (row, expires, ..) in &rows {
-        writeln!(trace, "{row},a,{expires}").expect("a text");
+    for (row, ..) in rows {
+        trace += &format!("{row}\n");
     }
 
     for serves_expired in [false, true] {
-        let text = WORLD.replace(
-            "cache.edge",
-            &format!("cache.serves_expired = {serves_expired}, cache.edge"),
-        );
+        let caches = format!("cache.serves_expired = {serves_expired}, cache.edge");
+        let text = WORLD.replace("cache.edge", &caches);
         let history = first_history(&load_with_file(&text, &trace).cases[0]);
         assert_eq!(history.records.len(), rows.len());
 
-        for (record, (row, _, known, unknown)) in history.records.iter().zip(&rows) {
-            let found = match (record.outcome, record.version.is_absent()) {
-                (Outcome::Write { .. }, _) => "",
-                (Outcome::Read { behind: 0, .. }, true) => "not found",
-                (Outcome::Read { behind: 0, .. }, false) => "value",
-                (Outcome::Read { .. }, true) => "stale not found",
-                (Outcome::Read { .. }, false) => "stale value",
+        for (record, (row, if_respected, if_served)) in history.records.iter().zip(rows) {
+            let expected = if serves_expired {
+                if_served
+            } else {
+                if_respected
             };
-            assert_eq!(
-                found,
-                *if serves_expired { unknown } else { known },
-                "{row} {serves_expired}"
-            );
+            assert_eq!(Found::by(record), expected, "{row} {serves_expired}");
         }
     }
 }

@@ -219,6 +219,16 @@ impl Finding {
         self.figure("read", metric, stat)
     }
 
+    /// Asserts that a statistic of the reads [`agrees`] with its expected value.
+    #[track_caller]
+    pub(crate) fn assert_reads(&self, metric: &str, stat: &str, expected: f64) {
+        agrees(
+            &format!("{metric} {stat}"),
+            self.read(metric, stat),
+            expected,
+        );
+    }
+
     pub(crate) fn write(&self, metric: &str, stat: &str) -> Estimate {
         self.figure("write", metric, stat)
     }

@@ -2,29 +2,15 @@
 
 mod refused;
 
-use edgelag_core::case::{MetricName, Stat};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
-use edgelag_experiment::{self as experiment, Row, RunError};
+use edgelag_experiment::{self as experiment, RunError};
 use edgelag_world::Execution;
 
 use crate::generator::part::fields;
 use crate::generator::{Feature, Scenarios, policy};
-use crate::lab::{load, metric_named, rows, trial};
+use crate::lab::{load, metric_named, rows, run, trial};
 use crate::scenario_text::scenario;
-
-#[track_caller]
-fn value(rows: &[Row], metric: &str, stat: &str) -> f64 {
-    let found = rows.iter().find(|row| {
-        row.location().is_some()
-            && row.metric() == metric_named(metric)
-            && row.stat().name() == stat
-    });
-    found
-        .unwrap_or_else(|| panic!("no row {metric} {stat}"))
-        .estimate
-        .value
-}
 
 /// Completed and failed operations by kind.
 fn ended(trial: &Observations) -> [u64; 5] {
@@ -143,31 +129,28 @@ fn waits_grow_at_an_overloaded_server() {
             "at = 'here', service.replica_read = '4ms', bandwidth = '1MB/s'",
         );
 
-    let rows = rows(&text.text());
-    let begun = rows
-        .iter()
-        .find(|row| row.location().is_none() && row.metric() == MetricName::Operations);
-    let n = begun.expect("there are reads").estimate.n as f64 / 2.0;
-    let near = |found: f64, expected: f64| {
-        assert!(
-            (found / expected - 1.0).abs() < 1e-3,
-            "{found} for {expected}"
-        );
-    };
-    near(value(&rows, "queue_wait", "mean"), 0.002 * (n - 1.0) / 2.0);
+    let found = run(&text.text());
+    let reads_per_trial = found.read("operations", "rate").n as f64 / 2.0;
+    let mean_wait = 0.002 * (reads_per_trial - 1.0) / 2.0;
 
-    // All of the time except up to 2 ms before the first arrival.
-    assert!((0.99..=1.0).contains(&value(&rows, "utilisation", "rate")));
-    let latency = rows.iter().find(|row| {
-        row.location().is_none() && row.metric() == MetricName::Latency && row.stat() == Stat::Mean
-    });
-    near(
-        latency.expect("there are reads").estimate.value,
-        0.002 * (n - 1.0) / 2.0 + 0.005,
+    let wait = found.site("here", "queue_wait", "mean").value;
+    assert!(
+        (wait / mean_wait - 1.0).abs() < 1e-3,
+        "{wait} for {mean_wait}"
+    );
+    let latency = found.read("latency", "mean").value;
+    assert!(
+        (latency / (mean_wait + 0.005) - 1.0).abs() < 1e-3,
+        "{latency}"
     );
 
+    // All of the time except up to 2 ms before the first arrival.
+    let utilisation = found.site("here", "utilisation", "rate").value;
+    assert!((0.99..=1.0).contains(&utilisation), "{utilisation}");
+
     // One value every 4 ms.
-    assert!((value(&rows, "egress", "rate") / 250_000.0 - 1.0).abs() < 0.03);
+    let egress = found.site("here", "egress", "rate").value;
+    assert!((egress / 250_000.0 - 1.0).abs() < 0.03, "{egress}");
 }
 
 /// By hand: a write every 2 s, which a server stores within 1.5 s. After 0.3 s it counts as missed
@@ -217,7 +200,11 @@ fn retries_without_a_budget_sustain_an_overload() {
             )
             .table("site.store", "at = 'here', service.replica_read = '1ms'");
         let text = if is_down { text.with(OUTAGE) } else { text };
-        value(&rows(&text.text()), "availability", "rate")
+        let rows = rows(&text.text());
+        let at_location = rows
+            .iter()
+            .find(|row| row.location().is_some() && row.metric() == metric_named("availability"));
+        at_location.expect("reads may fail").estimate.value
     };
 
     assert!(availability("", false) > 0.9999);
@@ -240,15 +227,10 @@ fn a_run_away_queue_is_stopped() {
         .table("limits", "waiting = 1000");
 
     let scenario = load(&text.text());
-    let warning = "offered load exceeds capacity: the load on the servers of FRA is 2.00; the queue grows without bound";
-    assert!(
-        scenario
-            .warnings()
-            .iter()
-            .any(|reported| reported == warning),
-        "{:?}",
-        scenario.warnings()
-    );
+    let warning = "offered load exceeds capacity: the load on the servers of FRA is 2.00; the \
+                   queue grows without bound";
+    let warnings = scenario.warnings();
+    assert!(warnings.contains(&warning.to_owned()), "{warnings:?}");
 
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
     let Err(RunError::Overrun(overrun)) = outcomes else {
@@ -289,36 +271,30 @@ fn a_site_that_goes_down_loses_its_queue() {
 /// The first write of a key reaches only one replica or none. Anti-entropy still terminates.
 #[test]
 fn anti_entropy_ends_if_no_replica_has_a_write() {
-    let text = |replication: &str, fault: &str| {
-        scenario()
+    for (replication, fault) in [
+        (
+            "gossip = { every = '500ms' }",
+            "site-down = { at = 'FRA', disk = 'lost' }",
+        ),
+        (
+            "quorum = { r = 2, w = 2, coordinator = 'local', anti_entropy.every = '2s' }",
+            "cut-off.at = ['SIN']",
+        ),
+    ] {
+        let clients = "arrivals.poisson = '20/s', mix = { read = 0.5, write = 0.5 }";
+        let text = scenario()
             .trials(1)
             .times("0s", "10s")
             .network("rtt.constant = '50ms'")
             .keys("count = 100")
             .replicas("FRA NRT IAD", replication)
-            .clients(
-                "users",
-                "FRA NRT IAD SIN",
-                "arrivals.poisson = '20/s', mix = { read = 0.5, write = 0.5 }",
-            )
+            .clients("users", "FRA NRT IAD SIN", clients)
             .table(
                 "fault.harm",
                 &format!("what.{fault}, at = '5s', for = '1s'"),
-            )
-            .text()
-    };
+            );
 
-    for (replication, fault) in [
-        (
-            r#"gossip = { every = "500ms" }"#,
-            r#"site-down = { at = "FRA", disk = "lost" }"#,
-        ),
-        (
-            r#"quorum = { r = 2, w = 2, coordinator = "local", anti_entropy.every = "2s" }"#,
-            r#"cut-off.at = ["SIN"]"#,
-        ),
-    ] {
-        let trial = trial(&text(replication, fault));
+        let trial = trial(&text.text());
         let ended: u64 = ended(&trial).iter().sum();
         assert!(ended > 500, "about 800 began");
     }

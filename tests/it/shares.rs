@@ -33,14 +33,14 @@ fn assert_shares_are_shares(text: &str) -> usize {
     for (table, column, is_share) in TABLES {
         for row in tables.all(table) {
             let value = row.number(column);
-            let place = || format!("{table}: {row:?} in\n{text}");
-            let interval = match row.text("ci_lo") {
+            let (low, high) = match row.text("ci_lo") {
                 "" => (value, value),
                 _ => (row.number("ci_lo"), row.number("ci_hi")),
             };
-            assert!(interval.0 <= value && value <= interval.1, "{}", place());
+
+            assert!(low <= value && value <= high, "{table}: {row:?} in\n{text}");
             if is_share(&row) {
-                assert!(interval.0 >= 0.0 && interval.1 <= 1.0, "{}", place());
+                assert!(low >= 0.0 && high <= 1.0, "{table}: {row:?} in\n{text}");
                 shares += 1;
             }
         }

@@ -1,13 +1,14 @@
 //! Uncertain numbers: `{ low = …, mid = …, high = … }`.
 
-use crate::edgelag::{Folder, SMALL};
-use crate::lab::{self, count_stale, load, load_with, measure, run, try_load};
-use crate::scenario_text::{ScenarioText, scenario};
-use crate::snapshot::{Transcript, assert_text, stored};
 use edgelag_core::case::MetricName;
 use edgelag_experiment as experiment;
 use edgelag_world::Execution;
 use snapbox::str;
+
+use crate::edgelag::{Folder, SMALL};
+use crate::lab::{self, count_stale, load, load_with, measure, run, try_load};
+use crate::scenario_text::{ScenarioText, scenario};
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Reads through a cache with a TTL of 1 s, and instant fetches.
 fn with_writes(rate: &str) -> ScenarioText {
@@ -30,9 +31,9 @@ fn with_writes(rate: &str) -> ScenarioText {
 
 const RATE: &str = "{ low = '0.5/s', mid = '60/min', high = '4/s' }";
 
-/// With writes at rate μ, a share of 20(1 − (1 − exp(−μ))/μ)/21 of the reads is stale (closed form
-/// B1). Its mean and standard deviation, integrated numerically over the law of μ, are 0.4366 and
-/// 0.1910; at the middle it is 0.350.
+/// With writes at rate μ, a share of 20(1 − (1 − exp(−μ))/μ)/21 of the reads is stale
+/// (`closed_forms/staleness.rs`). Its mean and standard deviation, integrated numerically over the
+/// law of μ, are 0.4366 and 0.1910; at the middle it is 0.350.
 #[test]
 fn stale_reads_vary_as_the_write_rate_implies() {
     let found = run(&with_writes(RATE).text());
@@ -55,7 +56,7 @@ fn stale_reads_vary_as_the_write_rate_implies() {
     );
 }
 
-/// With reads at rate λ, a share of λ exp(−1)/(1 + λ) is stale (closed form B1 with a TTL of 1 s
+/// With reads at rate λ, a share of λ exp(−1)/(1 + λ) is stale (the same formula with a TTL of 1 s
 /// and one write per second). In the middles of 20 equal parts of the law of λ, this is 0.2449 on
 /// average, and from 0.0876 to 0.3494 without the two lowest and highest. Over all reads it is
 /// 0.332, because most of them are in futures with much traffic.
@@ -73,13 +74,15 @@ fn futures_count_equally_whatever_their_traffic() {
         .iter()
         .find(|it| it.row.metric() == MetricName::StaleRate)
         .unwrap();
-    let found = [stale.row.estimate.value, stale.range.0, stale.range.1];
-    let is_close = |(found, expected): (&f64, f64)| (found - expected).abs() < 0.015;
 
-    assert!(
-        found.iter().zip([0.2449, 0.0876, 0.3494]).all(is_close),
-        "{found:?}"
-    );
+    let (low, high) = stale.range;
+    for (found, expected) in [
+        (stale.row.estimate.value, 0.2449),
+        (low, 0.0876),
+        (high, 0.3494),
+    ] {
+        assert!((found - expected).abs() < 0.015, "{found} for {expected}");
+    }
 }
 
 /// The start of a fault in ten futures: twice `low`, twice `high`, and six values in between.
@@ -125,13 +128,8 @@ fn the_variance_is_attributed_to_the_inputs() {
         panic!("{reads:?}")
     };
 
-    assert_eq!(
-        [&**most, &**some],
-        [
-            "client.most.arrivals.poisson",
-            "client.some.arrivals.poisson"
-        ]
-    );
+    assert_eq!(most, "client.most.arrivals.poisson");
+    assert_eq!(some, "client.some.arrivals.poisson");
     assert!(
         (large - 0.8).abs() < 0.05 && (small - 0.2).abs() < 0.05,
         "{large} {small}"
@@ -143,18 +141,14 @@ fn the_variance_is_attributed_to_the_inputs() {
 /// 0.1)/0.4 = 11.667 ms, 20 ms, and 28.333 ms.
 #[test]
 fn values_come_from_equal_parts_of_the_law() {
-    let text = with_writes("'1/s'")
-        .trials(3)
-        .text()
-        .replace("rtt.constant = '0s'", "rtt.constant = RTT");
-    let scenario = load(&text.replace("RTT", "{ low = '10ms', mid = '0.02s', high = '30ms' }"));
+    let round_trip = "rtt.constant = { low = '10ms', mid = '0.02s', high = '30ms' }";
+    let scenario = load(&with_writes("'1/s'").trials(3).network(round_trip).text());
+
     let mut drawn = scenario.cases[0].uncertainty.inputs[0].numbers.clone();
     drawn.sort_by(f64::total_cmp);
-    let is_close = |(found, millis): (&f64, f64)| (found * 1e3 - millis).abs() < 0.001;
-    assert!(
-        drawn.iter().zip([11.667, 20.0, 28.333]).all(is_close),
-        "{drawn:?}"
-    );
+    for (seconds, millis) in drawn.iter().zip([11.667, 20.0, 28.333]) {
+        assert!((seconds * 1e3 - millis).abs() < 0.001, "{drawn:?}");
+    }
 }
 
 /// Each trial is that of a scenario in which its values are certain, in both executions and for any
@@ -187,43 +181,35 @@ fn a_future_is_a_scenario_with_certain_numbers() {
     }
 }
 
+/// The write rates of ten trials, for each case of a scenario with these settings.
+fn drawn_write_rates(settings: &[&str]) -> Vec<Vec<f64>> {
+    let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
+    let scenario = load_with(&with_writes(RATE).trials(10).text(), &settings);
+
+    let mut rates = Vec::new();
+    for case in &scenario.cases {
+        let inputs = &case.uncertainty.inputs;
+        let of_writers = inputs.iter().find(|input| input.path.contains("writers"));
+        rates.push(of_writers.unwrap().numbers.clone());
+    }
+    rates
+}
+
 /// All cases have the same futures, and another uncertain number does not change them. Ten trials
 /// have one value from each tenth of the law: the lowest and the highest are `low` and `high`.
 #[test]
 fn cases_share_their_futures() {
-    let text = with_writes(RATE).trials(10).text();
-    let drawn = |settings: &[&str]| -> Vec<Vec<f64>> {
-        let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
-        let scenario = load_with(&text, &settings);
-        let inputs = scenario.cases.iter().map(|case| &case.uncertainty.inputs);
-        inputs
-            .map(|inputs| {
-                inputs
-                    .iter()
-                    .find(|it| it.path.contains("writers"))
-                    .unwrap()
-                    .numbers
-                    .clone()
-            })
-            .collect()
-    };
+    let alone = drawn_write_rates(&[]).remove(0);
+    let twice = vec![alone.clone(); 2];
 
-    let alone = drawn(&[]).remove(0);
-    assert_eq!(
-        drawn(&[r#"sweep."namespace.store.cache.edge.ttl"=['1s','2s']"#]),
-        [alone.clone(), alone.clone()]
-    );
-    assert_eq!(
-        drawn(&[
-            "variant.a={}",
-            r#"variant.b."namespace.store.cache.edge.ttl"='9s'"#
-        ]),
-        [alone.clone(), alone.clone()]
-    );
-    assert_eq!(
-        drawn(&["client.readers.arrivals.poisson={low='1/s',mid='2/s',high='3/s'}"])[0],
-        alone
-    );
+    let sweep = r#"sweep."namespace.store.cache.edge.ttl"=['1s','2s']"#;
+    assert_eq!(drawn_write_rates(&[sweep]), twice);
+
+    let variant = r#"variant.b."namespace.store.cache.edge.ttl"='9s'"#;
+    assert_eq!(drawn_write_rates(&["variant.a={}", variant]), twice);
+
+    let uncertain_reads = "client.readers.arrivals.poisson={low='1/s',mid='2/s',high='3/s'}";
+    assert_eq!(drawn_write_rates(&[uncertain_reads])[0], alone);
 
     let mut sorted = alone;
     sorted.sort_by(f64::total_cmp);
@@ -262,12 +248,13 @@ fn invalid_uncertain_numbers_are_errors() {
     }
 
     messages.assert_eq(stored("uncertainty/invalid_uncertain_numbers_are_errors"));
+}
 
-    let error = try_load(
-        &text.replace("trials = 100", "trials = { low = 1, mid = 2, high = 3 }"),
-        "",
-    )
-    .unwrap_err();
+#[test]
+fn the_number_of_trials_cannot_be_uncertain() {
+    let text = with_writes("'1/s'").text();
+    let uncertain = text.replace("trials = 100", "trials = { low = 1, mid = 2, high = 3 }");
+    let error = try_load(&uncertain, "").unwrap_err();
     assert_text(
         &error,
         str![[r#"

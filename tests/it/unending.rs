@@ -9,7 +9,26 @@ use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use crate::edgelag::Folder;
-use crate::lab::load;
+use crate::lab::{load, trial};
+use crate::snapshot::assert_text;
+
+/// SIN is cut off from the start for this time.
+fn cut_off(time: &str) -> String {
+    formatdoc! {"
+        [fault.cut]
+        what.cut-off.at = 'SIN'
+        at = '0s'
+        for = '{time}'
+    "}
+}
+
+/// SIN loses its disk after a second.
+const LOST_DISK: &str = indoc! {"
+    [fault.disk]
+    what.site-down = { at = 'SIN', disk = 'lost' }
+    at = '1s'
+    for = '1s'
+"};
 
 /// One location writes to three replicas.
 fn writes(policy: &str, clients: &str) -> String {
@@ -44,10 +63,7 @@ fn writes_may_come_a_century_after_the_horizon() {
         "replication.quorum = { r = 1, w = 2 }\nconflicts.clock.skew.normal = \"1ms\"",
         "replication.quorum = { r = 1, w = 2 }\nconflicts.hybrid-clock.skew.normal = \"1ms\"",
     ] {
-        let scenario = load(&writes(policy, late));
-        let outcomes =
-            experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it ends");
-        let answered = outcomes[0].trials[0].namespaces[0]
+        let answered = trial(&writes(policy, late)).namespaces[0]
             .all
             .op(OpKind::Write)
             .latency
@@ -125,82 +141,57 @@ fn endless_retries_are_an_error_that_names_their_key() {
     }
 }
 
-/// Each timer that repeats fires at least 100,000 times here, and stops a trial in every execution.
+/// Asserts that a limit of 50,000 timers stops a trial in every execution, with this advice.
+#[track_caller]
+fn assert_stopped_with(remedy: &str, system: &str, faults: &str) {
+    let scenario = load(&formatdoc! {"
+        horizon = '1000h'
+        limits.timers = 50000
+        network.rtt.constant = '20ms'
+        [namespace.kv]
+        keys.count = 1
+        replicas = ['FRA', 'IAD', 'SIN']
+        {system}
+        [client.users]
+        at = 'FRA'
+        namespace = 'kv'
+        arrivals.poisson = '1/h'
+        mix = {{ read = 1, write = 1 }}
+        {faults}
+    "});
+    let case = &scenario.cases[0];
+
+    for result in [
+        run_trial(case, 0, Execution::Direct, 2, &|_| true).map(drop),
+        run_trial(case, 0, Execution::General, 1, &|_| true).map(drop),
+        record_trial(case, 0).map(drop),
+    ] {
+        let error = result.expect_err(system).to_string();
+        assert!(error.contains(remedy), "{system}: {error}");
+    }
+}
+
+/// Each timer that repeats fires at least 100,000 times here.
 #[test]
 fn every_repeating_timer_is_limited() {
-    let cut_off = indoc! {"
-        [fault.x]
-        what.cut-off.at = 'SIN'
-        at = '0s'
-        for = '1000h'"};
-    let lost_disks = indoc! {"
-        [fault.x]
-        what.cut-off.at = 'SIN'
-        at = '0s'
-        for = '1000h'
-        [fault.y]
-        what.site-down = { at = 'SIN', disk = 'lost' }
-        at = '1s'
-        for = '1s'"};
-
-    let single = "replication.quorum = { r = 1, w = 1 }";
-    let refreshed = |tier: &str, more: &str| {
-        format!("{single}\ncache.{tier} = {{ ttl = '1h', refresh_every = '1ms'{more} }}")
-    };
-
-    for (system, faults, remedy) in [
-        (
-            "replication.quorum = { r = 1, w = 2, hints.retry = '1us' }".to_owned(),
-            cut_off,
-            "lengthen `namespace.kv.replication.quorum.hints.retry`",
-        ),
-        (
-            "replication.quorum = { r = 1, w = 2, anti_entropy.every = '1us' }".to_owned(),
-            cut_off,
-            "lengthen `namespace.kv.replication.quorum.anti_entropy.every`",
-        ),
-        (
-            "replication.gossip.every = '100ns'".to_owned(),
-            "",
-            "lengthen `namespace.kv.replication.gossip.every`",
-        ),
-        (
-            refreshed("local", ""),
-            "",
-            "lengthen `namespace.kv.cache.local.refresh_every`",
-        ),
-        (
-            refreshed("edge", ""),
-            "",
-            "lengthen `namespace.kv.cache.edge.refresh_every`",
-        ),
-        (single.to_owned(), lost_disks, "shorten the faults"),
-    ] {
-        let scenario = load(&formatdoc! {"
-            horizon = '1000h'
-            limits.timers = 50000
-            network.rtt.constant = '20ms'
-            [namespace.kv]
-            keys.count = 1
-            replicas = ['FRA', 'IAD', 'SIN']
-            {system}
-            [client.users]
-            at = 'FRA'
-            namespace = 'kv'
-            arrivals.poisson = '1/h'
-            mix = {{ read = 1, write = 1 }}
-            {faults}"});
-        let case = &scenario.cases[0];
-
-        for result in [
-            run_trial(case, 0, Execution::Direct, 2, &|_| true).map(drop),
-            run_trial(case, 0, Execution::General, 1, &|_| true).map(drop),
-            record_trial(case, 0).map(drop),
-        ] {
-            let error = result.expect_err(&system).to_string();
-            assert!(error.contains(remedy), "{system}: {error}");
-        }
+    let cut_off = cut_off("1000h");
+    for key in ["hints.retry", "anti_entropy.every"] {
+        let system = format!("replication.quorum = {{ r = 1, w = 2, {key} = '1us' }}");
+        let remedy = format!("lengthen `namespace.kv.replication.quorum.{key}`");
+        assert_stopped_with(&remedy, &system, &cut_off);
     }
+
+    let remedy = "lengthen `namespace.kv.replication.gossip.every`";
+    assert_stopped_with(remedy, "replication.gossip.every = '100ns'", "");
+
+    let quorum = "replication.quorum = { r = 1, w = 1 }";
+    for tier in ["local", "edge"] {
+        let system = format!("{quorum}\ncache.{tier} = {{ ttl = '1h', refresh_every = '1ms' }}");
+        let remedy = format!("lengthen `namespace.kv.cache.{tier}.refresh_every`");
+        assert_stopped_with(&remedy, &system, "");
+    }
+
+    assert_stopped_with("shorten the faults", quorum, &(cut_off + LOST_DISK));
 }
 
 /// The least limit that lets the general execution finish is also the least for the direct one,
@@ -210,21 +201,12 @@ fn every_repeating_timer_is_limited() {
 fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
     let quorum = "replication.quorum = { r = 1, w = 1 }";
     let refresh = "cache.edge = { ttl = '60s', refresh_every = '1s' }";
-    let cut_off = indoc! {"
-        [fault.x]
-        what.cut-off.at = 'SIN'
-        at = '0s'
-        for = '10s'"};
-    let lost_disk = indoc! {"
-        [fault.y]
-        what.site-down = { at = 'SIN', disk = 'lost' }
-        at = '1s'
-        for = '1s'"};
+    let cut_off = cut_off("10s");
 
     for system in [
         format!("{quorum}\n{refresh}"),
         format!("replication.gossip.every = '100ms'\n{refresh}"),
-        format!("{quorum}\n{refresh}\n{cut_off}\n{lost_disk}"),
+        format!("{quorum}\n{refresh}\n{cut_off}{LOST_DISK}"),
         format!("replication.quorum = {{ r = 1, w = 2, hints.retry = '1s' }}\n{cut_off}"),
     ] {
         let scenario = load(&formatdoc! {"
@@ -317,7 +299,7 @@ fn closed_loops_count_in_the_limit_of_operations() {
     let Err(error) = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true) else {
         panic!("the run was not stopped")
     };
-    crate::snapshot::assert_text(
+    assert_text(
         error.to_string(),
         str![[r#"
 trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000 operations, a trial's share of the limit
@@ -483,18 +465,19 @@ fn thousands_of_client_populations_are_checked_quickly() {
 /// Only the first unknown names are compared with all known ones. Otherwise this took 18 s.
 #[test]
 fn many_unknown_locations_are_reported_quickly() {
-    let clients = (0..40).map(|client| {
+    let mut clients = String::new();
+    for client in 0..40 {
         let places: Vec<String> = (0..1900)
             .map(|place| format!("zz{}", client * 10_000 + place))
             .collect();
-        formatdoc! {r#"
+        clients += &formatdoc! {r#"
             [client.c{client}]
             at = {places:?}
             namespace = "kv"
             arrivals.poisson = "1/s"
             mix.read = 1
-        "#}
-    });
+        "#};
+    }
 
     let scenario = formatdoc! {r#"
         horizon = "1s"
@@ -503,8 +486,8 @@ fn many_unknown_locations_are_reported_quickly() {
         keys.count = 5
         replicas = ["IAD"]
         replication.single = {{}}
-        {}"#,
-    clients.collect::<String>()};
+        {clients}
+    "#};
 
     let check = Folder::empty()
         .file("s.toml", scenario)

@@ -2,15 +2,14 @@
 
 use std::sync::Mutex;
 
-use edgelag_experiment::{self as experiment, CaseTrials, Row, TrialId};
+use edgelag_experiment::{self as experiment, CaseTrials, Row, Summary, TrialId};
 use edgelag_report::live_figures;
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
 use indoc::formatdoc;
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab;
-use crate::lab::all_rows;
+use crate::lab::{self, all_rows};
 use crate::snapshot::{Transcript, stored};
 
 /// Runs a scenario and records the estimates after each trial.
@@ -37,27 +36,31 @@ fn seen<T: Send>(
     (looks.into_inner().unwrap(), outcomes.into_inner().unwrap())
 }
 
+/// What is known after a trial.
+struct Update {
+    trials: Vec<u32>,
+    summary: Summary,
+}
+
 /// Each update adds the next trial in order, and the last one equals the summary.
 #[test]
 fn estimates_are_updated_after_each_trial() {
     let scenario = lab::load_with(SMALL, &[r#"namespace.kv.cache.edge.ttl="3s""#.to_owned()]);
-    let look = |outcomes: &[CaseTrials]| {
-        (
-            outcomes[0].numbers.clone(),
-            experiment::summarise_overall(outcomes),
-        )
+    let look = |outcomes: &[CaseTrials]| Update {
+        trials: outcomes[0].numbers.clone(),
+        summary: experiment::summarise_overall(outcomes),
     };
-    let (looks, outcomes) = seen(&scenario, 2, look);
+    let (updates, outcomes) = seen(&scenario, 2, look);
 
-    for (done, (numbers, _)) in (1..).zip(&looks) {
-        assert_eq!(numbers.len(), done);
-        assert!(numbers.is_sorted());
+    assert_eq!(updates.len(), 4);
+    for (done, update) in (1..).zip(&updates) {
+        assert_eq!(update.trials.len(), done);
+        assert!(update.trials.is_sorted());
     }
 
-    assert_eq!(looks.len(), 4);
     let mut all = all_rows(&outcomes);
     all.retain(Row::is_overall);
-    assert_eq!(looks[3].1.cases()[0].rows(), all);
+    assert_eq!(updates[3].summary.cases()[0].rows(), all);
 }
 
 /// Intervals are shown from the second trial on. On one thread, because their form depends on which
@@ -108,9 +111,8 @@ fn trials_are_added_until_the_precision_is_reached() {
 /// Each point of a sweep gets as many trials as it needs.
 #[test]
 fn trials_are_added_to_the_points_of_a_sweep() {
-    let folder = Folder::with_small();
     let until = r#"stale_rate{op="read"}+-1.5%"#;
-    let folder = folder.file(
+    let folder = Folder::empty().file(
         "ttls.toml",
         formatdoc! {r#"
             {SMALL}
@@ -129,16 +131,12 @@ fn trials_are_added_to_the_points_of_a_sweep() {
         "{message}"
     );
 
-    let run = folder.json("out/run.json");
-    let trials = run["cases"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|case| case["trials"].as_u64().unwrap());
-    let trials: Vec<u64> = trials.collect();
+    let cases = &folder.json("out/run.json")["cases"];
+    let [short, long] = [0, 1].map(|case| cases[case]["trials"].as_u64().unwrap());
+    assert_ne!(short, long);
     assert!(
-        trials[0] != trials[1] && trials.iter().all(|trials| trials.is_power_of_two()),
-        "{trials:?}"
+        short.is_power_of_two() && long.is_power_of_two(),
+        "{short} {long}"
     );
 }
 

@@ -4,7 +4,7 @@ use edgelag_core::base::Time;
 use indoc::{formatdoc, indoc};
 use snapbox::str;
 
-use crate::lab::{self, Finding, TRIALS, agrees, agrees_within, load, standard_error};
+use crate::lab::{self, Finding, TRIALS, agrees_within, load, standard_error};
 use crate::scenario_text::{ScenarioText, scenario};
 use crate::snapshot::assert_text;
 
@@ -58,7 +58,7 @@ fn two_tiers_start_with_independent_ages() {
         (first - 0.0760).abs() < 0.004,
         "{first} in the first second"
     );
-    agrees("hits", found.read("hit_ratio", "rate"), 120.0 / 121.0);
+    found.assert_reads("hit_ratio", "rate", 120.0 / 121.0);
 }
 
 /// One edge reads 100 keys, each of which is written at μ = 0.05/s.

@@ -22,12 +22,8 @@ fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
 
 /// Each miss stores one entry and evicts another, so the eviction rate equals the fetch rate.
 fn agrees_with(found: &Finding, hits: f64) {
-    agrees("hit ratio", found.read("hit_ratio", "rate"), hits);
-    agrees(
-        "byte hit ratio, all being of one size",
-        found.read("byte_hit_ratio", "rate"),
-        hits,
-    );
+    found.assert_reads("hit_ratio", "rate", hits);
+    found.assert_reads("byte_hit_ratio", "rate", hits);
     agrees("misses", found.origin_fraction(), 1.0 - hits);
     agrees(
         "evictions",

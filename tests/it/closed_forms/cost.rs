@@ -38,10 +38,6 @@ fn only_answers_with_values_have_bytes() {
         .clients("users", "here", "arrivals.poisson = '100/s'");
 
     let found = run(&text.text());
-    agrees("requests", found.read("origin_requests", "rate"), 100.0);
-    agrees(
-        "bytes",
-        found.read("origin_bytes", "rate"),
-        50_000.0 * (1.0 - (-2.0f64).exp()),
-    );
+    found.assert_reads("origin_requests", "rate", 100.0);
+    found.assert_reads("origin_bytes", "rate", 50_000.0 * (1.0 - (-2.0f64).exp()));
 }

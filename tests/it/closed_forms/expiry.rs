@@ -5,7 +5,7 @@ use std::fmt::Write;
 use edgelag_core::truth::Cause;
 use edgelag_world::Execution;
 
-use crate::lab::{Finding, agrees, agrees_within, load_with_file, reads, run_all, run_by};
+use crate::lab::{Finding, agrees_within, load_with_file, reads, run_all, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
 
 /// 100 keys, each written at μ = 0.02/s. A read without caches finds a value if the last write is
@@ -28,11 +28,7 @@ fn written_again(expires: &str) -> Vec<Finding> {
 #[test]
 fn a_value_exists_if_it_was_written_within_its_time_to_live() {
     for found in written_again("'50s'") {
-        agrees(
-            "not found",
-            found.read("not_found", "rate"),
-            0.367_879_441_171_442_33,
-        );
+        found.assert_reads("not_found", "rate", 0.367_879_441_171_442_33);
         assert_eq!(found.read("stale_rate", "rate").value, 0.0);
     }
 }
@@ -42,7 +38,7 @@ fn a_value_exists_if_it_was_written_within_its_time_to_live() {
 #[test]
 fn random_times_to_live_follow_their_distribution() {
     for found in written_again("{ exponential = { mean = '150s' } }") {
-        agrees("not found", found.read("not_found", "rate"), 0.25);
+        found.assert_reads("not_found", "rate", 0.25);
     }
 }
 
@@ -83,8 +79,8 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
             "cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}"
         ));
         let found = run_all(&load_with_file(&text.text(), &trace)).remove(0);
-        agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
-        agrees("not found", found.read("not_found", "rate"), not_found);
+        found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
+        found.assert_reads("not_found", "rate", not_found);
 
         let by_write = 0.013_333_333_333_333_334;
         agrees_within(

@@ -42,21 +42,9 @@ fn random_answers(warmup: &str, horizon: &str) -> ScenarioText {
 
 fn assert_retries(text: &ScenarioText) {
     let found = run(&text.text());
-    agrees(
-        "failed",
-        found.read("timed_out", "rate"),
-        0.002_478_752_176_666_359,
-    );
-    agrees(
-        "answered",
-        found.read("availability", "rate"),
-        1.0 - 0.002_478_752_176_666_359,
-    );
-    agrees(
-        "retries",
-        found.read("retries", "mean"),
-        0.153_650_922_125_347,
-    );
+    found.assert_reads("timed_out", "rate", 0.002_478_752_176_666_359);
+    found.assert_reads("availability", "rate", 1.0 - 0.002_478_752_176_666_359);
+    found.assert_reads("retries", "mean", 0.153_650_922_125_347);
     agrees_in_resolution(
         "latency",
         millis(found.read("latency", "mean")),
@@ -145,7 +133,7 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
         .readers("here", "90/s")
         .writers("here", "30/s");
     let found = run(&text.text());
-    agrees("reads", found.read("availability", "rate"), 70.0 / 90.0);
+    found.assert_reads("availability", "rate", 70.0 / 90.0);
     agrees("writes", found.write("availability", "rate"), 25.0 / 30.0);
 }
 
@@ -160,7 +148,7 @@ fn hedging_after_a_fixed_time_shortens_reads() {
         .clients("users", "here there", users)
         .text());
     let hedged = (-1.0f64).exp();
-    agrees("hedged", found.read("hedges", "mean"), hedged);
+    found.assert_reads("hedges", "mean", hedged);
     agrees(
         "latency",
         millis(found.read("latency", "mean")),

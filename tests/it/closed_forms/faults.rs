@@ -31,8 +31,8 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
         );
 
     let found = run(&text.text());
-    agrees("available", found.read("availability", "rate"), 0.991_44);
-    agrees("timed out", found.read("timed_out", "rate"), 1.0 - 0.991_44);
+    found.assert_reads("availability", "rate", 0.991_44);
+    found.assert_reads("timed_out", "rate", 1.0 - 0.991_44);
 }
 
 /// The first time in a trial at which two faults are in progress, or else the horizon.
@@ -111,7 +111,7 @@ fn a_lossy_link_loses_requests_and_answers() {
     let lossy =
         "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
     let found = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
-    agrees("timed out", found.read("timed_out", "rate"), 0.19);
+    found.assert_reads("timed_out", "rate", 0.19);
 }
 
 /// Connections resend lost messages after 200 ms, and wait twice as long after each further loss.
@@ -144,7 +144,7 @@ fn a_link_with_slow_requests_and_lossy_answers() {
         );
 
     let found = run(&text.text());
-    agrees("timed out", found.read("timed_out", "rate"), 0.2);
+    found.assert_reads("timed_out", "rate", 0.2);
     let slowest = found
         .each(|tally| tally.all.op(OpKind::Read).latency.max())
         .flatten()

@@ -25,13 +25,9 @@ fn the_slowest_key_determines_the_latency() {
         );
 
     let found = run(&text.text());
-    agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
-    agrees(
-        "latency",
-        found.read("latency", "mean"),
-        0.008_683_127_572_016_46,
-    );
-    agrees("keys", found.read("operations", "rate"), 400.0);
+    found.assert_reads("hit_ratio", "rate", 2.0 / 3.0);
+    found.assert_reads("latency", "mean", 0.008_683_127_572_016_46);
+    found.assert_reads("operations", "rate", 400.0);
 }
 
 /// Requests for four keys, each of which the replica answers after an exponential time of mean

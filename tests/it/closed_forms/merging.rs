@@ -35,8 +35,8 @@ const UNSEEN: f64 = 0.393_469_340_287_366_6;
 /// probability exp(−λδ). So does an update, but none is lost.
 #[track_caller]
 fn assert_late_but_complete(found: &Finding) {
-    agrees("stale", found.read("stale_rate", "rate"), UNSEEN);
-    agrees("behind", found.read("behind", "mean"), 0.5);
+    found.assert_reads("stale_rate", "rate", UNSEEN);
+    found.assert_reads("behind", "mean", 0.5);
     agrees("blind", blind_updates(found), UNSEEN);
 
     for overwritten in found.each(|tally| tally.all.updates.overwritten) {

@@ -24,12 +24,8 @@ fn a_pulling_backup_is_stale_for_half_its_period() {
             .writers("primary", "0.05/s");
 
         let found = run(&text.text());
-        agrees(
-            "stale",
-            found.read("stale_rate", "rate"),
-            0.482_086_773_432_286_56,
-        );
-        agrees("mean lag", found.read("behind", "mean"), 0.75);
+        found.assert_reads("stale_rate", "rate", 0.482_086_773_432_286_56);
+        found.assert_reads("behind", "mean", 0.75);
     }
 }
 
@@ -123,11 +119,7 @@ fn a_broadcast_takes_its_longest_delay() {
         .readers(&nodes, "0/s");
 
     let found = run(&text.text());
-    agrees(
-        "mean",
-        found.read("stale_for", "mean"),
-        58.579_365_079_365_076,
-    );
+    found.assert_reads("stale_for", "mean", 58.579_365_079_365_076);
 
     // The 99th percentile of a trial's 20,000 writes is known to about 1 %.
     let p99 = found.read("stale_for", "p99");

@@ -43,16 +43,8 @@ fn by_key(more: &str) -> Finding {
 fn reads_are_stale_until_a_purge_by_key_arrives() {
     for lease in ["", ", lease = true"] {
         let found = by_key(lease);
-        agrees(
-            "stale",
-            found.read("stale_rate", "rate"),
-            0.149_854_524_529_254_85,
-        );
-        agrees(
-            "hit ratio",
-            found.read("hit_ratio", "rate"),
-            0.909_090_909_090_909_1,
-        );
+        found.assert_reads("stale_rate", "rate", 0.149_854_524_529_254_85);
+        found.assert_reads("hit_ratio", "rate", 0.909_090_909_090_909_1);
         agrees("purges", found.write("edge_purges", "rate"), 0.2);
 
         // No read is overdue by more than the time of a purge.
@@ -70,16 +62,8 @@ fn reads_are_stale_until_a_purge_by_key_arrives() {
 #[ignore = "slow: 12 s"]
 fn lost_purges_leave_stale_entries() {
     let found = by_key(", loss = '10%'");
-    agrees(
-        "stale",
-        found.read("stale_rate", "rate"),
-        0.215_389_791_664_892_22,
-    );
-    agrees(
-        "hit ratio",
-        found.read("hit_ratio", "rate"),
-        0.917_431_192_660_550_4,
-    );
+    found.assert_reads("stale_rate", "rate", 0.215_389_791_664_892_22);
+    found.assert_reads("hit_ratio", "rate", 0.917_431_192_660_550_4);
 
     let found = by_key(", loss = 1");
     agrees_but_for("stale", found.read("stale_rate", "rate"), 1.0, 1e-4);
@@ -99,16 +83,8 @@ fn a_purge_by_tag_drops_keys_that_were_not_written() {
         "1.2/s",
     );
     let found = run(&text.keys("count = 6, popularity = 'uniform'").text());
-    agrees(
-        "stale",
-        found.read("stale_rate", "rate"),
-        0.125_330_101_084_992_68,
-    );
-    agrees(
-        "hit ratio",
-        found.read("hit_ratio", "rate"),
-        0.833_333_333_333_333_4,
-    );
+    found.assert_reads("stale_rate", "rate", 0.125_330_101_084_992_68);
+    found.assert_reads("hit_ratio", "rate", 0.833_333_333_333_333_4);
 }
 
 /// The edge serves a write immediately if it has no entry, with probability μ/(λ + μ). Otherwise it
@@ -119,11 +95,7 @@ fn a_purge_by_tag_drops_keys_that_were_not_written() {
 fn a_write_has_spread_when_the_next_purge_arrives() {
     let text = purged("100000s", "delay.constant = '750ms'", "2/s", "0.2/s");
     let found = run(&text.visibility("delays = [], writes = 1").text());
-    agrees(
-        "propagation",
-        found.read("stale_for", "mean"),
-        0.823_951_122_372_809_9,
-    );
+    found.assert_reads("stale_for", "mean", 0.823_951_122_372_809_9);
 }
 
 /// Soft purges at n = 4 edges and their upper cache, with λ = 1 and μ = 0.1 for each edge and key.

@@ -3,40 +3,50 @@
 use edgelag_core::model::workload::OpKind;
 
 use super::names;
-use crate::lab::{Finding, RESOLUTION, agrees, agrees_in_resolution, agrees_within, millis, run};
+use crate::lab::{RESOLUTION, TRIALS, agrees, agrees_in_resolution, agrees_within, millis, run};
 use crate::scenario_text::scenario;
 
-/// One quorum operation per second, by clients at their coordinator `hub`. The replicas are `r1`,
-/// `r2`, ….
-fn quorum(n: usize, r: usize, w: usize, network: &str, operation: &str, operations: u32) -> String {
-    scenario()
-        .seed(20)
-        .times("0s", &format!("{}s", operations / 20))
-        .network(network)
-        .replicas(
-            &names("r", n),
-            &format!("quorum = {{ n = {n}, r = {r}, w = {w}, coordinator = 'local' }}"),
-        )
-        .clients(
-            "clients",
-            "hub",
-            &format!("arrivals.every = '1s', mix.{operation} = 1"),
-        )
-        .text()
+/// Clients at their coordinator `hub` begin one operation per second. Each waits for `k` of the
+/// replicas `r1` to `rn`.
+struct Quorum<'a> {
+    /// `read` or `write`.
+    operation: &'a str,
+    k: usize,
+    n: usize,
+    network: &'a str,
+    /// The number of operations in all trials together.
+    operations: u32,
 }
 
-/// Compares the latency of an operation with its expected mean and percentiles.
-fn latency(found: &Finding, operation: &str, mean: f64, percentiles: &[(&str, f64)]) {
-    let figure = |stat: &str| {
-        millis(if operation == "read" {
-            found.read("latency", stat)
-        } else {
-            found.write("latency", stat)
-        })
-    };
-    agrees("mean", figure("mean"), mean);
-    for (stat, expected) in percentiles {
-        agrees_in_resolution(stat, figure(stat), *expected);
+impl Quorum<'_> {
+    #[track_caller]
+    fn assert_latency(&self, mean: f64, percentiles: &[(&str, f64)]) {
+        let Quorum {
+            operation, k, n, ..
+        } = *self;
+        let sizes = match operation {
+            "read" => format!("n = {n}, r = {k}, w = 1"),
+            _ => format!("n = {n}, r = 1, w = {k}"),
+        };
+        let policy = format!("quorum = {{ {sizes}, coordinator = 'local' }}");
+        let clients = format!("arrivals.every = '1s', mix.{operation} = 1");
+        let text = scenario()
+            .seed(20)
+            .times("0s", &format!("{}s", self.operations / TRIALS))
+            .network(self.network)
+            .replicas(&names("r", n), &policy)
+            .clients("clients", "hub", &clients);
+
+        let found = run(&text.text());
+        agrees(
+            "mean",
+            millis(found.figure(operation, "latency", "mean")),
+            mean,
+        );
+        for &(stat, expected) in percentiles {
+            let latency = millis(found.figure(operation, "latency", stat));
+            agrees_in_resolution(stat, latency, expected);
+        }
     }
 }
 
@@ -46,15 +56,20 @@ fn latency(found: &Finding, operation: &str, mean: f64, percentiles: &[(&str, f6
 #[test]
 #[ignore = "slow: 4 s"]
 fn the_second_of_three_exponential() {
-    let network = r#"legs = { read_request = "0s", read_response.exponential.mean = "10ms" }"#;
-    let found = run(&quorum(3, 2, 1, network, "read", 5_000_000));
+    let quorum = Quorum {
+        operation: "read",
+        k: 2,
+        n: 3,
+        network: "legs = { read_request = '0s', read_response.exponential.mean = '10ms' }",
+        operations: 5_000_000,
+    };
     let percentiles = [
         ("p50", 6.931_471_805_599_452),
         ("p95", 19.998_885_871_102_32),
         ("p99", 28.318_609_507_231_464),
         ("p99.9", 39.970_225_606_447_28),
     ];
-    latency(&found, "read", 8.333_333_333_333_332, &percentiles);
+    quorum.assert_latency(8.333_333_333_333_332, &percentiles);
 }
 
 /// Cassandra's `speculative_retry = 95p`. Each read asks one random replica, and another one after
@@ -79,39 +94,37 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
 
     // The standard deviation of the quantile after 2,000 reads.
     let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
-    agrees_within(
-        0.01,
-        "p99",
-        millis(run(&text.text()).read("latency", "p99")),
-        expected,
-        slack,
-    );
+    let p99 = millis(run(&text.text()).read("latency", "p99"));
+    agrees_within(0.01, "p99", p99, expected, slack);
 }
 
 /// The 3rd of 5 by the same formulas, for writes.
 #[test]
 #[ignore = "slow: 9 s"]
 fn the_third_of_five_exponential() {
-    let network = r#"legs = { write_request = "0s", write_ack.exponential.mean = "10ms" }"#;
-    let found = run(&quorum(5, 1, 3, network, "write", 4_000_000));
+    let quorum = Quorum {
+        operation: "write",
+        k: 3,
+        n: 5,
+        network: "legs = { write_request = '0s', write_ack.exponential.mean = '10ms' }",
+        operations: 4_000_000,
+    };
     let percentiles = [
         ("p50", 6.931_471_805_599_452),
         ("p95", 16.646_579_726_018_373),
         ("p99", 22.477_196_725_200_88),
         ("p99.9", 30.459_335_712_195_177),
     ];
-    latency(&found, "write", 7.833_333_333_333_333, &percentiles);
+    quorum.assert_latency(7.833_333_333_333_333, &percentiles);
 }
 
 /// Each replica has its own log-normal delay.
 fn lognormal_answers(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
-    let link = |(at, (median, sigma)): (usize, &(f64, f64))| {
-        format!(
-            "{{ to = 'r{}', legs.{leg}.lognormal = {{ median = '{median}ms', sigma = {sigma} }} }}",
-            at + 1
-        )
-    };
-    let links: Vec<String> = medians_and_sigmas.iter().enumerate().map(link).collect();
+    let mut links = Vec::new();
+    for (replica, (median, sigma)) in (1..).zip(medians_and_sigmas) {
+        let delay = format!("lognormal = {{ median = '{median}ms', sigma = {sigma} }}");
+        links.push(format!("{{ to = 'r{replica}', legs.{leg}.{delay} }}"));
+    }
     format!("rtt.constant = '0s', link = [{}]", links.join(", "))
 }
 
@@ -126,86 +139,87 @@ fn the_third_of_five_that_differ() {
         (120.0, 0.4),
         (200.0, 0.5),
     ];
-
-    let found = run(&quorum(
-        5,
-        3,
-        1,
-        &lognormal_answers("read_response", &trips),
-        "read",
-        1_000_000,
-    ));
-
+    let quorum = Quorum {
+        operation: "read",
+        k: 3,
+        n: 5,
+        network: &lognormal_answers("read_response", &trips),
+        operations: 1_000_000,
+    };
     let percentiles = [
         ("p50", 74.527_152_441_046_38),
         ("p95", 125.087_789_017_455_78),
         ("p99", 153.078_359_436_477_8),
     ];
-    latency(&found, "read", 78.320_640_964_716_96, &percentiles);
+    quorum.assert_latency(78.320_640_964_716_96, &percentiles);
 }
 
 /// The 2nd of 3 acknowledgements with different parameters, by the same integral.
 #[test]
 fn the_second_of_three_that_differ() {
     let trips = [(1.0, 0.2), (12.0, 0.5), (35.0, 0.5)];
-    let found = run(&quorum(
-        3,
-        1,
-        2,
-        &lognormal_answers("write_ack", &trips),
-        "write",
-        1_000_000,
-    ));
-
+    let quorum = Quorum {
+        operation: "write",
+        k: 2,
+        n: 3,
+        network: &lognormal_answers("write_ack", &trips),
+        operations: 1_000_000,
+    };
     let percentiles = [
         ("p50", 11.883_187_372_718_025),
         ("p95", 25.337_771_265_306_806),
         ("p99", 33.863_439_206_524_17),
     ];
-    latency(&found, "write", 13.152_141_577_726_477, &percentiles);
+    quorum.assert_latency(13.152_141_577_726_477, &percentiles);
 }
 
 /// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential
 /// with 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
 #[test]
 fn a_round_trip_is_the_sum_of_two_legs() {
-    let network = r#"legs = { read_request.exponential.mean = "5ms", read_response.exponential.mean = "10ms" }"#;
-    let found = run(&quorum(3, 2, 1, network, "read", 1_500_000));
+    let quorum = Quorum {
+        operation: "read",
+        k: 2,
+        n: 3,
+        network: "legs.read_request.exponential.mean = '5ms', \
+                  legs.read_response.exponential.mean = '10ms'",
+        operations: 1_500_000,
+    };
     let percentiles = [
         ("p50", 12.279_471_772_995_155),
         ("p95", 26.573_388_398_948_758),
         ("p99", 35.099_460_003_168_87),
     ];
-    latency(&found, "read", 13.499_999_999_999_996, &percentiles);
+    quorum.assert_latency(13.499_999_999_999_996, &percentiles);
 }
 
 /// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the
 /// mean is the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
 #[test]
 fn a_write_to_all_waits_for_the_last_of_ten() {
-    let network = r#"legs = { write_request.exponential.mean = "20ms", write_ack = "0s" }"#;
-    let found = run(&quorum(10, 1, 10, network, "write", 600_000));
-    latency(
-        &found,
-        "write",
-        58.579_365_079_365_076,
-        &[("p99", 138.064_735_889_521_96)],
-    );
+    let quorum = Quorum {
+        operation: "write",
+        k: 10,
+        n: 10,
+        network: "legs = { write_request.exponential.mean = '20ms', write_ack = '0s' }",
+        operations: 600_000,
+    };
+    quorum.assert_latency(58.579_365_079_365_076, &[("p99", 138.064_735_889_521_96)]);
 }
 
 /// A leader with round trips of 0, 11, 69, 78 and 139 ms commits with a majority at the third
 /// smallest, to the nanosecond, and with all of them at the greatest.
 #[test]
 fn constant_round_trips_to_the_nanosecond() {
-    let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator = {{ at = \"r1\" }} }}");
-    let backups = |mode: &str| format!(r#"primary-backup = {{ primary = "r1", mode = {mode} }}"#);
+    let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator.at = 'r1' }}");
+    let backups = |mode: &str| format!("primary-backup = {{ primary = 'r1', mode = {mode} }}");
     let settings = [
         (quorum(1), 0.0),
         (quorum(3), 0.069),
         (quorum(5), 0.139),
-        (backups("\"asynchronous\""), 0.0),
+        (backups("'asynchronous'"), 0.0),
         (backups("{ semi-synchronous = 2 }"), 0.069),
-        (backups("\"synchronous\""), 0.139),
+        (backups("'synchronous'"), 0.139),
     ];
 
     for (replication, seconds) in settings {

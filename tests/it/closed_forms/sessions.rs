@@ -33,15 +33,11 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
             .clients("writers", "origin", &writers);
         let found = run(&text.text());
         agrees(after, found.read("ryw_violations", "rate"), expected);
-        agrees(
-            "stale read-backs",
-            found.read("stale_read_backs", "rate"),
-            expected,
-        );
+        found.assert_reads("stale_read_backs", "rate", expected);
 
         let mean = found.read("stale_for", "mean");
         agrees_within(0.01, "stale for", mean, 30.0 / 31.0 * 30.0, 0.0);
-        agrees("hits", found.read("hit_ratio", "rate"), 30.0 / 31.0);
+        found.assert_reads("hit_ratio", "rate", 30.0 / 31.0);
     }
 }
 

@@ -10,7 +10,7 @@ use edgelag_core::truth::Cause;
 use edgelag_world::Execution;
 
 use super::edge_and_origin;
-use crate::lab::{agrees, agrees_within, run, run_by};
+use crate::lab::{agrees_within, run, run_by};
 use crate::scenario_text::ScenarioText;
 
 /// Writes per second.
@@ -137,7 +137,7 @@ fn each_process_has_its_own_cache() {
     let text =
         edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '3s', sub_caches = 4 }");
     let found = run(&text.readers("edge", "8/s").text());
-    agrees("local hits", found.read("hit_ratio", "rate"), 6.0 / 7.0);
+    found.assert_reads("hit_ratio", "rate", 6.0 / 7.0);
 }
 
 /// A cache of one entry hits if the previous read was for the same key: Σp² for independent reads,

@@ -3,10 +3,11 @@
 //! This is a renewal process with 1 + λ(D + T) reads per cycle (J. Jung, A. Berger, H.
 //! Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003).
 
-use super::edge_and_origin;
-use crate::lab::{agrees, agrees_in_resolution, agrees_within, run, run_by};
 use edgelag_world::Execution;
 use indoc::formatdoc;
+
+use super::edge_and_origin;
+use crate::lab::{agrees, agrees_in_resolution, agrees_within, run, run_by};
 
 /// λT/(1 + λT) for λ = 0.5, T = 60; fetches per second λ/(1 + λT).
 #[test]
@@ -15,16 +16,8 @@ fn hits_follow_from_the_ttl_and_the_read_rate() {
         .readers("edge", "0.5/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees(
-        "hit ratio",
-        found.read("hit_ratio", "rate"),
-        0.967_741_935_483_871,
-    );
-    agrees(
-        "fetches",
-        found.read("origin_requests", "rate"),
-        0.016_129_032_258_064_516,
-    );
+    found.assert_reads("hit_ratio", "rate", 0.967_741_935_483_871);
+    found.assert_reads("origin_requests", "rate", 0.016_129_032_258_064_516);
 }
 
 /// Coalesced fetches of D = 0.4, λ = 2, T = 5. Of the 1 + λ(D + T) reads per cycle, λT hit, λD are
@@ -36,22 +29,10 @@ fn coalesced_reads_wait_for_a_slow_fetch() {
         .readers("edge", "2/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees(
-        "hits",
-        found.read("hit_ratio", "rate"),
-        0.847_457_627_118_644,
-    );
-    agrees(
-        "delayed hits",
-        found.read("coalesced_ratio", "rate"),
-        0.067_796_610_169_491_53,
-    );
+    found.assert_reads("hit_ratio", "rate", 0.847_457_627_118_644);
+    found.assert_reads("coalesced_ratio", "rate", 0.067_796_610_169_491_53);
     agrees("misses", found.origin_fraction(), 0.084_745_762_711_864_4);
-    agrees(
-        "mean latency",
-        found.read("latency", "mean"),
-        0.047_457_627_118_644_07,
-    );
+    found.assert_reads("latency", "mean", 0.047_457_627_118_644_07);
 
     // A share of 0.0847 waits 0.4 s, and 0.0678 wait uniformly less, so the 95th percentile is
     // 0.4 s.
@@ -68,21 +49,13 @@ fn latencies_follow_from_random_fetch_times() {
         .readers("edge", "2/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees(
-        "mean latency",
-        found.read("latency", "mean"),
-        0.010_714_285_714_285_714,
-    );
-    agrees_in_resolution(
-        "p95",
-        found.read("latency", "p95"),
-        0.076_214_005_204_689_67,
-    );
-    agrees_in_resolution(
-        "p99",
-        found.read("latency", "p99"),
-        0.237_157_796_448_099_77,
-    );
+    found.assert_reads("latency", "mean", 0.010_714_285_714_285_714);
+    for (stat, seconds) in [
+        ("p95", 0.076_214_005_204_689_67),
+        ("p99", 0.237_157_796_448_099_77),
+    ] {
+        agrees_in_resolution(stat, found.read("latency", stat), seconds);
+    }
 }
 
 /// Σ p λ T/(1 + pλT) · p over Zipf popularities p ~ i^-0.9 of 1,000 keys, λ = 100, T = 10.
@@ -93,21 +66,10 @@ fn hits_of_zipf_keys_add_up() {
         .readers("edge", "100/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees(
-        "hit ratio",
-        found.read("hit_ratio", "rate"),
-        0.671_678_009_441_932_9,
-    );
-    agrees(
-        "misses",
-        found.origin_fraction(),
-        1.0 - 0.671_678_009_441_932_9,
-    );
-    agrees(
-        "fetches",
-        found.read("origin_requests", "rate"),
-        32.832_199_055_806_726,
-    );
+    let hit_ratio = 0.671_678_009_441_932_9;
+    found.assert_reads("hit_ratio", "rate", hit_ratio);
+    agrees("misses", found.origin_fraction(), 1.0 - hit_ratio);
+    found.assert_reads("origin_requests", "rate", 32.832_199_055_806_726);
 }
 
 /// One read per second and T = 2.5: every third read fetches, and ⌊T⌋/(1 + ⌊T⌋) hit.
@@ -194,12 +156,7 @@ fn entries_that_expire_together_load_the_origin() {
         run(&text).read("origin_peak", "rate")
     };
 
-    agrees_within(
-        0.02,
-        "peak",
-        peak("ttl = '10s'"),
-        1_000.0 * (1.0 - 3.0 * (-2.0_f64).exp()),
-        0.0,
-    );
+    let expected = 1_000.0 * (1.0 - 3.0 * (-2.0_f64).exp());
+    agrees_within(0.02, "peak", peak("ttl = '10s'"), expected, 0.0);
     assert!(peak("ttl.uniform = { min = '10s', max = '15s' }").value < 300.0);
 }

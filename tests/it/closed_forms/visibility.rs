@@ -23,11 +23,7 @@ fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
 #[ignore = "slow: 12 s"]
 fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
     let found = reads_and_writes(3, 1, 1);
-    agrees(
-        "stale",
-        found.read("stale_rate", "rate"),
-        0.666_666_666_666_666_6,
-    );
+    found.assert_reads("stale_rate", "rate", 0.666_666_666_666_666_6);
 
     let known = [
         (1, 0.666_666_666_666_666_6),
@@ -47,7 +43,7 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
 #[ignore = "slow: 16 s"]
 fn random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
     let found = reads_and_writes(5, 2, 2);
-    agrees("stale", found.read("stale_rate", "rate"), 0.3);
+    found.assert_reads("stale_rate", "rate", 0.3);
     let known = [
         (1, 0.3),
         (2, 0.09),

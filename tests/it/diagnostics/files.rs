@@ -51,12 +51,9 @@ fn extended_files_are_not_quoted() {
             .add_stderr_to(&mut messages, text)
             .stderr();
 
-        assert!(
-            !said.contains("= \"secret")
-                && !said.contains("= secret")
-                && !said.contains("secret = "),
-            "{said}"
-        );
+        for quoted in ["= \"secret", "= secret", "secret = "] {
+            assert!(!said.contains(quoted), "{said}");
+        }
 
         // The same file is quoted if the user names it.
         let said = folder.edgelag("check login.toml").run().exits(2).stderr();
@@ -107,8 +104,12 @@ fn mistakes_in_a_matrix() {
     }
 
     messages.assert_eq(stored("diagnostics/files/mistakes_in_a_matrix"));
+}
 
-    let missing = Folder::empty().file("s.toml", &text);
+#[test]
+fn a_matrix_must_be_a_regular_file() {
+    let text = small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "m.csv""#)]);
+    let missing = Folder::empty().file("s.toml", text);
     missing
         .edgelag("check s.toml")
         .run()
@@ -185,11 +186,12 @@ fn names_are_escaped_for_each_file_format() {
     for (name, bytes) in folder.results("out") {
         let text = String::from_utf8(bytes).unwrap();
         if has_extension(&name, "csv") {
-            let mut rows = csv::Reader::from_reader(text.as_bytes());
-            let cells = rows.records().map(Result::unwrap);
-            for cell in cells.flat_map(|row| row.iter().map(str::to_owned).collect::<Vec<_>>()) {
-                let runs = cell.starts_with(['=', '+', '-', '@']) && cell.parse::<f64>().is_err();
-                assert!(!runs, "{name}: {cell}");
+            for row in csv::Reader::from_reader(text.as_bytes()).records() {
+                for cell in &row.unwrap() {
+                    let is_formula =
+                        cell.starts_with(['=', '+', '-', '@']) && cell.parse::<f64>().is_err();
+                    assert!(!is_formula, "{name}: {cell}");
+                }
             }
         }
         if has_extension(&name, "svg") {

@@ -66,9 +66,9 @@ fn no_hints_are_stored_beyond_the_hint_window() {
     assert_eq!(behind(""), [0, 0]);
 }
 
-/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s. Until then
-/// its reads fail, which is not stale; then it reads from the primary. Back up, the replica has caught up after five round trips of 40 ms. If it
-/// serves until then, the reader loses the write again.
+/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s. Until then its
+/// reads fail, which is not stale; then it reads from the primary. Back up, the replica has caught
+/// up after five round trips of 40 ms. If it serves until then, the reader loses the write again.
 #[test]
 fn propagation_follows_the_replica_that_a_location_reads() {
     for (written, serves, seconds) in [
@@ -92,11 +92,8 @@ fn propagation_follows_the_replica_that_a_location_reads() {
             outages = [{{ replicas = ["IAD"], at = "1s", for = "5s", noticed_after = "500ms" }}]
         "#};
 
-        let found = run_all(&load_with_file(
-            &text,
-            &format!("time,key,op\n{written},k,set\n"),
-        ))
-        .remove(0);
+        let trace = format!("time,key,op\n{written},k,set\n");
+        let found = run_all(&load_with_file(&text, &trace)).remove(0);
         let measured = found.read("stale_for", "mean").value;
         assert!(
             (measured - seconds).abs() < 1e-4,
@@ -109,20 +106,23 @@ fn propagation_follows_the_replica_that_a_location_reads() {
 /// when that replica loses it with its disk at 5 s. But it answers no reads until it has a copy.
 #[test]
 fn a_replica_without_its_disk_is_not_stale() {
-    let text = indoc! {"
+    let text = indoc! {r#"
         trials = 1
-        horizon = \"12s\"
-        network.rtt.constant = \"40ms\"
-        client.w = { at = \"FRA\", namespace = \"kv\", trace = { file = \"t.csv\", start = \"0\" } }
-        client.r = { at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }
+        horizon = "12s"
+        network.rtt.constant = "40ms"
+        client.w = { at = "FRA", namespace = "kv", trace = { file = "t.csv", start = "0" } }
+        client.r = { at = "IAD", namespace = "kv", arrivals.every = "1s" }
         [namespace.kv]
-        replicas = [\"FRA\", \"IAD\", \"NRT\"]
-        replication.primary-backup.primary = \"FRA\"
+        replicas = ["FRA", "IAD", "NRT"]
+        replication.primary-backup.primary = "FRA"
         keys.count = 1
         visibility.writes = 1
-        outages = [{ replicas = [\"NRT\"], at = \"1s\", for = \"8s\" }, { replicas = [\"IAD\"], \
-        at = \"5s\", for = \"1s\", noticed_after = \"2s\", disk = \"lost\" }]
-    "};
+        outages = [
+            { replicas = ["NRT"], at = "1s", for = "8s" },
+            { replicas = ["IAD"], at = "5s", for = "1s", noticed_after = "2s", disk = "lost" },
+        ]
+    "#};
+
     let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
     assert!((found.read("stale_for", "mean").value - 0.02).abs() < 1e-4);
 }
@@ -152,11 +152,7 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
         text.table("fault.dead", &format!("what.site-down.at = 'n3', {when}")),
     ] {
         let found = run(&text.text());
-        agrees(
-            "answered",
-            found.read("availability", "rate"),
-            1.0 - 20.0 / 3.0 / 150.0,
-        );
+        found.assert_reads("availability", "rate", 1.0 - 20.0 / 3.0 / 150.0);
     }
 }
 
@@ -188,20 +184,10 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
             );
 
         let found = run(&text.text());
-        agrees_within(
-            0.02,
-            failed,
-            found.write("availability", "rate"),
-            1.0 - share,
-            0.0,
-        );
-        agrees_within(
-            0.02,
-            failed,
-            found.read("availability", "rate"),
-            1.0 - share,
-            0.0,
-        );
+        for op in ["write", "read"] {
+            let answered = found.figure(op, "availability", "rate");
+            agrees_within(0.02, failed, answered, 1.0 - share, 0.0);
+        }
         assert_eq!(found.read("stale_rate", "rate").value, 0.0);
     }
 }
@@ -213,6 +199,8 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
 #[test]
 fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
     let regions = "scope = 'local', regions = [['n1', 'n2', 'n3'], ['m1', 'm2', 'm3']]";
+    let unnoticed =
+        "outages = [{ replicas = ['n1'], at = '0s', for = '100s', noticed_after = '100s' }]";
     for (replicas, client, settings, expected) in [
         (
             "n1 n2 n3",
@@ -231,8 +219,11 @@ fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
             .seed(3)
             .times("0s", "100s")
             .network("rtt.constant = '10ms'")
-            .replicas(replicas, &format!("quorum = {{ {settings}, hedge = '50ms' }}"))
-            .with("outages = [{ replicas = ['n1'], at = '0s', for = '100s', noticed_after = '100s' }]")
+            .replicas(
+                replicas,
+                &format!("quorum = {{ {settings}, hedge = '50ms' }}"),
+            )
+            .with(unnoticed)
             .with("timeout = '1s'")
             .readers(client, "50/s");
         let found = run(&text.text());
@@ -247,22 +238,19 @@ fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
 /// although two of its nodes are up.
 #[test]
 fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
+    let regions = "regions = [['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']]";
+    let policy = format!("quorum = {{ r = 2, w = 2, scope = 'each', {regions} }}");
     let text = scenario()
         .seed(3)
         .times("0s", "150s")
         .network("rtt.constant = '0.5ms'")
         .keys("count = 10")
-        .replicas(
-            "a1 a2 a3 b1 b2 b3",
-            "quorum = { r = 2, w = 2, scope = 'each', regions = [['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']] }",
-        )
+        .replicas("a1 a2 a3 b1 b2 b3", &policy)
         .with("outages = [{ replicas = ['b1'], at = '30s', for = '100s', noticed_after = '20s' }]")
         .writers("a1", "50/s");
-    agrees(
-        "answered",
-        run(&text.text()).write("availability", "rate"),
-        1.0 - 20.0 / 3.0 / 150.0,
-    );
+
+    let answered = run(&text.text()).write("availability", "rate");
+    agrees("answered", answered, 1.0 - 20.0 / 3.0 / 150.0);
 }
 
 /// `max-age=0, stale-if-error=60` (RFC 5861): each read asks the store, and gets the last value
@@ -334,7 +322,8 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             .trials(1)
             .times("0s", "40s")
             .replicas("a b c", policy)
-            .with("timeout = '500ms', outages = [{ replicas = ['c'], at = '10s', for = '20s', noticed_after = '2s' }]")
+            .with("timeout = '500ms'")
+            .with("outages = [{ replicas = ['c'], at = '10s', for = '20s', noticed_after = '2s' }]")
             .clients("reader", "a", "arrivals.every = '90ms'")
             .clients("writer", "a", "arrivals.every = '70ms', mix.write = 1");
 

@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
+use indoc::formatdoc;
 use minreq::Response;
 
 use super::server::Server;
@@ -22,39 +23,49 @@ impl Drop for Workers {
     }
 }
 
+/// The configuration of workerd: at each of two locations a Worker, its socket, and the port of the
+/// server as its KV namespace.
+fn configuration(server: &Server, embed: &str) -> String {
+    let mut services = String::new();
+    let mut sockets = String::new();
+    let mut workers = String::new();
+    for (at, store) in server.ports[..2].iter().enumerate() {
+        services += &formatdoc! {r#"
+            (name = "w{at}", worker = .worker{at}),
+            (name = "kv{at}", external = (address = "{store}", http = ())),
+        "#};
+        sockets += &formatdoc! {r#"
+            (name = "s{at}", address = "127.0.0.1:0", http = (), service = "w{at}"),
+        "#};
+        workers += &formatdoc! {r#"
+            const worker{at} :Workerd.Worker = (
+              {embed},
+              compatibilityDate = "2023-01-01",
+              bindings = [(name = "MY_KV_NAMESPACE", kvNamespace = "kv{at}")]
+            );
+        "#};
+    }
+
+    formatdoc! {r#"
+        using Workerd = import "/workerd/workerd.capnp";
+        const config :Workerd.Config = (services = [{services}], sockets = [{sockets}]);
+        {workers}
+    "#}
+}
+
 impl Workers {
     /// Starts a Worker at each location, with a given way to embed its script.
     fn start(server: &Server, script: &str, embed: &str) -> Workers {
-        let mut text =
-            "using Workerd = import \"/workerd/workerd.capnp\";\nconst config :Workerd.Config = (\n"
-                .to_owned();
-        let mut services = String::new();
-        let mut sockets = String::new();
-        let mut workers = String::new();
-        for (at, store) in server.ports[..2].iter().enumerate() {
-            services += &format!(
-                "(name = \"w{at}\", worker = .worker{at}), (name = \"kv{at}\", external = \
-                 (address = \"{store}\", http = ())),"
-            );
-            sockets += &format!(
-                r#"(name = "s{at}", address = "127.0.0.1:0", http = (), service = "w{at}"),"#
-            );
-            workers += &format!(
-                "const worker{at} :Workerd.Worker = ({embed}, compatibilityDate = \
-                 \"2023-01-01\",\n  bindings = [(name = \"MY_KV_NAMESPACE\", kvNamespace = \
-                 \"kv{at}\")]);\n"
-            );
-        }
-
-        text += &format!("services = [{services}], sockets = [{sockets}]);\n{workers}");
-        std::fs::write(server.folder.at("config.capnp"), text).unwrap();
+        std::fs::write(
+            server.folder.at("config.capnp"),
+            configuration(server, embed),
+        )
+        .unwrap();
         std::fs::write(server.folder.at("worker.js"), script).unwrap();
-        let mut command = Command::new("workerd");
-        command
-            .args(["serve", "config.capnp", "--control-fd=1"])
-            .current_dir(server.folder.at(""));
 
-        let mut child = command
+        let mut child = Command::new("workerd")
+            .args(["serve", "config.capnp", "--control-fd=1"])
+            .current_dir(server.folder.at(""))
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()

@@ -79,7 +79,7 @@ fn a_read_of_the_past_waits_for_the_time_that_it_has_fixed() {
             .clients("readers", "b", "arrivals.poisson = '20/s'");
         let found = run(&text.text());
 
-        agrees("mean", found.read("latency", "mean"), 1.54);
+        found.assert_reads("latency", "mean", 1.54);
         assert!(found.read("latency", "max").value <= 2.04);
         assert!(keys > 1 || found.read("stale_rate", "rate").value == 1.0);
     }

@@ -27,18 +27,18 @@ fn loaded(text: &str, settings: &[&str]) -> Scenario {
 
 /// All included scenarios.
 fn scenarios() -> Vec<String> {
-    let folder = root().join("scenarios");
-    let files = fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    let files = files.filter(|path| {
-        path.extension()
+    let mut texts = Vec::new();
+    for entry in fs::read_dir(root().join("scenarios")).unwrap() {
+        let path = entry.unwrap().path();
+        if path
+            .extension()
             .is_some_and(|extension| extension == "toml")
-    });
-    let texts = files.map(|path| fs::read_to_string(path).unwrap());
+        {
+            texts.push(fs::read_to_string(path).unwrap());
+        }
+    }
+    texts.extend(presets().iter().map(|preset| preset.text.to_owned()));
     texts
-        .chain(presets().iter().map(|preset| preset.text.to_owned()))
-        .collect()
 }
 
 /// Comments, empty lines, the order of merged tables and limits do not change the content. A seed
@@ -47,36 +47,26 @@ fn scenarios() -> Vec<String> {
 #[ignore = "slow: 5 s"]
 fn formatting_does_not_change_the_content_of_a_scenario() {
     for text in scenarios() {
-        let scenario = loaded(&text, &[]);
+        let Scenario {
+            title,
+            content,
+            variants,
+            merged_toml,
+            ..
+        } = loaded(&text, &[]);
         let commented = text.replace("\n[", "\n# a comment\n\n   [");
         assert!(commented != text);
-        assert_eq!(
-            loaded(&commented, &[]).content,
-            scenario.content,
-            "{}",
-            scenario.title
-        );
+        assert_eq!(loaded(&commented, &[]).content, content, "{title}");
 
         // Variants are not points of a sweep, so their trials are not stored.
-        if scenario.variants.is_empty() {
-            assert_eq!(
-                loaded(&scenario.merged_toml, &[]).content,
-                scenario.content,
-                "{}",
-                scenario.title
-            );
+        if variants.is_empty() {
+            assert_eq!(loaded(&merged_toml, &[]).content, content, "{title}");
             assert_eq!(
                 loaded(&text, &["limits.waiting=99"]).content,
-                scenario.content,
-                "{}",
-                scenario.title
+                content,
+                "{title}"
             );
-            assert_ne!(
-                loaded(&text, &["seed=4711"]).content,
-                scenario.content,
-                "{}",
-                scenario.title
-            );
+            assert_ne!(loaded(&text, &["seed=4711"]).content, content, "{title}");
         }
     }
 }
@@ -117,21 +107,22 @@ fn shards_with_an_upper_tier_are_merged() {
     assert!(folder.results("results/s") == expected, "the bytes differ");
 }
 
+/// A table with the same round trip between all locations of [`UPPER`].
+fn matrix(rtt_ms: u32) -> String {
+    let places = ["GRU", "LHR", "IAD", "SYD", "NRT"];
+    let mut table = "from,to,rtt_ms\n".to_owned();
+    for (at, from) in places.iter().enumerate() {
+        for to in &places[at + 1..] {
+            table += &format!("{from},{to},{rtt_ms}\n");
+        }
+    }
+    table
+}
+
 /// The scenario names a file whose content has changed.
 #[test]
 fn trials_with_another_matrix_are_not_reused() {
     let text = UPPER.replace(r#"rtt.constant = "60ms""#, r#"rtt.matrix = "m.csv""#);
-    let matrix = |rtt: u32| {
-        let places = ["GRU", "LHR", "IAD", "SYD", "NRT"];
-        let pairs = places
-            .iter()
-            .enumerate()
-            .flat_map(|(at, a)| places[at + 1..].iter().map(move |b| (a, b)));
-        pairs.fold("from,to,rtt_ms\n".to_owned(), |text, (a, b)| {
-            format!("{text}{a},{b},{rtt}\n")
-        })
-    };
-
     let folder = Folder::empty()
         .file("s.toml", text)
         .file("m.csv", matrix(60));

@@ -102,10 +102,10 @@ fn every_command_fits_80_columns() {
 fn other_widths_are_used() {
     let folder = Folder::with_small();
     let widest = |args: &str, columns: Option<&str>| {
-        let command = folder.edgelag(args);
-        let command = columns
-            .into_iter()
-            .fold(command, |command, columns| command.env("COLUMNS", columns));
+        let mut command = folder.edgelag(args);
+        if let Some(columns) = columns {
+            command = command.env("COLUMNS", columns);
+        }
         command
             .run()
             .exits(0)
