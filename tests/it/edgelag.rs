@@ -72,6 +72,12 @@ impl Folder {
         self
     }
 
+    /// Adds a named pipe.
+    pub(crate) fn make_pipe(&self, name: &str) {
+        let status = Command::new("mkfifo").arg(self.at(name)).status();
+        assert!(status.expect("mkfifo is there").success());
+    }
+
     /// The path of a file in the folder.
     pub(crate) fn at(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)

@@ -6,7 +6,6 @@ mod named;
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::process::Command;
 
 use indoc::indoc;
 use snapbox::str;
@@ -66,14 +65,8 @@ fn no_command_writes_through_a_link() {
 
     messages.assert_eq(stored("hostile/no_command_writes_through_a_link"));
 
-    assert!(
-        folder
-            .names("out")
-            .iter()
-            .all(|name| !name.starts_with('.')),
-        "{:?}",
-        folder.names("out")
-    );
+    let names = folder.names("out");
+    assert!(names.iter().all(|name| !name.starts_with('.')), "{names:?}");
 }
 
 /// A hard link to a file outside is equivalent to a symbolic link.
@@ -100,6 +93,7 @@ fn a_sweep_writes_through_no_link() {
     fs::create_dir(folder.at("out")).unwrap();
     symlink("../mine.txt", folder.at("out/.trials.edgelag.tmp")).unwrap();
     folder.edgelag("run s.toml -q -o out").run().exits(0);
+
     symlink("../mine.txt", folder.at("out/trials.edgelag")).unwrap();
     folder
         .edgelag("run s.toml -q -o out")
@@ -195,14 +189,9 @@ fn pipes_in_the_place_of_files_are_refused() {
         ("trials.edgelag", "report out"),
     ] {
         let folder = results();
-        let _ = fs::remove_file(folder.at("out").join(name));
-        assert!(
-            Command::new("mkfifo")
-                .arg(folder.at("out").join(name))
-                .status()
-                .unwrap()
-                .success()
-        );
+        let path = format!("out/{name}");
+        let _ = fs::remove_file(folder.at(&path));
+        folder.make_pipe(&path);
 
         folder
             .edgelag(command)
@@ -232,7 +221,7 @@ fn a_forged_manifest_removes_no_other_files() {
 /// An untrusted scenario may extend any file of the user. Its content must not appear in the
 /// output.
 #[test]
-fn error_messages_do_not_quote_other_files() {
+fn error_messages_do_not_quote_extended_files() {
     let folder = Folder::empty()
         .file("secret", "token = \"mine, and secret\"\n")
         .file("theirs.toml", "extends = \"secret\"\nhorizon = \"1s\"\n");
@@ -252,6 +241,11 @@ error: `secret` is not a scenario file
 "#]]);
 
     assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
+}
+
+/// The same holds for a file that it replays as a trace.
+#[test]
+fn error_messages_do_not_quote_other_files() {
     let replays = indoc! {r#"
         horizon = "1s"
         locations.edges = ["FRA"]
@@ -265,7 +259,7 @@ error: `secret` is not a scenario file
         trace.file = "secret.csv"
     "#};
 
-    let folder = folder
+    let folder = Folder::empty()
         .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
         .file("replays.toml", replays);
 
@@ -277,20 +271,15 @@ error: `secret` is not a scenario file
         "trace.columns.time=2",
     ] {
         let mut check = folder.edgelag("check replays.toml --skip-bad-rows");
-        for setting in [columns, "trace.columns.key=2"]
-            .into_iter()
-            .filter(|setting| !setting.is_empty())
-        {
-            check = check.set(&format!("client.users.{setting}"));
+        if !columns.is_empty() {
+            check = check.set(&format!("client.users.{columns}"));
         }
+        let ran = check.set("client.users.trace.columns.key=2").run();
 
-        let said = check.run().add_stderr_to(&mut messages, columns).stderr();
-        assert!(
-            ["token", "mine", "hidden"]
-                .iter()
-                .all(|word| !said.contains(word)),
-            "{said}"
-        );
+        let said = ran.add_stderr_to(&mut messages, columns).stderr();
+        for word in ["token", "mine", "hidden"] {
+            assert!(!said.contains(word), "{said}");
+        }
     }
 
     messages.assert_eq(stored("hostile/error_messages_do_not_quote_other_files"));

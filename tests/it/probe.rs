@@ -20,31 +20,20 @@ const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 fn a_write_becomes_visible_between_two_reads() {
     let mut csv = COLUMNS.to_owned();
     for key in 0..20 {
-        csv += &format!(
-            "w,write,{key},,2000000000,2500000000,ok,1\nw,write,{key},,7000000000,7500000000,ok,2\n"
-        );
-        for (start, version) in [
-            (1, 0),
-            (2, 0),
-            (3, 0),
-            (4, 0),
-            (5, 1),
-            (6, 1),
-            (7, 1),
-            (8, 1),
-        ] {
+        csv += &format!("w,write,{key},,2000000000,2500000000,ok,1\n");
+        csv += &format!("w,write,{key},,7000000000,7500000000,ok,2\n");
+        for start in 1..=8 {
+            let version = u8::from(start >= 5);
             csv += &format!("SIN,read,{key},,{start}000000000,{start}125000000,ok,{version}\n");
         }
-
         csv += &format!("SIN,read,{key},,9000000000,,info,\n");
     }
 
     let sin = &visibility(&History::read(&csv).unwrap()).unwrap()["SIN"];
     let stale = sin.stale().unwrap();
-    assert_eq!(
-        (stale.value, stale.n, sin.latency(0.99)),
-        (3.0 / 8.0, 160, 0.125)
-    );
+    assert_eq!(stale.value, 3.0 / 8.0);
+    assert_eq!(stale.n, 160);
+    assert_eq!(sin.latency(0.99), 0.125);
     assert_eq!(sin.delay(0.5), (1.5, 2.625));
 }
 
@@ -68,19 +57,20 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
     assert_eq!(judged.len(), 2);
 
     for (location, judged) in judged {
-        let at = format!("users/{location}/");
-        let reads = (0..operations.len())
-            .filter(|&it| !operations[it].writes && operations[it].client.starts_with(&at));
-        let stale = reads
-            .clone()
-            .filter(|&it| missed(&operations, it).0 > 0)
-            .count();
+        let clients = format!("users/{location}/");
+        let mut reads = 0;
+        let mut stale = 0;
+        for (place, op) in operations.iter().enumerate() {
+            if !op.writes && op.client.starts_with(&clients) {
+                let (behind, _) = missed(&operations, place);
+                reads += 1;
+                stale += u32::from(behind > 0);
+            }
+        }
+
         assert!(stale > 10, "{stale}");
-        assert_eq!(
-            judged.stale().unwrap().value,
-            stale as f64 / reads.count() as f64,
-            "{at}"
-        );
+        let expected = f64::from(stale) / f64::from(reads);
+        assert_eq!(judged.stale().unwrap().value, expected, "{location}");
     }
 }
 
@@ -97,57 +87,70 @@ fn lagging_store() -> Folder {
     Folder::empty().file("put", put).file("get", get)
 }
 
-const STORE: [&str; 4] = [
-    "--put",
-    "FRA=sh put {key} {value}",
-    "--get",
-    "SIN=sh get '{key}'",
-];
+/// The command `probe` for the scripts `put` and `get` of a folder.
+fn probe_of(folder: &Folder, options: &str) -> Edgelag {
+    folder
+        .edgelag(&format!("probe {options}"))
+        .arg("--put")
+        .arg("FRA=sh put {key} {value}")
+        .arg("--get")
+        .arg("SIN=sh get '{key}'")
+}
+
+/// A successful operation of a probe. Times are in nanoseconds.
+struct Probed {
+    start: i64,
+    end: i64,
+    version: i64,
+}
+
+fn probed(folder: &Folder, op: &str) -> Vec<Probed> {
+    folder
+        .table("probe.csv")
+        .iter()
+        .filter(|row| row["op"] == op && row["ok"] == "ok")
+        .map(|row| Probed {
+            start: row["start_ns"].parse().unwrap(),
+            end: row["end_ns"].parse().unwrap(),
+            version: row["version"].parse().unwrap(),
+        })
+        .collect()
+}
 
 /// Whatever the load of the machine: a read that begins later than the lag after a write has it,
 /// and a read that ends earlier does not.
 #[test]
 fn a_known_lag_is_measured() {
     let folder = lagging_store();
-    let probe = folder.edgelag("probe --writes 12 --write-every 60ms --read-every 5ms");
-    let ran = STORE.into_iter().fold(probe, Edgelag::arg).run().exits(0);
+    let probe = probe_of(&folder, "--writes 12 --write-every 60ms --read-every 5ms");
+    let ran = probe.run().exits(0);
+
     let csv = folder.text("probe.csv");
-    let rows: Vec<Vec<&str>> = csv
-        .lines()
-        .skip(1)
-        .map(|line| line.split(',').collect())
-        .collect();
-    let operations = |op: &'static str| {
-        let rows = rows
-            .iter()
-            .filter(move |row| row[1] == op && row[6] == "ok");
-        rows.map(|row| [row[4], row[5], row[7]].map(|cell| cell.parse::<i64>().unwrap()))
-    };
+    let reads = probed(&folder, "read");
+    let writes = probed(&folder, "write");
+    assert!(reads.len() > 3 && writes.len() > 3, "{csv}");
 
-    assert!(
-        operations("read").count() > 3 && operations("write").count() > 3,
-        "{csv}"
-    );
-
-    for [start, end, version] in operations("read") {
-        let newest = |is_there: &dyn Fn(&[i64; 3]) -> bool| {
-            operations("write")
-                .filter(is_there)
-                .map(|write| write[2])
-                .max()
-                .unwrap_or(0)
-        };
-
-        let least = newest(&|write| write[1] + LAG <= start);
-        let most = newest(&|write| write[0] + LAG <= end);
+    for read in &reads {
+        let mut least = 0;
+        let mut most = 0;
+        for write in &writes {
+            if write.end + LAG <= read.start {
+                least = least.max(write.version);
+            }
+            if write.start + LAG <= read.end {
+                most = most.max(write.version);
+            }
+        }
+        let version = read.version;
         assert!(
             (least..=most).contains(&version),
             "{version} is not in {least}..={most}:\n{csv}"
         );
     }
 
-    let slowest = operations("write")
-        .map(|[start, end, _]| end - start)
+    let slowest = writes
+        .iter()
+        .map(|write| write.end - write.start)
         .max()
         .unwrap();
     let (low, high) = visibility(&History::read(&csv).unwrap()).unwrap()["SIN"].delay(0.5);
@@ -214,11 +217,7 @@ warning: [..] of 30 writes sent: --put takes too long for --write-every
 #[test]
 fn an_interrupted_measurement_is_kept() {
     let folder = lagging_store();
-    let probe = || {
-        STORE
-            .into_iter()
-            .fold(folder.edgelag("probe --writes 1000"), Edgelag::arg)
-    };
+    let probe = || probe_of(&folder, "--writes 1000");
     interrupted(probe, "-INT", "created probe.csv").exits(130);
     assert!(folder.text("probe.csv").contains("SIN,read,"));
 }
@@ -231,16 +230,11 @@ fn store_with(put: &str, get: &str) -> Folder {
 const PUT: &str = "echo $2 > new; mv new value";
 const GET: &str = "cat value";
 
-fn probe_of(folder: &Folder, options: &str) -> Edgelag {
-    let probe = folder.edgelag(&format!("probe {options}"));
-    STORE.into_iter().fold(probe, Edgelag::arg)
-}
-
 /// Two seconds, with some tens of commands.
 const SHORT: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 
-/// I5. The first store loses the key at the first measured write. The second one loses it for a
-/// single read, which nearly always comes before that write.
+/// The first store loses the key at the first measured write. The second one loses it for a single
+/// read, which nearly always comes before that write.
 #[test]
 fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
     for get in [
@@ -294,7 +288,7 @@ fn the_newest_of_several_versions_counts() {
     }
 }
 
-/// I5. Each command works only for the first value.
+/// Each command works only for the first value.
 #[test]
 fn a_probe_that_measures_nothing_fails() {
     for (put, get, error) in [
@@ -332,7 +326,7 @@ fn assert_no_sleeper_is_left(folder: &Folder) {
     }
 }
 
-/// I5. One command waits for its child until the limit; the other one succeeds and leaves it.
+/// One command waits for its child until the limit; the other one succeeds and leaves it.
 #[test]
 fn no_process_of_a_command_is_left() {
     let hanging = format!("if test -e seen; then {START_SLEEPER}; wait; fi; touch seen; {GET}");
@@ -369,7 +363,7 @@ fn no_process_outside_the_group_of_a_command_is_left() {
     }
 }
 
-/// I5. The limit is longer than a test may take.
+/// The limit is longer than a test may take.
 #[test]
 fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
     for (name, code) in [
@@ -396,7 +390,6 @@ fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
     }
 }
 
-/// I5.
 #[test]
 fn a_signal_ends_the_wait_for_the_first_value() {
     let hang = format!("{START_SLEEPER}; wait");
@@ -416,7 +409,7 @@ fn a_signal_ends_the_wait_for_the_first_value() {
 
 const LATE_READS: &str = "reads were late or not sent";
 
-/// I5. A suspended probe is like one that gets no CPU time: for at least 2 of 4 s.
+/// A suspended probe is like one that gets no CPU time: for at least 2 of 4 s.
 #[test]
 fn a_machine_that_cannot_keep_the_schedule_is_reported() {
     let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), GET);

@@ -1,10 +1,10 @@
 //! The value `"off"` counts as a missing key, wherever it stands.
 
 use indoc::indoc;
-use toml::{Table, Value};
+use toml::Table;
 
 use crate::edgelag::Folder;
-use crate::lab::try_load;
+use crate::lab::{load, load_with_file, try_load};
 use crate::snapshot::{Transcript, stored};
 
 /// Optional tables of many kinds.
@@ -45,19 +45,38 @@ const TABLES: &str = r#"
     service.replica_read.constant = "1ms"
     "#;
 
+/// A scenario without optional tables.
+const PLAIN: &str = indoc! {"
+    horizon = '1s'
+    namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
+    client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
+"};
+
+/// The tables that make several cases, each with valid entries.
+const TABLES_OF_CASES: [(&str, &str); 3] = [
+    ("sweep", "seed = [1, 2]"),
+    ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
+    ("compare", "systems = ['workers-kv', 'consul']"),
+];
+
 /// The paths of all keys, at any depth.
 fn key_paths(table: &Table) -> Vec<Vec<String>> {
-    let below = |(key, value): (&String, &Value)| {
-        let inner = value
-            .as_table()
-            .map_or_else(Vec::new, key_paths)
-            .into_iter();
-        let inner = inner.map(|path| [vec![key.clone()], path].concat());
-        std::iter::once(vec![key.clone()])
-            .chain(inner)
-            .collect::<Vec<_>>()
-    };
-    table.iter().flat_map(below).collect()
+    let mut paths = Vec::new();
+    for (key, value) in table {
+        paths.push(vec![key.clone()]);
+        for mut path in value.as_table().map(key_paths).unwrap_or_default() {
+            path.insert(0, key.clone());
+            paths.push(path);
+        }
+    }
+    paths
+}
+
+fn table_at<'t>(mut table: &'t mut Table, path: &[String]) -> &'t mut Table {
+    for key in path {
+        table = table[key].as_table_mut().unwrap();
+    }
+    table
 }
 
 /// The resolved case without places in the text; `None` if the scenario is invalid.
@@ -83,14 +102,11 @@ fn off_is_the_same_as_a_missing_key() {
     let mut valid = 0;
     for path in key_paths(&scenario) {
         let (last, parents) = path.split_last().unwrap();
-        let [mut off, mut without] = [scenario.clone(), scenario.clone()];
-        let parent = |table| {
-            parents.iter().fold(table, |table: &mut Table, key| {
-                table[key].as_table_mut().unwrap()
-            })
-        };
-        parent(&mut off).insert(last.clone(), "off".into());
-        parent(&mut without).remove(last);
+        let mut off = scenario.clone();
+        table_at(&mut off, parents).insert(last.clone(), "off".into());
+        let mut without = scenario.clone();
+        table_at(&mut without, parents).remove(last);
+
         let without = resolved(&without);
         valid += usize::from(without.is_some());
         assert_eq!(resolved(&off), without, "{path:?}");
@@ -120,30 +136,19 @@ fn only_what_exists_can_be_switched_off() {
     messages.assert_eq(stored("switched_off/only_what_exists_can_be_switched_off"));
 }
 
+/// Whether a scenario that extends `base` has one case, without faults, peaks and sites.
+fn is_plain(base: &str, own: &str) -> bool {
+    let scenario = load_with_file(&format!("extends = 'base.toml'\n{own}"), base);
+    let [case] = &scenario.cases[..] else {
+        return false;
+    };
+    case.faults.is_empty() && case.peaks.is_empty() && case.sites.iter().all(Option::is_none)
+}
+
 /// A scenario that empties a collection of its base equals the base without that collection.
 #[test]
 fn an_empty_collection_removes_the_inherited_one() {
-    let plain = indoc! {"
-        horizon = '1s'
-        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
-        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
-    "};
-    let contents = |base: &str, own: &str| {
-        let scenario = crate::lab::load_with_file(&format!("extends = 'base.toml'\n{own}"), base);
-        let case = &scenario.cases[0];
-        let sites = case.sites.iter().flatten().count();
-        [
-            scenario.cases.len(),
-            case.faults.len(),
-            case.peaks.len(),
-            sites,
-        ]
-    };
-
-    for (key, entries) in [
-        ("sweep", "seed = [1, 2]"),
-        ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
-        ("compare", "systems = ['workers-kv', 'consul']"),
+    let others = [
         (
             "fault",
             "x = { what.cut-off.at = 'SIN', at = '0s', for = '1s' }",
@@ -153,14 +158,16 @@ fn an_empty_collection_removes_the_inherited_one() {
             "site",
             "x = { at = 'FRA', service.replica_read.constant = '1ms' }",
         ),
-    ] {
-        let base = format!("{plain}{key} = {{ {entries} }}");
+    ];
+
+    for (key, entries) in [TABLES_OF_CASES, others].concat() {
+        let base = format!("{PLAIN}{key} = {{ {entries} }}");
         if key != "compare" {
-            assert_ne!(contents(&base, ""), [1, 0, 0, 0], "{key}");
+            assert!(!is_plain(&base, ""), "{key}");
         }
         for nothing in ["{}", "'off'"] {
             let own = format!("{key} = {nothing}");
-            assert_eq!(contents(&base, &own), [1, 0, 0, 0], "{own}");
+            assert!(is_plain(&base, &own), "{own}");
         }
     }
 }
@@ -168,24 +175,14 @@ fn an_empty_collection_removes_the_inherited_one() {
 /// `"off"` needs no base: in a file, in a setting, and on one side of a comparison.
 #[test]
 fn tables_of_cases_can_be_off_without_a_base() {
-    let plain = indoc! {"
-        horizon = '1s'
-        namespace.kv = { keys.count = 1, replicas = ['FRA'], replication.single = {} }
-        client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
-    "};
-
-    for (key, entries) in [
-        ("sweep", "seed = [1, 2]"),
-        ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
-        ("compare", "systems = ['workers-kv', 'consul']"),
-    ] {
-        let off = format!("{plain}{key} = 'off'");
-        assert_eq!(crate::lab::load(&off).cases.len(), 1, "{key}");
+    for (key, entries) in TABLES_OF_CASES {
+        let off = format!("{PLAIN}{key} = 'off'");
+        assert_eq!(load(&off).cases.len(), 1, "{key}");
 
         let folder = Folder::empty()
-            .file("plain.toml", plain)
+            .file("plain.toml", PLAIN)
             .file("off.toml", off)
-            .file("on.toml", format!("{plain}{key} = {{ {entries} }}"));
+            .file("on.toml", format!("{PLAIN}{key} = {{ {entries} }}"));
         for command in [
             format!("check on.toml --set {key}=off"),
             "run plain.toml off.toml".to_owned(),

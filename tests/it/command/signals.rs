@@ -35,7 +35,7 @@ fn assert_kept_trials(ran: &Ran, folder: &Folder) {
     assert_eq!(folder.names("out"), ["trials.edgelag"]);
 }
 
-/// I7. The run is suspended meanwhile, so both signals arrive before it can react to the first.
+/// The run is suspended meanwhile, so both signals arrive before it can react to the first.
 #[test]
 fn two_signals_are_one_request() {
     for signals in [["-INT", "-TERM"], ["-HUP", "-TERM"], ["-HUP", "-INT"]] {
@@ -86,7 +86,7 @@ fn a_run_under_nohup_ignores_a_hangup() {
     Ran::of(run).exits(143);
 }
 
-/// I7: SIGTERM to Python alone. `sleep` stands for it.
+/// SIGTERM to Python alone. `sleep` stands for it.
 #[test]
 fn a_run_ends_with_the_parent_that_asks_for_it() {
     for stays_zombie in [false, true] {
@@ -118,7 +118,7 @@ fn blocked_while_printing(folder: &Folder) -> Child {
     run
 }
 
-/// I7: such a signal gave the exit code 0.
+/// Such a signal gave the exit code 0.
 #[test]
 fn a_signal_after_the_results_is_noticed() {
     let folder = Folder::with_small();
@@ -199,8 +199,7 @@ fn an_interrupted_explanation_leaves_nothing() {
 #[test]
 fn a_signal_ends_a_server_whose_log_has_no_reader() {
     let folder = Folder::with_small();
-    let mkfifo = Command::new("mkfifo").arg(folder.at("pipe")).status();
-    assert!(mkfifo.unwrap().success());
+    folder.make_pipe("pipe");
 
     let mut server = folder
         .edgelag("serve small.toml --address 127.0.0.1:0 --log pipe")

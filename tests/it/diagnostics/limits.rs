@@ -2,7 +2,6 @@
 //! processing.
 
 use std::io::Read;
-use std::process::Command;
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario as scenario;
@@ -133,12 +132,8 @@ fn a_pipe_is_refused() {
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
         .file("trace.toml", small(&[(ARRIVALS, trace)]));
 
-    let pipes = [folder.at("pipe"), folder.at("pipe.toml")];
-    let made = Command::new("mkfifo")
-        .args(pipes)
-        .status()
-        .expect("mkfifo is there");
-    assert!(made.success());
+    folder.make_pipe("pipe");
+    folder.make_pipe("pipe.toml");
 
     let mut messages = Transcript::default();
     for scenario in ["pipe", "matrix.toml", "extends.toml", "trace.toml"] {

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use snapbox::str;
 
@@ -17,35 +17,24 @@ fn an_export_replaces_regular_files_only() {
     let folder = Folder::with_small().file("target.csv", "old");
     folder.edgelag(EXPORT).arg("h.csv").run().exits(0);
     let history = folder.text("h.csv");
+
     let forced = |name| folder.edgelag(EXPORT).arg(name).arg("--force").run();
     forced("h.csv").exits(0);
     symlink("target.csv", folder.at("link.csv")).unwrap();
     forced("link.csv").exits(0);
     assert!(folder.at("link.csv").is_symlink() && folder.text("target.csv") == history);
-    assert!(
-        Command::new("mkfifo")
-            .arg(folder.at("pipe"))
-            .status()
-            .unwrap()
-            .success()
-    );
 
+    folder.make_pipe("pipe");
     let reader = Command::new("cat")
         .arg(folder.at("pipe"))
-        .stdout(std::process::Stdio::piped())
+        .stdout(Stdio::piped())
         .spawn()
         .unwrap();
     folder.edgelag(EXPORT).arg("pipe").run().exits(0);
     assert!(reader.wait_with_output().unwrap().stdout == history.as_bytes());
-    assert!(
-        folder
-            .edgelag(EXPORT)
-            .arg("/dev/stdout")
-            .run()
-            .exits(0)
-            .stdout()
-            == history
-    );
+
+    let printed = folder.edgelag(EXPORT).arg("/dev/stdout").run().exits(0);
+    assert!(printed.stdout() == history);
 
     folder
         .edgelag(EXPORT)
@@ -153,10 +142,13 @@ error: cannot read `nowhere.csv`: No such file or directory (os error 2)
   |             ^^^^^^^^^^^^^^^^^^^^^^^^^^
 
 "#]]);
+}
 
+#[test]
+fn an_export_to_a_closed_pipe_is_no_error() {
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    folder
+    Folder::with_small()
         .edgelag("history export small.toml")
         .stdout_to(writer)
         .run()

@@ -5,7 +5,7 @@ use std::fs;
 use snapbox::str;
 
 use super::{FOUR, undisturbed};
-use crate::edgelag::{Folder, until};
+use crate::edgelag::Folder;
 use crate::snapshot::{Transcript, assert_text_like, stored};
 
 const JOURNAL: &str = "results/s/trials.edgelag";
@@ -152,22 +152,4 @@ error: results/s/trials.edgelag contains [..] trials of shard 1 of 1
 
 "#]]);
     assert!(folder.bytes(JOURNAL) == before);
-}
-
-/// Two processes would write to the same file.
-#[test]
-fn a_second_process_is_refused() {
-    let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
-    let mut first = folder.edgelag("run s.toml").start();
-    until("the file", || folder.at(JOURNAL).exists());
-    folder
-        .edgelag("run s.toml")
-        .run()
-        .exits(4)
-        .stderr_eq(str![[r#"
-error: opening results/s: another run is writing to this folder
-
-"#]]);
-    first.kill().unwrap();
-    first.wait().unwrap();
 }

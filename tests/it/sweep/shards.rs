@@ -29,9 +29,9 @@ fn three_shards_give_the_results_of_the_whole_sweep() {
         folder.names("results/s-shards"),
         ["1-of-3", "2-of-3", "3-of-3"]
     );
-
     folder.edgelag("report results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
+
     let again = folder.edgelag("run s.toml --shard 2/3").run().exits(0);
     assert!(
         again
@@ -92,7 +92,7 @@ fn the_order_of_axes_survives_merging() {
 }
 
 #[test]
-fn missing_incomplete_or_unrelated_shards_are_reported() {
+fn missing_and_incomplete_shards_are_reported() {
     let folder = shared(3);
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
     let said = folder.edgelag("report results/s-shards").run().exits(5);
@@ -138,8 +138,12 @@ warning: the results are partial: 11 of 12 trials
         folder.results("results/s") == undisturbed(FOUR),
         "the bytes differ"
     );
+}
 
-    fs::remove_dir_all(folder.at("results/s-shards/cut")).unwrap();
+#[test]
+fn unrelated_shards_and_folders_are_refused() {
+    let folder = shared(3);
+    fs::remove_dir_all(folder.at("results/s-shards/2-of-3")).unwrap();
     folder
         .edgelag("run s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
         .run()
@@ -160,7 +164,11 @@ error: results is not a results folder of edgelag: run.json is missing
 
 "#]]);
     folder.edgelag("report nowhere results").run().exits(4);
+}
 
+#[test]
+fn invalid_numbers_of_shards_are_refused() {
+    let folder = Folder::empty().file("s.toml", FOUR);
     let mut messages = Transcript::default();
     for shard in ["0/3", "4/3", "1", "a/b", "1/0"] {
         folder
@@ -170,9 +178,7 @@ error: results is not a results folder of edgelag: run.json is missing
             .exits(2)
             .add_stderr_to(&mut messages, shard);
     }
-    messages.assert_eq(stored(
-        "sweep/shards/missing_incomplete_or_unrelated_shards_are_reported",
-    ));
+    messages.assert_eq(stored("sweep/shards/invalid_numbers_of_shards_are_refused"));
 }
 
 /// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the
@@ -242,7 +248,10 @@ fn schedulers_number_the_shards() {
             "{variable}: the bytes differ"
         );
     }
+}
 
+#[test]
+fn automatic_shards_need_the_numbers_of_a_job_array() {
     let folder = Folder::empty().file("s.toml", FOUR);
     let task = |shard: &str| folder.edgelag(&format!("run s.toml --shard {shard}"));
     task("auto/2").run().exits(2).stderr_eq(str![[r#"
@@ -263,10 +272,9 @@ For more information, try '--help'.
 "#]]);
 
     // The count of the Slurm job in which HyperQueue runs is not that of its tasks.
-    let nested = task("auto")
+    task("auto")
         .env("SLURM_ARRAY_TASK_ID", "1")
-        .env("SLURM_ARRAY_TASK_COUNT", "2");
-    nested
+        .env("SLURM_ARRAY_TASK_COUNT", "2")
         .env("HQ_TASK_ID", "1")
         .run()
         .exits(2)

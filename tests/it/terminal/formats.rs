@@ -9,19 +9,17 @@ use crate::snapshot::{assert_text, stored};
 const GOALS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
                      'stale_rate{op=\"read\"} < BOUND']\n";
 
-/// A folder with the small scenario and the three goals. The limit of the last one is just above the
-/// measured value.
+/// A folder with the small scenario and the three goals. The limit of the last one is just above
+/// the measured value.
 fn with_goals() -> Folder {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
-    let summary = folder.text("results/small/summary.csv");
-    let row = summary
-        .lines()
-        .find(|line| line.contains(",*,read,stale_rate,"))
-        .unwrap();
-    let header = summary.lines().next().unwrap();
-    let column = header.split(',').position(|name| name == "value").unwrap();
-    let value: f64 = row.split(',').nth(column).unwrap().parse().unwrap();
+    let summary = folder.table("results/small/summary.csv");
+    let stale = summary
+        .iter()
+        .find(|row| row["location"] == "*" && row["op"] == "read" && row["metric"] == "stale_rate");
+    let value: f64 = stale.unwrap()["value"].parse().unwrap();
+
     let goals = GOALS.replace("BOUND", &format!("{:.3}", value + 0.001));
     folder.file("goals.toml", format!("{goals}{SMALL}"))
 }
@@ -40,10 +38,13 @@ fn junit_has_a_test_for_each_goal() {
         xml.contains(r#"<testsuite name="goals" tests="3" failures="1" errors="1">"#),
         "{xml}"
     );
+}
 
-    // A case that misses a goal fails no build if another one meets it, as with the exit code.
+/// A case that misses a goal fails no build if another one meets it, as with the exit code.
+#[test]
+fn junit_has_one_test_for_a_goal_of_several_cases() {
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['1ms', '10s']\n";
-    let folder = folder.file(
+    let folder = Folder::empty().file(
         "ttls.toml",
         format!("require = ['stale < 30%']\n{SMALL}{sweep}"),
     );
@@ -71,74 +72,64 @@ fn markdown_has_the_answer_and_tables() {
     assert_text(text, stored("terminal/markdown"));
 }
 
+/// Whether a value has one of the types that its schema names, if it names any.
+fn has_type(value: &Value, schema: &Value) -> bool {
+    let is_of = |name: &Value| match value {
+        Value::Null => name == "null",
+        Value::Bool(_) => name == "boolean",
+        Value::Number(number) => name == "number" || (name == "integer" && number.is_u64()),
+        Value::String(_) => name == "string",
+        Value::Array(_) => name == "array",
+        Value::Object(_) => name == "object",
+    };
+
+    match &schema["type"] {
+        Value::Null => true,
+        Value::Array(names) => names.iter().any(is_of),
+        name => is_of(name),
+    }
+}
+
 /// Lists the places where a value does not match its schema. Covers what the schema of results
 /// uses.
 fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<String> {
     if let Some(name) = schema["$ref"].as_str() {
-        return mismatches(
-            value,
-            root.pointer(&name[1..]).expect("the definition exists"),
-            root,
-            place,
-        );
+        let definition = root.pointer(&name[1..]).expect("the definition exists");
+        return mismatches(value, definition, root, place);
     }
     if let Some(alternatives) = schema["anyOf"].as_array().or(schema["allOf"].as_array()) {
         let fits = |schema| mismatches(value, schema, root, place).is_empty();
-        return if alternatives.iter().any(fits) {
-            Vec::new()
-        } else {
-            vec![format!("{place}: no alternative fits")]
-        };
+        if alternatives.iter().any(fits) {
+            return Vec::new();
+        }
+        return vec![format!("{place}: no alternative fits")];
     }
 
-    let kind = match value {
-        Value::Null => "null",
-        Value::Bool(_) => "boolean",
-        Value::Number(number) if number.is_u64() => "integer",
-        Value::Number(_) => "number",
-        Value::String(_) => "string",
-        Value::Array(_) => "array",
-        Value::Object(_) => "object",
-    };
-
-    let kinds = match &schema["type"] {
-        Value::Array(kinds) => kinds.clone(),
-        Value::Null => Vec::new(),
-        kind => vec![kind.clone()],
-    };
     let mut found = Vec::new();
-    if !kinds.is_empty()
-        && !kinds
-            .iter()
-            .any(|known| known == kind || (known == "number" && kind == "integer"))
-    {
-        found.push(format!("{place}: {kind}, not {kinds:?}"));
+    if !has_type(value, schema) {
+        found.push(format!("{place}: {value} is no {}", schema["type"]));
     }
-
-    let required = schema["required"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter_map(Value::as_str);
-    found.extend(
-        required
-            .filter(|key| value.get(key).is_none())
-            .map(|key| format!("{place}: no {key}")),
-    );
-
-    for (key, value) in value.as_object().into_iter().flatten() {
+    for key in schema["required"].as_array().into_iter().flatten() {
+        if value.get(key.as_str().unwrap()).is_none() {
+            found.push(format!("{place}: no {key}"));
+        }
+    }
+    for (key, field) in value.as_object().into_iter().flatten() {
         match schema["properties"].get(key) {
             Some(schema) => {
-                found.extend(mismatches(value, schema, root, &format!("{place}.{key}")));
+                found.extend(mismatches(field, schema, root, &format!("{place}.{key}")))
             }
             None => found.push(format!("{place}: {key} is not described")),
         }
     }
-
-    let items = value.as_array().into_iter().flatten();
-    found.extend(
-        items.flat_map(|item| mismatches(item, &schema["items"], root, &format!("{place}[]"))),
-    );
+    for item in value.as_array().into_iter().flatten() {
+        found.extend(mismatches(
+            item,
+            &schema["items"],
+            root,
+            &format!("{place}[]"),
+        ));
+    }
     found
 }
 
@@ -153,10 +144,9 @@ fn json_results_match_the_published_schema() {
         .run()
         .exits(0)
         .says_nothing()
-        .stdout();
-    let schema: Value = serde_json::from_str(&schema).unwrap();
-
+        .json();
     assert_eq!(schema["title"], "edgelag results");
+
     for (args, code, field) in [
         ("run goals.toml", 1, "goals"),
         ("run small.toml small.toml", 0, "comparison"),
