@@ -22,7 +22,7 @@ client.users = { at = ["FRA", "SIN", "GRU"], namespace = "kv", expires = "30s", 
 
 /// What a read returns. Nothing for a write.
 #[derive(Clone, Copy, PartialEq, Debug)]
-enum Found {
+enum Returned {
     Nothing,
     Value,
     NotFound,
@@ -30,14 +30,14 @@ enum Found {
     StaleNotFound,
 }
 
-impl Found {
-    fn by(record: &Record) -> Found {
+impl Returned {
+    fn by(record: &Record) -> Returned {
         match (record.outcome, record.version.is_absent()) {
-            (Outcome::Write { .. }, _) => Found::Nothing,
-            (Outcome::Read { behind: 0, .. }, true) => Found::NotFound,
-            (Outcome::Read { behind: 0, .. }, false) => Found::Value,
-            (Outcome::Read { .. }, true) => Found::StaleNotFound,
-            (Outcome::Read { .. }, false) => Found::StaleValue,
+            (Outcome::Write { .. }, _) => Returned::Nothing,
+            (Outcome::Read { behind: 0, .. }, true) => Returned::NotFound,
+            (Outcome::Read { behind: 0, .. }, false) => Returned::Value,
+            (Outcome::Read { .. }, true) => Returned::StaleNotFound,
+            (Outcome::Read { .. }, false) => Returned::StaleValue,
         }
     }
 }
@@ -46,7 +46,7 @@ impl Found {
 /// miss takes 100 ms and reads the replica after 50 ms; a hit takes no time.
 #[test]
 fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
-    use Found::{NotFound, Nothing, StaleValue, Value};
+    use Returned::{NotFound, Nothing, StaleValue, Value};
 
     // Each row, and its result if caches respect the expiry and if they serve expired values.
     let rows = [
@@ -86,7 +86,7 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
             } else {
                 if_respected
             };
-            assert_eq!(Found::by(record), expected, "{row} {serves_expired}");
+            assert_eq!(Returned::by(record), expected, "{row} {serves_expired}");
         }
     }
 }

@@ -117,7 +117,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
     for (key, field) in value.as_object().into_iter().flatten() {
         match schema["properties"].get(key) {
             Some(schema) => {
-                found.extend(mismatches(field, schema, root, &format!("{place}.{key}")))
+                found.extend(mismatches(field, schema, root, &format!("{place}.{key}")));
             }
             None => found.push(format!("{place}: {key} is not described")),
         }
