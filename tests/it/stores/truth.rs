@@ -488,7 +488,7 @@ fn the_remedy_for_a_split_brain_is_to_fence() {
     let outage = "outages = [{ replicas = ['p'], at = '30s', for = '30s' }]";
     let text = promotion("['p', 's', 't']")
         .replace(outage, "")
-        .replace("lag = '2s', ", "")
+        .replace("replication.primary-backup.lag = '2s'", "")
         + indoc! {"
             [fault.cut]
             what.cut-off.at = 'p'
