@@ -164,7 +164,7 @@ impl Student {
 }
 
 fn plain(text: &str) -> String {
-    Vec::from_iter(text.split_whitespace()).join(" ")
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn solve_all(screen: Screen) {

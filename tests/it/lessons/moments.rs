@@ -217,7 +217,7 @@ fn the_moments_are_those_of_why() {
         };
         let command = format!("why lesson.toml {selection}");
         let output = folder.edgelag(command.trim_end()).run().exits(0).stdout();
-        let text = Vec::from_iter(output.split_whitespace()).join(" ");
+        let text = output.split_whitespace().collect::<Vec<_>>().join(" ");
 
         // The end of the partition in lesson 11 is a setting.
         let mut times = moments(lesson).into_iter().filter(|time| *time != "150 s");

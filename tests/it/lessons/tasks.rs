@@ -53,8 +53,12 @@ fn the_controls_start_at_the_settings_of_the_story() {
         let settings: Vec<String> = controls.map(|it| it.setting(&it.start).unwrap()).collect();
         let settings: Vec<&str> = settings.iter().map(String::as_str).collect();
 
-        let estimates =
-            |settings| format!("{:?}", Vec::from_iter(run(lesson, settings).estimates()));
+        let estimates = |settings| {
+            format!(
+                "{:?}",
+                run(lesson, settings).estimates().collect::<Vec<_>>()
+            )
+        };
         assert!(estimates(&settings) == estimates(&[]), "{}", lesson.name);
     }
 }
