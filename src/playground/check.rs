@@ -2,93 +2,87 @@
 
 use serde::Serialize;
 
-use super::controls::Control;
-use super::named_controls::all_controls;
-use super::scenario_text::ScenarioText;
+use crate::controls::{Control, controls};
+use crate::scenario_text::ScenarioText;
 use edgelag_core::case::Case;
 use edgelag_scenario::Scenario;
-use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
+use edgelag_scenario::text::{Diagnostic, SourceMap};
 
 /// What is known of a scenario before it runs.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
-pub(super) enum Checked {
-    Valid(Box<Overview>),
+pub(crate) enum Checked {
+    Valid(Overview),
     Invalid { errors: Vec<TextError> },
 }
 
 /// A valid scenario.
 #[derive(Debug, Serialize)]
-pub(super) struct Overview {
+pub(crate) struct Overview {
     title: String,
     question: String,
-    /// The requested trials of each case.
+    /// The most trials that a case asks for.
     trials: u32,
-    /// Expected number of simulated operations of one trial of each case.
+    /// The expected number of simulated operations in one trial of all cases.
     operations: f64,
     controls: Vec<Control>,
 }
 
 /// An error with its place.
 #[derive(Debug, Serialize)]
-pub(super) struct TextError {
+pub(crate) struct TextError {
     message: String,
     /// A short text for the place; may be empty.
     label: String,
     help: Vec<String>,
-    /// Start and end in the text of the page; `None` if the error is in another text.
-    place: Option<(usize, usize)>,
+    /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the error
+    /// is in another text.
+    place: Option<[usize; 2]>,
 }
 
-pub(super) fn check(scenario: &ScenarioText) -> Checked {
-    match scenario.load() {
-        Ok(loaded) => Checked::Valid(Box::new(overview(&loaded, &scenario.text))),
-        Err(LoadError {
-            sources,
-            diagnostics,
-        }) => {
-            let errors = diagnostics
-                .iter()
-                .map(|error| TextError::new(error, &sources, &scenario.file_name()));
-            Checked::Invalid {
-                errors: errors.collect(),
-            }
+pub(crate) fn check(scenario: &ScenarioText) -> Checked {
+    let failure = match scenario.load() {
+        Ok(loaded) => return Checked::Valid(Overview::of(&loaded, &scenario.text)),
+        Err(failure) => failure,
+    };
+
+    let file = scenario.file_name();
+    let mut errors = Vec::new();
+    for diagnostic in &failure.diagnostics {
+        errors.push(TextError::new(diagnostic, &failure.sources, &file));
+    }
+    Checked::Invalid { errors }
+}
+
+impl Overview {
+    fn of(scenario: &Scenario, text: &str) -> Overview {
+        let cases = &scenario.cases;
+        Overview {
+            title: scenario.title.clone(),
+            question: scenario.question.clone(),
+            trials: cases.iter().map(|case| case.trials).max().unwrap_or(0),
+            operations: cases.iter().map(Case::simulated_operations).sum(),
+            controls: controls(scenario, text),
         }
     }
 }
 
-fn overview(scenario: &Scenario, text: &str) -> Overview {
-    let trials = scenario
-        .cases
-        .iter()
-        .map(|case| case.trials)
-        .max()
-        .unwrap_or(0);
-    Overview {
-        title: scenario.title.clone(),
-        question: scenario.question.clone(),
-        trials,
-        operations: scenario.cases.iter().map(Case::simulated_operations).sum(),
-        controls: all_controls(scenario, text),
-    }
-}
-
 impl TextError {
+    /// `file` is the name that `sources` have for the text of the page.
     fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> TextError {
-        let place = &error.primary.place;
-        let located = sources.locate(place).filter(|located| located.name == file);
-        // The page counts in UTF-16.
-        let position = |text: &str| text.encode_utf16().count();
+        let place = match sources.locate(&error.primary.place) {
+            Some(located) if located.name == file => {
+                let ends = [located.range.start, located.range.end];
+                Some(ends.map(|end| located.text[..end].encode_utf16().count()))
+            }
+            _ => None,
+        };
+
         TextError {
             message: error.message.clone(),
             label: error.primary.text.clone().unwrap_or_default(),
             help: error.help.clone(),
-            place: located.map(|located| {
-                (
-                    position(&located.text[..located.range.start]),
-                    position(&located.text[..located.range.end]),
-                )
-            }),
+            place,
         }
     }
 }

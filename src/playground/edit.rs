@@ -1,40 +1,48 @@
 //! Changes settings in the text of a scenario, and keeps the rest of the text as it is.
 
+use std::ops::Range;
+
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::error::RequestError;
 use edgelag_scenario::text::{Document, Node, Table};
 
+/// The values of the switch of a fault. Without quotes, they cannot be mistaken for TOML.
+pub(crate) const SWITCH_OFF: &str = "off";
+pub(crate) const SWITCH_ON: &str = "on";
+
+/// Lines that start with this belong to a fault that is switched off.
+const OFF_PREFIX: &str = "#off ";
+
 /// A new value for a setting.
 #[derive(Debug, Deserialize)]
-pub(super) struct Change {
+pub(crate) struct Change {
     text: String,
     /// The dotted key.
     path: String,
-    /// The value in TOML; `off` and `on` for a fault.
+    /// The value in TOML, or that of a switch.
     value: String,
 }
 
-/// The changed text.
+/// The scenario after a change.
 #[derive(Debug, Serialize)]
-pub(super) struct Changed {
+pub(crate) struct Changed {
     text: String,
 }
-
-/// Lines that start with this belong to a fault that is switched off.
-const OFF: &str = "#off ";
 
 /// The text with the new value.
 ///
 /// # Errors
 /// The text is invalid, or has no place for the value.
-pub(super) fn set(Change { text, path, value }: &Change) -> Result<Changed, RequestError> {
+pub(crate) fn set(change: &Change) -> Result<Changed, RequestError> {
+    let Change { text, path, value } = change;
     let changed = match value.as_str() {
-        "off" => switch_off(text, path),
-        "on" => Some(switch_on(text, path)),
+        SWITCH_OFF => switch_off(text, path),
+        SWITCH_ON => Some(switch_on(text, path)),
         _ => assign(text, path, value),
     };
+
     match changed {
         Some(text) => Ok(Changed { text }),
         None => Err(RequestError::Unchangeable { path: path.clone() }),
@@ -45,41 +53,39 @@ fn parse(text: &str) -> Option<Document> {
     Document::parse("", text).ok()
 }
 
-fn value_at(document: &Document, path: &str) -> Option<String> {
-    document.get(path).map(Node::to_inline)
+/// `None` if the text is invalid, or lacks the key.
+fn value_at(text: &str, path: &str) -> Option<String> {
+    parse(text)?.get(path).map(Node::to_inline)
 }
 
-/// Replaces the value of a key or adds the key, at the first place where TOML permits it.
+/// Replaces the value of a key, or adds the key.
+///
+/// Where TOML permits a key depends on how its tables were written. So this tries each place, and
+/// takes the first text that has the value when it is parsed.
 fn assign(text: &str, path: &str, value: &str) -> Option<String> {
     let document = parse(text)?;
-    let expected = value_at(&parse(&format!("{path} = {value}"))?, path)?;
-    let is_set = |text: &String| {
-        parse(text).is_some_and(|it| value_at(&it, path).as_ref() == Some(&expected))
-    };
-    let replaced = document
-        .get(path)
-        .map(|node| splice(text, node.place.clone(), value));
-    let parents = path
-        .char_indices()
-        .rev()
-        .filter(|&(_, c)| c == '.')
-        .map(|(at, _)| path.split_at(at));
-    let inserted = parents.clone().filter_map(|(parent, key)| {
-        let assignment = format!("{} = {value}", &key[1..]);
-        Some(insert(text, document.get(parent)?, &assignment))
-    });
-    let appended = parents.take(1).map(|(parent, key)| {
-        format!(
-            "{}\n\n[{parent}]\n{} = {value}\n",
-            text.trim_end(),
-            &key[1..]
-        )
-    });
-    let mut candidates = replaced.into_iter().chain(inserted).chain(appended);
-    candidates.find(is_set)
+    let expected = value_at(&format!("value = {value}"), "value")?;
+
+    let mut candidates = Vec::new();
+    if let Some(old) = document.get(path) {
+        candidates.push(splice(text, old.place.clone(), value));
+    }
+    for (dot, _) in path.rmatch_indices('.') {
+        if let Some(table) = document.get(&path[..dot]) {
+            let key = &path[dot + 1..];
+            candidates.push(insert(text, table, &format!("{key} = {value}")));
+        }
+    }
+    if let Some((table, key)) = path.rsplit_once('.') {
+        let text = text.trim_end();
+        candidates.push(format!("{text}\n\n[{table}]\n{key} = {value}\n"));
+    }
+
+    let mut candidates = candidates.into_iter();
+    candidates.find(|candidate| value_at(candidate, path).as_ref() == Some(&expected))
 }
 
-fn splice(text: &str, place: std::ops::Range<usize>, new: &str) -> String {
+fn splice(text: &str, place: Range<usize>, new: &str) -> String {
     format!("{}{new}{}", &text[..place.start], &text[place.end..])
 }
 
@@ -93,67 +99,69 @@ fn insert(text: &str, table: &Node, assignment: &str) -> String {
         return splice(text, inside..inside, &format!(" {assignment}{comma}"));
     }
 
-    let line_end = text[start..]
-        .find('\n')
-        .map_or(text.len(), |length| start + length);
+    let line_end = match text[start..].find('\n') {
+        Some(length) => start + length,
+        None => text.len(),
+    };
     splice(text, line_end..line_end, &format!("\n{assignment}"))
 }
 
 /// The names of the faults that are switched off.
-pub(super) fn switched_off(text: &str) -> Vec<String> {
-    let lines: Vec<&str> = text
-        .lines()
-        .filter_map(|line| line.strip_prefix(OFF))
-        .collect();
-    let faults = parse(&lines.join("\n")).and_then(|mut document| document.take("fault"));
-    let names = faults
-        .iter()
-        .filter_map(Node::as_table)
-        .flat_map(Table::iter);
-    names.map(|entry| entry.key.clone()).collect()
+pub(crate) fn switched_off_faults(text: &str) -> Vec<String> {
+    let lines = text.lines();
+    let mut hidden = lines.filter_map(|line| line.strip_prefix(OFF_PREFIX));
+    let Some(document) = parse(&hidden.join("\n")) else {
+        return Vec::new();
+    };
+
+    match document.get("fault").and_then(Node::as_table) {
+        Some(faults) => faults.iter().map(|entry| entry.key.clone()).collect(),
+        None => Vec::new(),
+    }
 }
 
-/// Turns the lines of a fault into comments.
+/// Turns the lines of a fault into comments; `None` if that does not remove it, as in an inline
+/// table.
 fn switch_off(text: &str, path: &str) -> Option<String> {
-    parse(text)?.get(path)?;
-    let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
-    let mut is_inside = false;
-    let mut inside = Vec::new();
-    for (at, line) in lines.iter().enumerate() {
-        is_inside = if line.starts_with('[') {
-            is_header_in(line, path)
-        } else {
-            is_inside
-        };
-        if is_inside && !line.is_empty() && !line.starts_with('#') {
-            inside.push(at);
+    let mut changed = String::new();
+    let mut is_in_fault = false;
+    for line in text.lines() {
+        if line.starts_with('[') {
+            is_in_fault = is_header_in(line, path);
         }
+        if is_in_fault && !line.is_empty() && !line.starts_with('#') {
+            changed.push_str(OFF_PREFIX);
+        }
+        changed.push_str(line);
+        changed.push('\n');
     }
-    for &at in &inside {
-        lines[at].insert_str(0, OFF);
+
+    if parse(&changed)?.get(path).is_some() {
+        return None;
     }
-    let changed = lines.join("\n") + "\n";
-    parse(&changed)?.get(path).is_none().then_some(changed)
+    Some(changed)
 }
 
 /// Restores the lines of a fault.
 fn switch_on(text: &str, path: &str) -> String {
-    let mut is_inside = false;
-    let mut lines = text.lines().map(|line| {
-        let Some(content) = line.strip_prefix(OFF) else {
-            return line;
-        };
-        is_inside = if content.starts_with('[') {
-            is_header_in(content, path)
-        } else {
-            is_inside
-        };
-        if is_inside { content } else { line }
-    });
-    lines.join("\n") + "\n"
+    let mut changed = String::new();
+    let mut is_in_fault = false;
+    for mut line in text.lines() {
+        if let Some(hidden) = line.strip_prefix(OFF_PREFIX) {
+            if hidden.starts_with('[') {
+                is_in_fault = is_header_in(hidden, path);
+            }
+            if is_in_fault {
+                line = hidden;
+            }
+        }
+        changed.push_str(line);
+        changed.push('\n');
+    }
+    changed
 }
 
 /// Whether a header opens the table at `path` or one below it.
 fn is_header_in(header: &str, path: &str) -> bool {
-    parse(&format!("{header}\n")).is_some_and(|document| document.get(path).is_some())
+    value_at(&format!("{header}\n"), path).is_some()
 }

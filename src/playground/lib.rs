@@ -10,7 +10,6 @@ mod error;
 mod explain;
 mod lessons;
 mod library;
-mod named_controls;
 mod reads;
 mod run;
 mod scenario_text;

@@ -7,6 +7,7 @@ mod wasm;
 
 use std::collections::BTreeSet;
 
+use serde::Deserialize;
 use serde_json::{Value, json};
 use snapbox::str;
 
@@ -21,24 +22,36 @@ fn ask(request: &Value) -> Value {
 
 const QUICKSTART: &str = include_str!("../../scenarios/quickstart.toml");
 
-/// Places count in UTF-16, as strings of JavaScript do: the fox is two units.
+fn items(list: &Value) -> &[Value] {
+    list.as_array()
+        .unwrap_or_else(|| panic!("{list} is no list"))
+}
+
+fn text_of(value: &Value) -> &str {
+    value
+        .as_str()
+        .unwrap_or_else(|| panic!("{value} is no text"))
+}
+
+fn library() -> Value {
+    serde_json::to_value(edgelag_playground::library()).expect("it is JSON")
+}
+
+/// The part of a text at the place of an error. Places count in UTF-16, as strings of JavaScript do.
+fn marked_text(text: &str, error: &Value) -> String {
+    let [start, end] = <[usize; 2]>::deserialize(&error["place"]).expect("it has a place");
+    let units: Vec<u16> = text.encode_utf16().collect();
+    String::from_utf16_lossy(&units[start..end])
+}
+
+/// The fox is four bytes, two units of UTF-16, and one character.
 #[test]
 fn errors_have_places_in_the_text() {
-    let text = format!(
-        "title = \"🦊\"\n{}",
-        QUICKSTART
-            .replace("title", "# title")
-            .replace("w = 2", "w = 9")
-    );
+    let text = format!("# 🦊\n{}", QUICKSTART.replace("w = 2", "w = 9"));
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
-    let units: Vec<u16> = text.encode_utf16().collect();
-    let place = &answer["errors"][0]["place"];
-    let [start, end] = [0, 1].map(|end| place[end].as_u64().expect("it has a place") as usize);
-    let marked = String::from_utf16(&units[start..end]).unwrap();
-    assert!(
-        ["9", "w = 9"].contains(&marked.as_str()),
-        "{marked}: {answer}"
-    );
+
+    let marked = marked_text(&text, &answer["errors"][0]);
+    assert!(marked == "9" || marked == "w = 9", "{marked}: {answer}");
 }
 
 #[test]
@@ -62,6 +75,7 @@ fn scenarios_can_name_files_of_the_page() {
             "{answer}"
         );
     }
+
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
     let message = answer["errors"][0]["message"].as_str().unwrap();
     assert_text(
@@ -71,21 +85,6 @@ fn scenarios_can_name_files_of_the_page() {
              `edgelag run`"
         ],
     );
-}
-
-fn items(list: &Value) -> &[Value] {
-    list.as_array()
-        .unwrap_or_else(|| panic!("{list} is no list"))
-}
-
-fn text_of(value: &Value) -> &str {
-    value
-        .as_str()
-        .unwrap_or_else(|| panic!("{value} is no text"))
-}
-
-fn library() -> Value {
-    serde_json::to_value(edgelag_playground::library()).expect("it is JSON")
 }
 
 /// All scenarios that the page offers are valid, and each has an address of its own.
@@ -181,10 +180,5 @@ fn stale_reads_of_the_moving_world_are_explained() {
     let answer = ask(&request_to_explain());
     assert!(answer["sentences"][0].is_string(), "{answer}");
     assert_eq!(answer["remedies"][0]["is_recommended"], true, "{answer}");
-    assert!(
-        answer["svg"]
-            .as_str()
-            .expect("it is text")
-            .starts_with("<svg")
-    );
+    assert!(text_of(&answer["svg"]).starts_with("<svg"));
 }

@@ -1,4 +1,4 @@
-// Sliders and switches for the settings of the scenario. src/playground/controls.rs finds them.
+// Sliders and switches for the settings of the scenario. src/playground/controls/ finds them.
 
 /** Further controls are shown on request, unless the scenario names those to show. */
 const FIRST_CONTROLS = 3;
@@ -9,13 +9,13 @@ function presentChoice(control) {
 }
 
 function isSwitch(control) {
-  return control.label === "Fault";
+  return control.kind === "switch";
 }
 
 /** The label of a control, with its namespace, clients or fault if the label is not enough. */
 function nameOfControl(control, all) {
   const isAmbiguous = all.some((other) => other !== control && other.label === control.label);
-  return isSwitch(control) || isAmbiguous ? `${control.label} "${control.of}"` : control.label;
+  return isSwitch(control) || isAmbiguous ? `${control.label} "${control.owner}"` : control.label;
 }
 
 /** Such as `Edge cache TTL: 10 s`. */

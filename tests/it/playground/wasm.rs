@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
-use super::{ask, request_to_explain};
+use super::{QUICKSTART, ask, request_to_explain};
 use crate::repository::root;
 
 /// Answers each line of the standard input with a line.
@@ -28,26 +28,32 @@ WebAssembly.instantiate(engine, {}).then(({ instance }) => {
 
 /// The answers of the engine for browsers, run by Node.js.
 fn ask_wasm(requests: &[Value]) -> Vec<Value> {
-    let mut node = Command::new("node");
-    node.args(["-e", SCRIPT]).current_dir(root());
-    let child = node.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
-    let mut child = child.expect("this test needs Node.js");
-    let lines: String = requests
-        .iter()
-        .map(|request| format!("{request}\n"))
-        .collect();
-    child
-        .stdin
-        .take()
-        .expect("it is a pipe")
-        .write_all(lines.as_bytes())
-        .expect("Node.js reads");
-    let output = child.wait_with_output().expect("Node.js ends");
+    let mut node = Command::new("node")
+        .args(["-e", SCRIPT])
+        .current_dir(root())
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("this test needs Node.js");
+
+    let mut input = node.stdin.take().expect("it is a pipe");
+    for request in requests {
+        writeln!(input, "{request}").expect("Node.js reads");
+    }
+    drop(input);
+
+    let output = node.wait_with_output().expect("Node.js ends");
     let answers = String::from_utf8(output.stdout).expect("answers are UTF-8");
     answers
         .lines()
         .map(|line| serde_json::from_str(line).expect("answers are JSON"))
         .collect()
+}
+
+fn request_to_run(name: &str, trials: u32) -> Value {
+    let text = std::fs::read_to_string(root().join(format!("scenarios/{name}.toml"))).unwrap();
+    let files = ["summary.csv", "latency.csv", "report.html"];
+    json!({ "request": "run", "name": name, "text": text, "trials": trials, "files": files })
 }
 
 /// Tables and charts of scenarios with quorums, caches, faults, variants and different clients. The
@@ -56,68 +62,45 @@ fn ask_wasm(requests: &[Value]) -> Vec<Value> {
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
 fn before_release_the_engine_for_browsers_gives_the_same_results() {
-    let run = |name: &str, text: &str, trials: u32| {
-        let files = ["summary.csv", "latency.csv", "report.html"];
-        json!({ "request": "run", "name": name, "text": text, "trials": trials, "files": files })
-    };
-    let of_text = |request: &str| json!({ "request": request, "name": "quickstart", "text": include_str!("../../../scenarios/quickstart.toml") });
-    let requests = [
-        of_text("check"),
-        of_text("record"),
+    let mut comparison = request_to_run("quickstart", 2);
+    comparison["vary"] = json!({ "path": "ttl", "values": ["\"1s\"", "\"5s\""] });
+
+    let mut requests = vec![
+        json!({ "request": "check", "name": "quickstart", "text": QUICKSTART }),
+        json!({ "request": "record", "name": "quickstart", "text": QUICKSTART }),
         request_to_explain(),
-        run(
-            "quickstart",
-            include_str!("../../../scenarios/quickstart.toml"),
-            2,
-        ),
-        run(
-            "user-preferences",
-            include_str!("../../../scenarios/user-preferences.toml"),
-            1,
-        ),
-        run(
-            "quorum-n-r-w",
-            include_str!("../../../scenarios/quorum-n-r-w.toml"),
-            1,
-        ),
-        run(
-            "partition",
-            include_str!("../../../scenarios/partition.toml"),
-            1,
-        ),
-        run(
-            "edge-cache-ttl",
-            include_str!("../../../scenarios/edge-cache-ttl.toml"),
-            1,
-        ),
-        run(
-            "policies-side-by-side",
-            include_str!("../../../scenarios/policies-side-by-side.toml"),
-            1,
-        ),
-        run(
-            "two-namespaces",
-            include_str!("../../../scenarios/two-namespaces.toml"),
-            1,
-        ),
+        request_to_run("quickstart", 2),
+        comparison,
     ];
+    for name in [
+        "user-preferences",
+        "quorum-n-r-w",
+        "partition",
+        "edge-cache-ttl",
+        "policies-side-by-side",
+        "two-namespaces",
+    ] {
+        requests.push(request_to_run(name, 1));
+    }
+
     let answers = ask_wasm(&requests);
     assert_eq!(answers.len(), requests.len());
     for (request, answer) in requests.iter().zip(&answers) {
-        assert!(
-            answer["failure"].is_null(),
-            "{}: {}",
-            request["name"],
-            answer["failure"]
-        );
-        let native = ask(request);
-        for (name, file) in native["files"].as_object().into_iter().flatten() {
-            let is_same = answer["files"][name] == *file;
-            assert!(is_same, "{}: {name} differs", request["name"]);
-        }
-        for (field, value) in native.as_object().into_iter().flatten() {
-            assert_eq!(answer[field], *value, "{field} of {}", request["request"]);
-        }
-        assert!(*answer == native, "{} differs", request["request"]);
+        assert_same_as_native(request, answer);
     }
+}
+
+/// Names the file or the field that differs. Whole answers are too long to read.
+fn assert_same_as_native(request: &Value, answer: &Value) {
+    let what = format!("{} of {}", request["request"], request["name"]);
+    assert!(answer["failure"].is_null(), "{what}: {}", answer["failure"]);
+
+    let native = ask(request);
+    for (name, file) in native["files"].as_object().into_iter().flatten() {
+        assert!(answer["files"][name] == *file, "{what}: {name} differs");
+    }
+    for (field, value) in native.as_object().into_iter().flatten() {
+        assert_eq!(answer[field], *value, "{what}: {field}");
+    }
+    assert!(*answer == native, "{what} differs");
 }

@@ -113,7 +113,7 @@ fn each_setting_has_its_answer_and_its_address() {
     assert!(first.contains("up to 10 s") && second.contains("up to 20 s"));
     assert_eq!(
         page.text("#before"),
-        format!("Before (Edge cache TTL: 10s): {first}.")
+        format!("Before (Edge cache TTL: 10 s): {first}.")
     );
 
     page.browser.wait_for("location.hash.includes('~')");
@@ -121,7 +121,7 @@ fn each_setting_has_its_answer_and_its_address() {
     page.eval("history.back()");
     page.browser
         .until("the first answer", || page.text("#answer h1") == first);
-    assert_eq!(page.text("#controls output"), "10s");
+    assert_eq!(page.text("#controls output"), "10 s");
 
     page.browser.open_address("about:blank", DESK);
     page.browser
