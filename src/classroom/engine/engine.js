@@ -1,16 +1,23 @@
 // The engine: the program that serves this page, or edgelag as WebAssembly in worker threads.
 
-/** What engines need: the files that scenarios can name, and in a page without server the compiled engine. */
+/**
+ * What engines need: the `inputs` that scenarios can name and, in a page without a server, the
+ * compiled `module`.
+ */
 async function engineParts(inputs) {
   const packed = document.getElementById("engine").textContent;
   if (!packed) return { inputs };
-  const bytes = Uint8Array.from(atob(packed), (c) => c.charCodeAt(0));
+
+  const bytes = Uint8Array.from(atob(packed), (character) => character.charCodeAt(0));
   const unpacked = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
-  return { inputs, module: await WebAssembly.compile(await new Response(unpacked).arrayBuffer()) };
+  const module = await WebAssembly.compile(await new Response(unpacked).arrayBuffer());
+  return { inputs, module };
 }
 
-/** An engine. It answers requests one after the other. */
-const createEngine = (parts) => (parts.module ? new WorkerEngine(parts) : new ServerEngine(parts));
+/** An engine answers the requests of src/playground/lib.rs, one after the other. */
+function createEngine(parts) {
+  return parts.module ? new WorkerEngine(parts) : new ServerEngine(parts);
+}
 
 /** The program that serves this page. */
 class ServerEngine {
@@ -35,9 +42,8 @@ class ServerEngine {
       if (!response.ok) return { failure: (await response.text()).trim() };
       return await response.json();
     } catch (error) {
-      return signal.aborted
-        ? null
-        : { failure: `edgelag does not answer; run \`edgelag play\` again (${error.message})` };
+      if (signal.aborted) return null;
+      return { failure: `edgelag does not answer; run \`edgelag play\` again (${error.message})` };
     }
   }
 
@@ -53,6 +59,7 @@ class ServerEngine {
 class WorkerEngine {
   constructor(parts) {
     this.parts = parts;
+    /** For each request without an answer, the function that resolves it. */
     this.waiting = [];
     this.start();
   }
@@ -62,9 +69,12 @@ class WorkerEngine {
     const url = URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
     this.worker = new Worker(url);
     URL.revokeObjectURL(url);
+
     this.worker.onmessage = ({ data }) => {
       const answer = JSON.parse(data);
       this.waiting.shift()?.(answer);
+
+      // After a panic, the memory of the engine cannot be trusted.
       if (answer.fatal) this.stop();
     };
     this.worker.postMessage(this.parts);

@@ -1,16 +1,21 @@
-// Runs the engine in a thread of its own. Receives the compiled engine and the files of the page first, then requests.
+// Runs the engine in a thread of its own. The first message has the compiled engine and the files
+// of the page; all others are requests.
 
 let engine = null;
 let inputs = {};
 
-/** Answers a request with text in JSON. */
+/** Answers a request with text in JSON. tools/wasm/src/lib.rs has the functions of the engine. */
 function answer(request) {
-  const { memory, input, answer, output } = engine.exports;
+  const { exports } = engine;
+
+  // A call can grow the memory, which replaces its buffer. So each view is made after its call.
   const bytes = new TextEncoder().encode(JSON.stringify({ ...request, inputs }));
-  const place = input(bytes.length);
-  new Uint8Array(memory.buffer, place, bytes.length).set(bytes);
-  const length = answer();
-  return new TextDecoder().decode(new Uint8Array(memory.buffer, output(), length));
+  const requestStart = exports.input(bytes.length);
+  new Uint8Array(exports.memory.buffer, requestStart, bytes.length).set(bytes);
+
+  const length = exports.answer();
+  const answerStart = exports.output();
+  return new TextDecoder().decode(new Uint8Array(exports.memory.buffer, answerStart, length));
 }
 
 onmessage = ({ data }) => {

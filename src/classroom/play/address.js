@@ -1,11 +1,13 @@
 // The scenario in the address of the page, so that a link shows the same results.
 //
-// `#quickstart` is a scenario of the page, and `#my-scenario~DATA` another one, compressed. `&present=3` may follow.
+// `#cache` is a scenario of the library, and `#my-scenario~DATA` another one, compressed.
+// `&present=3` may follow.
 
-// The command's limit. A short link could otherwise unpack to gigabytes.
+/** The limit of the command. A short link could otherwise unpack to gigabytes. */
 const SCENARIO_BYTES = 4 << 20;
 
-async function through(bytes, stream) {
+/** Passes bytes through a stream that packs or unpacks them. */
+async function transformed(bytes, stream) {
   let size = 0;
   const limit = new TransformStream({
     transform(chunk, controller) {
@@ -14,35 +16,44 @@ async function through(bytes, stream) {
       controller.enqueue(chunk);
     },
   });
+
   const output = new Blob([bytes]).stream().pipeThrough(stream).pipeThrough(limit);
   return new Uint8Array(await new Response(output).arrayBuffer());
 }
 
-/** The part of the address after `#`. */
+/** The variant of Base64 for addresses (RFC 4648, section 5), without padding. */
+function toBase64Url(bytes) {
+  const base64 = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}
+
+function fromBase64Url(text) {
+  const characters = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
+  return Uint8Array.from(characters, (character) => character.charCodeAt(0));
+}
+
+/** The part of the address from `#` on. */
 async function addressOf({ name, text }, library) {
-  if (library.get(name)?.text === text) return `#${encodeURIComponent(name)}`;
-  const packed = await through(
-    new TextEncoder().encode(text),
-    new CompressionStream("deflate-raw"),
-  );
-  const base64 = btoa(Array.from(packed, (byte) => String.fromCharCode(byte)).join(""));
-  const data = base64.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
-  return `#${encodeURIComponent(name)}~${data}`;
+  // `encodeURIComponent` leaves the character that ends the name.
+  const start = `#${encodeURIComponent(name).replaceAll("~", "%7E")}`;
+  if (library.get(name)?.text === text) return start;
+
+  const bytes = new TextEncoder().encode(text);
+  const packed = await transformed(bytes, new CompressionStream("deflate-raw"));
+  return `${start}~${toBase64Url(packed)}`;
 }
 
 /** The scenario of an address; null if it has none, or is damaged. */
 async function scenarioAt(address, library) {
+  const [scenario] = address.slice(1).split("&");
+  const [encodedName, data] = scenario.split("~");
+
   try {
-    const [scenario] = address.slice(1).split("&");
-    const [name, data] = scenario.split("~");
-    if (data === undefined) return library.get(decodeURIComponent(name)) ?? null;
-    const bytes = Uint8Array.from(atob(data.replaceAll("-", "+").replaceAll("_", "/")), (c) =>
-      c.charCodeAt(0),
-    );
-    const text = new TextDecoder().decode(
-      await through(bytes, new DecompressionStream("deflate-raw")),
-    );
-    return { name: decodeURIComponent(name), text };
+    const name = decodeURIComponent(encodedName);
+    if (data === undefined) return library.get(name) ?? null;
+
+    const bytes = await transformed(fromBase64Url(data), new DecompressionStream("deflate-raw"));
+    return { name, text: new TextDecoder().decode(bytes) };
   } catch {
     return null;
   }

@@ -3,14 +3,17 @@
 /** Most suggestions at once. */
 const MOST_SUGGESTIONS = 9;
 
-/** The alternatives that a schema permits, without references. */
+/** The schemas that a schema permits, without references. Only those with keys or values count. */
 function alternatives(schema, definitions) {
   if (!schema || schema === true) return [];
   if (schema.$ref) return alternatives(definitions[schema.$ref.split("/").pop()], definitions);
-  const parts = schema.allOf ?? schema.anyOf ?? schema.oneOf;
-  const own =
-    schema.properties || schema.additionalProperties || schema.enum || schema.const ? [schema] : [];
-  return [...own, ...(parts ?? []).flatMap((part) => alternatives(part, definitions))];
+
+  const parts = schema.allOf ?? schema.anyOf ?? schema.oneOf ?? [];
+  const found = parts.flatMap((part) => alternatives(part, definitions));
+  if (schema.properties || schema.additionalProperties || schema.enum || schema.const) {
+    found.unshift(schema);
+  }
+  return found;
 }
 
 /** The schemas of the value at a path. */
@@ -25,83 +28,102 @@ function schemasAt(root, path) {
 
 /** The dotted parts of a key. Quotes around names are removed. */
 function keyParts(key) {
-  return (key.match(/"[^"]*"|'[^']*'|[^.\s]+/g) ?? []).map((part) =>
-    part.replace(/^["']|["']$/g, ""),
-  );
+  const parts = key.match(/"[^"]*"|'[^']*'|[^.\s]+/g) ?? [];
+  return parts.map((part) => part.replace(/^["']|["']$/g, ""));
+}
+
+/** The path in the last header of a text; empty above the first one. */
+function pathOfLastHeader(text) {
+  const header = [...text.matchAll(/^\s*\[+([^\]]+)\]/gm)].at(-1);
+  return header ? keyParts(header[1]) : [];
+}
+
+/** The path of the inline tables that are open at the end of a line, and its last assignment. */
+function openAssignment(line) {
+  const outer = [];
+  let assignment = "";
+  for (const character of line) {
+    if (character === "{") {
+      outer.push(assignment);
+      assignment = "";
+    } else if (character === "}") {
+      assignment = `${outer.pop() ?? ""}{}`;
+    } else if (character === "," && outer.length > 0) {
+      assignment = "";
+    } else {
+      assignment += character;
+    }
+  }
+
+  const inlinePath = outer.flatMap((start) => keyParts(start.split("=")[0]));
+  return { inlinePath, assignment };
 }
 
 /**
- * What is being typed at a position: the path of the table, the typed text, and whether it is a key or the value of the
- * last key in the path.
+ * What is being typed at a position; null if it is neither a key nor a value. `typed` is the start
+ * of a key in the table at `path` or, if `isValue`, of the value at `path`.
  */
-function contextAt(text, at) {
-  const before = text.slice(0, at);
+function contextAt(text, position) {
+  const before = text.slice(0, position);
   const line = before.slice(before.lastIndexOf("\n") + 1);
   if (/^\s*(#|\[)/.test(line)) return null;
-  const headers = [...before.matchAll(/^\s*\[+([^\]]+)\]/gm)];
-  const path = headers.length > 0 ? keyParts(headers[headers.length - 1][1]) : [];
-  // Inline tables that are open at the position.
-  const open = [];
-  let part = "";
-  for (const c of line) {
-    if (c === "{") {
-      open.push(part);
-      part = "";
-    } else if (c === "}") {
-      part = `${open.pop() ?? ""}{}`;
-    } else if (c === "," && open.length > 0) {
-      part = "";
-    } else {
-      part += c;
-    }
+
+  const { inlinePath, assignment } = openAssignment(line);
+  const inValue = assignment.match(/^\s*(?<key>[^=]+?)\s*=\s*(?<quote>"?)(?<typed>[\w:.-]*)$/);
+  const inKey = assignment.match(/^\s*(?<key>(?:[\w-]+\.)*)(?<typed>[\w-]*)$/);
+  const match = inValue ?? inKey;
+  if (!match) return null;
+
+  const { key, quote, typed } = match.groups;
+  return {
+    path: [...pathOfLastHeader(before), ...inlinePath, ...keyParts(key)],
+    typed,
+    isValue: inValue !== null,
+    isQuoted: Boolean(quote),
+  };
+}
+
+/** All keys or values that a context permits, each with its `text` and a description in `about`. */
+function candidates(schema, systems, { path, isValue }) {
+  if (isValue && path.at(-1) === "extends") {
+    return systems.map(({ name, about }) => ({ text: `preset:${name}`, about }));
   }
-  for (const assignment of open) path.push(...keyParts(assignment.split("=")[0]));
-  const value = part.match(/^\s*([^=]+?)\s*=\s*("?)([\w:.-]*)$/);
-  if (value)
-    return {
-      path: [...path, ...keyParts(value[1])],
-      typed: value[3],
-      quote: value[2],
-      isValue: true,
-    };
-  const key = part.match(/^\s*((?:[\w-]+\.)*)([\w-]*)$/);
-  return key && { path: [...path, ...keyParts(key[1])], typed: key[2], quote: "", isValue: false };
+  return schemasAt(schema, path).flatMap(isValue ? valuesOfSchema : keysOfSchema);
 }
 
-/** The suggestions at a position, each with the text to insert and a description. */
-function suggestions(schema, systems, context) {
-  const schemas = schemasAt(schema, context.path);
-  const isExtends = context.isValue && context.path.at(-1) === "extends";
-  const all = isExtends
-    ? systems.map(({ name, title }) => ({ text: `preset:${name}`, about: title }))
-    : schemas.flatMap((one) => (context.isValue ? values(one) : keys(one, schema.definitions)));
-  const known = new Set();
-  const matching = all.filter(({ text }) => {
-    const isNew = !known.has(text) && text !== context.typed && text.startsWith(context.typed);
-    known.add(text);
-    return isNew;
-  });
-  return matching.slice(0, MOST_SUGGESTIONS);
-}
-
-function values(schema) {
+function valuesOfSchema(schema) {
   const listed = schema.enum ?? (schema.const ? [schema.const] : []);
   return listed
     .filter((value) => value !== null)
     .map((value) => ({ text: String(value), about: schema.description ?? "" }));
 }
 
-function keys(schema) {
-  return Object.entries(schema.properties ?? {}).map(([text, { description }]) => ({
-    text,
-    about: description ?? "",
-  }));
+function keysOfSchema(schema) {
+  const properties = Object.entries(schema.properties ?? {});
+  return properties.map(([text, { description }]) => ({ text, about: description ?? "" }));
+}
+
+/** The first candidates that continue the typed text, each once. */
+function suggestions(all, typed) {
+  const byText = new Map();
+  for (const candidate of all) {
+    const { text } = candidate;
+    if (text !== typed && text.startsWith(typed) && !byText.has(text)) byText.set(text, candidate);
+  }
+  return [...byText.values()].slice(0, MOST_SUGGESTIONS);
 }
 
 /** The list of suggestions below the cursor. */
 class Completion {
+  context = null;
+  /** The suggestions in the list, and the position of the selected one. */
+  found = [];
+  at = 0;
+
   constructor(editor, schema, systems) {
-    Object.assign(this, { editor, schema, systems, found: [], at: 0, context: null });
+    this.editor = editor;
+    this.schema = schema;
+    this.systems = systems;
     this.list = h("ul", {
       id: "suggestions",
       role: "listbox",
@@ -109,20 +131,26 @@ class Completion {
       hidden: true,
     });
     editor.layers.append(this.list);
+
     const { field } = editor;
     field.setAttribute("aria-controls", "suggestions");
-    field.addEventListener("input", () => this.suggest(1));
+    field.addEventListener("input", () => this.suggest({ isRequested: false }));
     field.addEventListener("blur", () => this.close());
     field.addEventListener("click", () => this.close());
     field.addEventListener("keydown", (event) => this.key(event));
   }
 
-  /** Opens the list if at least `least` characters are typed. */
-  suggest(least) {
-    const { field } = this.editor;
-    this.context = contextAt(field.value, field.selectionStart);
-    const isTyped = this.context && (this.context.typed.length >= least || this.context.quote);
-    this.found = isTyped ? suggestions(this.schema, this.systems, this.context) : [];
+  /** Unless it is requested, the list opens only after a first character or a quote. */
+  suggest({ isRequested }) {
+    const { value, selectionStart } = this.editor.field;
+    const context = contextAt(value, selectionStart);
+    if (!context || !(isRequested || context.typed || context.isQuoted)) {
+      this.close();
+      return;
+    }
+
+    this.context = context;
+    this.found = suggestions(candidates(this.schema, this.systems, context), context.typed);
     this.at = 0;
     this.draw();
   }
@@ -139,26 +167,26 @@ class Completion {
       field.removeAttribute("aria-activedescendant");
       return;
     }
-    const item = ({ text, about }, at) => {
-      const id = {
-        id: `suggestion-${at}`,
-        role: "option",
-        "aria-selected": String(at === this.at),
-      };
-      const choose = (event) => {
-        event.preventDefault();
-        this.accept(at);
-      };
-      return h(
-        "li",
-        { ...id, onmousedown: choose },
-        h("b", {}, text),
-        h("span", {}, cut(about.split("\n")[0], 80)),
-      );
-    };
-    this.list.replaceChildren(...this.found.map(item));
+
+    this.list.replaceChildren(...this.found.map((suggestion, at) => this.item(suggestion, at)));
     this.placeList();
     field.setAttribute("aria-activedescendant", `suggestion-${this.at}`);
+  }
+
+  item({ text, about }, at) {
+    const attributes = {
+      id: `suggestion-${at}`,
+      role: "option",
+      "aria-selected": String(at === this.at),
+      onmousedown: (event) => {
+        // The field keeps the focus.
+        event.preventDefault();
+        this.accept(at);
+      },
+    };
+
+    const [firstLine] = about.split("\n");
+    return h("li", attributes, h("b", {}, text), h("span", {}, cut(firstLine, 80)));
   }
 
   /** Puts the list below the line of the cursor, and keeps it within the editor. */
@@ -170,15 +198,18 @@ class Completion {
 
     this.list.style.top = `${line.offsetTop + line.offsetHeight}px`;
     this.list.style.left = `min(${column}ch, 100% - var(--width))`;
+    this.list.scrollIntoView({ block: "nearest" });
   }
 
   key(event) {
     if (event.key === " " && event.ctrlKey) {
       event.preventDefault();
-      this.suggest(0);
+      this.suggest({ isRequested: true });
     }
+
     const { length } = this.found;
     if (length === 0) return;
+
     const actions = {
       ArrowDown: () => this.move(1),
       ArrowUp: () => this.move(length - 1),
@@ -199,9 +230,12 @@ class Completion {
 
   accept(at) {
     const { field } = this.editor;
-    const { typed, quote, isValue } = this.context;
-    const needsQuotes = isValue && !quote && !/^(true|false|[\d.]+)$/.test(this.found[at].text);
-    const text = needsQuotes ? `"${this.found[at].text}"` : this.found[at].text;
+    const { typed, isValue, isQuoted } = this.context;
+
+    let { text } = this.found[at];
+    const isString = isValue && !/^(true|false|[\d.]+)$/.test(text);
+    if (isString && !isQuoted) text = `"${text}"`;
+
     field.setRangeText(text, field.selectionStart - typed.length, field.selectionStart, "end");
     this.close();
     this.editor.edited();
