@@ -2,15 +2,22 @@
 
 const SVG = "http://www.w3.org/2000/svg";
 
+function isLeftOut(value) {
+  return value === null || value === undefined || value === false;
+}
+
+/**
+ * Sets attributes and appends children; those that are null, undefined or false are left out. An
+ * attribute such as `onclick` adds a listener.
+ */
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
-    if (value === null || value === undefined || value === false) continue;
+    if (isLeftOut(value)) continue;
     if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
     else element.setAttribute(name, value === true ? "" : value);
   }
-  element.append(
-    ...children.flat().filter((child) => child !== null && child !== undefined && child !== false),
-  );
+
+  element.append(...children.flat().filter((child) => !isLeftOut(child)));
   return element;
 }
 
@@ -40,6 +47,7 @@ function textWidth(text, size = 12, bold = false) {
 /** Truncates a text to a width and marks the cut with an ellipsis. */
 function fitted(text, width, size = 12, bold = false) {
   if (textWidth(text, size, bold) <= width) return text;
+
   const characters = [...text];
   while (characters.length > 1 && textWidth(`${characters.join("")}…`, size, bold) > width)
     characters.pop();
@@ -70,11 +78,15 @@ function onWidth(element, draw) {
       draw(width);
     }
   };
+
   // Deferred, because drawing may change widths that the observer is reporting.
   new ResizeObserver(() => requestAnimationFrame(look)).observe(element);
+
+  // A presentation changes the size of the text, but not the width.
   document.addEventListener("textsize", function again() {
     if (element.isConnected) look();
     else document.removeEventListener("textsize", again);
   });
+
   look();
 }

@@ -1,82 +1,96 @@
-// Map projection and great circles.
+// The projection of maps, the outline of the land, and great circles.
+
+/** Radians in a degree. */
+const DEGREE = Math.PI / 180;
+/** A great circle is drawn as this many straight pieces. */
+const GREAT_CIRCLE_STEPS = 48;
 
 /**
- * Equal Earth: B. Šavrič, T. Patterson and B. Jenny, The Equal Earth map projection, International Journal of
- * Geographical Information Science 33(3), 2019, equations 9 to 11. Degrees in, x and y (upwards) out.
+ * Projects degrees to x and y (upwards). B. Šavrič, T. Patterson and B. Jenny, The Equal Earth map
+ * projection, International Journal of Geographical Information Science 33(3), 2019, equations 9
+ * to 11.
  */
 function equalEarth(longitude, latitude) {
   const [a1, a2, a3, a4] = [1.340264, -0.081106, 0.000893, 0.003796];
   const m = Math.sqrt(3) / 2;
-  const t = Math.asin(m * Math.sin((latitude * Math.PI) / 180));
-  const [t2, t6] = [t * t, t ** 6];
-  const x =
-    (((longitude * Math.PI) / 180) * Math.cos(t)) /
-    (m * (a1 + 3 * a2 * t2 + t6 * (7 * a3 + 9 * a4 * t2)));
-  return [x, t * (a1 + a2 * t2 + t6 * (a3 + a4 * t2))];
+
+  const theta = Math.asin(m * Math.sin(latitude * DEGREE));
+  const theta2 = theta * theta;
+  const theta6 = theta ** 6;
+
+  const y = theta * (a1 + a2 * theta2 + theta6 * (a3 + a4 * theta2));
+  const slope = a1 + 3 * a2 * theta2 + theta6 * (7 * a3 + 9 * a4 * theta2);
+  const x = (longitude * DEGREE * Math.cos(theta)) / (m * slope);
+  return [x, y];
 }
 
-/** Rings of [longitude, latitude] from the encoded outline. */
+/**
+ * The integers of an encoded polyline. Each character holds five bits, and a sixth if more follow.
+ * The lowest bit of a number is its sign.
+ */
+function polylineNumbers(text) {
+  const numbers = [];
+  let bits = 0;
+  let shift = 0;
+  for (const character of text) {
+    const digit = character.charCodeAt(0) - 63;
+    bits |= (digit & 31) << shift;
+    shift += 5;
+    if (digit >= 32) continue;
+
+    numbers.push(bits & 1 ? ~(bits >> 1) : bits >> 1);
+    bits = 0;
+    shift = 0;
+  }
+  return numbers;
+}
+
+/** The outline of the land, as rings of [longitude, latitude]. */
 function landRings() {
   return LAND.map((text) => {
+    // Each pair is the step from the point before, in tenths of a degree.
+    const steps = polylineNumbers(text);
     const points = [];
-    let [at, x, y] = [0, 0, 0];
-    const next = () => {
-      let [value, shift, digit] = [0, 0, 0];
-      do {
-        digit = text.charCodeAt(at) - 63;
-        at += 1;
-        value |= (digit & 31) << shift;
-        shift += 5;
-      } while (digit >= 32);
-      return value & 1 ? ~(value >> 1) : value >> 1;
-    };
-    while (at < text.length) {
-      x += next();
-      y += next();
+    let x = 0;
+    let y = 0;
+    for (let at = 0; at < steps.length; at += 2) {
+      x += steps[at];
+      y += steps[at + 1];
       points.push([x / 10, y / 10]);
     }
     return points;
   });
 }
 
-/** Points of the great circle between two locations, split where it crosses the edge of the map. */
-function greatCircle(a, b) {
-  const rad = Math.PI / 180;
-  const toVector = ({ lon, lat }) => [
-    Math.cos(lat * rad) * Math.cos(lon * rad),
-    Math.cos(lat * rad) * Math.sin(lon * rad),
-    Math.sin(lat * rad),
-  ];
-  const [u, v] = [toVector(a), toVector(b)];
-  const angle = Math.acos(Math.min(Math.max(u[0] * v[0] + u[1] * v[1] + u[2] * v[2], -1), 1));
-  if (angle < 1e-6)
-    return [
-      [
-        [a.lon, a.lat],
-        [b.lon, b.lat],
-      ],
-    ];
-  const pieces = [[]];
-  const steps = 48;
-  for (let i = 0; i <= steps; i += 1) {
-    const [f, g] = [
-      Math.sin((1 - i / steps) * angle) / Math.sin(angle),
-      Math.sin((i / steps) * angle) / Math.sin(angle),
-    ];
-    const w = u.map((c, k) => f * c + g * v[k]);
-    const here = [Math.atan2(w[1], w[0]) / rad, Math.atan2(w[2], Math.hypot(w[0], w[1])) / rad];
-    const piece = pieces[pieces.length - 1];
-    if (piece.length > 0 && Math.abs(piece[piece.length - 1][0] - here[0]) > 180)
-      pieces.push([here]);
-    else piece.push(here);
-  }
-  return pieces;
+/** The point of a place on the unit sphere. */
+function sphereVector({ lon, lat }) {
+  const radius = Math.cos(lat * DEGREE);
+  return [radius * Math.cos(lon * DEGREE), radius * Math.sin(lon * DEGREE), Math.sin(lat * DEGREE)];
 }
 
-/** Points of a straight line on the screen. */
-function straight(a, b) {
-  return Array.from({ length: 9 }, (_, i) => [
-    a.x + ((b.x - a.x) * i) / 8,
-    a.y + ((b.y - a.y) * i) / 8,
-  ]);
+/**
+ * The great circle between two places as [longitude, latitude], in pieces that end at the edge of
+ * the map.
+ */
+function greatCircle(from, to) {
+  const u = sphereVector(from);
+  const v = sphereVector(to);
+  const cosine = u[0] * v[0] + u[1] * v[1] + u[2] * v[2];
+  const angle = Math.acos(Math.min(Math.max(cosine, -1), 1));
+  if (angle < 1e-6) return [[from, to].map(({ lon, lat }) => [lon, lat])];
+
+  const pieces = [[]];
+  for (let step = 0; step <= GREAT_CIRCLE_STEPS; step += 1) {
+    const share = step / GREAT_CIRCLE_STEPS;
+    const ofStart = Math.sin((1 - share) * angle) / Math.sin(angle);
+    const ofEnd = Math.sin(share * angle) / Math.sin(angle);
+    const [x, y, z] = u.map((_, axis) => ofStart * u[axis] + ofEnd * v[axis]);
+    const lon = Math.atan2(y, x) / DEGREE;
+    const lat = Math.atan2(z, Math.hypot(x, y)) / DEGREE;
+
+    const previous = pieces.at(-1).at(-1);
+    if (previous && Math.abs(previous[0] - lon) > 180) pieces.push([]);
+    pieces.at(-1).push([lon, lat]);
+  }
+  return pieces;
 }

@@ -1,9 +1,13 @@
-// Plays the propagation of a write from the current time to the end.
+// Plays a recording from its present time to its end.
 
 class Player {
-  /** `spread` holds the current time, shows another time, and knows the end and the next change. */
-  constructor(spread, button) {
-    Object.assign(this, { spread, button });
+  /**
+   * `playback` has the present `time`, the `speed`, `show(time)`, `atEnd()`, and `turn(1)` for the
+   * time of the next event.
+   */
+  constructor(playback, button) {
+    this.playback = playback;
+    this.button = button;
     /** Stops the playback; null while paused. */
     this.stop = null;
   }
@@ -13,33 +17,39 @@ class Player {
       this.pause();
       return;
     }
-    if (this.spread.atEnd()) this.spread.show(0);
-    this.stop = matchMedia("(prefers-reduced-motion: reduce)").matches
-      ? this.playBySteps()
-      : this.playSmoothly();
+
+    if (this.playback.atEnd()) this.playback.show(0);
+    const avoidsMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
+    this.stop = avoidsMotion ? this.playBySteps() : this.playSmoothly();
     this.label(true);
   }
 
-  /** For reduced motion: jumps from one location to the next. */
+  /** Jumps from one event to the next. Returns the function that stops it. */
   playBySteps() {
     const timer = setInterval(() => {
-      this.spread.show(this.spread.turn(1));
-      if (this.spread.atEnd()) this.pause();
+      this.playback.show(this.playback.turn(1));
+      if (this.playback.atEnd()) this.pause();
     }, 1000);
     return () => clearInterval(timer);
   }
 
+  /** Moves with each frame of the screen. Returns the function that stops it. */
   playSmoothly() {
-    const { spread } = this;
+    const { playback } = this;
     let last = null;
     let request = null;
+
     const frame = (now) => {
-      if (last !== null)
-        spread.show(spread.time + ((now - last) / 1000) * Number(spread.speed.value));
+      if (last !== null) {
+        const elapsedSeconds = (now - last) / 1000;
+        playback.show(playback.time + elapsedSeconds * Number(playback.speed.value));
+      }
       last = now;
-      if (spread.atEnd()) this.pause();
+
+      if (playback.atEnd()) this.pause();
       else request = requestAnimationFrame(frame);
     };
+
     request = requestAnimationFrame(frame);
     return () => cancelAnimationFrame(request);
   }

@@ -1,22 +1,21 @@
-// The button that switches between light and dark colours.
+// The button that switches between light and dark colours. Until it is used, the system decides.
 
 function themeButton() {
   const button = document.getElementById("theme");
-  const root = document.documentElement;
-  const dark = () =>
-    root.dataset.theme
-      ? root.dataset.theme === "dark"
-      : matchMedia("(prefers-color-scheme: dark)").matches;
-  const label = () => {
-    button.textContent = dark() ? "Light" : "Dark";
+  const { dataset } = document.documentElement;
+  const darkSystem = matchMedia("(prefers-color-scheme: dark)");
+
+  const isDark = () => (dataset.theme ? dataset.theme === "dark" : darkSystem.matches);
+  const showLabel = () => {
+    button.textContent = isDark() ? "Light" : "Dark";
   };
-  const asked = location.hash.slice(1);
-  if (asked === "dark" || asked === "light") root.dataset.theme = asked;
+
   button.addEventListener("click", () => {
-    root.dataset.theme = dark() ? "light" : "dark";
-    label();
+    dataset.theme = isDark() ? "light" : "dark";
+    showLabel();
   });
-  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", label);
-  label();
+  darkSystem.addEventListener("change", showLabel);
+
+  showLabel();
   button.hidden = false;
 }
