@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::RequestError;
 use crate::scenario_text::ScenarioText;
-use edgelag_api::{Estimate, Options, Results};
+use edgelag_api::{Options, Results};
 use edgelag_report::{Excerpt, PageContent};
 use edgelag_scenario::Setting;
 
@@ -38,8 +38,6 @@ struct VariedSetting {
 pub(super) struct RunResults {
     /// The answer and the charts, as in `report.html`.
     report: Excerpt,
-    /// Without those of single locations.
-    estimates: Vec<Estimate>,
     files: BTreeMap<String, String>,
 }
 
@@ -57,10 +55,8 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
         }
     }
 
-    let overall = results.summary().rows().filter(|row| row.is_overall());
     Ok(RunResults {
         report: excerpt(&results),
-        estimates: overall.map(Estimate::from).collect(),
         files,
     })
 }

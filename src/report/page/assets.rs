@@ -3,11 +3,11 @@
 /// The colours and general styles, for other pages.
 pub const THEME: &str = include_str!("theme.css");
 
-/// The scripts that other pages also use: formats of numbers, tables, elements, and the choice of
+/// The scripts that other pages also use: formats of numbers, embedded files, elements, and the choice of
 /// colours.
 pub const COMMON_SCRIPTS: &str = concat!(
     include_str!("format.js"),
-    include_str!("table.js"),
+    include_str!("embedded.js"),
     include_str!("dom.js"),
     include_str!("theme.js")
 );

@@ -1,26 +1,25 @@
 //! The playground formats numbers like the command line.
 
-use serde_json::Value;
-
 use super::driver::Browser;
 
-/// The same samples as in the unit test of `src/report/text/format.rs`.
+const SCRIPT: &str = include_str!("../../../src/report/page/format.js");
+const SAMPLES: &str = include_str!("../../../src/report/text/samples.csv");
+
+/// The samples of the unit test of `src/report/text/format.rs`, as far as scripts write such values:
+/// shares and intervals come worded from the engine.
 #[test]
 #[ignore = "needs Chromium"]
 fn the_script_formats_numbers_like_the_command_line() {
     let browser = Browser::start();
-    let samples: Vec<Vec<&str>> = include_str!("../../../src/report/text/samples.csv")
-        .lines()
-        .skip(1)
-        .map(|line| line.split(',').collect())
-        .collect();
-    let written = browser.eval(&format!(
-        "{} const number = (text) => (text === '' ? null : Number(text));
-         return {}.map(([writer, value, lo, hi]) =>
-             withInterval(number(value), number(lo), number(hi), {{ percent, seconds, short }}[writer]))",
-        include_str!("../../../src/report/page/format.js"),
-        Value::from(samples.clone()),
-    ));
-    let listed: Vec<&str> = samples.iter().map(|sample| sample[4]).collect();
-    assert_eq!(written, Value::from(listed));
+
+    let mut compared = 0;
+    for line in SAMPLES.lines() {
+        let cells: Vec<&str> = line.split(',').collect();
+        if let [writer @ ("seconds" | "short"), value, "", "", text] = cells[..] {
+            let written = browser.eval(&format!("{SCRIPT} return {writer}({value})"));
+            assert_eq!(written, text, "{line}");
+            compared += 1;
+        }
+    }
+    assert!(compared >= 4);
 }
